@@ -46,13 +46,15 @@ export function onlyOne<Value>(values: readonly Value[] = []): Value | null {
   return values.length === 1 ? (values[0] as Value) : null;
 }
 
+const NO_LOGIN = literal('no login');
+
 /** The properties in which attempts are compared. Each phrase completes the sentence "it used ...". */
 const traits: readonly ((attempt: Attempt) => Message | null | undefined)[] = [
   ({ software }) => software && message`${name(software.name)} ${name(software.version)}`,
   ({ server }) => literal(server.isIpv6 ? 'IPv6' : 'IPv4'),
   ({ api }) => api && message`${say.api(api.key)} version ${api.version}`,
   ({ mechanism }) => (mechanism ? name(mechanism) : null),
-  ({ principal }) => (principal === ANONYMOUS ? literal('no login') : principal ? message`principal ${say.principal(principal)}` : null),
+  ({ principal }) => (principal === ANONYMOUS ? NO_LOGIN : principal ? message`principal ${say.principal(principal)}` : null),
 ];
 
 function name(text: string): Message {
@@ -88,12 +90,13 @@ export function comparedWithPeer<Candidate>(
     .map((each) => comparisonOf(each, common, timeOf(each.span, failing)))
     .reduce((best, other) => (other.distance < best.distance ? other : best));
   const hasSameId = failed.some(({ client }) => client?.id === peer.client?.id);
-  const [own, theirs] = [differences.map((each) => each.own), differences.map((each) => each.theirs)];
   const name = asPeer(nameOf(peer, hasSameId));
+  const login = differences.some(({ own }) => own === NO_LOGIN) && peer.principal;
+  const listed = differences.filter(({ own }) => own !== NO_LOGIN).slice(0, MAX_DIFFERENCES);
+  const [own, theirs] = [listed.map((each) => each.own), listed.map((each) => each.theirs)];
   return [
-    message`${name} ${success(peer)}${when === null ? '' : literal(` ${when}`)}`,
-    differences.length > 0 &&
-      message`${name} used ${say.list(theirs.slice(0, MAX_DIFFERENCES))}, while ${failedName(failed, hasSameId)} used ${say.list(own.slice(0, MAX_DIFFERENCES))}`,
+    message`${name}${login ? message`, which logged in as ${say.principal(login)},` : ''} ${success(peer)}${when === null ? '' : literal(` ${when}`)}`,
+    listed.length > 0 && message`it used ${say.list(theirs)}, while ${failedName(failed, hasSameId)} used ${say.list(own)}`,
   ];
 }
 

@@ -54,6 +54,10 @@ export interface LateResponse {
   readonly needsIsr: boolean;
   /** The response's last packet, or its first if it was cut short. */
   readonly until: PacketPosition;
+  /** The number of later responses on its connection that were late only because their requests waited behind this one. */
+  queued: number;
+  /** The longest delay of this response and those, as the client saw it: including the time behind earlier requests. */
+  clientMillis: number;
 }
 
 /** An exchange that may make one side close the connection: a Produce with acks=0, or a response that may be too large for the client. */

@@ -9,7 +9,7 @@ import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import type { Clients } from '../model/clients.ts';
 import type { ReplicationLink } from '../model/confirmations.ts';
-import type { Unanswered } from '../model/connections.ts';
+import type { LateResponse, Unanswered } from '../model/connections.ts';
 import type { Hole } from '../model/holes.ts';
 import type { ConnectionUse } from '../model/network.ts';
 import type { ProfiledConnection } from '../model/profiles.ts';
@@ -34,6 +34,8 @@ export class ConnectionState {
   /** The latest response, and the stream offset of its request. */
   answeredAt: PacketPosition | null = null;
   answeredOffset = 0;
+  /** The latest response that the server was slow to send. */
+  late: LateResponse | null = null;
   /** The request of its first call. */
   firstRequestAt: PacketPosition | null = null;
   /** The latest request that was declared unanswered since the latest response. */

@@ -1,8 +1,8 @@
-import { copyPosition } from '../../pipeline/capture/packet.ts';
+import { copyPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import { type Call, isClosed, wasLeftWaiting } from '../../pipeline/kafka/exchange.ts';
 import { allowedWaitMillis } from '../../protocol/decode/allowed-wait.ts';
 import { apiFacts, apiKeysOf, PRODUCE, preLoginApis } from '../../protocol/schema/api-keys.ts';
-import { elapsed } from '../../request/instants.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
 import type { AllowedWait } from '../model/connections.ts';
 import { QUICK_MILLIS } from '../model/connections.ts';
 import type { Model } from '../model/model.ts';
@@ -80,12 +80,8 @@ export const connections: Handler = {
       model.connections.requestOfSlowResponse.set(requestInfo.answeredAt, requestInfo.sentAt);
       if (response.first !== requestInfo.answeredAt) model.connections.requestOfSlowResponse.set(response.first, requestInfo.sentAt);
     }
-    const millis = elapsed(request.last, response.first) - (waited?.nanos ?? 0) / 1e6;
-    if (!(millis >= LATE_MILLIS)) return;
-    const { allowedMillis, needsIsr } = allowedWaitOf(requestInfo.apiKey, exchange);
-    const until = response.last ?? response.first;
-    if (millis - allowedMillis >= LATE_MILLIS)
-      model.connections.late.push({ request: requestInfo, millis: millis - allowedMillis, needsIsr, until });
+    const latency = elapsed(request.last, response.first);
+    if (latency >= LATE_MILLIS) noteIfLate(exchange, latency, (waited?.nanos ?? 0) / 1e6, response.last ?? response.first, model);
   },
 
   Produce({ request, requestOutline, connectionState, decoded }, model) {
@@ -131,6 +127,24 @@ function noteCoverage({ first, reason }: Call, connectionState: ConnectionState,
   if (span === undefined) spans[first.capture] = { first, last: first };
   else if (first.number > span.last.number) span.last = first;
   if (reason === 'no-server-packets') openHole(connectionState, model);
+}
+
+/** A broker processes one request per connection at a time (`SocketServer`), so a late response also delays those behind it. */
+function noteIfLate(exchange: ReadExchange, latency: number, queuedMillis: number, until: PacketPosition, model: Model): void {
+  const { request, connectionState } = exchange;
+  const { late } = connectionState;
+  const isBehindLate = late !== null && isAfter(late.until, request.sentAt);
+  if (latency - queuedMillis < LATE_MILLIS && !isBehindLate) return;
+  const { allowedMillis, needsIsr } = allowedWaitOf(request.apiKey, exchange);
+  const clientMillis = latency - allowedMillis;
+  const millis = clientMillis - queuedMillis;
+  if (millis >= LATE_MILLIS) {
+    connectionState.late = { request, millis, needsIsr, until, queued: 0, clientMillis };
+    model.connections.late.push(connectionState.late);
+  } else if (isBehindLate && clientMillis >= LATE_MILLIS) {
+    late.queued++;
+    late.clientMillis = Math.max(late.clientMillis, clientMillis);
+  }
 }
 
 function allowedWaitOf(apiKey: number, exchange: ReadExchange | null): AllowedWait {

@@ -19,11 +19,14 @@ const listing = connectionFrom('monitor', [metadata(0, nodes)], { server: '10.0.
 const refused = (nodeId: number, at: number, more = {}) =>
   connectionFrom('shop', [], { server: `10.0.0.${nodeId}:9092`, syn: 'refused', closedAt: at, ...more });
 
-test('equal findings about three brokers are one problem that keeps the count of each', async (t) => {
+test('equal findings about three brokers are one problem that adds up their counts', async (t) => {
   const [first, ...others] = await folded(PLAIN_CLIENT);
-  t.is(first?.title, 'Broker 3 closed 10 connections that had not authenticated with SASL (similar findings for brokers 1 and 2)');
-  t.regex(first?.text ?? '', /Similarly, broker 1 closed 9 connections .* Broker 2 closed 9 connections/);
-  t.regex(first?.text ?? '', /while client "meter-gateway" used no login\./);
+  t.is(first?.title, 'Brokers 1, 2 and 3 closed 28 connections that had not authenticated with SASL');
+  t.regex(
+    first?.text ?? '',
+    /Broker 3 .* closed 10 connections .* Brokers 1 and 2 closed 18 more connections of client "meter-gateway"\.$/,
+  );
+  t.regex(first?.text ?? '', /"smoke-test", which logged in as "User:svc-meters", succeeded with Metadata at the same listener\. Brokers/);
   t.deepEqual(first?.see, ['trace', '--client-id', 'meter-gateway', '--since', '13:19:19.1']);
   t.deepEqual(
     others.map(({ code }) => code),
@@ -40,18 +43,18 @@ test('the rows of summary are not folded, and plaintext passwords remain a probl
 
 test('the table of summary has one problem, and plaintext passwords under their own heading', async (t) => {
   const table = String((await runCli(['summary', '-q', '-f', 'table', PLAIN_CLIENT])).stdout);
-  t.regex(table, /What stands out\n {2}✖ {2}Broker 3 closed .*\n\nSecurity\n {2}! {2}Passwords or tokens/);
+  t.regex(table, /What stands out\n {2}✖ {2}Brokers 1, 2 and 3 closed .*\n\nSecurity\n {2}! {2}Passwords or tokens/);
 });
 
 test('a folded finding is redacted', async (t) => {
   const table = String((await runCli(['summary', '-q', '-f', 'table', '--redact', PLAIN_CLIENT])).stdout);
-  t.regex(table, /\(similar findings for brokers 1 and 2\)/);
+  t.regex(table, /Brokers 1, 2 and 3 closed 28 connections/);
   t.notRegex(table, /meter-gateway|10\.79\./);
 });
 
 test("a client's page folds its findings, and a broker's page has only its own", async (t) => {
   const findingsOn = async (...words: string[]) => textOf(await pageOf(words, PLAIN_CLIENT), 'Findings');
-  t.regex(await findingsOn('--client-id', 'meter-gateway'), /^[^✖]*✖[^✖]* with SASL \(similar findings for brokers 1 and 2\)[^✖]*$/);
+  t.regex(await findingsOn('--client-id', 'meter-gateway'), /^[^✖]*✖ +Brokers 1, 2 and 3 closed 28 connections [^✖]*$/);
   t.regex(await findingsOn('--resource', 'broker:1'), /^[^✖]*✖ +Broker 1 closed 9 connections [^✖;]*$/);
 });
 
@@ -60,7 +63,7 @@ test('of many findings, two are quoted and the others are named', async (t) => {
   const [row, ...others] = await folded([listing, ...more, ...nodes.map(([nodeId]) => refused(nodeId, 1 + nodeId / 10))]);
   t.deepEqual(others, []);
   t.regex(row?.title ?? '', /broker 1 .* \(similar findings for brokers 2, 3, 4 and 4 more\)$/);
-  t.regex(row?.text ?? '', /broker 2 .*broker 3 .* lists 5 more similar findings, about .*brokers 4, 5, 6, 7 and 8\.$/);
+  t.regex(row?.text ?? '', /Similarly, .*broker 2 .*broker 3 .* lists 5 more similar findings, about .*brokers 4, 5, 6, 7 and 8\.$/);
 });
 
 test('findings whose quantities differ in number and grammar are folded', async (t) => {

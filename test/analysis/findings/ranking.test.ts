@@ -33,10 +33,15 @@ test('the backlogs under one cause are one entry by service, and separate rows',
   const text = await screen([monitor, ...producers], 'summary');
   t.regex(
     text,
-    /└ {2}Records of 3 clients waited up to 9 s in a backlog inside the producers\n.*\n +Records of clients cart-\* \(2 pods\) and "pricing" waited/,
+    /└ {2}3 clients built up a backlog: acknowledgments fell up to 9 s behind\n.*\n.* kept growing for cart-\* \(2\s+pods\)\s+and\s+"pricing"\./,
   );
   t.is(text.match(/producer-backlog/g)?.length, 1);
   t.is((await findingsIn([monitor, ...producers])).filter(({ code }) => code === 'producer-backlog').length, 3);
+});
+
+test('the backlogs of one client id on two hosts count as two clients in the title and in the text', async (t) => {
+  const text = await screen([monitor, backlog('cart', 1, 6), backlog('pricing', 2, 9), backlog('pricing', 3, 7)], 'summary');
+  t.regex(text.replace(/\s+/g, ' '), /3 clients built up a backlog.* for "pricing" on 2 hosts and "cart"\./);
 });
 
 test('a backlog of less than five seconds makes slow responses no problem, and they follow a specific notice', async (t) => {
@@ -68,7 +73,7 @@ test('beside a problem, notices are cut to their titles before its symptoms are'
     connectionFrom(`ops${key}`, [alter(2 + index, 'topic:orders', [[key, 0, '60000']])]),
   );
   const text = await screen([monitor, ...producers, ...changes], 'summary');
-  t.regex(text, /Records of clients cart-\*/);
+  t.regex(text, /kept growing for cart-\*/);
   t.regex(text, /• {2}Config segment\.jitter\.ms .* {2}\d\d:\d\d:\d\d\n/);
 });
 

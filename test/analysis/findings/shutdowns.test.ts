@@ -75,11 +75,18 @@ test('a close is no refusal of a version that the broker answers at other times'
   t.false((await codesIn(offer, refused, closed)).includes('version-refused'));
 });
 
-test('a restart explains no request that went unanswered long after it', async (t) => {
-  const causeOfWait = async (at: number) => {
+test('a request that went unanswered after a restart is explained by very slow responses, and not by the restart', async (t) => {
+  const causeOfWait = async (at: number, ...others: ScriptedConnection[]) => {
     const waiting = connectionFrom('late', [write(at - 1), unanswered(write(at))], { server, closedBy: null });
-    const rows = await findingsIn([...shutdown, waiting, listed(at + 20, 1, 1, [1, 2])]);
+    const rows = await findingsIn([...shutdown, ...others, waiting, listed(at + 20, 1, 1, [1, 2])]);
     return rows.filter(({ code }) => code === 'answer-overdue').map(({ causedBy }) => rows.find(({ id }) => id === causedBy)?.code);
   };
-  t.deepEqual([await causeOfWait(53), await causeOfWait(200)], [['broker-stopped'], [undefined]]);
+  const slow = (takes: number) =>
+    connectionFrom(
+      'slow',
+      [160, 170, 180, 190, 200].map((at) => ({ ...write(at), takes })),
+      { server },
+    );
+  t.deepEqual([await causeOfWait(53), await causeOfWait(200)], [[undefined], [undefined]]);
+  t.deepEqual([await causeOfWait(200, slow(6)), await causeOfWait(200, slow(2))], [['answers-slow'], [undefined]]);
 });

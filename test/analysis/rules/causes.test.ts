@@ -72,7 +72,7 @@ const cases: Readonly<Record<string, readonly [readonly ScriptedConnection[], ..
   ],
   'a request that was queued before an outage waits for it too': [
     [monitor, ...stopped, shop(write(6, 0, { takes: 3.5 }), write(7, 0, { takes: 14 }))],
-    /^broker-stopped.* waited 11.5 s/,
+    /^broker-stopped.* waited 14 s/,
   ],
   "refusals at a stopped broker's other listener are its symptoms": [
     [monitor, ...stopped, connectionFrom('a', [], { server: '10.0.0.3:9093', syn: 'refused', closedAt: 13 })],

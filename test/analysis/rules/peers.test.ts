@@ -87,17 +87,17 @@ const cases: Record<string, [code: string, connections: ScriptedConnection[], en
   'the same user with other software': [
     'login-refused',
     [...refusedLogins, peer(scram(3, '2.16.0', 0))],
-    'Client "new" logged in as the same user. Client "new" used librdkafka 2.16.0, while client "old" used librdkafka 2.3.0.',
+    'Client "new" logged in as the same user. It used librdkafka 2.16.0, while client "old" used librdkafka 2.3.0.',
   ],
   'the same user with another mechanism, earlier': [
     'login-refused',
     [...refusedLogins, peer(scram(0, '2.3.0', 0, { mechanism: 'SCRAM-SHA-256' }))],
-    'Client "new" logged in as the same user before the first failure. Client "new" used SCRAM-SHA-256, while client "old" used SCRAM-SHA-512.',
+    'Client "new" logged in as the same user before the first failure. It used SCRAM-SHA-256, while client "old" used SCRAM-SHA-512.',
   ],
   'a peer whose software is known, rather than one whose is not': [
     'login-refused',
     [...refusedLogins, connection('unknown', '10.0.0.7', scram(2, '', 0).slice(1)), peer(scram(3, '2.16.0', 0))],
-    'Client "new" logged in as the same user. Client "new" used librdkafka 2.16.0, while client "old" used librdkafka 2.3.0.',
+    'Client "new" logged in as the same user. It used librdkafka 2.16.0, while client "old" used librdkafka 2.3.0.',
   ],
   'a peer that does not differ, rather than one that does': [
     'login-refused',
@@ -107,7 +107,7 @@ const cases: Record<string, [code: string, connections: ScriptedConnection[], en
   'another process with the same client id': [
     'login-refused',
     [...refusedLogins, old(scram(9, '2.16.0', 0))],
-    'Client "old" on 10.0.0.8 logged in as the same user after the last failure. Client "old" on 10.0.0.8 used librdkafka 2.16.0, while the failed attempts used librdkafka 2.3.0.',
+    'Client "old" on 10.0.0.8 logged in as the same user after the last failure. It used librdkafka 2.16.0, while the failed attempts used librdkafka 2.3.0.',
   ],
   'failing clients that differ among themselves': [
     'login-refused',
@@ -125,17 +125,17 @@ const cases: Record<string, [code: string, connections: ScriptedConnection[], en
   'a mechanism that the listener has': [
     'login-refused',
     [old([changed(saslHandshake(1, 'GSSAPI'), {}, { errorCode: UNSUPPORTED_SASL_MECHANISM })]), peer(scram(3, '2.16.0', 0))],
-    'Client "new" logged in at the same listener after the last failure. Client "new" used SCRAM-SHA-512, while client "old" used GSSAPI.',
+    'Client "new" logged in at the same listener after the last failure. It used SCRAM-SHA-512, while client "old" used GSSAPI.',
   ],
   'a writer of the same topic': [
     'records-refused',
     [old([hello(0, '1.9.2'), ...writes(INVALID_RECORD, 7)]), peer([hello(0, '2.16.0'), ...writes(0)])],
-    'Client "new" wrote to topic "orders". Client "new" used librdkafka 2.16.0 and Produce version 9, while client "old" used librdkafka 1.9.2 and Produce version 7.',
+    'Client "new" wrote to topic "orders". It used librdkafka 2.16.0 and Produce version 9, while client "old" used librdkafka 1.9.2 and Produce version 7.',
   ],
   'a writer with another principal': [
     'right-missing',
     [old([...plainLogin('ann'), ...writes(TOPIC_AUTHORIZATION_FAILED)]), peer([...plainLogin('bob'), ...writes(0)])],
-    'Client "new" wrote to topic "orders". Client "new" used principal "User:bob", while client "old" used principal "User:ann".',
+    'Client "new" wrote to topic "orders". It used principal "User:bob", while client "old" used principal "User:ann".',
   ],
   'a reader of the same topic': [
     'right-missing',
@@ -157,7 +157,7 @@ const cases: Record<string, [code: string, connections: ScriptedConnection[], en
   'a member of the same group': [
     'request-refused',
     [old([hello(0, '1.9.2'), ...refusedJoins]), peer(member)],
-    'Client "new" succeeded with JoinGroup as a member of group "billing". Client "new" used librdkafka 2.16.0, while client "old" used librdkafka 1.9.2.',
+    'Client "new" succeeded with JoinGroup as a member of group "billing". It used librdkafka 2.16.0, while client "old" used librdkafka 1.9.2.',
   ],
   'a member of another group': [
     'request-refused',
@@ -167,7 +167,7 @@ const cases: Record<string, [code: string, connections: ScriptedConnection[], en
   'the same port in the other address family': [
     'connection-refused',
     [overIpv4, overIpv6(stays)],
-    'Client "new" had a working connection to the same port ([2001:db8::1]:9092). Client "new" used IPv6, while host 10.0.0.8 used IPv4. Probably nothing listens on that address and port.',
+    'Client "new" had a working connection to the same port ([2001:db8::1]:9092). It used IPv6, while host 10.0.0.8 used IPv4. Probably nothing listens on that address and port.',
   ],
   'a connection that ended before': ['connection-refused', [overIpv4, overIpv6(stays.slice(0, 2))], null],
   'a connection to another broker': ['connection-refused', [syns('refused', '10.0.0.8:50000', '10.0.0.2:9092'), peer(stays)], null],
@@ -185,12 +185,12 @@ const cases: Record<string, [code: string, connections: ScriptedConnection[], en
   'a version that the broker supports': [
     'version-refused',
     [unanswered(2), peer(writes(0))],
-    'Client "new" succeeded with Produce at the same listener. Client "new" used Produce version 9, while client "old" used Produce version 2.',
+    'Client "new" succeeded with Produce at the same listener. It used Produce version 9, while client "old" used Produce version 2.',
   ],
   'a request that gets a response': [
     'closed-unanswered',
     [unanswered(9), peer([hello(0, '2.16.0'), ...writes(0)])],
-    'Client "new" succeeded with Produce at the same listener. Client "new" used librdkafka 2.16.0, while client "old" used librdkafka 1.9.2.',
+    'Client "new" succeeded with Produce at the same listener. It used librdkafka 2.16.0, while client "old" used librdkafka 1.9.2.',
   ],
   'a client that sends other requests': ['closed-unanswered', [unanswered(9), peer(stays)], null],
 };
@@ -219,7 +219,7 @@ test('login-refused says that the SCRAM nonce differs, without printing it', asy
 test('--redact replaces the names of a peer, and keeps its software', async (t) => {
   const capture = captureOf(...refusedLogins, connection('payroll', '10.0.0.9', scram(3, '2.16.0', 0)));
   const { stdout } = await runCli(['summary', '--redact', '--rows', 'finding', '-f', 'ndjson', scratchFile(t, 'peers.pcap', capture)]);
-  t.regex(stdout, /logged in as the same user\. Client \\"client-\w+\\" used librdkafka 2\.16\.0/);
+  t.regex(stdout, /Client \\"client-\w+\\" logged in as the same user\. It used librdkafka 2\.16\.0/);
   t.notRegex(stdout, /payroll/);
 });
 

@@ -61,7 +61,8 @@ function allWaits(model: Model): Wait[] {
     const millis = elapsed(request.sentAt, until) - queuedMillis - allowedWait.allowedMillis - mutedMillis(model, request);
     const { needsIsr } = behind?.allowedWait ?? allowedWait;
     const broker = brokerAt(model, request.server);
-    return millis > 0 ? [{ request, broker, millis, needsIsr, until, outcome: isGivenUp ? 'given-up' : 'overdue' }] : [];
+    const outcome = isGivenUp ? 'given-up' : 'overdue';
+    return millis > 0 ? [{ request, broker, millis, needsIsr, until, outcome, queued: 0, clientMillis: millis }] : [];
   });
   const answered = late
     .all()

@@ -1,5 +1,6 @@
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
-import { elapsed, type Span } from '../../../request/instants.ts';
+import { elapsed, isAfter, type Span } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Member } from '../../model/members.ts';
@@ -18,6 +19,8 @@ export interface Removal extends Span {
   readonly millis: number;
   /** Null if the capture doesn't show the session timeout. */
   readonly timeout: Timeout | null;
+  /** The member had been refused before this silence, so the one that ended its session is not known. */
+  readonly wasAlreadyRemoved: boolean;
 }
 
 /** Null if the member was not removed, or the capture doesn't show such a silence. expiries.ts has the members that never came back. */
@@ -28,7 +31,13 @@ export function removalOf(model: Model, member: Member): Removal | null {
   const millis = elapsed(first, last);
   const timeout = sessionTimeoutOf(model, member);
   const isExpired = millis >= (timeout?.millis ?? shortestSessionMillis(member));
-  return isExpired && wouldShow(model, request, first, last) ? { member, ...silence, millis, timeout } : null;
+  if (!isExpired || !wouldShow(model, request, first, last)) return null;
+  return { member, ...silence, millis, timeout, wasAlreadyRemoved: isRemovedAt(member, first) };
+}
+
+/** Whether the coordinator had refused a request that the member sent up to this packet, because it had removed the member. */
+export function isRemovedAt({ end }: Member, at: PacketPosition): boolean {
+  return end?.how === 'removed' && !isAfter(end.request.sentAt, at);
 }
 
 function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'request'>) | null {

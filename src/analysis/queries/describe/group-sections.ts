@@ -175,7 +175,7 @@ export function absenceOf(facts: PageFacts, member: Member): Message | null {
   // The capture shows only when a member learned of its removal.
   if (end && facts.hasHappened(end.request.sentAt)) {
     const time = facts.when(end.request.sentAt);
-    return end.how === 'left' ? message`left at ${time}` : message`removed by ${time} at the latest`;
+    return end.how === 'left' ? message`left at ${time}` : message`removed before ${time}`;
   }
   if (departure && facts.hasHappened(departure)) return message`disconnected at ${facts.when(departure)} without leaving`;
   return isOutOfSight(facts, member) || elapsed(lastRequest.answeredAt, facts.end) > sessionTimeoutMillis

@@ -6,6 +6,7 @@ import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Group } from '../../entities/groups.ts';
 import * as say from '../../findings/say.ts';
 import { wouldShow } from '../../inference/coverage.ts';
+import { isRemovedAt, removalOf } from '../../inference/groups/removals.ts';
 import type { Member } from '../../model/members.ts';
 import { memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
@@ -30,6 +31,8 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
   const hasHostInName = (member: Member) => messageText(nameOf(member)).includes(member.lastRequest.client.host);
   const hasRejoins = unique(members, ({ lastRequest }) => lastRequest.client).length < members.length;
   const millisSince = (at: PacketPosition | null | undefined) => elapsed(at ?? facts.scope.span.start, facts.end) || 0;
+  const lastRequestText = (at: PacketPosition | null | undefined, isRefused = false) =>
+    at ? message`${facts.when(at)}${isRefused ? ' (refused)' : ''}` : NONE;
   return table(
     facts,
     'Last requests of the members',
@@ -39,12 +42,12 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
       hosts.length > 1 &&
         !members.every(hasHostInName) && { heading: 'host', of: ({ member }) => say.host(member.lastRequest.client.host), isExtra: true },
       hasRejoins && { heading: 'joined', of: ({ member }) => joinedText(facts, member) },
-      { heading: 'heartbeat', of: ({ heartbeat }) => (heartbeat ? facts.when(heartbeat) : NONE) },
+      { heading: 'heartbeat', of: ({ member, heartbeat }) => lastRequestText(heartbeat, !!heartbeat && isRemovedAt(member, heartbeat)) },
       { heading: 'fetch', of: ({ fetch }) => (fetch ? message`${fetch.isShared ? '≤ ' : ''}${facts.when(fetch.at)}` : NONE) },
       // A share consumer acknowledges its records, and commits no offsets.
       members.some(({ protocol }) => protocol !== 'share') && {
         heading: 'commit',
-        of: ({ commit }) => (commit ? message`${facts.when(commit.at)}${commit.isRefused ? ' (refused)' : ''}` : NONE),
+        of: ({ commit }) => lastRequestText(commit?.at, commit?.isRefused),
       },
       { heading: 'longest heartbeat gap', of: ({ silence }) => silence },
     ],
@@ -63,8 +66,8 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
         ...rows.map(
           ({ member, silence }) =>
             silence &&
-            wasRemovedBeforeGap(facts, member) &&
-            message`${say.client(member.lastRequest.client)} had already been removed once before this gap, and had not yet joined again`,
+            removalOf(facts.model, member)?.wasAlreadyRemoved &&
+            message`${say.client(member.lastRequest.client)} had been removed before this gap, probably after an earlier gap like it`,
         ),
         rows.some(({ fetch }) => fetch?.isShared) &&
           literal('a Fetch names no member, so "≤" marks the last Fetch of all members with that client id and host'),
@@ -100,9 +103,4 @@ function silenceText(facts: PageFacts, member: Member): Message | null {
   if (value < NOTABLE_SHARE_OF_SESSION * member.sessionTimeoutMillis && member.end?.how !== 'removed') return null;
   const bound = wouldShow(facts.model, heartbeat, first, last) ? undefined : 'upper';
   return say.joined(' ', quantityText(facts, { value, bound }, say.duration), message`(${facts.when(first, last)})`);
-}
-
-function wasRemovedBeforeGap({ details }: PageFacts, member: Member): boolean {
-  const silence = details.activities.get(member)?.silence;
-  return !!silence && member.end?.how === 'removed' && !isAfter(member.end.request.sentAt, silence.first);
 }

@@ -20,14 +20,14 @@ export const answerOverdue: Rule = {
     routineWhen: 'The capture of that connection ended earlier than the rest.',
     action: 'Check whether the server is frozen or overloaded. Capture for longer to see whether the response arrives.',
   },
-  causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses],
+  causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses, 'answers-slow'],
   *find(model) {
     const isOverdue = ({ outcome, request }: Wait) => outcome === 'overdue' && request.apiKey !== FETCH;
     for (const { cause, server, words, fields } of unansweredWaits(model, isOverdue)) {
       const isNetwork = 'paths' in cause;
       yield {
         ...fields,
-        title: message`${say.pluralize(fields.count, 'request')} to ${words.titleBrokers} ${fields.count === 1 ? 'was' : 'were'} still unanswered when the capture ended`,
+        title: message`the capture ended with ${say.pluralize(fields.count, 'request')} to ${words.titleBrokers} unanswered for ${words.duration}`,
         text: [
           message`${words.requests} had no response by the end of the capture`,
           isNetwork

@@ -1,14 +1,14 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { groupBy, isNonEmpty, maxOf } from '../../../base/collections.ts';
-import { type Message, message } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { Server } from '../../../request/server.ts';
 import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Broker, mayBeOneCluster } from '../../entities/brokers.ts';
 import { partitionChanges } from '../../entities/replicas.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hasFollowers } from '../../inference/brokers/isr.ts';
 import { brokerOf, type Outage, outageAt, waitsByCause } from '../../inference/brokers/outages.ts';
@@ -46,7 +46,7 @@ export const answersSlow: Rule = {
     title: 'Slow responses',
     what:
       'Responses were delayed by more than a second. Time that a request allows the broker to wait, such as fetch.max.wait.ms, is ' +
-      'not counted.',
+      'not counted. A slow response also delays the requests behind it on its connection. The title counts those too, but the NDJSON count does not.',
     causes: [
       'The broker is short of CPU, its disks are slow, or its request queue is full.',
       'A follower in the ISR is slow. This delays only offset commits, transactions and Produce requests with acks=all.',
@@ -79,24 +79,41 @@ export const answersSlow: Rule = {
 
 const isLate = ({ outcome }: Wait) => outcome === 'late';
 
+/** Describes late responses together with those that waited behind them, because the client and the latency tables see both as slow. */
+function describeLate(model: Model, group: NonEmpty<Wait>) {
+  const { words, queued, fields } = describeWaits(model, group);
+  const were = (count: number) => literal(count === 1 ? 'was' : 'were');
+  const hasQueued = queued > 0 || maxOf(group, (wait) => wait.clientMillis) >= maxOf(group, (wait) => wait.millis) + MIN_QUEUED_MILLIS;
+  const text = (where: Message): Sentences => {
+    const slow = message`${say.pluralize(group.length, 'response')} to ${words.apis} ${where} ${were(group.length)} slow`;
+    if (!hasQueued) return [message`${slow}, with a delay of ${words.duration}`];
+    return [
+      queued > 0 ? message`${slow}, and ${say.pluralize(queued, 'other')} had to wait behind ${group.length === 1 ? 'it' : 'them'}` : slow,
+      message`the delay was ${words.duration}, including the wait behind earlier requests on the same connection`,
+    ];
+  };
+  const responses = say.pluralize(group.length + queued, 'response');
+  return { words, fields, text, responses, wereDelayed: message`${were(group.length + queued)} delayed by ${words.duration}` };
+}
+
 function delayedByNetwork(model: Model, fault: PathFault, group: NonEmpty<Wait>): Finding {
-  const { words, fields } = describeWaits(model, group);
+  const { words, fields, text, responses, wereDelayed } = describeLate(model, group);
   return {
     ...fields,
-    title: message`${say.pluralize(group.length, 'response')} to ${words.titleClients} ${words.were} delayed by ${words.duration}`,
-    text: [message`${words.responses} for ${words.clients} ${words.were} slow, with a delay of ${words.duration}`],
+    title: message`${responses} to ${words.titleClients} ${wereDelayed}`,
+    text: text(message`for ${words.clients}`),
     explainedBy: [fault],
   };
 }
 
 function delayedByFollower(model: Model, outage: Outage, group: NonEmpty<Wait>): Finding {
-  const { words, fields } = describeWaits(model, group);
+  const { words, fields, text, responses, wereDelayed } = describeLate(model, group);
   const follower = brokerOf(model, outage);
   return {
     ...fields,
-    title: message`${say.pluralize(group.length, 'response')} ${words.were} delayed by ${words.duration} while ${say.broker(follower)} did not replicate`,
+    title: message`${responses} ${wereDelayed} while ${say.broker(follower)} did not replicate`,
     text: [
-      message`${words.responses} from ${words.listeners} ${words.were} slow, with a delay of ${words.duration}`,
+      ...text(message`from ${words.listeners}`),
       message`these requests wait for every follower in the ISR, and ${say.broker(follower)} was not replicating`,
     ],
     about: { ...fields.about, brokers: [...fields.about.brokers, follower] },
@@ -114,36 +131,29 @@ function* slowServer(model: Model, server: Server, waits: NonEmpty<Wait>): Gener
 }
 
 function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slowFollower: Broker | null): Finding {
-  const { words, fields } = describeWaits(model, group);
+  const { words, fields, text, responses, wereDelayed } = describeLate(model, group);
   const needIsr = group.every(({ needsIsr }) => needsIsr);
   const followed = needIsr ? group.map(({ request }) => hasFollowers(model, request)) : [];
   const shrunk = needIsr ? shrunkAfter(model, group[0]) : [];
+  const harm = group.length >= MIN_RESPONSES || shrunk.length > 0 ? fields.harm : null;
   return {
     ...fields,
-    title: message`${say.pluralize(group.length, 'response')} from ${words.titleBrokers} ${words.were} delayed by ${words.duration}`,
+    title: message`${responses} from ${words.titleBrokers} ${wereDelayed}`,
     text: [
-      message`${words.responses} from ${words.listeners} ${words.were} slow, with a delay of ${words.duration}`,
-      queuedSentence(group),
+      ...text(message`from ${words.listeners}`),
       message`this affected ${words.clients}`,
       lacksTcpEvidence(model, server)
         ? NO_TCP_EVIDENCE
         : needIsr && followed.every(Boolean) && message`these requests wait for the whole ISR, so the leader or a follower may be slow`,
     ],
     action: followed.includes(false) ? ACTION_WITHOUT_FOLLOWERS : undefined,
-    harm: group.length >= MIN_RESPONSES || shrunk.length > 0 ? fields.harm : null,
-    subjects: fields.about.clients,
+    harm,
+    // Only a broker that was this slow explains the requests that it had not yet answered at the end.
+    subjects: [...fields.about.clients, ...(harm ? fields.about.brokers : [])],
     explainedBy: slowFollower
       ? [slowFollower]
       : [...outageAround(model, group), ...shrunk, ...(needIsr ? belowMinIsr(model, group[0]) : [])],
   };
-}
-
-/** Latency tables also count the time behind earlier requests, so their maximum can be well above the longest delay. */
-function queuedSentence(group: NonEmpty<Wait>): Message | null {
-  // The latency of a Fetch also has the wait that it allowed.
-  const latency = maxOf(group, ({ request, until }) => (request.apiKey === FETCH ? 0 : elapsed(request.sentAt, until)));
-  if (latency < maxOf(group, ({ millis }) => millis) + MIN_QUEUED_MILLIS) return null;
-  return message`some also waited behind earlier requests on their connection, which made the highest latency ${say.duration(latency)}`;
 }
 
 /**

@@ -10,6 +10,9 @@ import * as say from '../../findings/say.ts';
 import { type OutOfSyncPeriod, outOfSyncPeriods } from '../../inference/brokers/isr.ts';
 import { outageBehind } from '../../inference/brokers/outages.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
+import { type Model, memoized } from '../../model/model.ts';
+
+const NO_LEADER = -1;
 
 export const isrShrunk: Rule = {
   code: 'isr-shrunk',
@@ -38,7 +41,7 @@ export const isrShrunk: Rule = {
     for (const [cause, group] of groupBy(unplanned, causeOf)) {
       const states = group.map(({ state }) => state);
       yield {
-        ...describe(group[0].broker, group),
+        ...describe(model, group[0].broker, group),
         count: group.length,
         ...spanOf(group.map(({ state, lastSeen, back }) => ({ first: state.since, last: back ?? lastSeen }))),
         ...aboutResource(group[0].partition.topic),
@@ -50,7 +53,13 @@ export const isrShrunk: Rule = {
   },
 };
 
-function describe(broker: Broker, periods: readonly OutOfSyncPeriod[]): Pick<Finding, 'title' | 'text' | 'about'> {
+/** The number of all partitions; null unless a Metadata response listed all topics. */
+const partitionCount = memoized(({ topics }) => {
+  const { listed, isAll } = topics.countLedBy(NO_LEADER);
+  return isAll ? listed : null;
+});
+
+function describe(model: Model, broker: Broker, periods: readonly OutOfSyncPeriod[]): Pick<Finding, 'title' | 'text' | 'about'> {
   const partitions = unique(periods, ({ partition }) => partition);
   const stillOut = [...new Set(periods.flatMap(({ partition, back }) => (back === null ? partition : [])))];
   const isrs = message`the ISR of ${say.partitions(partitions)}`;
@@ -61,7 +70,7 @@ function describe(broker: Broker, periods: readonly OutOfSyncPeriod[]): Pick<Fin
   const isOne = partitions.length === 1;
   return {
     // A capture rarely lists all partitions of a broker.
-    title: message`at least ${say.pluralize(partitions.length, 'partition')} ${isOne ? 'was' : 'were'} under-replicated while ${say.broker(broker)} was out of sync`,
+    title: message`${!isOne && partitions.length === partitionCount(model) ? 'all' : 'at least'} ${say.pluralize(partitions.length, 'partition')} ${isOne ? 'was' : 'were'} under-replicated while ${say.broker(broker)} was out of sync`,
     text: [
       message`${say.broker(broker)} ${absence}`,
       stillOut.length === 0

@@ -1,7 +1,11 @@
+import { sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
 import { memoized } from '../../model/model.ts';
 import { closedFor } from './shared/closings.ts';
+
+const OCCASION = message`that had not authenticated with SASL`;
 
 export const loginWanted: Rule = {
   code: 'login-wanted',
@@ -16,11 +20,28 @@ export const loginWanted: Rule = {
     closedFor(model, 'login-missing', ([{ request }]) => {
       const usesSasl = saslServers(model).has(request.server);
       return {
-        occasion: message`that had not authenticated with SASL`,
-        cause: [message`the client had not authenticated`, usesSasl && message`the listener requires a SASL login`],
+        occasion: OCCASION,
+        cause: [
+          usesSasl
+            ? message`the listener requires a SASL login, and the client had not authenticated`
+            : message`the client had not authenticated`,
+        ],
         probableCause: !usesSasl && message`the listener requires a SASL login`,
       };
     }),
+  sumUp(findings) {
+    const [first, ...others] = findings;
+    const closed = (some: readonly Finding[], noun: string) =>
+      message`${say.brokers(some.flatMap(({ about }) => about.brokers ?? []))} closed ${say.pluralize(
+        sumOf(some, ({ count }) => count),
+        noun,
+      )}`;
+    const clients = others.flatMap(({ about }) => about.clients ?? []);
+    return {
+      title: message`${closed(findings, 'connection')} ${OCCASION}`,
+      text: [...first.text, message`${closed(others, 'more connection')} of ${say.clients(clients)}`],
+    };
+  },
 };
 
 /** A listener that accepts a SASL login requires one on every connection. */

@@ -178,7 +178,10 @@ function describe(model: Model, waits: NonEmpty<Wait>): Finding {
   const lastSendTimes = [...absent, ...(since ? members : [])].map(({ lastRequest }) => lastRequest.sentAt);
   return {
     title,
-    text: [...text, waits.length > 1 && message`this was the longest of ${waits.length} slow rebalances`],
+    text: [
+      ...text,
+      waits.length > 1 && message`the group had ${waits.length} slow rebalances, and the times shown are those of the longest`,
+    ],
     probableCause,
     about: {
       groups: [group],

@@ -1,5 +1,5 @@
 import { groupByFields, maxOf, unique } from '../../../base/collections.ts';
-import { message } from '../../../contract/message.ts';
+import { type Message, message } from '../../../contract/message.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
@@ -46,7 +46,7 @@ export const producerBacklog: Rule = {
       const clients = unique(requests, ({ client }) => client);
       const effect = message`${say.clients(clients)} built up a backlog`;
       yield findingFrom(requests, {
-        title: message`a backlog in ${say.client(request.client)} delayed its records by up to ${say.duration(growth)}`,
+        title: message`${say.client(request.client)} ${builtUpBacklog(growth)}`,
         text: [
           effect,
           message`the time from a record's timestamp to its acknowledgment grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
@@ -65,15 +65,24 @@ export const producerBacklog: Rule = {
   },
   sumUp(findings, model) {
     const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => model.clients.of(id, host));
-    const [first, ...others] = byService(model, clients, (client) => client);
+    const services = byService(model, clients, (client) => client);
+    const [first, ...others] = services;
     const who = first && others.length === 0 ? first.id : say.pluralize(new Set(clients).size, 'client');
-    const growth = say.duration(maxOf(findings, ({ peak = 0 }) => peak));
+    const names = say.list(
+      services.map(({ name }) => name),
+      MAX_NAMED_SERVICES,
+    );
     return {
-      title: message`records of ${who} waited up to ${growth} in a backlog inside the producers`,
-      text: [message`records of ${say.clients(clients, MAX_NAMED_SERVICES)} waited longer and longer for their acknowledgment`],
+      title: message`${who} ${builtUpBacklog(maxOf(findings, ({ peak = 0 }) => peak))}`,
+      text: [message`the time from a record's timestamp to its acknowledgment kept growing for ${names}`],
     };
   },
 };
+
+/** The measured time includes that of the broker, so this doesn't say where the records waited. */
+function builtUpBacklog(growthMillis: number): Message {
+  return message`built up a backlog: acknowledgments fell up to ${say.duration(growthMillis)} behind`;
+}
 
 /** Whether the delay fell back, and stayed low. */
 function hasCleared({ from, peak, end, latest }: Rise): boolean {

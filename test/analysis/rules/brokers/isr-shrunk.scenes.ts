@@ -1,6 +1,17 @@
 import { connectionFrom, ordersMetadata } from '../../cluster-lab.ts';
+import type { ScriptedExchange } from '../../lab.ts';
+import { idOf } from '../../traffic-lab.ts';
 import type { Scene } from '../scene.ts';
 import { heldBack, monitor } from './broker-lab.ts';
+
+/** A listing of the whole cluster, which has one topic with two partitions. */
+function allTopics(at: number, isrNodes: number[]): ScriptedExchange {
+  const listing = ordersMetadata(at);
+  const partition = { errorCode: 0, leaderId: 1, leaderEpoch: 0, replicaNodes: [1, 2, 3], isrNodes, offlineReplicas: [] };
+  const partitions = [0, 1].map((partitionIndex) => ({ ...partition, partitionIndex }));
+  const topics = [{ errorCode: 0, name: 'orders', topicId: idOf('orders'), isInternal: false, topicAuthorizedOperations: 0, partitions }];
+  return { ...listing, request: { ...listing.request, topics: null }, response: { ...listing.response, topics } };
+}
 
 export const scenes: readonly Scene[] = [
   {
@@ -10,6 +21,13 @@ export const scenes: readonly Scene[] = [
     script:
       'notice: At least 1 partition was under-replicated while broker 3 was out of sync | Broker 3 had left the ISR of partition 0 of topic "orders" by the time shown. It rejoined the ISR later.',
     nearMiss: [connectionFrom('ui', [ordersMetadata(0), ordersMetadata(10, { isrNodes: [1, 2], replicaNodes: [1, 2] })])],
+  },
+  {
+    code: 'isr-shrunk',
+    about: 'the count is exact if a listing of all topics has no other partition',
+    trigger: [connectionFrom('ui', [allTopics(0, [1, 2, 3]), allTopics(10, [1, 2])])],
+    script: /^notice: All 2 partitions were under-replicated while broker 3/,
+    nearMiss: [connectionFrom('ui', [allTopics(0, [1, 2, 3])])],
   },
   {
     code: 'isr-shrunk',

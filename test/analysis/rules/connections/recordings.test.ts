@@ -6,7 +6,8 @@ const problems: Readonly<Record<string, RegExp>> = {
   'advertised-address-drops-packets': /^server-silent 2: .* Probably the advertised address is unreachable from host 10.62.5.21\.$/,
   'bootstrap-from-a-controller': /^not-a-broker 1: .* KRaft controller .* Probably the client has that address in its bootstrap.servers\.$/,
   'bootstrap-from-a-web-server': /^not-a-broker 1: .* replied in HTTP.* Probably the client has that address in its bootstrap.servers\.$/,
-  'client-without-sasl': /^login-wanted 1: Client "billing-api" .*\. The listener requires a SASL login\. Client "meter-gateway" succeeded/,
+  'client-without-sasl':
+    /^login-wanted 1: Client "billing-api" .*\. The listener requires a SASL login, and .* Client "meter-gateway", which logged in as .* succeeded/,
   'haproxy-sends-proxy-header': /^proxy-header 5: Host 10.62.0.5 .* Probably the listener does not expect this header/,
   'sasl-session-expires': /^login-ran-out 2: .* the client had not re-authenticated\.$/,
   'sasl-session-expires-old-client': /^closed-unanswered 3: .* open for 6.3 s or more.* Probably the SASL sessions had expired/,

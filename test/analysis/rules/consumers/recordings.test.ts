@@ -50,7 +50,7 @@ const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[
   [
     'poll-kip848.coordinator',
     /"translating" may have exceeded max\.poll\.interval\.ms \(10 s\) 3 times/,
-    /In 2 of the 3 cases, the consumer left 13 s after/,
+    /The consumer left 13 s after [^.]* \(seen twice\)\./,
     /from offset 26 in partitions 0 and 1/,
     /does not prove that they were processed twice/,
   ],
@@ -119,7 +119,7 @@ test('a single poll timeout is reported, although the log end offset was out of 
 
 test('the page of a group counts a last heartbeat without a member id, and gives only a bound for the time of the removal', async (t) => {
   const page = await pageOf(['--group', 'invoicing'], pathOf('session-librdkafka.coordinator'), 200);
-  t.regex(page, /removed by 14:29:34 at the latest/);
+  t.regex(page, /removed before 14:29:34/);
   const silences = tableOf(page, 'Last requests of the members').map((row) => row['longest heartbeat gap']);
   t.true(silences.includes('12.5 s (14:29:21 to 14:29:34)'), silences.join());
 });

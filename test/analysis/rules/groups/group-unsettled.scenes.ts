@@ -19,6 +19,7 @@ const stopsHeartbeatsAt = (at: number) => [
 /** A member that is silent from second 2 until `at`, and then gets UNKNOWN_MEMBER_ID. */
 const removed = (id: string, port: number, at: number) =>
   connectionOnPort(id, port, join(1, 1, id), sync(2, id, [port]), heartbeat(at, id, 25));
+const refusedTwice = (at: number) => connectionOnPort('a', 0, heartbeat(10, 'a', 25), heartbeat(at, 'a', 25), join(at + 1, 3, 'b'));
 const staying = connectionOnPort(
   'b',
   1,
@@ -135,6 +136,15 @@ export const scenes: readonly Scene[] = [
     trigger: [leavesEachMinute(300_000)],
     script: /left and rejoined twice\. Group "billing" rebalanced 3 times in 2 min\.$/,
     nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'a gap after the first refusal only suggests why the member was removed; not a gap shorter than the session timeout',
+    trigger: [refusedTwice(60)],
+    script:
+      /^problem: A removed member .* no heartbeat for 50 s \(session timeout 45 s\) \| .* had already been removed, .* before and after this gap\..* Probably an earlier gap/,
+    also: ['request-refused'],
+    nearMiss: [refusedTwice(30)],
   },
   {
     code: 'group-unsettled',

@@ -37,6 +37,13 @@ export const scenes: readonly Scene[] = [
   },
   {
     code: 'rebalance-slow',
+    about: 'of two slow rebalances, the longest is described',
+    trigger: [newcomer(10), connectionOnPort('later', 2, { ...join(100, 5, 'c'), takes: 12 })],
+    script: /waited 12 s .* The group had 2 slow rebalances, and the times shown are those of the longest\./,
+    nearMiss: [newcomer(1), connectionOnPort('later', 2, { ...join(100, 5, 'c'), takes: 1 })],
+  },
+  {
+    code: 'rebalance-slow',
     about: 'a busy member rejoins late; not a static member that restarts later',
     trigger: [connectionOnPort('busy', 0, heartbeat(6, 'a', 27), rejoin(65, 'a', { b: 'orders', a: 'orders' })), newcomer(60.001)],
     script: /^problem: .* for a slow member \| Group "billing" waited (60 s|1 min) in a rebalance for client "busy" to rejoin\.$/,

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { pageOf, tableOf } from '../../describe/page.ts';
 import { findingsIn } from '../scene.ts';
 
 /** The findings of one code in each recording of test/data/findings, as `severity: text`. The README there says what happened. */
@@ -9,7 +10,7 @@ const cases: [recording: string, code: string, expected: RegExp][] = [
   [
     'handler-outlasts-the-session',
     'group-unsettled',
-    /^problem: Client "transcoder" .* for 36 s\. The session timeout is 30 s\..* UNKNOWN_MEMBER_ID\..*$/,
+    /^problem: Client "transcoder" .* for 36 s\. The session timeout is 30 s\..* UNKNOWN_MEMBER_ID before and after this gap\..*$/,
   ],
   [
     'batch-outlasts-the-poll-interval',
@@ -50,3 +51,11 @@ for (const [recording, code, expected] of cases) {
     t.regex(findings.map(({ severity, text }) => `${severity}: ${text}`).join('\n'), expected);
   });
 }
+
+test("a group's page says that a member was removed before its heartbeat gap", async (t) => {
+  const page = await pageOf(['--group', 'transcoders'], 'test/data/findings/handler-outlasts-the-session.pcap.gz', 200);
+  t.regex(page, /A removed member of group "transcoders" sent no heartbeat for 36 s \(session timeout 30 s\)/);
+  t.like(tableOf(page, 'Members'), [{ 'at the end': 'removed before 13:29:05' }]);
+  t.like(tableOf(page, 'Last requests of the members'), [{ heartbeat: '13:29:41 (refused)' }]);
+  t.regex(page, /Client "transcoder" had been removed before this gap, probably after an earlier gap like it\./);
+});

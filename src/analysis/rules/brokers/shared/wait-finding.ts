@@ -1,17 +1,15 @@
-import { isNonEmpty, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
-import { literal, message } from '../../../../contract/message.ts';
-import { spanOf } from '../../../../request/instants.ts';
+import { isNonEmpty, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { message } from '../../../../contract/message.ts';
+import { isAfter, spanOf } from '../../../../request/instants.ts';
 import { Server } from '../../../../request/server.ts';
-import { TIMEOUT_MILLIS } from '../../../../request/timings.ts';
-import { sentBy } from '../../../findings/rule.ts';
+import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../../request/timings.ts';
+import { type Subject, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
-import { waitsByCause } from '../../../inference/brokers/outages.ts';
+import { outageAt, waitsByCause } from '../../../inference/brokers/outages.ts';
 import { type Wait, waitsByFault } from '../../../inference/brokers/waits.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
 
-/** A title names at most this many brokers. If there are more, it gives their number. */
-const TITLE_BROKERS = 2;
 /** With more client ids, their hosts would make a sentence too long. */
 const CLIENTS_WITH_HOSTS = 2;
 
@@ -24,23 +22,22 @@ export function describeWaits(model: Model, group: NonEmpty<Wait>) {
   const millis = maxOf(group, (wait) => wait.millis);
   const apis = say.list(unique(requests, ({ apiKey }) => apiKey).map(say.api));
   const isOne = group.length === 1;
+  const queued = sumOf(group, (wait) => wait.queued);
   const ids = unique(clients, ({ id }) => id);
   const senders = ids.length > CLIENTS_WITH_HOSTS ? say.clientIds(clients) : say.clients(clients);
   const words = {
     /** `3 Produce requests of client "shop"` */
     requests: message`${isOne ? 'one' : say.number(group.length)} ${apis} ${say.plural(group.length, 'request')} of ${senders}`,
-    /** `3 responses to Produce` */
-    responses: message`${say.pluralize(group.length, 'response')} to ${apis}`,
-    were: literal(isOne ? 'was' : 'were'),
+    apis,
     clients: senders,
     /** The brokers with their addresses. */
     listeners: say.list(servers.map((server) => say.listener(model, server))),
-    /** `10 s`; `up to 10 s` for several waits. */
-    duration: message`${isOne ? '' : 'up to '}${say.duration(millis)}`,
-    titleBrokers: brokers.length > TITLE_BROKERS ? say.pluralize(brokers.length, 'broker') : say.brokers(brokers),
+    /** `10 s`; `up to 10 s` for several waits. Like the latency in tables, it includes the time behind earlier requests. */
+    duration: message`${isOne && queued === 0 ? '' : 'up to '}${say.duration(maxOf(group, (wait) => wait.clientMillis))}`,
+    titleBrokers: brokers.length > 1 ? say.pluralize(brokers.length, 'broker') : say.brokers(brokers),
     titleClients: say.clientOrCount(clients),
   };
-  const effect = message`${isOne ? 'one ' : ''}${apis} ${say.plural(group.length, 'request')} of ${words.clients} waited ${words.duration}`;
+  const effect = message`${isOne && queued === 0 ? 'one ' : ''}${apis} ${say.plural(group.length + queued, 'request')} of ${words.clients} waited ${words.duration}`;
   const harm = millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: clients.length, millis, effect } as const) : null;
   // The evidence is restricted to a server only if all waits were there.
   const server = servers.length === 1 ? servers[0] : undefined;
@@ -53,7 +50,7 @@ export function describeWaits(model: Model, group: NonEmpty<Wait>) {
     evidence: { view: 'lines', server, ...selection } as const,
     harm,
   };
-  return { words, fields };
+  return { words, queued, fields };
 }
 
 /** Describes the waits that got no response within TIMEOUT_MILLIS, grouped by outage, network fault or server. */
@@ -64,7 +61,13 @@ export function* unansweredWaits(model: Model, test: (wait: Wait) => boolean) {
     const { words, fields } = describeWaits(model, group);
     // A server is not an event, so only a fault that it had during the waits explains them.
     const end = instantAt(maxOf(group, ({ request, millis }) => secondsOf(request.sentAt) + millis / 1000));
-    const link = cause instanceof Server ? { subjects: [cause], beganBy: end } : { explainedBy: [cause] };
+    const link = cause instanceof Server ? { subjects: suspectsOf(model, group[0]), beganBy: end } : { explainedBy: [cause] };
     yield { cause, server: group[0].request.server, words, fields: { ...fields, ...link } };
   }
+}
+
+/** Errors may follow an outage for a while, but an outage doesn't hold up a request that was sent after the broker was back. */
+function suspectsOf(model: Model, { request: { server, sentAt }, broker }: Wait): Subject[] {
+  const back = outageAt(model, server, sentAt, ({ servers }) => servers.includes(server), RECOVERY_MILLIS)?.back;
+  return back && isAfter(sentAt, back) ? [broker] : [server, broker];
 }

@@ -48,22 +48,29 @@ export function describeRemovals(model: Model, membership: Membership, removals:
   const { clients, errors } = fields.about;
 
   const silence = message`${removals.length > 1 ? 'up to ' : ''}${say.duration(millis)}`;
+  const silent = message`sent neither a heartbeat nor a commit for ${silence}`;
+  const who = message`${say.clients(clients)} of ${say.group(group)}`;
+  const refusal = say.list(errors.map(say.error));
   const limit = timeout && say.duration(timeout.millis);
   const pollMillis = removals.map((each) => pollIntervalCausingRemoval(model, each)).find((each) => each !== null);
-  const title = titleOfRemovals(group, removals.length, longest, pollMillis);
+  const wasAlreadyRemoved = removals.every((each) => each.wasAlreadyRemoved);
+  const title = titleOfRemovals(group, removals.length, longest, pollMillis, wasAlreadyRemoved);
   const blockedMillis = sumOf(removals, (each) => (each.member.assignment?.partitions === 0 ? 0 : each.millis));
   return {
     title,
     text: [
-      message`${say.clients(clients)} of ${say.group(group)} sent neither a heartbeat nor a commit for ${silence}`,
+      wasAlreadyRemoved ? message`${who} had already been removed, and then ${silent}` : message`${who} ${silent}`,
       limit
         ? message`${timeout.isOwn ? 'the session timeout is' : 'another member has a session timeout of'} ${limit}`
         : message`the capture does not show the session timeout`,
       errors.length > 0
-        ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.list(errors.map(say.error))}`
+        ? wasAlreadyRemoved
+          ? message`the coordinator responded with ${refusal} before and after this gap`
+          : message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${refusal}`
         : message`the consumer then joined as a new member`,
       errors.length > 0 && successorOf(model, member) !== undefined && message`the same process then joined again as a new member`,
-      member.end?.request === member.request &&
+      !wasAlreadyRemoved &&
+        member.end?.request === member.request &&
         message`the member's first request in the capture already got this error, so the fault began earlier`,
       pollMillis !== undefined &&
         message`the heartbeats stopped about ${say.duration(pollMillis)} after the consumer got records or partitions, and that time matches its max.poll.interval.ms`,
@@ -72,17 +79,27 @@ export function describeRemovals(model: Model, membership: Membership, removals:
     probableCause:
       pollMillis !== undefined
         ? message`the application did not poll in time`
-        : !limit && message`the silence exceeded the session timeout`,
+        : wasAlreadyRemoved
+          ? message`an earlier gap like this one made the session expire`
+          : !limit && message`the silence exceeded the session timeout`,
     action: pollMillis === undefined ? SESSION_ACTION : POLL_ACTION,
     ...fields,
     harm: blockedMillis > 0 ? { kind: 'blocked', clients: clients.length, millis: blockedMillis / clients.length, effect: title } : null,
   };
 }
 
-function titleOfRemovals(group: Group, count: number, { millis, timeout }: Removal, pollMillis: number | undefined): Message {
+function titleOfRemovals(
+  group: Group,
+  count: number,
+  { millis, timeout }: Removal,
+  pollMillis: number | undefined,
+  wasAlreadyRemoved: boolean,
+): Message {
   const often = count > 1 ? message` ${say.times(count)}` : '';
   if (pollMillis !== undefined)
     return message`heartbeats in ${say.group(group)} stopped at max.poll.interval.ms (${say.duration(pollMillis)}), and the session expired${often}`;
+  if (wasAlreadyRemoved)
+    return message`a removed member of ${say.group(group)} sent no heartbeat for ${say.duration(millis)}${timeout ? message` (session timeout ${say.duration(timeout.millis)})` : ''}`;
   if (timeout !== null)
     return message`session timeout (${say.duration(timeout.millis)}) expired${often} in ${say.group(group)}: no heartbeat for ${say.duration(millis)}`;
   const sessions = count === 1 ? 'a session' : say.pluralize(count, 'session');
@@ -143,13 +160,9 @@ function waitSentence(timeouts: readonly PollTimeout[]): Message | null {
   const shortest = shown.reduce((least, { millis }) => Math.min(least, millis), Number.POSITIVE_INFINITY);
   const longest = maxOf(shown, ({ millis }) => millis);
   const time = message`${longest > 1.05 * shortest ? message`${say.duration(shortest)} to ` : ''}${say.duration(longest)}`;
-  const often =
-    shown.length < timeouts.length
-      ? message`in ${shown.length} of the ${timeouts.length} cases, `
-      : timeouts.length > 1
-        ? 'each time '
-        : '';
-  return message`${often}the consumer left ${time} after ${literal(waitStarts[shown[0].since])}`;
+  const left = message`the consumer left ${time} after ${literal(waitStarts[shown[0].since])}`;
+  if (shown.length < timeouts.length) return message`${left} (seen ${say.times(shown.length)})`;
+  return timeouts.length > 1 ? message`each time ${left}` : left;
 }
 
 const failuresByGroup = memoized((model) => groupBy(failuresOf(model), ({ group }) => group));
