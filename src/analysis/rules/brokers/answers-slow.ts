@@ -83,14 +83,12 @@ const isLate = ({ outcome }: Wait) => outcome === 'late';
 function describeLate(model: Model, group: NonEmpty<Wait>) {
   const { words, queued, fields } = describeWaits(model, group);
   const were = (count: number) => literal(count === 1 ? 'was' : 'were');
-  const hasQueued = queued > 0 || maxOf(group, (wait) => wait.clientMillis) >= maxOf(group, (wait) => wait.millis) + MIN_QUEUED_MILLIS;
+  const hasQueued = maxOf(group, (wait) => wait.clientMillis) >= maxOf(group, (wait) => wait.millis) + MIN_QUEUED_MILLIS;
   const text = (where: Message): Sentences => {
     const slow = message`${say.pluralize(group.length, 'response')} to ${words.apis} ${where} ${were(group.length)} slow`;
-    if (!hasQueued) return [message`${slow}, with a delay of ${words.duration}`];
-    return [
-      queued > 0 ? message`${slow}, and ${say.pluralize(queued, 'other')} had to wait behind ${group.length === 1 ? 'it' : 'them'}` : slow,
-      message`the delay was ${words.duration}, including the wait behind earlier requests on the same connection`,
-    ];
+    const behind = message`${say.pluralize(queued, 'other')} waited behind ${group.length === 1 ? 'it' : 'them'}`;
+    if (queued > 0) return [message`${slow}, and ${behind}`, message`the delay was ${words.duration}`];
+    return [message`${slow}, with a delay of ${words.duration}`, hasQueued && message`this includes a wait behind earlier requests`];
   };
   const responses = say.pluralize(group.length + queued, 'response');
   return { words, fields, text, responses, wereDelayed: message`${were(group.length + queued)} delayed by ${words.duration}` };

@@ -62,7 +62,7 @@ export const leaderChanged: Rule = {
     for (const group of groupByFields(offlineFromTheStart(model), ({ partition }) => [partition.topic.clusterId])) {
       const replicas = [...new Set(group.flatMap((each) => each.replicas))];
       const partitions = unique(group, ({ partition }) => partition);
-      const where = message`${partitions.length === 1 ? 'it has' : 'they have'} ${replicas.length === 1 ? 'no replica except' : 'replicas'} on ${say.brokers(replicas)}`;
+      const where = message`${partitions.length === 1 ? 'it has' : replicas.length === 1 ? 'each has' : 'they have'} ${replicas.length === 1 ? 'its only replica' : 'replicas'} on ${say.brokers(replicas)}`;
       const unlisted = replicas.filter((broker) => isNeverListed(model, broker));
       const absence =
         unlisted.length > 0 &&

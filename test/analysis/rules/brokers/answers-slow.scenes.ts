@@ -27,8 +27,14 @@ export const scenes: readonly Scene[] = [
     trigger: [connectionFrom('shop', [write(1, 6), write(2, 5.5), write(3, 10), write(4, 9.1), write(12.9, 0.3)])],
     script:
       'notice: 4 responses from broker 10.0.0.1:9092 were delayed by up to 10 s | 2 responses to Produce from broker 10.0.0.1:9092 were slow, ' +
-      'and 2 others had to wait behind them. The delay was up to 10 s, including the wait behind earlier requests on the same connection. ' +
-      'This affected client "shop".',
+      'and 2 others waited behind them. The delay was up to 10 s. This affected client "shop".',
     nearMiss: [connectionFrom('shop', [{ ...poll(1, 10_000), takes: 10 }, ...[2, 3, 4, 5, 6].map((at) => write(at, 11 + at / 100 - at))])],
+  },
+  {
+    code: 'answers-slow',
+    about: 'a delay that began behind a long poll is not all blamed on the slow response',
+    trigger: [connectionFrom('shop', [{ ...poll(1, 3000), takes: 3 }, write(2, 8)])],
+    script: /delayed by 8 s \| .* was slow, with a delay of 8 s\. This includes a wait behind earlier requests\./,
+    nearMiss: [connectionFrom('shop', [{ ...poll(1, 7500), takes: 7.5 }, write(2, 7)])],
   },
 ];
