@@ -1,5 +1,5 @@
 import test from 'ava';
-import { MAX_NETWORK_EVENTS, MAX_PATHS } from '../../../src/limits.ts';
+import { MAX_NETWORK_EVENTS, MAX_PATHS, MAX_PAUSES } from '../../../src/limits.ts';
 import { PacketDecoder } from '../../../src/pipeline/net/packet-decoder.ts';
 import { TcpAnalyzer } from '../../../src/pipeline/tcp/analyzer/tcp-analyzer.ts';
 import { Reassembler, type ReassemblerLimits } from '../../../src/pipeline/tcp/reassembler.ts';
@@ -41,6 +41,12 @@ test('beyond MAX_NETWORK_EVENTS, the shortest stalls are dropped and reported', 
     ...repeated(MAX_NETWORK_EVENTS + 1, 4000, (at) => [`${at + 8000} < 0 win=0`, `${at + 8001} < 9 win=0`]),
   ]);
   t.deepEqual([Math.round(analyzer.stalls()[0]?.millis ?? 0), reported], [8001, [MAX_NETWORK_EVENTS / 4]]);
+});
+
+test('beyond MAX_PAUSES, the shortest pauses of the capture are dropped', (t) => {
+  const { analyzer } = read(['0 > 0', ...repeated(MAX_PAUSES + 1, 4000, (at) => [`${at + 8000} > 0`])]);
+  const [[from, to] = [0, 0], ...others] = analyzer.pauses();
+  t.deepEqual([Math.round(to - from), others.length], [8, (MAX_PAUSES * 3) / 4]);
 });
 
 test('an evicted connection keeps its analysis, whichever side resumes it', (t) => {
