@@ -12,17 +12,17 @@ const TESTED_NODES = [20, 22, 24, 26];
  */
 const SMALL_YOUNG_GENERATION = '--semi-space-growth-factor=1';
 /**
- * The young generation keeps the size that it reached while the program was loaded: 8 MiB from Node 24 on, but 4 or 8 by chance on Node 20.
- * With 4, collections make `summary` 5 % slower.
+ * The young generation keeps the size that it reached while the program was loaded, which on Node 20 is 4 or 8 MiB by chance. With 8,
+ * collections make `summary` of many small requests 3 % slower than with 16, and with 4 another 5 %.
  */
-const YOUNG_GENERATION_BYTES = 8 * 1024 * 1024;
+const YOUNG_GENERATION_BYTES = 16 * 1024 * 1024;
 const FILLER_BYTES = 64 * 1024;
 /**
  * How much the heap may grow between two full collections: up to `bytes`, but by at least `minPercent` and at most `maxPercent` of its size.
- * V8's default is up to 300 %, which is too much for a large heap. With `minPercent` alone, a small heap is collected so often that this takes
+ * V8's default is up to 300 % at any size, which is too much for a large heap. With `minPercent` alone, a small heap is collected so often that this takes
  * a fifth of the CPU time.
  */
-const HEAP_GROWTH = { bytes: 120 * 1024 * 1024, minPercent: 10, maxPercent: 100 };
+const HEAP_GROWTH = { bytes: 120 * 1024 * 1024, minPercent: 10, maxPercent: 300 };
 const HEAP_CHECK_MILLIS = 200;
 /** Collecting a small young generation is too quick to benefit from helper threads, which also take memory. */
 const SERIAL_SCAVENGE = '--no-parallel-scavenge';
@@ -40,13 +40,21 @@ const COMPILER = [
   // Don't compile the first iteration of each loop separately.
   '--no-turbo-loop-peeling',
 ];
+/**
+ * How much bytecode a function runs between two checks for optimization on Node 20 (the default is 67,584). Code that reads packets stays hot,
+ * so it is optimized sooner. Most code that runs afterwards has finished by the time it is compiled.
+ */
+const INTERRUPT_BUDGETS = { reading: 40_000, answering: 400_000 };
 /** Later versions of Node have other thresholds, and reject these flags. */
 const COMPILER_OF_NODE_20 = [
-  // Optimize hot functions sooner (the default is 67,584).
-  '--interrupt-budget=40000',
+  `--interrupt-budget=${INTERRUPT_BUDGETS.reading}`,
+  // Collect type feedback sooner (the default is 8), so that the optimized code has seen more of the rare branches.
+  '--interrupt-budget-factor-for-feedback-allocation=1',
   // Don't optimize short functions even sooner, since most of them get inlined.
   '--max-bytecode-size-for-early-opt=0',
 ];
+
+let hasPhases = false;
 
 /**
  * To be called once, before the command runs: Node warns against changing most flags later. `keepsModel` is true for the analysing commands, such
@@ -58,10 +66,16 @@ export function setV8Flags({ keepsModel }: Command, hasApiOption: boolean): void
   const isNode20 = major === 20;
   const compiler = isNode20 ? [...COMPILER, ...COMPILER_OF_NODE_20] : COMPILER;
   if (keepsModel) limitHeapGrowth();
-  if (keepsModel && isNode20) setTimeout(growYoungGeneration, HEAP_CHECK_MILLIS).unref();
+  hasPhases = keepsModel && isNode20;
+  if (hasPhases) setTimeout(growYoungGeneration, HEAP_CHECK_MILLIS).unref();
   if (keepsModel || !isNode20) set(SMALL_YOUNG_GENERATION, SERIAL_SCAVENGE, ...compiler);
   // Setting any flag adds about 10 ms to the start, which a run that decodes only DescribeConfigs is often too short to win back.
   else if (hasApiOption) set(...compiler);
+}
+
+/** Does nothing without {@link setV8Flags}. This flag is safe to change at any time: V8 reads it anew in `TieringManager::InterruptBudgetFor`. */
+export function setV8Phase(phase: keyof typeof INTERRUPT_BUDGETS): void {
+  if (hasPhases) set(`--interrupt-budget=${INTERRUPT_BUDGETS[phase]}`);
 }
 
 /**
