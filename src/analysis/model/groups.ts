@@ -8,7 +8,7 @@ import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { senderTextLength } from './clients.ts';
 import type { Fetchers } from './fetchers.ts';
-import { Member, type Status } from './members.ts';
+import { AUTO_COMMIT_MILLIS, Member, type Status } from './members.ts';
 import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { Topics } from './topics.ts';
@@ -17,6 +17,8 @@ import type { Topics } from './topics.ts';
 const REASON_LENGTH = 255;
 /** The most statuses kept for a member. A coordinator sends only one about topics, and few others. */
 const KEPT_STATUSES = 3;
+/** The most coordinator gaps kept for a member. Beyond that the oldest two are joined, so that more of the lag counts as unknown. */
+const KEPT_GAPS = 4;
 
 /** The part of a Streams topology from which tasks are made: task 2 reads partition 2 of each of its sources (KIP-1071). */
 export interface Subtopology {
@@ -98,7 +100,7 @@ export class Groups extends PerClusterStore {
       this.#byEndpoint.delete(member.lastRequest.endpoint);
     }
     if (hasMoved || known === undefined) this.#byEndpoint.set(request.endpoint, member);
-    if (member.hasLostCoordinator) noteAbsence(member, request);
+    if (member.hasLostCoordinator) noteCoordinatorGap(member, request);
     member.hasLostCoordinator = false;
     member.generation = Math.max(member.generation, generation);
     noteSilence(member, request);
@@ -250,10 +252,13 @@ function noteSilence(member: Member, { sentAt: last }: RequestInfo): void {
     member.silence = { first: lastRequest.answeredAt, last };
 }
 
-function noteAbsence(member: Member, { sentAt: last }: RequestInfo): void {
-  const { absence, lastRequest } = member;
-  if (elapsed(lastRequest.answeredAt, last) > (absence === null ? 0 : elapsed(absence.first, absence.last)))
-    member.absence = { first: lastRequest.answeredAt, last };
+function noteCoordinatorGap(member: Member, { sentAt: last }: RequestInfo): void {
+  const first = member.lastRequest.answeredAt;
+  if (!(elapsed(first, last) > AUTO_COMMIT_MILLIS)) return;
+  const gaps = [...member.coordinatorGaps, { first, last }];
+  const [oldest, next] = gaps;
+  if (oldest && next && gaps.length > KEPT_GAPS) gaps.splice(0, 2, { first: oldest.first, last: next.last });
+  member.coordinatorGaps = gaps;
 }
 
 function memberKey(groupId: string, memberId: string): string {

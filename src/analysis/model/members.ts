@@ -6,9 +6,11 @@ import type { RequestInfo } from '../../request/request-info.ts';
 const SESSION_TIMEOUT_MILLIS = 45_000;
 /** The default of `max.poll.interval.ms`. */
 export const POLL_INTERVAL_MILLIS = 300_000;
+/** The default of `auto.commit.interval.ms`. */
+export const AUTO_COMMIT_MILLIS = 5000;
 /** `heartbeat.interval.ms` should be at most a third of the session timeout (`ConsumerConfig`). */
 export const HEARTBEATS_PER_SESSION = 3;
-const NO_STATUSES: readonly Status[] = [];
+const NONE: readonly never[] = [];
 
 /** What the coordinator of a Streams group reports in place of an error (KIP-1071). */
 export interface Status {
@@ -55,8 +57,8 @@ export class Member {
   silence: Span | null = null;
   /** Its latest response was NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE. */
   hasLostCoordinator = false;
-  /** The longest time from such a response to its next request. It may have used another coordinator meanwhile. */
-  absence: Span | null = null;
+  /** The times from such a response to its next request that were long enough to commit at another coordinator, oldest first. */
+  coordinatorGaps: readonly Span[] = NONE;
   /** When its coordinator last closed its connection. */
   disconnectedAt: PacketPosition | null = null;
   /** When it learned that another member had taken its instance id. */
@@ -68,7 +70,7 @@ export class Member {
   /** One of its assignments in the capture was not empty. */
   hadPartitions = false;
   /** The statuses in its latest heartbeat response. */
-  statuses: readonly Status[] = NO_STATUSES;
+  statuses: readonly Status[] = NONE;
   /** How the membership ended: the member left, or learned that the coordinator had removed it. Null while it lasts. */
   end: { readonly how: 'left' | 'removed'; readonly request: RequestInfo; readonly reason: string | null } | null = null;
   /** The latest Fetch response with records that its client had got when the coordinator last accepted a request of the member. */

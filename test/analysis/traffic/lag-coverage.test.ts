@@ -2,7 +2,7 @@ import test from 'ava';
 import { summary, traffic } from '../../../src/index.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { commitsAll, consumerConnection, everySecond, keepsUp, writes } from '../consumer-lab.ts';
+import { commits, commitsAll, consumerConnection, everySecond, keepsUp, writes } from '../consumer-lab.ts';
 import { changed, connectionOnPort, heartbeat, join, leave, offsetFetch, sync } from '../group-lab.ts';
 import { captureOf, type ScriptedConnection, type ScriptedExchange, timeAt } from '../lab.ts';
 
@@ -24,6 +24,8 @@ const asStatic = (scripted: ScriptedExchange) => changed(scripted, { groupInstan
 const worksAlone = works.map((scripted) => changed(scripted, { memberId: '', generationIdOrMemberEpoch: -1 }));
 const fetches = (until: number) => everySecond(until - 9, (n) => keepsUp(n + 10));
 const closed = (closedBy: 'client' | 'server', closedAt: number) => ({ ...consumerConnection(works, beats(20)), closedBy, closedAt });
+const away = (from: number, to: number) => [fails(NOT_COORDINATOR, from), heartbeat(to)];
+const commitsAgain = (at: number) => commits(at, 100);
 const rejoins = (...partitions: number[]) => [
   changed(join(20, 2), { memberId: 'member-1' }),
   changed(sync(20.5, 'member-1', partitions), { generationId: 2 }),
@@ -46,6 +48,22 @@ const cases: Record<string, [connections: ScriptedConnection[], until: number | 
   'a member that comes back from another coordinator': [
     [remoteWriter, consumerConnection(works, fails(NOT_COORDINATOR), heartbeat(98.5))],
     20.5,
+  ],
+  'a member that commits between a long and a short time at another coordinator': [
+    [remoteWriter, consumerConnection(works, away(20.5, 60), commitsAgain(61), away(80.5, 98))],
+    80.5,
+  ],
+  'a member that commits nothing between a short and a long time at another coordinator': [
+    [remoteWriter, consumerConnection(works, away(20.5, 30), away(40.5, 98))],
+    20.5,
+  ],
+  'a member that is at another coordinator more often than is kept': [
+    [remoteWriter, consumerConnection(works, ...[20.5, 30, 40, 50, 60, 70, 80].map((at) => away(at, at + 8)))],
+    20.5,
+  ],
+  'a member that commits after its time at another coordinator': [
+    [remoteWriter, consumerConnection(works, away(20.5, 60), commitsAgain(61), heartbeat(98))],
+    null,
   ],
   'a member that finds its coordinator again at once': [
     [remoteWriter, consumerConnection(works, fails(NOT_COORDINATOR, 9.9), beats(90))],

@@ -2,21 +2,12 @@ import { groupBy, lastWhere, maxOf, type NonEmpty } from '../../../base/collecti
 import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, firstUncommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
 import type { FetchPosition } from '../../entities/positions.ts';
-import type { Member } from '../../model/members.ts';
+import { AUTO_COMMIT_MILLIS, type Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { confirmedUntil } from './commit-coverage.ts';
-import {
-  AUTO_COMMIT_MILLIS,
-  lengthOf,
-  longestWait,
-  middleOf,
-  movedAt,
-  type Span,
-  STALL_FACTOR,
-  showsUsualInterval,
-} from './commit-rhythm.ts';
+import { lengthOf, longestWait, middleOf, movedAt, type Span, STALL_FACTOR, showsUsualInterval } from './commit-rhythm.ts';
 import { MIN_RECORDS } from './commit-stalls.ts';
 import { MAX_UNSEEN_MARKERS, ownerOf } from './consumers.ts';
 import { positionsOfGroup } from './partition-consumers.ts';

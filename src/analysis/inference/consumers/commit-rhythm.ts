@@ -3,8 +3,6 @@ import type { Point } from '../../model/series.ts';
 
 // Estimates how often a consumer usually commits. Times are seconds since 1970, as in the model's time series.
 
-/** The default of `auto.commit.interval.ms`. */
-export const AUTO_COMMIT_MILLIS = 5000;
 /** The number of commit intervals that are needed to know the usual interval. */
 export const MIN_INTERVALS = 3;
 /** A stall lasts more than this multiple of the longest other interval. */

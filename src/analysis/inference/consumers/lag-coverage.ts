@@ -5,11 +5,10 @@ import { topicsOfMember } from '../../entities/assignments.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
 import { type CommittedOffset, lagSums } from '../../entities/offsets.ts';
 import { flowsOf } from '../../entities/topics.ts';
-import { HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
+import { AUTO_COMMIT_MILLIS, HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { isCapturedAtCoordinator } from './commit-coverage.ts';
-import { AUTO_COMMIT_MILLIS } from './commit-rhythm.ts';
 import { ownerOf } from './consumers.ts';
 
 // Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. This uses only Kafka
@@ -56,10 +55,9 @@ export function knownLagSums(model: Model, lags: readonly CommittedOffset[], end
 
 function commitsVisibleUntil(model: Model, lag: CommittedOffset, end: number): number {
   const member = ownerOf(model, lag) ?? possibleOwner(model, lag);
-  const absence = member?.absence;
   // Until the offset is seen again, the capture lacks what the member committed elsewhere.
-  if (absence && elapsed(absence.first, absence.last) > AUTO_COMMIT_MILLIS && secondsOf(absence.last) > secondsAt(lag.committed.seen))
-    return secondsOf(absence.first);
+  const gap = member?.coordinatorGaps.find(({ last }) => secondsOf(last) > secondsAt(lag.committed.seen));
+  if (gap !== undefined) return secondsOf(gap.first);
   if (member?.hasLostCoordinator) return secondsOf(member.lastRequest.answeredAt);
   if (isCapturedAtCoordinator(model, lag)) return end;
   if (member !== null) return memberVisibleUntil(member, end);
