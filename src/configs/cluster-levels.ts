@@ -132,7 +132,9 @@ export class ClusterLevels {
     for (const brokers of isOneBroker(resource) ? [[resource.name]] : [preferred, this.#brokerNames, [CONTROLLER]]) {
       const usable = brokers.filter((broker) => broker !== CONTROLLER || mayStandIn);
       const values = usable.flatMap((broker) => this.#inheritedAt(resource, key, broker, isPast, prefersNew) ?? []);
-      if (values.length > 0) return values;
+      // A broker describes its `log.retention.ms` as null if a key in another unit gives the value, which is then unknown.
+      const known = hasUnits(brokerKey) ? values.filter(({ value }) => value !== null) : values;
+      if (values.length > 0) return known.length > 0 ? known : values;
     }
     const ofAll =
       mayStandIn && resource.type !== BROKER ? this.level(brokerKey, DYNAMIC_DEFAULT_BROKER_CONFIG, '').at(isPast, prefersNew) : UNSET;

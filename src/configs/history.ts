@@ -13,6 +13,7 @@ import { isSameValue } from '../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../protocol/schema/enums.ts';
 import { compareTimes, elapsed, inOrder, isAfter } from '../request/instants.ts';
 import type { Server } from '../request/server.ts';
+import { PROPAGATION_MILLIS } from '../request/timings.ts';
 import type { Topology } from '../request/topology.ts';
 import { ClusterLevels } from './cluster-levels.ts';
 import { type Cause, type ConfigChange, type ConfigResource, LOOK_BACK, MAX_LAG_MILLIS, mayHaveEffect } from './facts.ts';
@@ -113,14 +114,26 @@ export class ConfigHistory {
     const changes = this.changesOf(resource, key, server);
     const end = countWhile(changes, (change) => !isAfter(orderOf(change), notAfter));
     const { name } = this.servers.of(server);
-    const recent = changes
+    const candidates = changes
       .slice(Math.max(0, end - LOOK_BACK), end)
       .filter((change) => (mayHaveEffect(change) || change.isSecret) && (change.broker ?? name) === name)
       .filter((change) => !(elapsed(change.notAfter, notBefore) > MAX_LAG_MILLIS));
+    // A change that the server had time to apply has replaced all earlier ones.
+    const isApplied = (change: ConfigChange) =>
+      !isAfter(change.notAfter, notBefore) && elapsed(change.notAfter, notAfter) >= PROPAGATION_MILLIS;
+    const recent = candidates.slice(Math.max(0, candidates.findLastIndex(isApplied)));
     const gives = ({ to: state, by }: ConfigChange) =>
       by !== null && state.isSet === false ? !to.isSet : isSameInEffect(isPlaceholder(to.value) ? { ...state, value: null } : state, to);
-    const last = recent.findLast(gives);
     const isDuring = ({ notAfter }: ConfigChange) => !isAfter(notBefore, notAfter);
+    // A request that may only have repeated the value yields to the one before it. Each write of a secret counts.
+    const mayRepeat = ({ effect, isSecret, previous }: ConfigChange) =>
+      effect === 'unknown' &&
+      !isSecret &&
+      previous?.effect === 'changed' &&
+      recent.includes(previous) &&
+      isDuring(previous) &&
+      gives(previous);
+    const last = recent.findLast((change) => gives(change) && !mayRepeat(change));
     const own = last?.inherited.length ? recent.findLast((change) => change.by !== null && isDuring(change) && gives(change)) : last;
     const by = own?.by && own.edit && isAccepted(own.by) ? [{ write: own.by, edit: own.edit }] : [];
     return { by, inherited: last?.inherited.filter(({ write }) => isAccepted(write)) ?? [] };

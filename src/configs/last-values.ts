@@ -18,7 +18,7 @@ import {
   mayHaveEffect,
   type ResourceDescription,
 } from './facts.ts';
-import { effectiveFrom, eventsBetween, justAfter, type Moment, THE_START } from './level.ts';
+import { effectiveFrom, eventsBetween, justAfter, justBefore, type Moment, THE_START } from './level.ts';
 import { mayFollowAncestor } from './loggers.ts';
 import { isSecretEntry } from './secret-classifier.ts';
 import { CONTROLLER } from './shown-levels.ts';
@@ -79,7 +79,8 @@ export function lastConfigsOf(
         ? withParentChanges(resource, known, levels, isPast)
         : known;
     const last = creation && inherited.broker === CONTROLLER ? withDefaultOfBrokers(creation, inherited, levels, isPast) : inherited;
-    const isInDoubt = unanswered.some((write) => mayReplace(write, last)) || mayFollowAncestor(resource, last, isPast);
+    const isOpen = (write: ConfigWrite) => mayReplace(write, last) && !isSettledByOthers(write, last.key, levels, isPast);
+    const isInDoubt = unanswered.some(isOpen) || mayFollowAncestor(resource, last, isPast);
     return isInDoubt ? { ...last, isOutdated: true } : last;
   });
 }
@@ -142,14 +143,23 @@ function mayReplace(write: ConfigWrite, last: LastConfig): boolean {
   return isSet ? last.isSet === false || !isSameValue(value, last.value) : last.isSet !== false;
 }
 
+/** Whether the response for another resource has shown a broker's level since a request whose outcome is unknown. */
+function isSettledByOthers({ resource, sentAt }: ConfigWrite, key: string, levels: ClusterLevels, isPast: Moment): boolean {
+  if (resource.type !== BROKER) return false;
+  const level = levels.level(key, ownSource(resource) ?? 0, resource.name);
+  return level.isInDoubt(justAfter(sentAt)) && !level.isInDoubt(isPast);
+}
+
 /** The responses for other resources may show that the level of a broker, or of all brokers, has changed since. */
 function addInferredChanges(resource: ConfigResource, values: Map<string, LastConfig>, levels: ClusterLevels, isPast: Moment): void {
-  for (const key of levels.dynamicKeys) {
+  const written = [...values.values()].flatMap(({ key, broker }) => (broker === null ? key : []));
+  for (const key of new Set([...levels.dynamicKeys, ...written])) {
     const known = values.get(key);
     const level = levels.level(key, ownSource(resource) ?? 0, resource.name);
     const change = level.between(known ? justAfter(known.at) : THE_START, isPast).at(-1);
     const state = level.at(isPast, true);
-    if (known?.broker === null && level.isInDoubt(isPast)) values.set(key, { ...known, isOutdated: true });
+    const isDoubtedSince = known && level.isInDoubt(isPast) && (known.broker === null || !level.isInDoubt(justBefore(known.at)));
+    if (isDoubtedSince) values.set(key, { ...known, isOutdated: true });
     if (change === undefined || state.isSet === null || known?.isSet === null || !(known || state.isSet)) continue;
     const isSecret = known?.isSecret ?? isSecretConfig(BROKER, key);
     values.set(key, {

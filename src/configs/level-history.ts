@@ -1,6 +1,7 @@
 import type { ConfigEffect, ConfigEvidence } from '../contract/rows.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
+import { configKey } from '../protocol/schema/config-keys.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
 import { elapsed, isAfter, leastElapsed } from '../request/instants.ts';
 import type { Server } from '../request/server.ts';
@@ -83,6 +84,16 @@ export class LevelHistory {
 
   get state(): ConfigValue {
     return this.#current?.state ?? UNKNOWN;
+  }
+
+  /** Whether the state is unknown, or may have changed since it was last seen. */
+  get isUncertain(): boolean {
+    return this.#current === null || this.#doubts.at(-1)?.last === null;
+  }
+
+  /** Whether a request without a response may have set an override. */
+  get mayHaveBeenSet(): boolean {
+    return this.#unconfirmed !== null && afterEdit(this.#resource, this.#unconfirmed.edit, UNKNOWN).isSet === true;
   }
 
   finish(): Level {
@@ -188,11 +199,12 @@ export class LevelHistory {
     return latest;
   }
 
-  /** Sets the first known state from an AlterConfigs or CreateTopics request that left this key out. The state before it is unknown. */
+  /** An AlterConfigs or CreateTopics request left out this key, of which no override is known. The state before it stays uncertain. */
   cleared(report: Report, cause: Cause | null): void {
-    if (this.#current !== null) return;
-    [this.#current, this.#unconfirmed, this.#isStated] = [report, cause, true];
-    this.#doubts.push({ first: null, last: report.at });
+    if (this.#current === null) this.#doubts.splice(0, this.#doubts.length, { first: null, last: report.at });
+    else if (this.isUncertain && this.state.isSet === false) this.#endDoubt(report.at);
+    else return;
+    [this.#current, this.#unconfirmed, this.#isStated, this.#deletedAt] = [report, cause, true, null];
   }
 
   /** The state is unknown from here on, and the next response neither confirms nor contradicts the changes so far. */
@@ -212,10 +224,16 @@ export class LevelHistory {
   described(report: Report): boolean {
     if (this.#deletedAt !== null && !this.#showsRecentOverride(report)) this.#describedAfterDeletion(report, this.#deletedAt);
     if (this.#unordered.length > 0 && !this.#settleOrder(report)) return true;
+    const id = report.isOfController ? '' : this.#servers.of(report.server).id;
+    if (report.state.isSet && !this.#views.has(id)) this.#addRecentReset(report.at);
     const latest = this.#changes.at(-1);
     // If no broker has ever listed an accepted value, they may be hiding it. Its absence then doesn't mean that it was deleted.
-    if (report.isAbsent && latest?.to.isSet && latest.shownAt === null) return false;
-    const id = report.isOfController ? '' : this.#servers.of(report.server).id;
+    if (report.isAbsent && latest?.to.isSet && latest.shownAt === null) {
+      // Apache Kafka always lists a replication throttle that is set.
+      const isListed = configKey(this.#resource.type, this.#key)?.update === 'dynamic-only';
+      if (isListed && elapsed(latest.notAfter, report.at) >= PROPAGATION_MILLIS) this.#beginDoubt(report.at);
+      return false;
+    }
     const { report: before = null, applied = this.#forgotten } = this.#views.get(id) ?? {};
     if (latest !== undefined && applied < this.#changes.length && isUndecidable(report, latest) && !this.#isCorroborated(report, latest)) {
       this.#leaveUndecided(report, report.at);
@@ -233,6 +251,16 @@ export class LevelHistory {
     if (isEarlyContradiction && !this.#isCorroborated(report, latest)) this.#leaveUndecided(report, latest.at);
     else if (matches(this.state, report.state)) this.#noteAgreement(report);
     return true;
+  }
+
+  /** An override that is first seen just after AlterConfigs left it out is that of a lagging broker. So that request was a change. */
+  #addRecentReset(at: PacketPosition): void {
+    const cause = this.#unconfirmed;
+    if (cause === null || this.#changes.length > 0 || !isAccepted(cause.write) || operationOf(cause) !== 'RESET') return;
+    if (!(elapsed(cause.write.answeredAt, at) < PROPAGATION_MILLIS)) return;
+    this.#current = null;
+    this.#doubts.length = 0;
+    this.accepted(cause);
   }
 
   /** A report of the last write's result, which another capture's clock puts before that write. It says nothing about the old state. */
@@ -309,7 +337,10 @@ export class LevelHistory {
     if (isBehind && (shown >= 0 || isRepeat || this.#isStale(report, latest, isSettled))) {
       const isUnseen = latest.by !== null && !latest.evidence.includes('described');
       // No broker lags this long. Another resource's response proves the level's state, but not that the request had no effect.
-      if (isUnseen && report.isInferred && elapsed(latest.notAfter, at) > MAX_LAG_MILLIS && !matches(this.state, state)) {
+      const isLate = isUnseen && report.isInferred && elapsed(latest.notAfter, at) > MAX_LAG_MILLIS;
+      // A request without a response explains the old state better than a stuck broker does.
+      const isRequested = isSettled && this.#unconfirmedFor(state, latest.notAfter) !== null;
+      if ((isLate || isRequested) && !matches(this.state, state)) {
         this.#add(this.state, latest.notAfter, report, 'described', null);
         return changes.length;
       }

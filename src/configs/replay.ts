@@ -3,6 +3,7 @@ import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { BROKER, BROKER_LOGGER } from '../protocol/schema/enums.ts';
 import { CLOCK_OFFSET_MILLIS, compareTimes, elapsed, leastElapsed } from '../request/instants.ts';
 import type { Server } from '../request/server.ts';
+import { PROPAGATION_MILLIS } from '../request/timings.ts';
 import type { ConfigSet } from './config-set.ts';
 import { type ConfigResource, type ConfigWrite, LOOK_BACK, type LogRecord, type ResourceDescription, writtenAt } from './facts.ts';
 import { justBefore, type Level, NO_VALUE } from './level.ts';
@@ -106,6 +107,8 @@ class Replayer {
   readonly #states = new Map<string, KeyState>();
   /** Keys that may have an override now. */
   readonly #overridden = new Set<string>();
+  /** The other keys whose state is unknown or in doubt. */
+  readonly #uncertain = new Set<string>();
   /** Keys that were written or shown since the last complete description. */
   readonly #mentioned = new Set<string>();
   /** Keys that have had a fact since the topic was last deleted. */
@@ -118,6 +121,8 @@ class Replayer {
   readonly #listings = { begun: 0, ended: 0 };
   /** For keys that haven't appeared yet: the last request that replaced all keys, and the last description of all keys, in order of time. */
   readonly #omissions = new Map<'request' | 'description', (state: KeyState, key: string) => void>();
+  /** The response to the request in `#omissions`. */
+  #clearedAt: PacketPosition | null = null;
   /** The topic is deleted and created again at some point of the current time span. */
   #isBeingRecreated = false;
   /** The response to the last DeleteTopics, or the first one with the topic's new id. */
@@ -202,9 +207,17 @@ class Replayer {
       this.#update(edit.key, ({ history }) => (isApplied ? history.accepted({ write, edit }) : history.mayHaveChanged({ write, edit })));
     }
     if (!replacesAll(write) || !isApplied) return;
-    this.#omitted('request', ({ history }, key) =>
-      history.cleared({ state: UNSET, server, at }, isCreation(write) ? null : { write, edit: leftOut(key) }),
-    );
+    const clear = ({ history }: KeyState, key: string) => {
+      const cause = { write, edit: leftOut(key) };
+      if (history.mayHaveBeenSet) history.accepted(cause);
+      else history.cleared({ state: UNSET, server, at }, isCreation(write) ? null : cause);
+    };
+    for (const key of [...this.#uncertain]) if (!named.has(key) && !recorded.has(key)) this.#update(key, clear);
+    // A lagging broker may still show what the previous request removed, so that one remains the cause.
+    if (isCreation(write) || !(this.#omissions.has('request') && elapsed(this.#clearedAt, at) < PROPAGATION_MILLIS)) {
+      this.#omitted('request', clear);
+      this.#clearedAt = at;
+    }
     for (const { key, value, source } of created?.entries ?? [])
       this.#update(key, ({ reports }) =>
         reports.push({ state: reported(this.#resource, value, source), server, at, isOfController: true }),
@@ -301,5 +314,7 @@ class Replayer {
     this.#shownSinceDeletion.add(key);
     if (state.history.state.isSet) this.#overridden.add(key);
     else this.#overridden.delete(key);
+    if (!state.history.state.isSet && state.history.isUncertain) this.#uncertain.add(key);
+    else this.#uncertain.delete(key);
   }
 }

@@ -33,7 +33,9 @@ export function stepsBetween(resource: Resource, chain: readonly Level[], earlie
   const recent = eventsBetween(chain, (at) => elapsed(at, earlier.at) > MAX_LAG_MILLIS, justAfter(later.at));
   const isPendingDeletion = ({ level, change }: LevelEvent) =>
     level.source === earlier.state.source && change.to.isSet === false && level.at(justAfter(earlier.at)).isSet === false;
-  const events = recent.filter((event) => isAfter(effectiveFrom(event.change), earlier.at) || isPendingDeletion(event));
+  // Brokers apply changes in order, so all that follow a pending one are pending too.
+  const firstPending = recent.findIndex((event) => isAfter(effectiveFrom(event.change), earlier.at) || isPendingDeletion(event));
+  const events = firstPending < 0 ? [] : recent.slice(firstPending);
   const hasSources = earlier.state.isSet !== null && later.state.isSet !== null;
 
   let steps: Pick<Step, 'from' | 'to' | 'cause'>[] = [];

@@ -1,10 +1,20 @@
 import { deepStrictEqual } from 'node:assert';
 import test from 'ava';
-import { type HistoryRow, type ReadSettings, summary, timeline } from '../../../src/index.ts';
+import { describe as describeCapture, type HistoryRow, type ReadSettings, summary, timeline } from '../../../src/index.ts';
 import { canonical } from '../../../src/protocol/schema/config-verdicts.ts';
 import { fc } from '../../helpers/seeded.ts';
 import { ordersMetadata, recreatedOrders } from '../cluster-lab.ts';
-import { alter, captureOf, describe, envelope, metadata, type ScriptedConnection, type ScriptedExchange } from '../lab.ts';
+import {
+  alter,
+  captureOf,
+  describe,
+  describeAll,
+  envelope,
+  metadata,
+  replaceAll,
+  type ScriptedConnection,
+  type ScriptedExchange,
+} from '../lab.ts';
 
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];
 const [OWN, OF_BROKER, OF_CLUSTER, STATIC, DEFAULT] = [1, 2, 3, 4, 5];
@@ -84,6 +94,57 @@ const cases: readonly (readonly [title: string, connections: readonly ScriptedCo
     ['a -> b nobody changed'],
   ],
   [
+    'an old value soon after a request without a response may be of a lagging broker',
+    [broker(1, read(7, 'a'), write(300, SET, 'c')), broker(2, write(2, SET, 'b', { response: null }))],
+    ['? -> c tool unknown'],
+  ],
+  [
+    'a later old value shows that the request had no effect',
+    [broker(1, read(17, 'a'), write(300, SET, 'c')), broker(2, write(2, SET, 'b', { response: null }))],
+    ['a -> c tool changed'],
+  ],
+  [
+    'AlterConfigs removes what a request without a response may have set',
+    [
+      broker(1, read(1, 'a', DEFAULT), replaceAll(100, 'topic:orders', {}), write(200, SET, 'c')),
+      broker(2, write(2, SET, 'b', { response: null })),
+    ],
+    ['? -> a tool unknown', 'a -> c tool changed'],
+  ],
+  [
+    'AlterConfigs settles a key that a request without a response may have deleted',
+    [broker(1, replaceAll(100, 'topic:orders', {}), write(200, SET, 'c')), broker(2, write(2, DELETE, '', { response: null }))],
+    ['? -> c tool changed'],
+  ],
+  [
+    'a broker that keeps its old value may be stuck, or show that the change was reverted',
+    [broker(1, read(1, 'a'), write(2, SET, 'b'), read(300, 'a'), write(400, SET, 'c')), broker(2, read(3, 'b'))],
+    ['a -> b tool changed', '? -> c tool unknown'],
+  ],
+  [
+    'a stale response shows what AlterConfigs removed',
+    [broker(1, replaceAll(2, 'topic:orders', {})), broker(2, read(8, 'a'))],
+    ['a -> ? tool changed'],
+  ],
+  [
+    'the first of two AlterConfigs removed it',
+    [broker(1, { ...replaceAll(2, 'topic:orders', {}), clientId: 'first' }, replaceAll(4, 'topic:orders', {})), broker(2, read(8, 'a'))],
+    ['a -> ? first changed'],
+  ],
+  [
+    'an override long after AlterConfigs is new',
+    [broker(1, replaceAll(2, 'topic:orders', {})), broker(2, read(80, 'a'))],
+    ['? -> a nobody changed'],
+  ],
+  [
+    'a request without a response explains why a broker has its old value',
+    [
+      broker(1, read(1, 'a'), write(2, SET, 'b'), read(300, 'a')),
+      broker(2, read(3, 'b'), write(200, SET, 'a', { clientId: 'undo', response: null })),
+    ],
+    ['a -> b tool changed', 'b -> a undo changed'],
+  ],
+  [
     'a change that is reverted unseen',
     [broker(1, read(1, 'a'), write(2, SET, 'b'), read(3, 'b'), read(30, 'a'))],
     ['a -> b tool changed', 'b -> a nobody changed'],
@@ -116,6 +177,20 @@ const cases: readonly (readonly [title: string, connections: readonly ScriptedCo
     ['a -> b tool changed', 'a -> b default changed on 1'],
   ],
   [
+    'a default that changed while a lagging broker still showed the deleted override',
+    [
+      broker(1, write(94, DELETE, ''), writeDefault(96, '2', 'c')),
+      broker(
+        2,
+        describe(1, 'broker:2', [{ key: `log.${KEY}`, value: 'b', source: STATIC }]),
+        read(2, 'a'),
+        read(100, 'a'),
+        read(118, 'c', OF_BROKER),
+      ),
+    ],
+    ['a -> b tool changed', 'b -> c tool changed', 'b -> c default changed on 2'],
+  ],
+  [
     'a default that changed since the topic was read',
     [broker(1, read(1, 'a', DEFAULT), writeDefault(2, '', 'b'), write(3, SET, 'c'), write(4, DELETE, ''))],
     ['a -> b tool changed', 'b -> c tool changed', 'c -> b tool changed'],
@@ -144,6 +219,76 @@ for (const [title, connections, history] of withoutMetadata) {
     t.deepEqual(rows.filter((row) => row.type === 'history').map(textOf), history);
   });
 }
+
+test('a request that another one has replaced is not the cause of a later change to its value', async (t) => {
+  const connections = [
+    broker(1, write(2, DELETE, ''), write(20, SET, 'b'), read(25, 'b'), read(120, 'x', OF_BROKER)),
+    broker(2, read(26, 'b'), read(100, 'y', STATIC)),
+  ];
+  const changes = (await timeline(captureOf(nodes, ...connections))).filter((row) => row.type === 'change');
+  t.deepEqual(
+    changes.map(({ to, by }) => `${to.value} by ${by.length}`),
+    ['y by 0', 'x by 0'],
+  );
+});
+
+test('a request that may only have repeated a value is not named as the cause of the change', async (t) => {
+  const connections = [
+    broker(1, read(1, 'a'), write(20, SET, 'b', { clientId: 'first' }), write(60, SET, 'b'), read(300, 'b')),
+    broker(2, write(40, SET, 'c', { response: null })),
+  ];
+  const changes = (await timeline(captureOf(nodes, ...connections))).filter((row) => row.type === 'change');
+  t.deepEqual(
+    changes.map(({ clientId }) => clientId),
+    ['first'],
+  );
+});
+
+test("a broker whose retention isn't known in milliseconds doesn't hide that of another", async (t) => {
+  const connections = [
+    broker(1, describe(1, 'broker:1', [{ key: 'log.retention.ms', value: null, source: DEFAULT }])),
+    broker(
+      2,
+      describe(2, 'topic:audit', [{ key: 'retention.ms', value: '604800000', source: DEFAULT }]),
+      alter(30, 'topic:orders', [['retention.ms', DELETE, null]]),
+    ),
+  ];
+  t.deepEqual((await historyOf(connections)).map(textOf), ['? -> 604800000 tool unknown']);
+});
+
+const readDefault = (at: number, value: string) => describe(at, 'broker:', [{ key: `log.${KEY}`, value, source: OF_CLUSTER }]);
+const lostDefault = broker(2, { ...writeDefault(100, '', 'b'), response: null });
+const lastDefaults: readonly (readonly [title: string, connections: readonly ScriptedConnection[], last: string])[] = [
+  ['is outdated after a request without a response', [broker(1, readDefault(1, 'a')), lostDefault], 'a outdated'],
+  ['is current if a topic has inherited it since', [broker(1, readDefault(1, 'a'), read(200, 'a', OF_CLUSTER)), lostDefault], 'a'],
+  [
+    'is outdated if another broker lacks it later',
+    [broker(1, read(1, 'd', DEFAULT), writeDefault(2, '', 'a'), read(300, 'd', DEFAULT)), broker(2, readDefault(30, 'a'))],
+    'a outdated',
+  ],
+  ['is gone if it was only written, and a topic lacks it later', [broker(1, writeDefault(2, '', 'a'), read(300, 'd', DEFAULT))], 'd'],
+];
+
+for (const [title, connections, last] of lastDefaults) {
+  test(`the last default for all brokers ${title}`, async (t) => {
+    const rows = await describeCapture(captureOf(nodes, ...connections, broker(3, describe(0.5, 'broker:', []))));
+    const defaults = rows.flatMap((row) => (row.type === 'lastValue' && row.resourceName === '' ? row : []));
+    t.deepEqual(
+      defaults.map(({ value, isOutdated }) => `${value}${isOutdated ? ' outdated' : ''}`),
+      [last],
+    );
+  });
+}
+
+test('a throttle for all brokers is outdated if a broker lacks it later', async (t) => {
+  const key = 'leader.replication.throttled.rate';
+  const listing = describeAll(300, 'broker:1');
+  const rows = await describeCapture(captureOf(nodes, broker(1, alter(2, 'broker:', [[key, SET, '1000']]), listing)));
+  t.deepEqual(
+    rows.flatMap((row) => (row.type === 'lastValue' && row.key === key ? [[row.resourceName, row.isOutdated]] : [])),
+    [['', true]],
+  );
+});
 
 test('however brokers lag, the history is that of the requests', async (t) => {
   const writes = fc.array(fc.record({ after: fc.constantFrom(0.1, 1, 15, 90), value: fc.constantFrom('a', 'b', 'c', null) }), {
