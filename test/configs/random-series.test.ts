@@ -17,12 +17,17 @@ const scenarios: readonly Scenario[] = [
     name: 'a healthy cluster',
     failedSeeds: [
       5, 7, 9, 11, 21, 28, 49, 58, 1099, 2024, 2197, 65443788, 65443793, 152610009, 393058779, 834841367, 867589157, 867589163, 991188247,
-      395633605, 395633621, 395633763, 395633877,
+      395633605, 395633621, 395633763, 395633877, 385752743, 385752893,
     ],
   },
-  { name: 'a capture that loses packets', losesPackets: true, failedSeeds: [9, 27, 37, 45, 51, 56] },
-  { name: 'a delayed broker', delaysBroker: true, failedSeeds: [13, 14, 15, 17, 24, 38, 3000004, 3000015] },
-  { name: 'lost packets and a delayed broker', losesPackets: true, delaysBroker: true, failedSeeds: [] },
+  { name: 'a capture that loses packets', losesPackets: true, failedSeeds: [9, 27, 37, 45, 51, 56, 385752699, 385752734, 385752770] },
+  { name: 'a delayed broker', delaysBroker: true, failedSeeds: [13, 14, 15, 17, 24, 38, 3000004, 3000015, 385752689, 385752743] },
+  {
+    name: 'lost packets and a delayed broker',
+    losesPackets: true,
+    delaysBroker: true,
+    failedSeeds: [385752606, 385752607, 385752676, 385752684, 385752696, 385752709, 385752789, 385752890, 385752966, 385752968, 385752992],
+  },
 ];
 
 for (const scenario of scenarios)

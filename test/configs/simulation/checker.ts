@@ -94,7 +94,8 @@ class Checker {
     const [before, after] = [evidence.levelValues(step, level), evidence.levelValues(step + 1, level)];
     const mayRepeat = isCreation || before.some((old) => after.some((now) => sorted(old) === sorted(now)));
     const mayChange = isCreation || before.some((old) => after.some((now) => old !== now));
-    if (row.effect === 'not-applied' && after.length === 1) return 'an applied write is called not applied';
+    if (row.effect === 'not-applied' && after.length === 1 && !evidence.isUndoneUnseen(step, level))
+      return 'an applied write is called not applied';
     if (row.effect === 'none' && !mayRepeat) return 'a change is called no change';
     if (row.effect === 'changed' && !mayChange) return 'invented change';
     // A new topic has no old value. That of a deleted topic of this name is fair, and so is one that it would have inherited.
@@ -178,8 +179,17 @@ class Checker {
     // `change` rows compare two entries, so a key that only one response lists has none.
     const needsChangeRow = from.value !== null && to.value !== null;
     const hasChangeRow = about(changes, config).some((row) => row.broker === String(broker) && overlaps(row));
+    // A row for both brokers may have the other one's value, which may change again before this broker is read.
+    const statesOf = (row: HistoryRow) => {
+      const [, last] = this.#spanOf(row);
+      const isFinal =
+        row.broker === null &&
+        last < later &&
+        !range(last, truth.answeredFrom(later) - 1).some((step) => this.#changes(step, config, broker));
+      return [truth.answeredFrom(later), ...(isFinal ? [last] : [])];
+    };
     const givesNewValue = (row: HistoryRow) =>
-      brokersOfRow(row).some((each) => matches(row.to, truth.value(truth.answeredFrom(later), config, each), config)) ||
+      brokersOfRow(row).some((each) => statesOf(row).some((state) => matches(row.to, truth.value(state, config, each), config))) ||
       (row.by.length > 0 && this.#evidence.values(this.#spanOf(row)[1] + 1, config, broker).length > 1);
     const hasHistoryRow = about(history, config).some((row) => overlaps(row) && givesNewValue(row));
     const mayBeLag = levelsOf(config, broker).some((level) => this.#evidence.looksStale(later, level));
@@ -236,7 +246,12 @@ class Checker {
       return missing === 'nothing' && (isWritten || truth.readOf(step, config) !== null);
     });
     const mayBeDeleted = truth.steps.some(({ request }) => request.api === 'DeleteTopics' && request.resource === config.resource);
-    const isKnown = brokers.some((broker) => this.#hasKnownValue(truth.end, config, broker));
+    // The key in hours has no level that a request can write. Without the response, the capture doesn't show that the broker refused it.
+    const mayBeWritten = truth.steps.some(
+      ({ request, missing }) =>
+        missing === 'response' && 'edits' in request && request.edits.some(({ key }) => key === RETENTION_HOURS && key === config.key),
+    );
+    const isKnown = !mayBeWritten && brokers.some((broker) => this.#hasKnownValue(truth.end, config, broker));
     const isNeeded =
       isKnown && lastState === truth.end && !this.#seemsDeleted(config.resource) && (rows.length > 0 || (isMentioned && !mayBeDeleted));
     return fault('lastValue', isNeeded ? 'the value is known' : null, details);

@@ -1,6 +1,6 @@
-import { entryOf, NO_VALUE, type SourcedValue, valueAfter, valueAt } from './cluster.ts';
-import { type BrokerId, CONFIGS, type Config, type Level, levelsOf, Source } from './keys.ts';
-import { LAG_SECONDS, range, type Truth } from './truth.ts';
+import { entryOf, NO_VALUE, type SourcedValue, valueAfter, valueAt, writtenConfigs } from './cluster.ts';
+import { type BrokerId, CONFIGS, type Config, type Level, levelsOf, ownLevel, Source } from './keys.ts';
+import { DELAY_SECONDS, LAG_SECONDS, range, type Truth } from './truth.ts';
 
 /** What a reader of the capture can believe about one level in one state. */
 interface Belief {
@@ -49,6 +49,14 @@ export class Evidence {
     return [...found, NO_VALUE];
   }
 
+  /** Whether a missing write undid this step before any response showed the level. A server that ignores writes gives the same capture. */
+  isUndoneUnseen(index: number, level: Level): boolean {
+    const truth = this.#truth;
+    const undo = range(index + 1, truth.end - 1).find((step) => this.#shows(step, level) || truth.changesLevel(step, level));
+    if (undo === undefined || truth.step(undo).missing === 'nothing') return false;
+    return valueAt(truth.state(undo + 1), level) === valueAt(truth.state(index), level);
+  }
+
   isLevelKnown(index: number, level: Level): boolean {
     return this.#belief(index, level).isShown && this.levelValues(index, level).length === 1;
   }
@@ -92,10 +100,15 @@ export class Evidence {
       const isMisleading = (step: number) => truth.step(step).missing !== 'nothing' || this.#belief(step, level).values.length > 1;
       if (unapplied.some(isMisleading)) return adding(valueAt(truth.state(answeredFrom), level), false);
       if (!this.#shows(index, level)) return before;
-      return this.looksStale(index, level) ? before : { values: [value], isShown: !this.#mayShowUnseenOldValue(index, level) };
+      if (this.looksStale(index, level)) return before;
+      const mayBeOld =
+        this.#mayShowUnseenOldValue(index, level) || this.#mayLagBehindRefusedWrite(index, level) || this.#mayBeStuck(index, level);
+      return { values: [value], isShown: !mayBeOld };
     }
     if (!level.id.startsWith(`${request.resource} `)) return before;
     if (missing !== 'nothing') return adding(value, before.isShown && missing === 'connection');
+    // A missing request may create the topic again, with any configs.
+    if (truth.appliedWrite(index)?.api === 'DeleteTopics') return { ...before, isShown: false };
     if (!truth.writesLevel(index, level)) return before;
     const config = { resource: request.resource, key: level.id.slice(request.resource.length + 1) };
     const operation = request.edits.find(({ key }) => key === config.key)?.operation;
@@ -119,6 +132,39 @@ export class Evidence {
     const agrees = (step: number) =>
       this.#shows(step, level) && truth.step(step).broker !== broker && valueAt(truth.state(step), level) === value;
     return value !== valueAt(truth.state(write + 1), level) && !range(write, index - 1).some(agrees);
+  }
+
+  /**
+   * Whether this read closely follows a refused write of another value, whose response the capture lacks. An accepted write and a lagging
+   * broker would give the same capture.
+   */
+  #mayLagBehindRefusedWrite(index: number, level: Level): boolean {
+    const truth = this.#truth;
+    const value = valueAt(truth.state(index), level);
+    for (let step = index - 1; step >= 0 && truth.step(index).at - truth.step(step).at < DELAY_SECONDS; step--) {
+      const { request, missing } = truth.step(step);
+      if (missing === 'nothing' && truth.writesLevel(step, level)) return false;
+      if (missing !== 'response' || request.api === 'DescribeConfigs' || request.validateOnly || truth.appliedWrite(step)) continue;
+      const config = writtenConfigs(request).find((each) => ownLevel(each).id === level.id);
+      if (config !== undefined && valueAfter(request, config, value) !== value) return true;
+    }
+    return false;
+  }
+
+  /**
+   * Whether a broker repeats its value after the other broker has shown a newer one. A broker that no longer gets metadata would give the
+   * same capture as the missing write that restored the value.
+   */
+  #mayBeStuck(index: number, level: Level): boolean {
+    const truth = this.#truth;
+    const isOld = (step: number) => valueAt(truth.state(step), level) === valueAt(truth.state(index), level);
+    const reads = range(0, index - 1).filter((step) => this.#shows(step, level));
+    const own = reads.filter((step) => truth.step(step).broker === truth.step(index).broker);
+    const other = reads.findLast((step) => !own.includes(step));
+    if (other === undefined || isOld(other)) return false;
+    const since = own.findLastIndex((step) => step < other);
+    const isWritten = range(other, index - 1).some((step) => truth.step(step).missing === 'nothing' && truth.writesLevel(step, level));
+    return since >= 0 && own.slice(since).every(isOld) && !isWritten;
   }
 
   #shows(index: number, level: Level): boolean {

@@ -16,7 +16,7 @@ import { type BrokerId, type Config, type Level, levelsOf, ownLevel } from './ke
 import { requestText, type Series, type Step } from './series.ts';
 
 /** The longest delay of a broker. If it shows an old value any later, the change is reported as not applied (`change-without-effect`). */
-const DELAY_SECONDS = 10;
+export const DELAY_SECONDS = 10;
 
 /** docs/configs.md: for this long after a change, an old value counts as stale. */
 export const LAG_SECONDS = 60;
