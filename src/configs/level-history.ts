@@ -344,9 +344,11 @@ export class LevelHistory {
         this.#add(this.state, latest.notAfter, report, 'described', null);
         return changes.length;
       }
+      // What a broker showed just after a request may have been the state before it, and not a change after it.
+      const mayBeSwapped = rival?.by && isOnlyDescribed(latest) && elapsed(rival.notAfter, latest.notAfter) < PROPAGATION_MILLIS;
       if (isUnseen && isSettled && !report.isInferred) this.#contradict(latest, report);
       // Either this broker is stuck, or a request outside the capture restored the old state.
-      else if (isSettled && !matches(this.state, state)) this.#beginDoubt(current?.at ?? at);
+      else if ((isSettled || mayBeSwapped) && !matches(this.state, state)) this.#beginDoubt(current?.at ?? at);
       return reached;
     }
     if (isBehind && isOnlyRequested(latest)) {

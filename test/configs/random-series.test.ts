@@ -17,11 +17,15 @@ const scenarios: readonly Scenario[] = [
     name: 'a healthy cluster',
     failedSeeds: [
       5, 7, 9, 11, 21, 28, 49, 58, 1099, 2024, 2197, 65443788, 65443793, 152610009, 393058779, 834841367, 867589157, 867589163, 991188247,
-      395633605, 395633621, 395633763, 395633877, 385752743, 385752893,
+      395633605, 395633621, 395633763, 395633877, 385752743, 385752893, 700000005,
     ],
   },
   { name: 'a capture that loses packets', losesPackets: true, failedSeeds: [9, 27, 37, 45, 51, 56, 385752699, 385752734, 385752770] },
-  { name: 'a delayed broker', delaysBroker: true, failedSeeds: [13, 14, 15, 17, 24, 38, 3000004, 3000015, 385752689, 385752743] },
+  {
+    name: 'a delayed broker',
+    delaysBroker: true,
+    failedSeeds: [13, 14, 15, 17, 24, 38, 3000004, 3000015, 385752689, 385752743, 700000045],
+  },
   {
     name: 'lost packets and a delayed broker',
     losesPackets: true,

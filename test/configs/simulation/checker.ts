@@ -125,7 +125,13 @@ class Checker {
     const causes = [...row.by, ...row.inherited];
     if (causes.length === 0) return brokers.some(isInDoubt) ? null : 'no author, though the capture has the write';
     const named = row.clientId === null ? causes : [row];
-    const isAuthor = (step: number) => steps.includes(step) && brokers.some((broker) => this.#mayBeAuthor(step, row, broker));
+    // Missing writes may undo and repeat a write so soon that the read between them looks like that of a lagging broker.
+    const seemsLate = (step: number) =>
+      step ===
+        range(0, first - 1).findLast((each) => truth.step(each).missing === 'nothing' && truth.writesLevel(each, ownLevel(config))) &&
+      evidence.mayShowUnseenOldValue(first, ownLevel(config));
+    const isAuthor = (step: number) =>
+      (steps.includes(step) || seemsLate(step)) && brokers.some((broker) => this.#mayBeAuthor(step, row, broker));
     return named.some(({ clientId }) => isAuthor(this.#stepOfClient(clientId))) ? null : 'wrong author';
   }
 

@@ -102,7 +102,10 @@ export class Evidence {
       if (!this.#shows(index, level)) return before;
       if (this.looksStale(index, level)) return before;
       const mayBeOld =
-        this.#mayShowUnseenOldValue(index, level) || this.#mayLagBehindRefusedWrite(index, level) || this.#mayBeStuck(index, level);
+        this.mayShowUnseenOldValue(index, level) ||
+        this.#mayLagBehindRefusedWrite(index, level) ||
+        this.#mayBeStuck(index, level) ||
+        this.#followsUnseenValue(index, level);
       return { values: [value], isShown: !mayBeOld };
     }
     if (!level.id.startsWith(`${request.resource} `)) return before;
@@ -123,7 +126,7 @@ export class Evidence {
    * Whether this read alone contradicts a recent write whose old value the capture lacks. A lagging broker with that old value would give
    * the same capture as the missing write does.
    */
-  #mayShowUnseenOldValue(index: number, level: Level): boolean {
+  mayShowUnseenOldValue(index: number, level: Level): boolean {
     const truth = this.#truth;
     const { at, broker } = truth.step(index);
     const write = range(0, index - 1).findLast((step) => truth.step(step).missing === 'nothing' && truth.writesLevel(step, level));
@@ -165,6 +168,22 @@ export class Evidence {
     const since = own.findLastIndex((step) => step < other);
     const isWritten = range(other, index - 1).some((step) => truth.step(step).missing === 'nothing' && truth.writesLevel(step, level));
     return since >= 0 && own.slice(since).every(isOld) && !isWritten;
+  }
+
+  /** Whether the delayed broker has just shown the replaced result of a missing write. Either broker may then be the one that lags. */
+  #followsUnseenValue(index: number, level: Level): boolean {
+    const truth = this.#truth;
+    return range(0, index - 1).some((read) => {
+      const state = truth.answeredFrom(read);
+      const change = range(0, state - 1).findLast((step) => truth.changesLevel(step, level));
+      return (
+        truth.step(index).at - truth.step(read).at < DELAY_SECONDS &&
+        truth.step(index).broker !== truth.step(read).broker &&
+        range(state, read - 1).some((step) => truth.changesLevel(step, level)) &&
+        change !== undefined &&
+        truth.step(change).missing !== 'nothing'
+      );
+    });
   }
 
   #shows(index: number, level: Level): boolean {
