@@ -234,11 +234,11 @@ export function atLeast(amounts: readonly number[], phrase: (amount: number) => 
   return amounts.every((each) => messageText(phrase(each)) === messageText(least)) ? least : message`${least} or more`;
 }
 
-/** `a, b, c and 7 more`, without duplicates. */
-export function list(items: readonly Message[], most = MAX_LISTED): Message {
+/** `a, b, c and 7 more`, without duplicates. `more` replaces the last word. */
+export function list(items: readonly Message[], most = MAX_LISTED, more = 'more'): Message {
   if (items.length === 1) return items[0] as Message;
   const all = [...new Map(items.map((item) => [messageText(item), item])).values()];
-  const shown = all.length > most + 1 ? [...all.slice(0, most), message`${all.length - most} more`] : all;
+  const shown = all.length > most + 1 ? [...all.slice(0, most), message`${all.length - most} ${literal(more)}`] : all;
   return shown.flatMap((item, index) => [index === 0 ? '' : index === shown.length - 1 ? ' and ' : ', ', ...item]);
 }
 

@@ -6,8 +6,8 @@ import type { DiagnosticCode } from '../../diagnostics.ts';
 
 /** Words for the codes that would otherwise seem to be about the whole capture. */
 const WARNING_WORDS: Partial<Record<DiagnosticCode, string>> = {
-  'not-kafka': 'some connections are not plaintext Kafka',
-  'version-unsupported': 'some requests have an unsupported version',
+  'not-kafka': 'some connections could not be read as Kafka',
+  'version-unsupported': "some requests have a version that this tool can't decode",
   'sensitive-value-exposed': 'a secret was sent in plain text',
 };
 

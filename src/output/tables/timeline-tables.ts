@@ -278,7 +278,7 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
     by.length > 0 && !evidence.includes('accepted') && 'likely, but no response confirms the request',
     textOf(effectMessage(changeOf(row))),
     textOf(readBackMessage(changeOf(row))),
-    showsNewSource && `${isSameValue ? 'the value is the same, but now' : 'the new value is'} ${sourceText(to.sourceName, to.isDefault)}`,
+    showsNewSource && `${isSameValue ? 'same value, ' : ''}new source: ${sourceText(to.sourceName, to.isDefault)}`,
     broker !== null && `on broker ${broker} only`,
   ]
     .filter(Boolean)

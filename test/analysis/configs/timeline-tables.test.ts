@@ -39,12 +39,12 @@ const stories: readonly (readonly [title: string, script: readonly ScriptedExcha
   [
     'the value that a deleted override leaves',
     [withSource(1, '2', 1), unset(2), withSource(9, '1', 5)],
-    ["@2 1 client tool deleted the override; the new value is Kafka's default"],
+    ["@2 1 client tool deleted the override; new source: Kafka's default"],
   ],
   [
     'that a deleted override was equal to the default',
     [withSource(1, '1', 1), unset(2), withSource(9, '1', 5)],
-    ["@2 1 client tool deleted the override; the value is the same, but now Kafka's default"],
+    ["@2 1 client tool deleted the override; same value, new source: Kafka's default"],
   ],
   [
     'a deletion between the changes before and after it',
@@ -84,7 +84,7 @@ const stories: readonly (readonly [title: string, script: readonly ScriptedExcha
     [
       '@1 2 client tool set it',
       '@3 - client tool deleted the topic',
-      "@30 1 the topic was created again, between @3 and @30; the new value is Kafka's default",
+      "@30 1 the topic was created again, between @3 and @30; new source: Kafka's default",
     ],
   ],
 ];

@@ -480,7 +480,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
         fetch(1, { 'orders-0': { fetchOffset: 5 } }, { 'orders-0': { highWatermark: 5 } }, { fields: { replicaId: 2 } }),
       ]),
     ],
-    /lag in records lag measured in .*broker 1 broker 2 0 1 of 2 partitions/,
+    /lag in records partitions measured .*broker 1 broker 2 0 1 of 2 /,
   ],
   [
     'in words that a commit had no generation',

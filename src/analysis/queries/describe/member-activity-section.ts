@@ -67,7 +67,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
           ({ member, silence }) =>
             silence &&
             removalOf(facts.model, member)?.wasAlreadyRemoved &&
-            message`${say.client(member.lastRequest.client)} had been removed before this gap, probably after an earlier gap like it`,
+            message`${say.client(member.lastRequest.client)} probably had such a gap before, and lost its session then`,
         ),
         rows.some(({ fetch }) => fetch?.isShared) &&
           literal('a Fetch names no member, so "≤" marks the last Fetch of all members with that client id and host'),

@@ -78,7 +78,7 @@ function isWaitOpen({ lag, seconds }: Lag): boolean {
 function waitText(facts: PageFacts, item: Lag): Message | null {
   const { lag, seconds } = item;
   if (seconds === null || lag?.value === 0) return null;
-  if (isWaitOpen(item)) return message`${say.duration(seconds.value * 1000)} or much longer`;
+  if (isWaitOpen(item)) return message`unknown, over ${say.duration(seconds.value * 1000)}`;
   return quantityText(facts, seconds, (value) => (value < 1 ? literal('< 1 s') : say.duration(value * 1000)));
 }
 

@@ -86,7 +86,7 @@ function describeLate(model: Model, group: NonEmpty<Wait>) {
   const hasQueued = maxOf(group, (wait) => wait.clientMillis) >= maxOf(group, (wait) => wait.millis) + MIN_QUEUED_MILLIS;
   const text = (where: Message): Sentences => {
     const slow = message`${say.pluralize(group.length, 'response')} to ${words.apis} ${where} ${were(group.length)} slow`;
-    const behind = message`${say.pluralize(queued, 'other')} waited behind ${group.length === 1 ? 'it' : 'them'}`;
+    const behind = message`the other ${queued === 1 ? 'one' : say.number(queued)} waited behind ${group.length === 1 ? 'it' : 'them'}`;
     if (queued > 0) return [message`${slow}, and ${behind}`, message`the delay was ${words.duration}`];
     return [message`${slow}, with a delay of ${words.duration}`, hasQueued && message`this includes a wait behind earlier requests`];
   };
@@ -142,7 +142,7 @@ function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slow
       message`this affected ${words.clients}`,
       lacksTcpEvidence(model, server)
         ? NO_TCP_EVIDENCE
-        : needIsr && followed.every(Boolean) && message`these requests wait for the whole ISR, so the leader or a follower may be slow`,
+        : needIsr && followed.every(Boolean) && message`the leader or a follower may be slow, because such writes need the whole ISR`,
     ],
     action: followed.includes(false) ? ACTION_WITHOUT_FOLLOWERS : undefined,
     harm,

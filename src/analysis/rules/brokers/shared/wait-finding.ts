@@ -20,7 +20,8 @@ export function describeWaits(model: Model, group: NonEmpty<Wait>) {
   const brokers = unique(group, ({ broker }) => broker);
   const clients = unique(requests, ({ client }) => client);
   const millis = maxOf(group, (wait) => wait.millis);
-  const apis = say.list(unique(requests, ({ apiKey }) => apiKey).map(say.api));
+  const apiNames = unique(requests, ({ apiKey }) => apiKey).map(say.api);
+  const apis = say.list(apiNames);
   const isOne = group.length === 1;
   const queued = sumOf(group, (wait) => wait.queued);
   const ids = unique(clients, ({ id }) => id);
@@ -28,7 +29,7 @@ export function describeWaits(model: Model, group: NonEmpty<Wait>) {
   const words = {
     /** `3 Produce requests of client "shop"` */
     requests: message`${isOne ? 'one' : say.number(group.length)} ${apis} ${say.plural(group.length, 'request')} of ${senders}`,
-    apis,
+    apis: say.list(apiNames, undefined, 'other APIs'),
     clients: senders,
     /** The brokers with their addresses. */
     listeners: say.list(servers.map((server) => say.listener(model, server))),
