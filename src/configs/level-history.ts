@@ -311,8 +311,9 @@ export class LevelHistory {
 
   #noteAgreement(report: Report): void {
     this.#isStated ||= !report.isInferred;
-    // A request without a response may still be on its way.
-    if (!(elapsed(this.#unconfirmed?.write.sentAt ?? null, report.at) < PROPAGATION_MILLIS)) this.#endDoubt(report.at);
+    // A request without a response may still be on its way. That matters only if it has another result.
+    const mayBePending = elapsed(this.#unconfirmed?.write.sentAt ?? null, report.at) < PROPAGATION_MILLIS;
+    if (!mayBePending || (report.state.value !== null && this.#unconfirmedFor(report.state, report.at) !== null)) this.#endDoubt(report.at);
   }
 
   /**

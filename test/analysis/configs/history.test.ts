@@ -99,6 +99,11 @@ const cases: readonly (readonly [title: string, connections: readonly ScriptedCo
     ['? -> c tool unknown'],
   ],
   [
+    'its own value soon after that request is certain',
+    [broker(1, read(7, 'b'), write(300, SET, 'c')), broker(2, write(2, SET, 'b', { response: null }))],
+    ['b -> c tool changed'],
+  ],
+  [
     'a later old value shows that the request had no effect',
     [broker(1, read(17, 'a'), write(300, SET, 'c')), broker(2, write(2, SET, 'b', { response: null }))],
     ['a -> c tool changed'],
