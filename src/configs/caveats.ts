@@ -78,7 +78,7 @@ function electionCaveat(otherEntry: OtherEntry): string | null {
   return roles.includes('controller') ? null : CONTROLLER_DECIDES;
 }
 
-const CONTROLLER_DECIDES = 'has no effect on this broker: the controller uses its own value';
+const CONTROLLER_DECIDES = 'this setting has no effect on this broker: the controller uses its own value';
 const ONLY_AUTOMATIC = 'applies only to auto-created topics; other new topics use the value configured on the controller';
 
 /** Keys that a KRaft controller reads from its own configuration (`ControllerServer`, `ControllerApis`, `ConfigurationControlManager`). */

@@ -5,7 +5,7 @@ import type { Count, Integer } from './scalars.ts';
 export interface CapturePoint {
   /** Its node id. */
   readonly broker: Integer;
-  /** The partitions for which it was last listed as the leader; null if no partition was listed, or if it was down at the end. */
+  /** The partitions of which it was the last known leader; null if no partition was listed, or if it was down at the end. */
   readonly leads: Count | null;
   /** All partitions of the cluster; null unless a Metadata response listed all topics. `leads` may then be too low. */
   readonly partitions: Count | null;

@@ -56,6 +56,11 @@ const headings: readonly (readonly [title: string, connections: ScriptedConnecti
     atFirstBroker(from('10.0.0.9', [inNextEpoch(leaders(50, 2, 2, 1))])),
     'at broker 1. At the end it led 1 of 3 partitions and coordinated at least 1 group',
   ],
+  [
+    'a leader moved to it after the last Metadata response',
+    atFirstBroker(from('10.0.0.9', [produce(50, { 'orders-1': { records: [batch(1)], baseOffset: 0 } })])),
+    'at broker 1. At the end it led 3 of 3 partitions and coordinated at least 1 group',
+  ],
   ['the broker restarted', [...untilStop, from('10.0.0.5', [leaders(30, 1, 2, 1)])], 'at broker 1. At the end it led 2 of 3 partitions'],
   ['the broker stayed down', untilStop, 'at broker 1'],
   [

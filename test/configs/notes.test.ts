@@ -55,7 +55,7 @@ for (const [title, resource, key, value, source, others, expected] of [
     'false',
     STATIC,
     { 'process.roles': 'broker' },
-    'has no effect on this broker: the controller uses its own value',
+    'this setting has no effect on this broker: the controller uses its own value',
   ],
   ["a controller's key on a combined node", broker, 'delete.topic.enable', 'false', STATIC, { 'process.roles': 'broker,controller' }, null],
   [
@@ -76,7 +76,7 @@ for (const [title, resource, key, value, source, others, expected] of [
     'true',
     DYNAMIC,
     { 'process.roles': 'broker' },
-    'has no effect on this broker: the controller uses its own value',
+    'this setting has no effect on this broker: the controller uses its own value',
   ],
   ['elections at a combined node', topic, ELECTIONS, 'true', DYNAMIC, { 'process.roles': 'broker,controller' }, null],
   ['a default', topic, 'retention.ms', '5', DEFAULT_CONFIG, { 'cleanup.policy': 'compact' }, null],

@@ -1,4 +1,4 @@
-import { groupBy, unique } from '../../base/collections.ts';
+import { groupBy, sumOf, unique } from '../../base/collections.ts';
 import { isLoopback } from '../../contract/address.ts';
 import type { CapturePoint } from '../../contract/capture-point.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -11,6 +11,7 @@ import { failuresOf } from '../entities/failures.ts';
 import type { Group } from '../entities/groups.ts';
 import { memberships } from '../entities/memberships.ts';
 import { committedOffsetsOf } from '../entities/offsets.ts';
+import { partitionHistories } from '../entities/replicas.ts';
 import { flowsOf } from '../entities/topics.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { leaderMoves } from './brokers/leader-moves.ts';
@@ -75,12 +76,19 @@ export const capturePoint = memoized((model): CapturePoint | null => {
   const { led, listed, isAll } = model.topics.countLedBy(broker.nodeId);
   return {
     broker: broker.nodeId,
-    leads: listed > 0 && lastStop?.back !== null ? led : null,
+    leads: listed > 0 && lastStop?.back !== null ? led + gainedSinceListed(model, broker.nodeId) : null,
     partitions: isAll ? listed : null,
     groups: kept.length,
     hasChanged: lastStop !== undefined || hasMovedLeaders || kept.length < groups.size,
   };
 });
+
+/** How many more partitions a node leads than was last listed. Produce and Fetch responses can show a later leader than Metadata does. */
+function gainedSinceListed(model: Model, nodeId: number): number {
+  return sumOf(partitionHistories(model), ({ states, leaders }) =>
+    states.length === 0 ? 0 : Number(leaders.at(-1)?.leader === nodeId) - Number(states.at(-1)?.leader === nodeId),
+  );
+}
 
 /** When a broker last showed a member or an offset of each group. */
 function groupsSeenAt(model: Model, broker: Broker): Map<Group, PacketPosition> {

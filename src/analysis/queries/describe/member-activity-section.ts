@@ -67,7 +67,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
           ({ member, silence }) =>
             silence &&
             removalOf(facts.model, member)?.wasAlreadyRemoved &&
-            message`${say.client(member.lastRequest.client)} probably had such a gap before, and lost its session then`,
+            message`this gap came after the removal of ${say.client(member.lastRequest.client)}, which an earlier gap probably caused`,
         ),
         rows.some(({ fetch }) => fetch?.isShared) &&
           literal('a Fetch names no member, so "≤" marks the last Fetch of all members with that client id and host'),

@@ -13,7 +13,7 @@ import { absenceOf, describedMembersOf } from './group-sections.ts';
 import { offsetsAbout } from './lookups.ts';
 import { offsetSentences, resumeSentence, unsubscribedSentences } from './offset-sentences.ts';
 import type { PageFacts } from './page-facts.ts';
-import { firstValueOf, lagColumns, lagOver, logEndOf, offsetMove } from './partition-offsets.ts';
+import { firstValueOf, isWaitOpen, lagColumns, lagOver, logEndOf, offsetMove } from './partition-offsets.ts';
 import { quantityText } from './quantity.ts';
 import { earliest, firstOffsetText, lastRecordOf, type Reading, readingsOf } from './readings.ts';
 import { ABNORMAL, after, type ClientName, clientNames, listOf, name, numberList, offset, table, topicColumn } from './table.ts';
@@ -100,6 +100,7 @@ export function offsetSection(
       weightOf: ({ lag, writtenSince, owners }) => (lag?.value ?? 0) + writtenSince + (owners?.length === 0 ? ABNORMAL : 0),
       facts: [
         ...unsubscribedSentences(facts, committed),
+        rows.some(isWaitOpen) && literal('the oldest uncommitted records may have been written long before the capture'),
         resumeSentence(
           facts,
           all.flatMap(({ readings }) => readings),

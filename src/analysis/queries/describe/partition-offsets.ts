@@ -71,14 +71,14 @@ export function lagOver(facts: PageFacts, offsets: readonly Offset[], topics: re
 }
 
 /** If a record was already in the log when that was first seen, its wait is only the time for which the capture watched it. */
-function isWaitOpen({ lag, seconds }: Lag): boolean {
+export function isWaitOpen({ lag, seconds }: Lag): boolean {
   return seconds?.bound !== undefined && !lag?.asOf;
 }
 
 function waitText(facts: PageFacts, item: Lag): Message | null {
   const { lag, seconds } = item;
   if (seconds === null || lag?.value === 0) return null;
-  if (isWaitOpen(item)) return message`unknown, over ${say.duration(seconds.value * 1000)}`;
+  if (isWaitOpen(item)) return message`at least ${say.duration(seconds.value * 1000)}`;
   return quantityText(facts, seconds, (value) => (value < 1 ? literal('< 1 s') : say.duration(value * 1000)));
 }
 

@@ -3,7 +3,7 @@ import { groupBy, isNonEmpty, maxOf } from '../../../base/collections.ts';
 import { literal, type Message, message } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
-import { elapsed, isAfter } from '../../../request/instants.ts';
+import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import { Server } from '../../../request/server.ts';
 import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Broker, mayBeOneCluster } from '../../entities/brokers.ts';
@@ -91,7 +91,9 @@ function describeLate(model: Model, group: NonEmpty<Wait>) {
     return [message`${slow}, with a delay of ${words.duration}`, hasQueued && message`this includes a wait behind earlier requests`];
   };
   const responses = say.pluralize(group.length + queued, 'response');
-  return { words, fields, text, responses, wereDelayed: message`${were(group.length + queued)} delayed by ${words.duration}` };
+  const wereDelayed = message`${were(group.length + queued)} delayed by ${words.duration}`;
+  const { last } = spanOf(group.map(({ request }) => request.answeredAt));
+  return { words, fields: { ...fields, last }, text, responses, wereDelayed };
 }
 
 function delayedByNetwork(model: Model, fault: PathFault, group: NonEmpty<Wait>): Finding {

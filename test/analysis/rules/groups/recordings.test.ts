@@ -57,5 +57,5 @@ test("a group's page says that a member was removed before its heartbeat gap", a
   t.regex(page, /Group "transcoders" removed a member with a heartbeat gap of 36 s \(session timeout 30 s\)/);
   t.like(tableOf(page, 'Members'), [{ 'at the end': 'removed before 13:29:05' }]);
   t.like(tableOf(page, 'Last requests of the members'), [{ heartbeat: '13:29:41 (refused)' }]);
-  t.regex(page, /Client "transcoder" probably had such a gap before, and lost its session then\./);
+  t.regex(page, /This gap came after the removal of client "transcoder", which an earlier gap probably caused\./);
 });
