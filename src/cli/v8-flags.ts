@@ -66,7 +66,7 @@ export function setV8Flags({ keepsModel }: Command, hasApiOption: boolean): void
   const isNode20 = major === 20;
   const compiler = isNode20 ? [...COMPILER, ...COMPILER_OF_NODE_20] : COMPILER;
   if (keepsModel) limitHeapGrowth();
-  hasPhases = keepsModel && isNode20;
+  hasPhases = keepsModel === true && isNode20;
   if (hasPhases) setTimeout(growYoungGeneration, HEAP_CHECK_MILLIS).unref();
   if (keepsModel || !isNode20) set(SMALL_YOUNG_GENERATION, SERIAL_SCAVENGE, ...compiler);
   // Setting any flag adds about 10 ms to the start, which a run that decodes only DescribeConfigs is often too short to win back.

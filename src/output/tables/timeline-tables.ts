@@ -123,7 +123,9 @@ function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf:
       : from.value === null && from.isSet === null
         ? 'not in the capture'
         : '';
-  const before = isInitial(first) ? [] : [[cells.muted('before'), ...valueCells(from), cells.muted(origin)]];
+  const equalsDefault = from.isSet && from.value !== null && steps.some(({ to }) => to.isDefault && to.value === from.value);
+  const originCell = cells.muted(equalsDefault ? `${origin}, although the default is the same` : origin);
+  const before = isInitial(first) ? [] : [[cells.muted('before'), ...valueCells(from), originCell]];
   // The history begins with the first change, or with the deletion that led to it.
   const earlier = events.filter(({ time }) => (time ?? '') < (timeOf(first) ?? ''));
   const shown = events.slice(earlier.at(-1)?.isDeletion ? earlier.length - 1 : earlier.length);

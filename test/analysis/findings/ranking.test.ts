@@ -33,7 +33,7 @@ test('the backlogs under one cause are one entry by service, and separate rows',
   const text = await screen([monitor, ...producers], 'summary');
   t.regex(
     text,
-    /└ {2}3 clients produced faster than the brokers acknowledged, and fell up to 9 s behind\n.*\n.* kept growing for cart-\* \(2\s+pods\)\s+and\s+"pricing"\./,
+    /└ {2}3 clients produced faster than brokers acknowledged: send latency grew by up to 9 s\n.*\n.* kept growing for cart-\* \(2\s+pods\)\s+and\s+"pricing"\./,
   );
   t.is(text.match(/producer-backlog/g)?.length, 1);
   t.is((await findingsIn([monitor, ...producers])).filter(({ code }) => code === 'producer-backlog').length, 3);

@@ -69,7 +69,11 @@ export function leadershipSection(facts: PageFacts, all: readonly Broker[], own?
       note: led > 0 ? message`the capture shows the ${say.plural(led, 'leader')} of ${say.pluralize(led, 'partition')}` : undefined,
       weightOf: ({ broker, row }) =>
         broker === own || row.isListed === false ? ABNORMAL : Math.abs((row.leads ?? 0) - (row.preferredFor ?? 0)),
-      facts: own ? [replicaSentence(facts, own), ...preferenceSentences(facts, own, all)] : [],
+      facts: [
+        rows.some(({ logs }) => logs.some(({ recordsUnconfirmed }) => recordsUnconfirmed)) &&
+          literal('"≥" marks a minimum: the capture lacks the responses to some requests'),
+        ...(own ? [replicaSentence(facts, own), ...preferenceSentences(facts, own, all)] : []),
+      ],
     },
   );
 }
@@ -152,7 +156,10 @@ export function brokerTopicSection(facts: PageFacts, broker: Broker): Section {
       volumeColumn(facts, 'bytes out', 'bytesConsumed', logsOf),
       volumeColumn(facts, 'to followers', 'bytesReplicated', logsOf),
     ],
-    { weightOf: bytesOf },
+    {
+      note: topics.some((topic) => volumeAt(logsOf(topic), 'bytesProduced') === null) ? literal('"-" means none seen') : undefined,
+      weightOf: bytesOf,
+    },
   );
 }
 

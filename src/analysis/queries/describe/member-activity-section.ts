@@ -67,7 +67,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
           ({ member, silence }) =>
             silence &&
             removalOf(facts.model, member)?.wasAlreadyRemoved &&
-            message`this gap came after the removal of ${say.client(member.lastRequest.client)}, which an earlier gap probably caused`,
+            message`${say.client(member.lastRequest.client)} probably had earlier gaps too: the coordinator already refused it when this gap began`,
         ),
         rows.some(({ fetch }) => fetch?.isShared) &&
           literal('a Fetch names no member, so "≤" marks the last Fetch of all members with that client id and host'),

@@ -30,7 +30,7 @@ export function identityOf({ model }: PageFacts, profiles: readonly Profiled[]):
   const principals = profiles.flatMap(({ client }) => model.profiles.of(client)?.principals ?? []).map(loginOf);
   const mechanisms = profiles.map(({ row }) => messageOf(row.configs, 'sasl.mechanism')).filter((each) => each !== null);
   const logins = principals.length === 0 && profiles.length > 0 ? [literal('principal not seen')] : principals;
-  return [software, logins, mechanisms].filter(({ length }) => length > 0).map(say.list);
+  return [software, logins, mechanisms].filter(({ length }) => length > 0).map((each) => say.list(each));
 }
 
 function loginOf(principal: string): Message {

@@ -2,7 +2,7 @@ import type { NonEmpty } from '../../../base/collections.ts';
 import { groupBy, isNonEmpty, maxOf } from '../../../base/collections.ts';
 import { literal, type Message, message } from '../../../contract/message.ts';
 import type { Instant } from '../../../contract/time.ts';
-import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { apiKeysOf, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import { Server } from '../../../request/server.ts';
 import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings.ts';
@@ -134,6 +134,7 @@ function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slow
   const { words, fields, text, responses, wereDelayed } = describeLate(model, group);
   const needIsr = group.every(({ needsIsr }) => needsIsr);
   const followed = needIsr ? group.map(({ request }) => hasFollowers(model, request)) : [];
+  const waiter = group.every(({ request }) => request.apiKey === PRODUCE) ? 'a Produce with acks=all' : 'each of these requests';
   const shrunk = needIsr ? shrunkAfter(model, group[0]) : [];
   const harm = group.length >= MIN_RESPONSES || shrunk.length > 0 ? fields.harm : null;
   return {
@@ -144,7 +145,9 @@ function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slow
       message`this affected ${words.clients}`,
       lacksTcpEvidence(model, server)
         ? NO_TCP_EVIDENCE
-        : needIsr && followed.every(Boolean) && message`the leader or a follower may be slow, because such writes need the whole ISR`,
+        : needIsr &&
+          followed.every(Boolean) &&
+          message`${literal(waiter)} waits for the whole ISR, so the leader or a follower may be slow`,
     ],
     action: followed.includes(false) ? ACTION_WITHOUT_FOLLOWERS : undefined,
     harm,

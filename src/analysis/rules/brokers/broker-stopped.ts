@@ -1,5 +1,5 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
-import { type Message, message } from '../../../contract/message.ts';
+import { literal, type Message, message } from '../../../contract/message.ts';
 import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
@@ -76,8 +76,9 @@ function describeStop(model: Model, outage: Outage, broker: Message, listener: M
   }
   if (kind === 'shutdown') {
     const isFollower = stops.length === 0;
+    const how = isFollower ? 'left the ISR and appears to have stopped' : 'handed over leaderships and stopped';
     return {
-      title: message`${broker} ${isFollower ? 'left the ISR and appears to have stopped' : 'handed over leaderships and stopped'}`,
+      title: message`${broker} ${literal(how)}${outage.back === null ? '' : ', and later came back'}`,
       text: [
         isFollower
           ? message`${listener} first left the ISR, and then stopped fetching from the leader and closed its connection`

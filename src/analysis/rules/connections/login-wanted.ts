@@ -39,7 +39,8 @@ export const loginWanted: Rule = {
     const clients = others.flatMap(({ about }) => about.clients ?? []);
     return {
       title: message`${closed(findings, 'connection')} ${OCCASION}`,
-      text: [...first.text, message`${closed(others, 'more connection')} of ${say.clients(clients)}`],
+      // The second sentence of `closedFor` has the count for the first broker.
+      text: first.text.toSpliced(2, 0, message`${closed(others, 'more connection')} of ${say.clients(clients)}`),
     };
   },
 };

@@ -87,7 +87,7 @@ test('late responses are related to followers only if the topic has some', async
   ];
   t.regex(
     (await textsOf('answers-slow', slow(hasTwo))).join(),
-    /The leader or a follower may be slow, because such writes need the whole ISR\.$/,
+    /A Produce with acks=all waits for the whole ISR, so the leader or a follower may be slow\.$/,
   );
   t.regex((await textsOf('answers-slow', slow([1, [1], [1]]))).join(), /This affected client "shop"\.$/);
   const [finding] = await findingsIn(recording('slow-broker-without-followers'));

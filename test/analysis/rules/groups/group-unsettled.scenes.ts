@@ -142,7 +142,7 @@ export const scenes: readonly Scene[] = [
     about: 'a gap after the first refusal only suggests why the member was removed; not a gap shorter than the session timeout',
     trigger: [refusedTwice(60)],
     script:
-      /^problem: Group .* removed a member with a heartbeat gap of 50 s \(session timeout 45 s\) \| .* had already been removed, .* before and after this gap\..* Probably an earlier gap/,
+      /^problem: A member .* no heartbeat for 50 s \(session timeout 45 s\) \| .* had already been removed, .* before and after this gap\..* Probably an earlier gap/,
     also: ['request-refused'],
     nearMiss: [refusedTwice(30)],
   },

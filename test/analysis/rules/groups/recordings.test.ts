@@ -54,8 +54,8 @@ for (const [recording, code, expected] of cases) {
 
 test("a group's page says that a member was removed before its heartbeat gap", async (t) => {
   const page = await pageOf(['--group', 'transcoders'], 'test/data/findings/handler-outlasts-the-session.pcap.gz', 200);
-  t.regex(page, /Group "transcoders" removed a member with a heartbeat gap of 36 s \(session timeout 30 s\)/);
+  t.regex(page, /A member of group "transcoders" sent no heartbeat for 36 s \(session timeout 30 s\)/);
   t.like(tableOf(page, 'Members'), [{ 'at the end': 'removed before 13:29:05' }]);
   t.like(tableOf(page, 'Last requests of the members'), [{ heartbeat: '13:29:41 (refused)' }]);
-  t.regex(page, /This gap came after the removal of client "transcoder", which an earlier gap probably caused\./);
+  t.regex(page, /Client "transcoder" probably had earlier gaps too: the coordinator already refused it when this gap began\./);
 });

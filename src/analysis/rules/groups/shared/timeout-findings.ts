@@ -99,7 +99,7 @@ function titleOfRemovals(
   if (pollMillis !== undefined)
     return message`heartbeats in ${say.group(group)} stopped at max.poll.interval.ms (${say.duration(pollMillis)}), and the session expired${often}`;
   if (wasAlreadyRemoved)
-    return message`${say.group(group)} removed a member with a heartbeat gap of ${say.duration(millis)}${timeout ? message` (session timeout ${say.duration(timeout.millis)})` : ''}`;
+    return message`a member of ${say.group(group)} sent no heartbeat for ${say.duration(millis)}${timeout ? message` (session timeout ${say.duration(timeout.millis)})` : ''}`;
   if (timeout !== null)
     return message`session timeout (${say.duration(timeout.millis)}) expired${often} in ${say.group(group)}: no heartbeat for ${say.duration(millis)}`;
   const sessions = count === 1 ? 'a session' : say.pluralize(count, 'session');
@@ -161,7 +161,8 @@ function waitSentence(timeouts: readonly PollTimeout[]): Message | null {
   const longest = maxOf(shown, ({ millis }) => millis);
   const time = message`${longest > 1.05 * shortest ? message`${say.duration(shortest)} to ` : ''}${say.duration(longest)}`;
   const left = message`the consumer left ${time} after ${literal(waitStarts[shown[0].since])}`;
-  if (shown.length < timeouts.length) return message`on ${say.number(shown.length)} of those occasions, ${left}`;
+  if (shown.length < waits.length) return message`on ${say.number(shown.length)} of those occasions, ${left}`;
+  if (shown.length < timeouts.length) return message`where the capture shows the timing, ${left}`;
   return timeouts.length > 1 ? message`each time ${left}` : left;
 }
 
