@@ -86,18 +86,17 @@ const policy = [
   'trusted-types views worker',
 ].join('; ');
 const zstd = await Zstd.load();
-// zstd is a seventh smaller here than gzip, whose window is only 32 KiB.
-const stored = (code: string) => toBase85(zstd.compress(Buffer.from(code), ZSTD_LEVEL));
+// zstd is a seventh smaller here than gzip, whose window is only 32 KiB. The scripts share code, so they are compressed together.
+const scripts = zstd.compress(Buffer.concat([Buffer.from(views), Buffer.of(0xff), Buffer.from(worker)]), ZSTD_LEVEL);
 const parts: Readonly<Record<string, string>> = {
   '/* style */': style,
   '/* script */': script,
   LICENSES: licenses(),
   POLICY: policy,
   VERSION: version,
-  VIEWS: stored(views),
-  WORKER: stored(worker),
+  SCRIPTS: toBase85(scripts),
 };
-const places = /\/\* (?:style|script) \*\/|\b(?:LICENSES|POLICY|VERSION|VIEWS|WORKER)\b/g;
+const places = /\/\* (?:style|script) \*\/|\b(?:LICENSES|POLICY|VERSION|SCRIPTS)\b/g;
 writeFileSync(
   'dist/page.html',
   readFileSync('src/page/page.html', 'utf8').replaceAll(places, (place) => parts[place] as string),

@@ -5,9 +5,11 @@ export function textIn(id: string): string {
   return (document.getElementById(id)?.textContent ?? '').trim();
 }
 
-/** A script that tools/page.ts stored in an element, as zstd in base85. */
-export function storedScript(id: 'views' | 'worker'): Uint8Array<ArrayBuffer> {
-  return decompress(fromBase85(textIn(id))) as Uint8Array<ArrayBuffer>;
+/** tools/page.ts stores both scripts in one element, as zstd in base85. Between them is the byte 0xff, which UTF-8 never has. */
+export function storedScript(name: 'views' | 'worker'): Uint8Array<ArrayBuffer> {
+  const both = decompress(fromBase85(textIn('scripts'))) as Uint8Array<ArrayBuffer>;
+  const separator = both.indexOf(0xff);
+  return name === 'views' ? both.subarray(0, separator) : both.subarray(separator + 1);
 }
 
 declare global {
