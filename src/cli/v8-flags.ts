@@ -32,7 +32,7 @@ const SERIAL_SCAVENGE = '--no-parallel-scavenge';
  */
 const COMPILER = [
   // Inline less into one function (the default is 920 bytes), since inlined code is compiled again for each caller.
-  '--max-inlined-bytecode-size-cumulative=400',
+  '--max-inlined-bytecode-size-cumulative=750',
   // Don't inline long functions (the default is up to 460 bytes): a rare branch in them makes V8 compile all their callers again.
   '--max-inlined-bytecode-size=200',
   // Prefer inlining short functions (the default is up to 27 bytes).

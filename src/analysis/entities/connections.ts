@@ -153,12 +153,16 @@ export const unreadData = memoized((model): readonly Unread[] => {
   );
 });
 
-const byEndpoints = memoized((model) => groupBy(tcpConnections(model), ({ client, server }) => `${client} ${server}`));
+const byEndpoints = memoized((model) => {
+  const byServer = groupBy(tcpConnections(model), ({ server }) => String(server));
+  return new Map(Array.from(byServer, ([server, all]) => [server, groupBy(all, ({ client }) => client)]));
+});
 
 /** The connection that carried a request. Several connections may have the same endpoints, because ports are reused. */
 export function connectionOf(model: Model, { endpoint, server, sentAt }: RequestInfo): Connection | undefined {
   return byEndpoints(model)
-    .get(`${endpoint} ${server}`)
+    .get(String(server))
+    ?.get(endpoint)
     ?.findLast((connection) => !isAfter(connection.first, sentAt));
 }
 

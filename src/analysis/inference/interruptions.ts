@@ -1,6 +1,6 @@
 // Finds the periods in which capturing stopped and later resumed. A request's wait ends at such a period, since its response may lie in it.
 
-import { countWhile, groupBy, unique } from '../../base/collections.ts';
+import { countWhile, groupBy, interned, unique } from '../../base/collections.ts';
 import type { Instant } from '../../contract/time.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
@@ -20,8 +20,18 @@ import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
 export function pendingUntil(model: Model, request: RequestInfo): Instant | null {
   const { server, sentAt } = request;
   const lastSeen = connectionOf(model, request)?.last ?? sentAt;
+  // A connection may have thousands of pending requests.
+  const known = interned(endsOfWaits(model), lastSeen, () => []);
+  known[sentAt.capture] ??= endOfWait(model, server, lastSeen, sentAt.capture);
+  return known[sentAt.capture] ?? null;
+}
+
+/** By a connection's last packet, and then by capture. */
+const endsOfWaits = memoized(() => new Map<PacketTime, (Instant | null)[]>());
+
+function endOfWait(model: Model, server: Server, lastSeen: PacketTime, capture: number): Instant | null {
   const likely = nextAfter(likelyInterruptions(model), lastSeen).filter((pause) => respondsAfter(model, server, pause));
-  const ownEnd = model.connections.captureSpans[sentAt.capture]?.last;
+  const ownEnd = model.connections.captureSpans[capture]?.last;
   return (
     earliestStart([...nextInterruptions(model, server, lastSeen), ...likely]) ??
     (ownEnd && ifWithinAnother(model, ownEnd)) ??
