@@ -197,6 +197,17 @@ test.serial('a setting that differs between the hosts of a client id has a row f
   ]);
 });
 
+test.serial('the head of a page names both versions of a client id', async (t) => {
+  const host = (client: string, version: string) => ({
+    ...connectionFrom('shop', [apiVersions(0, 'librdkafka', version), heartbeat(1)]),
+    client,
+  });
+  t.regex(
+    await page(t, CLIENT, host('10.0.0.8:4001', '2.3.0'), host('10.0.0.9:4000', '2.12.0')),
+    /librdkafka 2\.3\.0 and librdkafka 2\.12\.0/,
+  );
+});
+
 test.serial("settings are compared with the defaults of the client's own library", async (t) => {
   const committedOnly = fetch(1, { 'orders-0': {} }, {}, { fields: { isolationLevel: 1, maxWaitMs: 250 } });
   const settings = async (name: string, version: string) =>

@@ -26,7 +26,7 @@ test('equal findings about three brokers are one problem that adds up their coun
     first?.text ?? '',
     /Broker 3 .* closed 10 connections instead of responding\. Brokers 1 and 2 closed 18 more connections of client "meter-gateway"\./,
   );
-  t.regex(first?.text ?? '', /"smoke-test", which logged in as "User:svc-meters", succeeded with Metadata at the same listener\. Brokers/);
+  t.regex(first?.text ?? '', /"smoke-test", which logged in as "User:svc-meters", succeeded with Metadata at the same listener\.$/);
   t.deepEqual(first?.see, ['trace', '--client-id', 'meter-gateway', '--since', '13:19:19.1']);
   t.deepEqual(
     others.map(({ code }) => code),

@@ -50,7 +50,7 @@ const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[
   [
     'poll-kip848.coordinator',
     /"translating" may have exceeded max\.poll\.interval\.ms \(10 s\) 3 times/,
-    /Where the capture shows the timing, the consumer left 13 s after /,
+    /On 2 of those occasions, the consumer left 13 s after /,
     /from offset 26 in partitions 0 and 1/,
     /does not prove that they were processed twice/,
   ],

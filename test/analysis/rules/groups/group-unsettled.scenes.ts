@@ -10,6 +10,7 @@ const leavesEachMinute = (rebalanceTimeoutMs: number) => {
 const joinsWithPollInterval = (at: number, generation: number) => changed(join(at, generation), { rebalanceTimeoutMs: 20_000 });
 const joinsWithSession = (at: number, sessionTimeoutMs: number) => changed(join(at, 3, 'b'), { sessionTimeoutMs });
 const leavesAfterFetch = [joinsWithPollInterval(1, 1), reads(5, 0, 10, 10), leave(25)];
+const leavesForPollTimeout = (at: number, memberId?: string) => leave(at, memberId, 'consumer poll timeout has expired.');
 const stopsHeartbeatsAt = (at: number) => [
   asStatic(joinsWithPollInterval(1, 1)),
   reads(5, 0, 10, 10),
@@ -79,6 +80,15 @@ export const scenes: readonly Scene[] = [
       'Each time the consumer left 59 s after it got its partitions. Its max.poll.interval.ms is 50 s. The capture shows no successful commit by the group. ' +
       'Group "billing" rebalanced 3 times in 2 min. Probably the application exceeded max.poll.interval.ms.',
     nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120))],
+  },
+  {
+    code: 'group-unsettled',
+    about: 'the time before a poll timeout is given only for the cases that the capture shows',
+    trigger: [
+      connectionOnPort('worker', 0, leavesForPollTimeout(0.5, 'earlier'), ...leavesAfterFetch.slice(0, 2), leavesForPollTimeout(25)),
+    ],
+    script: /twice .* Where the capture shows the timing, the consumer left 20 s after its last Fetch that returned records\./,
+    nearMiss: [connectionOnPort('worker', 0, joinsWithPollInterval(1, 1), reads(5, 0, 10, 10), leave(6))],
   },
   {
     code: 'group-unsettled',
