@@ -13,9 +13,10 @@ const TESTED_NODES = [20, 22, 24, 26];
 const SMALL_YOUNG_GENERATION = '--semi-space-growth-factor=1';
 /**
  * The young generation keeps the size that it reached while the program was loaded, which on Node 20 is 4 or 8 MiB by chance. With 8,
- * collections make `summary` of many small requests 3 % slower than with 16, and with 4 another 5 %.
+ * collections make `summary` of many small requests 3 % slower than with 16, and with 4 another 5 %. `traffic` needs the memory for
+ * its partitions (test/hostile/many-partitions.ts).
  */
-const YOUNG_GENERATION_BYTES = 16 * 1024 * 1024;
+const YOUNG_GENERATION_BYTES = { traffic: 8 * 1024 * 1024, others: 16 * 1024 * 1024 };
 const FILLER_BYTES = 64 * 1024;
 /**
  * How much the heap may grow between two full collections: up to `bytes`, but by at least `minPercent` and at most `maxPercent` of its size.
@@ -60,14 +61,15 @@ let hasPhases = false;
  * To be called once, before the command runs: Node warns against changing most flags later. `keepsModel` is true for the analysing commands, such
  * as `summary`, and `hasApiOption` if `--api` was given.
  */
-export function setV8Flags({ keepsModel }: Command, hasApiOption: boolean): void {
+export function setV8Flags({ name, keepsModel }: Command, hasApiOption: boolean): void {
   const major = Number.parseInt(process.versions.node, 10);
   if (!TESTED_NODES.includes(major)) return;
   const isNode20 = major === 20;
   const compiler = isNode20 ? [...COMPILER, ...COMPILER_OF_NODE_20] : COMPILER;
   if (keepsModel) limitHeapGrowth();
   hasPhases = keepsModel === true && isNode20;
-  if (hasPhases) setTimeout(growYoungGeneration, HEAP_CHECK_MILLIS).unref();
+  const youngBytes = YOUNG_GENERATION_BYTES[name === 'traffic' ? name : 'others'];
+  if (keepsModel && isNode20) setTimeout(growYoungGeneration, HEAP_CHECK_MILLIS, youngBytes).unref();
   if (keepsModel || !isNode20) set(SMALL_YOUNG_GENERATION, SERIAL_SCAVENGE, ...compiler);
   // Setting any flag adds about 10 ms to the start, which a run that decodes only DescribeConfigs is often too short to win back.
   else if (hasApiOption) set(...compiler);
@@ -91,14 +93,13 @@ function limitHeapGrowth(): void {
 }
 
 /** V8 takes a size only on Node's command line, but it doubles the young generation once enough objects have survived there. */
-function growYoungGeneration(): void {
+function growYoungGeneration(bytes: number): void {
   const { getHeapSpaceStatistics } = process.getBuiltinModule('node:v8');
-  const isSmall = () =>
-    getHeapSpaceStatistics().some((each) => each.space_name === 'new_space' && each.space_size < YOUNG_GENERATION_BYTES);
+  const isSmall = () => getHeapSpaceStatistics().some((each) => each.space_name === 'new_space' && each.space_size < bytes);
   const survivors: unknown[] = [];
   set('--semi-space-growth-factor=2');
   // The count is limited, because `--max-semi-space-size` may forbid the growth.
-  while (isSmall() && survivors.length < YOUNG_GENERATION_BYTES / FILLER_BYTES) survivors.push(new Array(FILLER_BYTES / 8));
+  while (isSmall() && survivors.length < bytes / FILLER_BYTES) survivors.push(new Array(FILLER_BYTES / 8));
   set(SMALL_YOUNG_GENERATION);
 }
 
