@@ -96,6 +96,7 @@ function sum(parts: readonly DirectionFacts[]): PathDirection {
     .filter(({ ackMillis }) => ackMillis !== null)
     .sort((one, other) => Number(one.ackMillis) - Number(other.ackMillis));
   const mtus = parts.flatMap(({ mtu }) => mtu ?? []);
+  const meters = parts.map(({ meter }) => meter).filter((meter) => meter instanceof PathMeter);
   return {
     isSeen: parts.some(({ isSeen }) => isSeen),
     bytes: sumOf(parts, ({ bytes }) => bytes),
@@ -106,7 +107,8 @@ function sum(parts: readonly DirectionFacts[]): PathDirection {
     ackMillis: fastest?.ackMillis ?? null,
     isAckBare: fastest?.isAckBare ?? false,
     mtu: mtus.length === 0 ? null : Math.min(...mtus),
-    counters: parts.flatMap(({ meter }) => (meter instanceof PathMeter ? meter.counter : [])),
+    // `flatMap` would reserve 16 more slots in each of these many short arrays.
+    counters: meters.map(({ counter }) => counter),
   };
 }
 

@@ -86,14 +86,16 @@ export interface SenderState {
 /** A path as one tap saw it. Taps never share statistics: the same segment at a second tap would look like a retransmission. */
 export class PathView {
   readonly path: Path;
+  readonly tap: number;
   readonly toServer = new DirectionStats('client');
   readonly toClient = new DirectionStats('server');
   /** The number of events in all episodes. */
   events = 0;
   #episodes: Map<string, OpenEpisode> | null = null;
 
-  constructor(path: Path) {
+  constructor(path: Path, tap: number) {
     this.path = path;
+    this.tap = tap;
   }
 
   get segments(): number {
@@ -166,8 +168,8 @@ export class Path implements TransitTime {
   betweenTapsMillis = 0;
   /** The round trip between the taps in the sample that gave `betweenTapsMillis`. The shortest is the most exact. */
   #betweenTapsRtt = Number.POSITIVE_INFINITY;
-  /** By tap. */
-  readonly #views = new Map<number, PathView>();
+  /** One for each tap. Most paths have one, so a Map would waste memory. */
+  #views: readonly PathView[] = [];
 
   constructor(client: string, server: string, listener: Listener, hosts: HostWatchers, keep: Path['onEpisode']) {
     this.client = client;
@@ -179,7 +181,7 @@ export class Path implements TransitTime {
 
   get toServerMillis(): number {
     let nearest: DirectionStats | null = null;
-    for (const view of this.#views.values()) if (nearest === null || view.toServer.ackMillis < nearest.ackMillis) nearest = view.toServer;
+    for (const view of this.#views) if (nearest === null || view.toServer.ackMillis < nearest.ackMillis) nearest = view.toServer;
     // The delay of an ACK with data includes the server's processing time.
     return nearest?.isAckBare && nearest.samples >= MIN_RTT_SAMPLES ? nearest.ackMillis : 0;
   }
@@ -198,19 +200,21 @@ export class Path implements TransitTime {
   }
 
   viewAt(tap: number): PathView {
-    const view = this.#views.get(tap) ?? new PathView(this);
-    this.#views.set(tap, view);
+    const known = this.#views.find((view) => view.tap === tap);
+    if (known !== undefined) return known;
+    const view = new PathView(this, tap);
+    this.#views = this.#views.concat(view);
     return view;
   }
 
   /** Describes the path by the tap that saw most, so that nothing is counted twice. */
   facts(episodes: ReadonlyMap<PathView, readonly Episode[]>): PathFacts {
-    const views = [...this.#views].sort(([one], [other]) => one - other).map(([, view]) => view);
-    const [best = new PathView(this)] = views.sort((one, other) => other.events - one.events || other.segments - one.segments);
+    const views = this.#views.toSorted((one, other) => other.events - one.events || other.segments - one.segments || one.tap - other.tap);
+    const [best = new PathView(this, 0)] = views;
     const direction = (name: 'toServer' | 'toClient', index: 0 | 1): DirectionFacts => {
       const { sender, lost, spurious, samples, ackMillis, isAckBare } = best[name];
       const most = (count: 'segments' | 'zeroWindows') => Math.max(0, ...views.map((view) => view[name][count]));
-      const counts = {
+      return {
         isSeen: best[name].maxTtl > 0,
         bytes: this.bytes[index],
         segments: most('segments'),
@@ -218,8 +222,10 @@ export class Path implements TransitTime {
         lost,
         spurious,
         mtu: this.tooBig[sender]?.mtu ?? null,
+        ackMillis: samples >= MIN_RTT_SAMPLES ? ackMillis : null,
+        isAckBare,
+        meter: this.meters?.[index] ?? null,
       };
-      return { ...counts, ackMillis: samples >= MIN_RTT_SAMPLES ? ackMillis : null, isAckBare, meter: this.meters?.[index] ?? null };
     };
     const { client, server, connections, resets } = this;
     return {
