@@ -73,10 +73,11 @@ export const capturePoint = memoized((model): CapturePoint | null => {
     [...stoppedAt, ...(refusals.get(group) ?? []).map(({ last }) => last)].every((lost) => isAfter(seen, lost)),
   );
   const hasMovedLeaders = leaderMoves(model).some(({ oldLeader, newLeader }) => oldLeader === broker || newLeader === broker);
-  const { led, listed, isAll } = model.topics.countLedBy(broker.nodeId);
+  const { listed, isAll } = model.topics.countListed();
+  const led = model.topics.countLedBy(broker.nodeId) + gainedSinceListed(model, broker.nodeId);
   return {
     broker: broker.nodeId,
-    leads: listed > 0 && lastStop?.back !== null ? led + gainedSinceListed(model, broker.nodeId) : null,
+    leads: listed > 0 && lastStop?.back !== null ? led : null,
     partitions: isAll ? listed : null,
     groups: kept.length,
     hasChanged: lastStop !== undefined || hasMovedLeaders || kept.length < groups.size,

@@ -254,18 +254,22 @@ export class Topics extends PerClusterStore {
     }
   }
 
-  /** Of the partitions that responses listed, how many a node leads. `isAll` says that the cluster has no other partitions. */
-  countLedBy(nodeId: number): { readonly led: number; readonly listed: number; readonly isAll: boolean } {
+  /** How many partitions responses listed. `isAll` says that the cluster has no others. */
+  countListed(): { readonly listed: number; readonly isAll: boolean } {
+    let listed = 0;
+    for (const { partitionCount } of this.#topics.values()) listed += partitionCount ?? 0;
+    const hasDropped = this.limits.dropped.has('topics') || this.limits.dropped.has('states of partitions');
+    return { listed, isAll: this.hasListedAll && !hasDropped };
+  }
+
+  /** Of the partitions that responses listed, how many a node leads. */
+  countLedBy(nodeId: number): number {
     // A topic may also have states under its id, from before its name was known.
     const counts: number[] = [];
-    let [led, listed] = [0, 0];
-    for (const { serial, partitionCount } of this.#topics.values()) {
-      counts[serial] = partitionCount ?? 0;
-      listed += partitionCount ?? 0;
-    }
+    for (const { serial, partitionCount } of this.#topics.values()) counts[serial] = partitionCount ?? 0;
+    let led = 0;
     for (const [key, { leader }] of this.#states) if (leader === nodeId && counts[partsOf(key)[0]]) led++;
-    const hasDropped = this.limits.dropped.has('topics') || this.limits.dropped.has('states of partitions');
-    return { led, listed, isAll: this.hasListedAll && !hasDropped };
+    return led;
   }
 
   get hasSeveralClusters(): boolean {

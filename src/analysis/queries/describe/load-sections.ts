@@ -157,7 +157,7 @@ export function brokerTopicSection(facts: PageFacts, broker: Broker): Section {
       volumeColumn(facts, 'to followers', 'bytesReplicated', logsOf),
     ],
     {
-      note: topics.some((topic) => volumeAt(logsOf(topic), 'bytesProduced') === null) ? literal('"-" means none seen') : undefined,
+      note: topics.some((topic) => volumeAt(logsOf(topic), 'bytesProduced') === null) ? literal('"-" means not seen') : undefined,
       weightOf: bytesOf,
     },
   );

@@ -72,7 +72,7 @@ export function lagOver(facts: PageFacts, offsets: readonly Offset[], topics: re
 
 /** If a record was already in the log when that was first seen, its wait is only the time for which the capture watched it. */
 export function isWaitOpen({ lag, seconds }: Lag): boolean {
-  return seconds?.bound !== undefined && !lag?.asOf;
+  return seconds?.bound !== undefined && lag?.value !== 0 && !lag?.asOf;
 }
 
 function waitText(facts: PageFacts, item: Lag): Message | null {

@@ -12,8 +12,6 @@ import { outageBehind } from '../../inference/brokers/outages.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
-const NO_LEADER = -1;
-
 export const isrShrunk: Rule = {
   code: 'isr-shrunk',
   docs: {
@@ -55,7 +53,7 @@ export const isrShrunk: Rule = {
 
 /** The number of all partitions; null unless a Metadata response listed all topics. */
 const partitionCount = memoized(({ topics }) => {
-  const { listed, isAll } = topics.countLedBy(NO_LEADER);
+  const { listed, isAll } = topics.countListed();
   return isAll ? listed : null;
 });
 
