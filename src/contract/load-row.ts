@@ -50,14 +50,14 @@ export function leadingShares(rows: readonly LoadRow[]): LoadRow[] {
   return rows.filter(({ rank, totalClients }) => totalClients >= MIN_CLIENTS_FOR_SHARES && rank <= SHARES_SHOWN);
 }
 
-/** What the service did: `sent 11 % of all request bytes (383 kB of Produce)` */
+/** What the service did: `sent 383 kB of Produce, 11 % of all request bytes`. The share is that of this API alone. */
 export function shareText({ measure, share, amount, apiName }: LoadRow): string {
   const percent = share < 0.005 ? '<1 %' : `${Math.round(share * 100)} %`;
   return {
-    requests: `sent ${percent} of all requests (${many(amount, `${apiName} request`)})`,
-    requestBytes: `sent ${percent} of all request bytes (${bytesText(amount)} of ${apiName})`,
-    responseBytes: `received ${percent} of all response bytes (${bytesText(amount)} of ${apiName})`,
-    newConnections: `opened ${percent} of all new connections (${many(amount, 'connection')})`,
+    requests: `sent ${many(amount, `${apiName} request`)}, ${percent} of all requests`,
+    requestBytes: `sent ${bytesText(amount)} of ${apiName}, ${percent} of all request bytes`,
+    responseBytes: `received ${bytesText(amount)} of ${apiName}, ${percent} of all response bytes`,
+    newConnections: `opened ${many(amount, 'connection')}, ${percent} of all new ones`,
   }[measure];
 }
 

@@ -80,7 +80,7 @@ test('summary shows the shares of the load only for many clients', async (t) => 
     );
   const screen = await screenOf('many.pcap', busy);
   t.regex(screen, /Busiest clients {2}33 clients seen; replication \([\d.]+ kB\) is not counted\n/);
-  t.regex(screen, /"producer-1" .* mostly 10\.0\.1\.100\s+received \d+ % of all response bytes\s\([\d.]+ kB\sof\sMetadata\)\n/);
+  t.regex(screen, /"producer-1" .* mostly 10\.0\.1\.100\s+received [\d.]+ kB of Metadata,\s+\d+\s+%\s+of\s+all\s+response\s+bytes\n/);
   t.notRegex(screen, /unusual ones first/);
   t.notRegex(await screenOf('few.pcap', [...shops(20), flood]), /Busiest clients/);
 });
@@ -88,7 +88,7 @@ test('summary shows the shares of the load only for many clients', async (t) => 
 test('the index, the page of a client and the report show a flood of Metadata requests', async (t) => {
   const path = scratchFile(t, 'a.pcap', captureOf(...busy));
   const { stdout: index } = await runCli(['describe', '-f', 'table', path]);
-  t.regex(index, /mostly 10\.0\.1\.100 +received \d+ % of all response bytes \(.* of Metadata\)\n/);
+  t.regex(index, /mostly 10\.0\.1\.100 +received .* of Metadata, \d+ % of all response bytes\n/);
   t.regex(index, /shop-\* +10\.0\.1\.1 \+29 +60 /);
   t.regex(index, /producer-1 +10\.0\.1\.100 .* Metadata\n/);
   t.regex(index, /producer-1 +10\.0\.1\.101 .* wrote stock\n/);
@@ -101,6 +101,6 @@ test('--redact hides the names in the shares of the load', async (t) => {
   for (const format of ['ndjson', 'csv', 'table']) {
     const { stdout } = await runCli(['summary', '--rows', 'load', '-f', format, '--redact', path]);
     t.notRegex(stdout, /shop|producer-1|stock|report|10\.0\.1\./, format);
-    t.regex(stdout, /(responseBytes|response bytes).*Metadata/, format);
+    t.regex(stdout, /responseBytes.*Metadata|Metadata.*response bytes/, format);
   }
 });
