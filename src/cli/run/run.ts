@@ -159,7 +159,7 @@ export class Run {
     setV8Phase('reading');
     await this.interruptible(inputs.isLive ? stopAfterFlush : stop, async () => {
       await reading.run().finally(() => {
-        setV8Phase('answering');
+        setV8Phase('printing');
         clearTimeout(flushTimer);
         this.#progress?.stop();
         stop();
