@@ -114,6 +114,12 @@ test('a perfect capture of all producers shows every lost record of a simulated 
   t.pass();
 });
 
+test("a record from before the topic's id was first listed is not lost when the topic is created again", async (t) => {
+  const step = (fault: Plan['steps'][number]['fault'], ...writers: number[]) => ({ fault, behind: 0, successor: 0, writers });
+  const plan: Plan = { acks: 1, isIdempotent: false, steps: [step('kill', 0, 0, 0, 0), step('recreate', 0), step('move', 0)] };
+  t.is(await claimedLosses(plan, { ...PERFECT, startsAt: 11 }), 0);
+});
+
 test('a degraded capture never shows more lost records than a simulated log has', async (t) => {
   const views = fc.record({
     hasMetadata: fc.boolean(),

@@ -17,7 +17,7 @@ import type { Produced } from '../model/traffic-events.ts';
 import { type Broker, brokerAt } from './brokers.ts';
 import { operationsOnTopic } from './operations.ts';
 import { historiesOf } from './replicas.ts';
-import { type Partition, topicAt } from './topics.ts';
+import { idChangesOf, type Partition, topicAt } from './topics.ts';
 import { isLater, type TruncatedLeadership, type Truncation, truncatedLeaderships } from './truncations.ts';
 
 /** Why a loss is not proven: the topic may have been created again, or a retry may lie in bytes that the capture lacks. */
@@ -161,13 +161,19 @@ function isTopicIdUnchanged(
   return !lacksBytes(model) && topic.id === topicId && (topic.stateOf(index)?.leaderEpoch ?? -1) > epoch;
 }
 
+const idChangesByTopic = memoized((model) => groupBy(idChangesOf(model), ({ topic }) => topic));
+
 /** Whether the capture shows that the topic was deleted, or that the successor is the first leader of its topic. */
 function isNewTopic(model: Model, { partition: { topic }, leadership }: TruncatedLeadership, { proof, successor }: Truncation): boolean {
   const { topicId, firstRequest, end } = leadership;
   if (topicId === null ? end?.errorCode === UNKNOWN_TOPIC && !hasStopped(leadership, proof) : topicId !== topic.id) return true;
   if (successor?.epoch === 0 && brokerAt(model, proof.server) !== brokerAt(model, firstRequest.server)) return true;
-  const deletions = operationsOnTopic(model, topic, 'topic-deleted');
-  return deletions.some(({ request }) => isAfter(request.sentAt, firstRequest.sentAt) && isAfter(proof.answeredAt, request.sentAt));
+  // The old topic existed until a request deleted it, or at least until its id was last listed.
+  const lastTimes = [
+    ...operationsOnTopic(model, topic, 'topic-deleted').map(({ request }) => request.sentAt),
+    ...(topicId === null ? (idChangesByTopic(model).get(topic) ?? []) : []).map(({ from }) => from.sentAt),
+  ];
+  return lastTimes.some((at) => isAfter(at, firstRequest.sentAt) && isAfter(proof.answeredAt, at));
 }
 
 /** Whether the broker closed a producer's connection between the last write and the proof, and not because it was idle. */
