@@ -32,12 +32,12 @@ interface Batch {
   readonly isCaptured: boolean;
 }
 
-/** Runs a plan. Returns the connections of the captured producers, and how many of their acknowledged records were lost. */
+/** Runs a plan. Returns the connections of the captured producers, and how many of their acknowledged records were lost, or deleted with the topic. */
 function simulate({ acks, isIdempotent, steps }: Plan) {
   const connections: { broker: number; closedBy: 'server' | null; script: ScriptedExchange[] }[] = [];
   const open = new Map<string, (typeof connections)[number]>();
   const log: Batch[] = [];
-  let [time, leader, leaderEpoch, generation, lost] = [10, 1, 0, 0, 0];
+  let [time, leader, leaderEpoch, generation, lost, deleted] = [10, 1, 0, 0, 0, 0];
 
   function send(writer: number, broker: number, exchange: ScriptedExchange): void {
     const connection = open.get(`${writer} ${broker}`) ?? { broker, closedBy: null, script: [] };
@@ -70,14 +70,15 @@ function simulate({ acks, isIdempotent, steps }: Plan) {
     if (fault !== 'move') time += 6;
     const isReplicated = acks === -1 && (fault === 'move' || fault === 'kill');
     const gone = log.splice(fault === 'wipe' || fault === 'recreate' ? 0 : Math.max(0, log.length - (isReplicated ? 0 : behind)));
-    if (fault !== 'recreate') lost += gone.reduce((sum, { records, isCaptured }) => sum + (isCaptured ? records : 0), 0);
-    else generation++;
+    const goneRecords = gone.reduce((sum, { records, isCaptured }) => sum + (isCaptured ? records : 0), 0);
+    if (fault !== 'recreate') lost += goneRecords;
+    else [deleted, generation] = [deleted + goneRecords, generation + 1];
     leaderEpoch = fault === 'recreate' ? 0 : leaderEpoch + 1;
     if (fault !== 'wipe') leader = BROKERS.filter((each) => each !== leader)[successor] as number;
   }
   list();
   for (const writer of [0, 1, 0]) write(writer);
-  return { connections, lost };
+  return { connections, lost, deleted };
 }
 
 /** What a capture lacks, and by how many seconds the clock at each broker is off. The captures of the brokers are merged into one file. */
@@ -129,10 +130,11 @@ test('a degraded capture never shows more lost records than a simulated log has'
   });
   await fc.assert(
     fc.asyncProperty(plans, views, async (plan, view) => {
-      // With acks=1, only Metadata tells a new topic that has grown quickly from a new leader.
-      fc.pre(plan.acks === -1 || (view.hasMetadata && view.missing.length === 0) || plan.steps.every(({ fault }) => fault !== 'recreate'));
-      const [claimed, { lost }] = [await claimedLosses(plan, view), simulate(plan)];
-      return claimed <= lost;
+      // Only Metadata tells a new topic from a loss that has a cause in the capture: acks=1, or a broker that stopped.
+      const hasCause = plan.acks === 1 || plan.steps.some(({ fault }) => fault !== 'move' && fault !== 'recreate');
+      const isAmbiguous = hasCause && !(view.hasMetadata && view.missing.length === 0);
+      const [claimed, { lost, deleted }] = [await claimedLosses(plan, view), simulate(plan)];
+      return claimed <= lost + (isAmbiguous ? deleted : 0);
     }),
     { numRuns: 300 },
   );
