@@ -6,22 +6,18 @@ const HASH_FACTOR = 0x9e3779b1;
 /** Recently decoded short strings. Client ids, topic names and topic ids recur in every request, and a lookup is much cheaper than `Buffer.toString`. */
 class TextCache {
   readonly #encoding: BufferEncoding;
-  /** How many bytes at the end of a text choose its slot. */
-  readonly #hashedBytes: number;
   readonly #keys = new Uint8Array(MAX_CACHED_BYTES << SLOT_BITS);
   readonly #lengths = new Uint8Array(1 << SLOT_BITS);
   readonly #texts = new Array<string>(1 << SLOT_BITS).fill('');
 
-  constructor(encoding: BufferEncoding, hashedBytes = MAX_CACHED_BYTES) {
+  constructor(encoding: BufferEncoding) {
     this.#encoding = encoding;
-    this.#hashedBytes = hashedBytes;
   }
 
   get(bytes: Uint8Array, start: number, length: number): string {
     if (length > MAX_CACHED_BYTES) return this.#decode(bytes, start, length);
     let hash = length;
-    for (let i = Math.max(0, length - this.#hashedBytes); i < length; i++)
-      hash = Math.imul(hash ^ (bytes[start + i] as number), HASH_FACTOR);
+    for (let i = 0; i < length; i++) hash = Math.imul(hash ^ (bytes[start + i] as number), HASH_FACTOR);
     const slot = hash >>> (32 - SLOT_BITS);
     const keys = this.#keys;
     const key = slot * MAX_CACHED_BYTES;
@@ -41,8 +37,7 @@ class TextCache {
 }
 
 const texts = new TextCache('utf8');
-/** Topic ids are random, so a few bytes are enough. */
-const uuids = new TextCache('base64url', 3);
+const uuids = new TextCache('base64url');
 
 /**
  * The UTF-8 text in `bytes[start, end)`. Each maximal subpart of an invalid sequence becomes one U+FFFD (the Unicode Standard, section
