@@ -67,7 +67,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
           ({ member, silence }) =>
             silence &&
             removalOf(facts.model, member)?.wasAlreadyRemoved &&
-            message`${say.client(member.lastRequest.client)} probably had earlier gaps too: the coordinator already refused it when this gap began`,
+            message`${say.client(member.lastRequest.client)} had already been removed from the group when this gap began`,
         ),
         rows.some(({ fetch }) => fetch?.isShared) &&
           literal('a Fetch names no member, so "≤" marks the last Fetch of all members with that client id and host'),

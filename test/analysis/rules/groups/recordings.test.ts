@@ -57,5 +57,5 @@ test("a group's page says that a member was removed before its heartbeat gap", a
   t.regex(page, /A member of group "transcoders" sent no heartbeat for 36 s \(session timeout 30 s\)/);
   t.like(tableOf(page, 'Members'), [{ 'at the end': 'removed before 13:29:05' }]);
   t.like(tableOf(page, 'Last requests of the members'), [{ heartbeat: '13:29:41 (refused)' }]);
-  t.regex(page, /Client "transcoder" probably had earlier gaps too: the coordinator already refused it when this gap began\./);
+  t.regex(page, /Client "transcoder" had already been removed from the group when this gap began\./);
 });

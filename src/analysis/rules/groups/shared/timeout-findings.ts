@@ -8,7 +8,7 @@ import type { Group } from '../../../entities/groups.ts';
 import type { CountedSpan, Membership } from '../../../entities/memberships.ts';
 import { offsetsByGroup } from '../../../entities/offsets.ts';
 import { positionsByClient } from '../../../entities/positions.ts';
-import type { Finding, Sentences } from '../../../findings/rule.ts';
+import type { Finding, OwnFields, Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { offsetsInPartitions } from '../../../findings/wording/partition-offsets.ts';
 import { type PollTimeout, pollIntervalCausingRemoval, type Wait } from '../../../inference/groups/poll-timeouts.ts';
@@ -38,72 +38,100 @@ export interface LoopRebalances {
   readonly settled: Message | false;
 }
 
+/** The periods in which members of one group sent no heartbeat for longer than their session timeout. */
+interface HeartbeatGaps {
+  readonly group: Group;
+  readonly clients: readonly Client[];
+  /** The error codes with which the coordinator refused these members. */
+  readonly errors: readonly number[];
+  readonly count: number;
+  readonly longest: Removal;
+}
+
 /** An expired session is a problem, because nobody read the member's partitions meanwhile, unless it had none. */
 export function describeRemovals(model: Model, membership: Membership, removals: NonEmpty<Removal>, loop: LoopRebalances | null): Finding {
-  const { group } = membership;
   const longest = removals.reduce((one, other) => (other.millis > one.millis ? other : one));
-  const { member, millis, timeout } = longest;
   const span = spanOf(removals.flatMap((each) => [each, each.request]));
-  const { text, ...fields } = commonFields(model, membership, removals, span, loop);
+  const { text: consequences, ...fields } = commonFields(model, membership, removals, span, loop);
   const { clients, errors } = fields.about;
-
-  const silence = message`${removals.length > 1 ? 'up to ' : ''}${say.duration(millis)}`;
-  const silent = message`sent neither a heartbeat nor a commit for ${silence}`;
-  const who = message`${say.clients(clients)} of ${say.group(group)}`;
-  const refusal = say.list(errors.map(say.error));
-  const limit = timeout && say.duration(timeout.millis);
+  const gaps = { group: membership.group, clients, errors, count: removals.length, longest };
   const pollMillis = removals.map((each) => pollIntervalCausingRemoval(model, each)).find((each) => each !== null);
-  const wasAlreadyRemoved = removals.every((each) => each.wasAlreadyRemoved);
-  const title = titleOfRemovals(group, removals.length, longest, pollMillis, wasAlreadyRemoved);
+  const byGap = removals.every((each) => each.wasAlreadyRemoved) ? describeGapAfterRemoval(gaps) : describeExpiry(gaps);
+  const { title, text, ...advice } = pollMillis === undefined ? byGap : describeLatePoll(gaps, pollMillis);
+  const hasRejoined = errors.length > 0 && successorOf(model, longest.member) !== undefined;
   const blockedMillis = sumOf(removals, (each) => (each.member.assignment?.partitions === 0 ? 0 : each.millis));
   return {
     title,
-    text: [
-      wasAlreadyRemoved ? message`${who} had already been removed, and then ${silent}` : message`${who} ${silent}`,
-      limit
-        ? message`${timeout.isOwn ? 'the session timeout is' : 'another member has a session timeout of'} ${limit}`
-        : message`the capture does not show the session timeout`,
-      errors.length > 0
-        ? wasAlreadyRemoved
-          ? message`the coordinator responded with ${refusal} before and after this gap`
-          : message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${refusal}`
-        : message`the consumer then joined as a new member`,
-      errors.length > 0 && successorOf(model, member) !== undefined && message`the same process then joined again as a new member`,
-      !wasAlreadyRemoved &&
-        member.end?.request === member.request &&
-        message`the member's first request in the capture already got this error, so the fault began earlier`,
-      pollMillis !== undefined &&
-        message`the heartbeats stopped about ${say.duration(pollMillis)} after the consumer got records or partitions, and that time matches its max.poll.interval.ms`,
-      ...text,
-    ],
-    probableCause:
-      pollMillis !== undefined
-        ? message`the application did not poll in time`
-        : wasAlreadyRemoved
-          ? message`an earlier gap like this one made the session expire`
-          : !limit && message`the silence exceeded the session timeout`,
-    action: pollMillis === undefined ? SESSION_ACTION : POLL_ACTION,
+    text: [...text, hasRejoined && message`the same process then joined again as a new member`, ...consequences],
+    ...advice,
     ...fields,
     harm: blockedMillis > 0 ? { kind: 'blocked', clients: clients.length, millis: blockedMillis / clients.length, effect: title } : null,
   };
 }
 
-function titleOfRemovals(
-  group: Group,
-  count: number,
-  { millis, timeout }: Removal,
-  pollMillis: number | undefined,
-  wasAlreadyRemoved: boolean,
-): Message {
-  const often = count > 1 ? message` ${say.times(count)}` : '';
-  if (pollMillis !== undefined)
-    return message`heartbeats in ${say.group(group)} stopped at max.poll.interval.ms (${say.duration(pollMillis)}), and the session expired${often}`;
-  if (wasAlreadyRemoved)
-    return message`a member of ${say.group(group)} sent no heartbeat for ${say.duration(millis)}${timeout ? message` (session timeout ${say.duration(timeout.millis)})` : ''}`;
-  if (timeout !== null)
-    return message`session timeout (${say.duration(timeout.millis)}) expired${often} in ${say.group(group)}: no heartbeat for ${say.duration(millis)}`;
+function describeExpiry(gaps: HeartbeatGaps): OwnFields {
+  const { group, clients, errors, count, longest } = gaps;
+  const { member, millis, timeout } = longest;
   const sessions = count === 1 ? 'a session' : say.pluralize(count, 'session');
-  return message`the coordinator ended ${sessions} of ${say.group(group)} after ${say.duration(millis)} without a heartbeat`;
+  return {
+    title: timeout
+      ? message`session timeout (${say.duration(timeout.millis)}) expired${howOften(count)} in ${say.group(group)}: no heartbeat for ${say.duration(millis)}`
+      : message`the coordinator ended ${sessions} of ${say.group(group)} after ${say.duration(millis)} without a heartbeat`,
+    text: [
+      message`${say.clients(clients)} of ${say.group(group)} ${sentNothing(gaps)}`,
+      sessionTimeoutSentence(longest),
+      errors.length > 0
+        ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.list(errors.map(say.error))}`
+        : message`the consumer then joined as a new member`,
+      member.end?.request === member.request &&
+        message`the member's first request in the capture already got this error, so the fault began earlier`,
+    ],
+    probableCause: !timeout && message`the silence exceeded the session timeout`,
+    action: SESSION_ACTION,
+  };
+}
+
+/** The capture began after the removal. A gap explains it whether the session timeout or a rebalance's timeout expired in it. */
+function describeGapAfterRemoval(gaps: HeartbeatGaps): OwnFields {
+  const { group, clients, errors, longest } = gaps;
+  const limit = longest.timeout ? message` (session timeout ${say.duration(longest.timeout.millis)})` : '';
+  return {
+    title: message`a member of ${say.group(group)} sent no heartbeat for ${say.duration(longest.millis)}${limit}`,
+    text: [
+      message`${say.clients(clients)} of ${say.group(group)} had already been removed, and then ${sentNothing(gaps)}`,
+      sessionTimeoutSentence(longest),
+      message`the coordinator responded with ${say.list(errors.map(say.error))} before and after this gap`,
+    ],
+    probableCause: message`an earlier gap like this one caused the removal, which is not in the capture`,
+    action: SESSION_ACTION,
+  };
+}
+
+function describeLatePoll(gaps: HeartbeatGaps, pollMillis: number): OwnFields {
+  const interval = say.duration(pollMillis);
+  return {
+    title: message`heartbeats in ${say.group(gaps.group)} stopped at max.poll.interval.ms (${interval}), and the session expired${howOften(gaps.count)}`,
+    text: [
+      ...describeExpiry(gaps).text,
+      message`the heartbeats stopped about ${interval} after the consumer got records or partitions, and that time matches its max.poll.interval.ms`,
+    ],
+    probableCause: message`the application did not poll in time`,
+    action: POLL_ACTION,
+  };
+}
+
+function sentNothing({ count, longest }: HeartbeatGaps): Message {
+  return message`sent neither a heartbeat nor a commit for ${count > 1 ? 'up to ' : ''}${say.duration(longest.millis)}`;
+}
+
+function sessionTimeoutSentence({ timeout }: Removal): Message {
+  if (timeout === null) return message`the capture does not show the session timeout`;
+  return message`${timeout.isOwn ? 'the session timeout is' : 'another member has a session timeout of'} ${say.duration(timeout.millis)}`;
+}
+
+/** ` twice`, or nothing for a single time. */
+function howOften(count: number): Message | '' {
+  return count > 1 ? message` ${say.times(count)}` : '';
 }
 
 /** A single timeout that is only probable is a notice. */
@@ -126,7 +154,7 @@ export function describePollTimeouts(
 
   const who = clients.length === 1 ? message`a consumer` : say.pluralize(clients.length, 'consumer');
   const value = intervals.length > 0 ? message` (${say.list(intervals)})` : '';
-  const often = timeouts.length > 1 ? message` ${say.times(timeouts.length)}` : '';
+  const often = howOften(timeouts.length);
   const title = isCertain
     ? message`${who} of ${say.group(group)} exceeded max.poll.interval.ms${value}${often}`
     : message`${who} of ${say.group(group)} may have exceeded max.poll.interval.ms${value}${often}`;
