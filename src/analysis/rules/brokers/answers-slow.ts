@@ -83,15 +83,15 @@ const isLate = ({ outcome }: Wait) => outcome === 'late';
 function describeLate(model: Model, group: NonEmpty<Wait>) {
   const { words, queued, fields } = describeWaits(model, group);
   const were = (count: number) => literal(count === 1 ? 'was' : 'were');
+  const responses = say.pluralize(group.length + queued, 'response');
+  const wereDelayed = message`${were(group.length + queued)} delayed by ${words.duration}`;
   const hasQueued = maxOf(group, (wait) => wait.clientMillis) >= maxOf(group, (wait) => wait.millis) + MIN_QUEUED_MILLIS;
   const text = (where: Message): Sentences => {
     const slow = message`${say.pluralize(group.length, 'response')} to ${words.apis} ${where} ${were(group.length)} slow`;
-    const behind = message`the other ${queued === 1 ? 'one' : say.number(queued)} waited behind ${group.length === 1 ? 'it' : 'them'}`;
-    if (queued > 0) return [message`${slow}, and ${behind}`, message`the delay was ${words.duration}`];
+    const behind = message`${say.number(queued)} more waited behind ${group.length === 1 ? 'it' : 'them'}`;
+    if (queued > 0) return [message`${slow}, and ${behind}`, message`in all, ${responses} ${wereDelayed}`];
     return [message`${slow}, with a delay of ${words.duration}`, hasQueued && message`this includes a wait behind earlier requests`];
   };
-  const responses = say.pluralize(group.length + queued, 'response');
-  const wereDelayed = message`${were(group.length + queued)} delayed by ${words.duration}`;
   const { last } = spanOf(group.map(({ request }) => request.answeredAt));
   return { words, fields: { ...fields, last }, text, responses, wereDelayed };
 }
@@ -135,6 +135,7 @@ function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slow
   const needIsr = group.every(({ needsIsr }) => needsIsr);
   const followed = needIsr ? group.map(({ request }) => hasFollowers(model, request)) : [];
   const waiter = group.every(({ request }) => request.apiKey === PRODUCE) ? 'a Produce with acks=all' : 'each of these requests';
+  const suspect = slowFollower ? message`which includes ${say.broker(slowFollower)}` : message`so the leader or a follower may be slow`;
   const shrunk = needIsr ? shrunkAfter(model, group[0]) : [];
   const harm = group.length >= MIN_RESPONSES || shrunk.length > 0 ? fields.harm : null;
   return {
@@ -145,9 +146,7 @@ function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slow
       message`this affected ${words.clients}`,
       lacksTcpEvidence(model, server)
         ? NO_TCP_EVIDENCE
-        : needIsr &&
-          followed.every(Boolean) &&
-          message`${literal(waiter)} waits for the whole ISR, so the leader or a follower may be slow`,
+        : needIsr && followed.every(Boolean) && message`${literal(waiter)} waits for the whole ISR, ${suspect}`,
     ],
     action: followed.includes(false) ? ACTION_WITHOUT_FOLLOWERS : undefined,
     harm,

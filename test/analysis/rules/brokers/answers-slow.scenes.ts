@@ -1,6 +1,16 @@
 import { connectionFrom } from '../../cluster-lab.ts';
 import type { Scene } from '../scene.ts';
-import { poll, write } from './broker-lab.ts';
+import { confirming, monitor, poll, write } from './broker-lab.ts';
+
+const besideSlowFollower = (takes: number) => [
+  monitor,
+  confirming(2, 0.005),
+  confirming(3, 0.9),
+  connectionFrom(
+    'shop',
+    [2, 5, 8, 11, 14, 17].map((at) => write(at, takes)),
+  ),
+];
 
 export const scenes: readonly Scene[] = [
   {
@@ -27,7 +37,7 @@ export const scenes: readonly Scene[] = [
     trigger: [connectionFrom('shop', [write(1, 6), write(2, 5.5), write(3, 10), write(4, 9.1), write(12.9, 0.3)])],
     script:
       'notice: 4 responses from broker 10.0.0.1:9092 were delayed by up to 10 s | 2 responses to Produce from broker 10.0.0.1:9092 were slow, ' +
-      'and the other 2 waited behind them. The delay was up to 10 s. This affected client "shop".',
+      'and 2 more waited behind them. In all, 4 responses were delayed by up to 10 s. This affected client "shop".',
     nearMiss: [connectionFrom('shop', [{ ...poll(1, 10_000), takes: 10 }, ...[2, 3, 4, 5, 6].map((at) => write(at, 11 + at / 100 - at))])],
   },
   {
@@ -36,5 +46,13 @@ export const scenes: readonly Scene[] = [
     trigger: [connectionFrom('shop', [{ ...poll(1, 3000), takes: 3 }, write(2, 8)])],
     script: /delayed by 8 s \| .* was slow, with a delay of 8 s\. This includes a wait behind earlier requests\./,
     nearMiss: [connectionFrom('shop', [{ ...poll(1, 7500), takes: 7.5 }, write(2, 7)])],
+  },
+  {
+    code: 'answers-slow',
+    about: 'names the slow follower that the writes waited for; unlike writes that it delayed by less than a second',
+    trigger: besideSlowFollower(1.5),
+    script: /A Produce with acks=all waits for the whole ISR, which includes broker 3\.$/,
+    also: ['follower-slow'],
+    nearMiss: besideSlowFollower(0.95),
   },
 ];

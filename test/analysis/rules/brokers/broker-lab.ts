@@ -1,4 +1,5 @@
 import { connectionFrom, ordersMetadata, unanswered } from '../../cluster-lab.ts';
+import { range } from '../../group-lab.ts';
 import { describe, type ScriptedConnection } from '../../lab.ts';
 import { batch, fetch, produce } from '../../traffic-lab.ts';
 
@@ -16,3 +17,19 @@ export const follower = (times: number[], more: Partial<ScriptedConnection> = { 
   );
 export const heldBack = connectionFrom('shop', [write(1), write(6, 10)]);
 export const waiting = [describe(1, 'topic:orders', []), unanswered(describe(2, 'topic:orders', []))];
+
+/** Broker `nodeId` gets a record every two seconds, and confirms it with its next Fetch after `delay` seconds. */
+export const confirming = (nodeId: number, delay: number, { committed = 0, rounds = 10, slowFrom = 0 } = {}) =>
+  connectionFrom(
+    `broker-${nodeId}-fetcher-0`,
+    range(rounds).map((offset) => {
+      const after = offset < slowFrom ? 0.005 : delay;
+      return fetch(
+        2 * offset + after,
+        { 'orders-0': { fetchOffset: offset } },
+        { 'orders-0': { highWatermark: offset + committed, records: [batch(1, { offset })] } },
+        { takes: 2 - after, fields: { replicaId: nodeId, maxWaitMs: 2000 } },
+      );
+    }),
+    { client: `10.0.0.${nodeId}:50000`, closedBy: null },
+  );

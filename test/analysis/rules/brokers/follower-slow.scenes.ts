@@ -1,25 +1,9 @@
 import { connectionFrom } from '../../cluster-lab.ts';
 import { range } from '../../group-lab.ts';
 import { describe } from '../../lab.ts';
-import { batch, fetch } from '../../traffic-lab.ts';
 import type { Scene } from '../scene.ts';
-import { monitor, write } from './broker-lab.ts';
+import { confirming, monitor, write } from './broker-lab.ts';
 
-/** Broker `nodeId` gets a record every two seconds, and confirms it with its next Fetch after `delay` seconds. */
-const confirming = (nodeId: number, delay: number, { committed = 0, rounds = 10, slowFrom = 0 } = {}) =>
-  connectionFrom(
-    `broker-${nodeId}-fetcher-0`,
-    range(rounds).map((offset) => {
-      const after = offset < slowFrom ? 0.005 : delay;
-      return fetch(
-        2 * offset + after,
-        { 'orders-0': { fetchOffset: offset } },
-        { 'orders-0': { highWatermark: offset + committed, records: [batch(1, { offset })] } },
-        { takes: 2 - after, fields: { replicaId: nodeId, maxWaitMs: 2000 } },
-      );
-    }),
-    { client: `10.0.0.${nodeId}:50000`, closedBy: null },
-  );
 const writing = (takes: number) =>
   connectionFrom(
     'shop',
