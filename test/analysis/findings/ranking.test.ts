@@ -33,7 +33,7 @@ test('the backlogs under one cause are one entry by service, and separate rows',
   const text = await screen([monitor, ...producers], 'summary');
   t.regex(
     text,
-    /└ {2}3 clients produced faster than brokers acknowledged: send latency grew by up to 9 s\n.*\n.* kept growing for cart-\* \(2\s+pods\)\s+and\s+"pricing"\./,
+    /└ {2}3 clients built up a backlog of records: send latency grew by up to 9 s\n.*\n.* kept growing for cart-\* \(2\s+pods\)\s+and\s+"pricing"\./,
   );
   t.is(text.match(/producer-backlog/g)?.length, 1);
   t.is((await findingsIn([monitor, ...producers])).filter(({ code }) => code === 'producer-backlog').length, 3);
@@ -41,7 +41,7 @@ test('the backlogs under one cause are one entry by service, and separate rows',
 
 test('the backlogs of one client id on two hosts count as two clients in the title and in the text', async (t) => {
   const text = await screen([monitor, backlog('cart', 1, 6), backlog('pricing', 2, 9), backlog('pricing', 3, 7)], 'summary');
-  t.regex(text.replace(/\s+/g, ' '), /3 clients produced faster .* for "pricing" on 2 hosts and "cart"\./);
+  t.regex(text.replace(/\s+/g, ' '), /3 clients built up a backlog .* for "pricing" on 2 hosts and "cart"\./);
 });
 
 test('a backlog of less than five seconds makes slow responses no problem, and they follow a specific notice', async (t) => {

@@ -46,7 +46,7 @@ export const producerBacklog: Rule = {
       const clients = unique(requests, ({ client }) => client);
       const effect = message`${say.clients(clients)} built up a backlog`;
       yield findingFrom(requests, {
-        title: message`${say.client(request.client)} ${outpacedBrokers(growth)}`,
+        title: message`${say.client(request.client)} ${builtUpBacklog(growth)}`,
         text: [
           effect,
           message`the time from a record's timestamp to its acknowledgment grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
@@ -73,15 +73,15 @@ export const producerBacklog: Rule = {
       MAX_NAMED_SERVICES,
     );
     return {
-      title: message`${who} ${outpacedBrokers(maxOf(findings, ({ peak = 0 }) => peak))}`,
+      title: message`${who} ${builtUpBacklog(maxOf(findings, ({ peak = 0 }) => peak))}`,
       text: [message`the time from a record's timestamp to its acknowledgment kept growing for ${names}`],
     };
   },
 };
 
 /** The measured time includes that of the broker, so this doesn't say where the records waited. */
-function outpacedBrokers(growthMillis: number): Message {
-  return message`produced faster than brokers acknowledged: send latency grew by up to ${say.duration(growthMillis)}`;
+function builtUpBacklog(growthMillis: number): Message {
+  return message`built up a backlog of records: send latency grew by up to ${say.duration(growthMillis)}`;
 }
 
 /** Whether the delay fell back, and stayed low. */
