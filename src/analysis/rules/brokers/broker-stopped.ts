@@ -61,16 +61,17 @@ export const brokerStopped: Rule = {
 /** How the broker stopped, as far as the capture shows it. */
 function describeStop(model: Model, outage: Outage, broker: Message, listener: Message): OwnFields {
   const { kind, stops, announced, seenAt } = outage;
+  const andBack = outage.back === null ? '' : ', and later came back';
   const hasRedirected = stops.some(({ handover }) => handover);
   if (announced === 'handed-over' || (announced && hasRedirected)) {
     return {
-      title: message`${broker} went through a controlled shutdown`,
+      title: message`${broker} went through a controlled shutdown${andBack}`,
       text: [message`${listener} handed over its leaderships in a controlled shutdown`],
     };
   }
   if (announced) {
     return {
-      title: message`${broker} began a controlled shutdown`,
+      title: message`${broker} began a controlled shutdown${andBack}`,
       text: [message`${listener} asked for a controlled shutdown${stops.length > 0 ? ', and stopped' : ''}`],
     };
   }
@@ -78,7 +79,7 @@ function describeStop(model: Model, outage: Outage, broker: Message, listener: M
     const isFollower = stops.length === 0;
     const how = isFollower ? 'left the ISR and appears to have stopped' : 'handed over leaderships and stopped';
     return {
-      title: message`${broker} ${literal(how)}${outage.back === null ? '' : ', and later came back'}`,
+      title: message`${broker} ${literal(how)}${andBack}`,
       text: [
         isFollower
           ? message`${listener} first left the ISR, and then stopped fetching from the leader and closed its connection`
@@ -90,7 +91,7 @@ function describeStop(model: Model, outage: Outage, broker: Message, listener: M
   // The capture shows only the leader's side, which doesn't reveal how the follower went down.
   if (stops.length === 0) {
     return {
-      title: message`${broker} stopped replicating from its leader`,
+      title: message`${broker} stopped replicating from its leader${andBack}`,
       text: [message`${listener} stopped fetching as a follower and closed its connection`],
       probableCause: !keptResponding(model, outage) && message`the broker went down`,
     };
@@ -104,17 +105,20 @@ function describeStop(model: Model, outage: Outage, broker: Message, listener: M
   const closedAll = message`${listener} closed all its connections at once`;
   if (seenAt.isShared) {
     return {
-      title: message`${broker} closed all its connections`,
+      title: message`${broker} closed all its connections${andBack}`,
       text: [closedAll, message`its address serves several TLS server names, and the capture does not show what is behind it`],
     };
   }
   // A controller has no leaderships to hand over, so its listener closes in the same way whatever stopped it.
-  if (brokerOf(model, outage).isController) return { title: message`${broker} stopped`, text: [closedAll] };
+  if (brokerOf(model, outage).isController) return { title: message`${broker} stopped${andBack}`, text: [closedAll] };
   if (stops.some(({ isAbrupt }) => isAbrupt)) {
-    return { title: message`${broker} stopped abruptly`, text: [closedAll, message`it stopped with no sign of a controlled shutdown`] };
+    return {
+      title: message`${broker} stopped abruptly${andBack}`,
+      text: [closedAll, message`it stopped with no sign of a controlled shutdown`],
+    };
   }
   return {
-    title: message`${broker} stopped`,
+    title: message`${broker} stopped${andBack}`,
     text: [
       closedAll,
       message`it stopped, but the capture ${mayHaveMissedHandover(model, outage) ? 'began too late to' : 'does not'} show how`,

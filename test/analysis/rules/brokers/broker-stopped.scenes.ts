@@ -47,7 +47,7 @@ export const scenes: readonly Scene[] = [
     about: 'closes all connections and refuses the next, unlike one that goes on accepting',
     trigger: [monitor, ...closedAt(10), refusedAt(12), servedAt(20)],
     script:
-      /^problem: Broker 3 stopped \| Broker 3 \(10.0.0.3:9092\) closed all .* 1 connection attempt failed\. The broker was back within 10 s\.$/,
+      /^problem: Broker 3 stopped, and later came back \| Broker 3 \(10.0.0.3:9092\) closed all .* 1 connection attempt failed\. The broker was back within 10 s\.$/,
     nearMiss: [monitor, ...closedAt(10), servedAt(12)],
   },
   {

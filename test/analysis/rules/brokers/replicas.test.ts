@@ -98,7 +98,7 @@ test('late responses are related to followers only if the topic has some', async
 test('a kill is one problem, although idle connections are first seen by their FIN', async (t) => {
   t.deepEqual(await problemsIn(recording('killed-with-idle-connections')), [
     'Topic "meters9" lost at least 13 acknowledged records written with acks=1',
-    'Broker 1 stopped abruptly',
+    'Broker 1 stopped abruptly, and later came back',
   ]);
 });
 
@@ -106,14 +106,14 @@ test("a kill is one problem, although the followers' connections close 3 s later
   const capture = recording('killed-while-cut-off');
   t.deepEqual(await problemsIn(capture), [
     'Topic "meters1" lost at least 14 acknowledged records written with acks=1',
-    'Broker 2 stopped abruptly',
+    'Broker 2 stopped abruptly, and later came back',
   ]);
   t.deepEqual(await textsOf('connection-refused', capture), []);
 });
 
 test('a kill just after an election is not a controlled shutdown', async (t) => {
   const stops = (await findingsIn(recording('killed-after-an-election'))).filter(({ code }) => code === 'broker-stopped');
-  t.deepEqual(stops.map(({ title }) => title).sort(), ['Broker 1 stopped abruptly', 'Broker 2 stopped abruptly']);
+  t.deepEqual(stops.map(({ title }) => title).sort(), ['Broker 1 stopped abruptly', 'Broker 2 stopped abruptly, and later came back']);
 });
 
 test('a handover that lost records says so', async (t) => {
