@@ -24,9 +24,9 @@ test('equal findings about three brokers are one problem that adds up their coun
   t.is(first?.title, 'Brokers 1, 2 and 3 closed 28 connections that had not authenticated with SASL');
   t.regex(
     first?.text ?? '',
-    /Broker 3 .* closed 10 connections instead of responding\. Brokers 1 and 2 closed 18 more connections of client "meter-gateway"\./,
+    /Broker 3 .* closed 10 connections instead of responding\. .* Similarly, brokers 1 and 2 closed 18 more connections of client "meter-gateway"\./,
   );
-  t.regex(first?.text ?? '', /"smoke-test", which logged in as "User:svc-meters", succeeded with Metadata at the same listener\.$/);
+  t.regex(first?.text ?? '', /"smoke-test", which logged in as "User:svc-meters", succeeded with Metadata at the same listener\./);
   t.deepEqual(first?.see, ['trace', '--client-id', 'meter-gateway', '--since', '13:19:19.1']);
   t.deepEqual(
     others.map(({ code }) => code),
@@ -82,7 +82,7 @@ test('two brokers that crash one after the other keep their own symptoms', async
       .filter(({ code }) => code === 'broker-stopped')
       .map(({ title }) => title)
       .sort(),
-    ['Broker 1 stopped abruptly', 'Broker 2 stopped abruptly'],
+    ['Broker 1 stopped abruptly', 'Broker 2 stopped abruptly, and later came back'],
   );
 });
 

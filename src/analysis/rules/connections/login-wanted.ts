@@ -39,8 +39,7 @@ export const loginWanted: Rule = {
     const clients = others.flatMap(({ about }) => about.clients ?? []);
     return {
       title: message`${closed(findings, 'connection')} ${OCCASION}`,
-      // The second sentence of `closedFor` has the count for the first broker.
-      text: first.text.toSpliced(2, 0, message`${closed(others, 'more connection')} of ${say.clients(clients)}`),
+      text: [...first.text, message`similarly, ${closed(others, 'more connection')} of ${say.clients(clients)}`],
     };
   },
 };
