@@ -24,9 +24,12 @@ test('equal findings about three brokers are one problem that adds up their coun
   t.is(first?.title, 'Brokers 1, 2 and 3 closed 28 connections that had not authenticated with SASL');
   t.regex(
     first?.text ?? '',
-    /Broker 3 .* closed 10 connections instead of responding\. .* Similarly, brokers 1 and 2 closed 18 more connections of client "meter-gateway"\./,
+    /^Brokers 1, 2 and 3 closed 28 connections of client "meter-gateway", and left 73 requests unanswered\. The listener requires/,
   );
-  t.regex(first?.text ?? '', /"smoke-test", which logged in as "User:svc-meters", succeeded with Metadata at the same listener\./);
+  t.regex(
+    first?.text ?? '',
+    /"smoke-test", which logged in as "User:svc-meters", succeeded with Metadata at the same listener\. The affected listeners are .*:9094\.$/,
+  );
   t.deepEqual(first?.see, ['trace', '--client-id', 'meter-gateway', '--since', '13:19:19.1']);
   t.deepEqual(
     others.map(({ code }) => code),

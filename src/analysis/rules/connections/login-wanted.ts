@@ -1,9 +1,9 @@
 import { sumOf } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { memoized } from '../../model/model.ts';
-import { closedFor } from './shared/closings.ts';
+import { closedFor, closings, SENTENCES_ABOUT_SERVER } from './shared/closings.ts';
 
 const OCCASION = message`that had not authenticated with SASL`;
 
@@ -29,17 +29,20 @@ export const loginWanted: Rule = {
         probableCause: !usesSasl && message`the listener requires a SASL login`,
       };
     }),
-  sumUp(findings) {
-    const [first, ...others] = findings;
-    const closed = (some: readonly Finding[], noun: string) =>
-      message`${say.brokers(some.flatMap(({ about }) => about.brokers ?? []))} closed ${say.pluralize(
-        sumOf(some, ({ count }) => count),
-        noun,
-      )}`;
-    const clients = others.flatMap(({ about }) => about.clients ?? []);
+  sumUp(findings, model) {
+    const servers = new Set(findings.flatMap(({ about }) => about.servers ?? []));
+    const brokers = say.brokers(findings.flatMap(({ about }) => about.brokers ?? []));
+    const clients = say.clients(findings.flatMap(({ about }) => about.clients ?? []));
+    const connections = sumOf(findings, ({ count }) => count);
+    const requests = closings(model).filter(({ why, request }) => why === 'login-missing' && servers.has(request.server)).length;
+    const closed = message`${brokers} closed ${say.pluralize(connections, 'connection')}`;
     return {
-      title: message`${closed(findings, 'connection')} ${OCCASION}`,
-      text: [...first.text, message`similarly, ${closed(others, 'more connection')} of ${say.clients(clients)}`],
+      title: message`${closed} ${OCCASION}`,
+      text: [
+        message`${closed} of ${clients}, and left ${say.pluralize(requests, 'request')} unanswered`,
+        ...findings[0].text.slice(SENTENCES_ABOUT_SERVER),
+        message`the affected listeners are ${say.list([...servers].map(say.server))}`,
+      ],
     };
   },
 };

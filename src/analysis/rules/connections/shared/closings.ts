@@ -122,6 +122,9 @@ interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause'> {
   readonly cause: Sentences;
 }
 
+/** How many sentences at the start of a text of {@link closedFor} say what its one server did. The others give the cause. */
+export const SENTENCES_ABOUT_SERVER = 3;
+
 /** One finding for each server that closed connections for this reason. */
 export function closedFor(model: Model, why: Closing['why'], explain: (group: NonEmpty<Closing>) => Explanation): Finding[] {
   const chosen = closings(model).filter((closing) => closing.why === why);
@@ -132,7 +135,9 @@ export function closedFor(model: Model, why: Closing['why'], explain: (group: No
     const closed = unique(requests, (each) => connectionOf(model, each));
     const [listener, briefListener] = [say.listener(model, server), say.listener(model, server, 'short')];
     const connections = say.pluralize(closed.length, 'connection');
-    const unanswered = message`${say.clients(clients)} got no response to ${say.list(requests.map(({ apiKey }) => say.api(apiKey)))}`;
+    const apis = say.list(requests.map(({ apiKey }) => say.api(apiKey)));
+    const what = requests.length > closed.length ? message`${say.pluralize(requests.length, 'request')} (${apis})` : apis;
+    const unanswered = message`${say.clients(clients)} got no response to ${what}`;
     const delay =
       afterMillis >= NOTABLE_WAIT_MILLIS &&
       message`the ${closed.length === 1 ? '' : 'first '}connection ended ${say.duration(afterMillis)} after the request`;
