@@ -80,6 +80,7 @@ function electionCaveat(otherEntry: OtherEntry): string | null {
 
 const CONTROLLER_DECIDES = 'this setting has no effect on this broker: the controller uses its own value';
 const ONLY_AUTOMATIC = 'applies only to auto-created topics; other new topics use the value configured on the controller';
+const NEVER_AUTOMATIC = 'when a client creates a topic, the controller uses its own value of this setting';
 
 /** Keys that a KRaft controller reads from its own configuration (`ControllerServer`, `ControllerApis`, `ConfigurationControlManager`). */
 const CONTROLLER_KEYS: ReadonlyMap<string, string> = new Map([
@@ -102,7 +103,8 @@ function brokerCaveat(config: Synonym, otherEntry: OtherEntry): string | null {
   // If the key in milliseconds is not set, it has this key's value.
   if (preferred !== undefined && otherEntry(preferred)?.value !== inMillis(config)) return `overridden by ${preferred}`;
   const note = source === STATIC_BROKER_CONFIG || source === DYNAMIC_BROKER_CONFIG ? CONTROLLER_KEYS.get(key) : undefined;
-  return note !== undefined && otherEntry(ROLES)?.value === 'broker' ? note : null;
+  if (note === undefined || otherEntry(ROLES)?.value !== 'broker') return null;
+  return note === ONLY_AUTOMATIC && otherEntry('auto.create.topics.enable')?.value === 'false' ? NEVER_AUTOMATIC : note;
 }
 
 const LISTENER_PREFIX = 'listener.name.';
