@@ -170,7 +170,7 @@ test.serial('members with one client id on one host share their last Fetch, but 
 
 test.serial('the reads of a member that never commits count although they name their topic only by id', async (t) => {
   const shown = await page(t, BILLING, consumerConnection(join(1, 1), sync(2, 'member-1', [0]), { ...reads(3, 0, 7, 7), version: 13 }));
-  t.like(tableOf(shown, 'Reads'), [{ client: 'reader', records: '7' }]);
+  t.like(tableOf(shown, 'Reads'), [{ client: 'reader', topic: 'orders', records: '7' }]);
 });
 
 for (const [name, timeout] of [
@@ -182,6 +182,19 @@ for (const [name, timeout] of [
     t.true((await page(t, BILLING, consumerConnection(hello, join(1, 1)))).includes(`session timeout 45 s, ${timeout} 5 min`));
   });
 }
+
+test.serial('a poll timeout shows that the rebalance timeout of an unknown library is its poll interval', async (t) => {
+  const leaving = (reason: string) => page(t, BILLING, consumerConnection(join(1, 1), leave(302, 'member-1', reason)));
+  t.regex(await leaving('consumer poll timeout has expired.'), /session timeout 45 s, poll interval 5 min/);
+  t.regex(await leaving('the consumer is being closed'), /session timeout 45 s, rebalance timeout 5 min/);
+});
+
+test.serial('a first Fetch below the first committed offset is shown only if it came after that commit', async (t) => {
+  const offsets = async (...script: ScriptedExchange[]) =>
+    tableOf(await page(t, BILLING, { ...consumerConnection(script), handshake: false }), 'Offsets');
+  t.like(await offsets(heartbeat(0), reads(1, 12, 2, 14), commits(2, 14)), [{ 'read from': 'start not seen' }]);
+  t.like(await offsets(heartbeat(0), commits(1, 14), reads(5, 12, 2, 14)), [{ 'read from': '12 (already reading)' }]);
+});
 
 test.serial('auto.offset.reset is said not to apply only if the committed offset was in range', async (t) => {
   const offsets = async (...script: ScriptedExchange[]) =>

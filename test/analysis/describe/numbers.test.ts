@@ -268,7 +268,7 @@ const cellCases: CellCase[] = [
     '--since gives the offsets of that time',
     [...BILLING, '--since', '+15s'],
     grows,
-    { Offsets: [{ 'read from': '25', committed: '25 → 40' }], Reads: [{ records: '15' }] },
+    { Offsets: [{ 'read from': '25 (already reading)', committed: '25 → 40' }], Reads: [{ records: '15' }] },
   ],
 ];
 

@@ -4,7 +4,8 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { connectionOf } from '../../entities/connections.ts';
-import type { Membership } from '../../entities/memberships.ts';
+import type { Group } from '../../entities/groups.ts';
+import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, lagAt, offsetsByGroup } from '../../entities/offsets.ts';
 import { AUTO_COMMIT_MILLIS, HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
@@ -124,10 +125,20 @@ function lastsFor({ millis }: Wait, intervalMillis: number): boolean {
 }
 
 /** Whether a client's library sends its `max.poll.interval.ms` as the rebalance timeout; null if the library is unknown. */
-export function sendsPollInterval({ profiles }: Model, client: Client): boolean | null {
+function sendsPollInterval({ profiles }: Model, client: Client): boolean | null {
   const software = profiles.of(client)?.software ?? [];
   const identity = { clientId: client.id, software: software.length > 0 ? software : null };
   return libraryOf(identity) && keyInLibrary(identity, POLL_KEY) === POLL_KEY;
+}
+
+/** Those of a group's clients whose rebalance timeout is their poll interval, as their library or a poll timeout shows. */
+export function clientsWithPollInterval(model: Model, group: Group, clients: readonly Client[]): Set<Client> {
+  const membership = memberships(model).get(group);
+  const timeouts = membership ? pollTimeoutsOf(model, membership) : [];
+  const timedOut = new Set(
+    timeouts.flatMap(({ request, intervalMillis, isCertain }) => (isCertain && intervalMillis !== null ? request.client : [])),
+  );
+  return new Set(clients.filter((client) => sendsPollInterval(model, client) ?? timedOut.has(client)));
 }
 
 /** The rebalance timeout of a join, if the client library sends its poll interval in that field. */

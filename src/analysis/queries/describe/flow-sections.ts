@@ -81,7 +81,8 @@ export function nameColumns({ flows, about }: FlowView): Column<Flow & Pick<Flow
     isName: true,
     ifSame: after('client'),
   } as const;
-  const topic = topicColumn((flow: Flow) => flow.topic);
+  // A group's offsets name their topics, so its reads use the same names. The page says which of them are inferred.
+  const topic = topicColumn((flow: Flow) => (about === 'group' ? flow.topic.likely : flow.topic));
   return { topic: [client], group: [client, topic], client: [topic], clients: [topic, client], services: [topic, client] }[about];
 }
 

@@ -8,6 +8,7 @@ import type { Flow, Partition } from '../../entities/topics.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
 import * as say from '../../findings/say.ts';
 import { showsAllMembers } from '../../inference/consumers/subscribers.ts';
+import { secondsAt } from '../../model/series.ts';
 import { isCommitted, type Offset } from '../lag.ts';
 import { absenceOf, describedMembersOf } from './group-sections.ts';
 import { offsetsAbout } from './lookups.ts';
@@ -196,13 +197,22 @@ function currentOwners(all: readonly Pick<Assignee, 'client' | 'isSilent'>[]): C
   return unique(active.length > 0 ? active : all, ({ client }) => client);
 }
 
+/** Whether the first Fetch is older than the first committed offset. Its offset would then look like a rewind beside that one. */
+function readsBeforeFirstCommit({ readings, position }: Progress): boolean {
+  const began = earliest(readings);
+  if (began?.reason !== 'already reading' || position === undefined || !isCommitted(position)) return false;
+  const { first } = position.committed;
+  return first !== null && began.offset < first.value && secondsAt(began.request.sentAt) <= first.time;
+}
+
 /** Partitions with the same values share a row. */
-function valuesOf(facts: PageFacts, { group, partition, readings, position, owners }: Progress) {
+function valuesOf(facts: PageFacts, progress: Progress) {
+  const { group, partition, readings, position, owners } = progress;
   return {
     group,
     topic: partition.topic,
     start: facts.logOf(partition)?.logStartOffset ?? null,
-    began: firstOffsetText(earliest(readings)),
+    began: readsBeforeFirstCommit(progress) ? literal('start not seen') : firstOffsetText(earliest(readings)),
     lastRecord: lastRecordOf(readings),
     committed: position ? committedText(facts, position) : null,
     end: logEndOf(facts, partition, position && isCommitted(position) ? position.committed : undefined),

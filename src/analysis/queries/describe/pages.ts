@@ -19,7 +19,7 @@ import * as say from '../../findings/say.ts';
 import { byService, isWorthFolding, knownIds } from '../../findings/services.ts';
 import { capturedBroker, onlyBrokerOf } from '../../inference/capture-point.ts';
 import { latestAssignor } from '../../inference/groups/assignors.ts';
-import { sendsPollInterval } from '../../inference/groups/poll-timeouts.ts';
+import { clientsWithPollInterval } from '../../inference/groups/poll-timeouts.ts';
 import { profileRow } from '../profiles/profiles.ts';
 import { accessSection } from './access-section.ts';
 import { availabilitySection, brokerIntroduction, listenerSection } from './broker-sections.ts';
@@ -169,8 +169,8 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
   );
   const writes = flowsAbout(facts, clients).filter(({ role }) => role === 'producer');
   const protocols = unique(members, ({ protocol }) => protocol).filter((protocol) => protocol !== null);
-  const withPollInterval = clients.filter((client) => sendsPollInterval(model, client));
-  const withoutPollInterval = clients.filter((client) => !sendsPollInterval(model, client));
+  const pollers = clientsWithPollInterval(model, group, clients);
+  const others = clients.filter((client) => !pollers.has(client));
   const limits = (what: string, millis: readonly number[]) =>
     millis.length > 0 && message`${literal(what)} ${say.list(millis.map(say.duration))}`;
   const declared = (key: 'session.timeout.ms' | 'max.poll.interval.ms', of = clients) =>
@@ -185,8 +185,8 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
     assignor !== null && message`assignor ${name('text', assignor)}`,
     // In the newer protocols, the broker decides the session timeout.
     protocols.join() === 'classic' && limits('session timeout', declared('session.timeout.ms')),
-    limits('poll interval', declared('max.poll.interval.ms', withPollInterval)),
-    limits('rebalance timeout', declared('max.poll.interval.ms', withoutPollInterval)),
+    limits('poll interval', declared('max.poll.interval.ms', [...pollers])),
+    limits('rebalance timeout', declared('max.poll.interval.ms', others)),
   );
   return {
     title: say.joined(' ', say.group(group), coordinators.length > 0 && message`(coordinator: ${say.brokers(coordinators)})`),

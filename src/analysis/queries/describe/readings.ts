@@ -71,9 +71,9 @@ function kindOf(began: Reading['began']): string | null {
   return !began?.reason || began.reason === 'already reading' ? null : KIND_WORDS[began.reason];
 }
 
-/** `32`, `0 (earliest)` */
+/** `32`, `0 (earliest)`, `12 (already reading)` */
 export function firstOffsetText(began: Reading['began']): Message | null {
-  const kind = kindOf(began);
+  const kind = began?.reason === 'already reading' ? began.reason : kindOf(began);
   return began && message`${began.offset}${kind === null ? '' : literal(` (${kind})`)}`;
 }
 
