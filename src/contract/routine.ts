@@ -7,5 +7,7 @@ const MAX_EVENTS = 4;
 export function routineLine(events: readonly Message[]): Message | null {
   const all = [...new Map(events.map((event) => [messageText(event), event])).values()];
   const shown = all.length > MAX_EVENTS + 1 ? [...all.slice(0, MAX_EVENTS), message`${all.length - MAX_EVENTS} more events`] : all;
-  return all.length === 0 ? null : message`Routine: ${shown.flatMap((event, index) => (index === 0 ? event : ['; ', ...event]))}.`;
+  return all.length === 0
+    ? null
+    : message`Routine, not a fault: ${shown.flatMap((event, index) => (index === 0 ? event : ['; ', ...event]))}.`;
 }

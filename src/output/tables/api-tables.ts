@@ -23,7 +23,7 @@ const DELAYED_APIS = apiKeysOf('Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup');
 export function captureTexts(row: CaptureRow, cells: Cells, width: number | null): Cell[] {
   const { packets, bytes, connections, clusters, capturedAt } = row;
   const kafka = many(connections.kafka, 'Kafka connection');
-  const others = connections.other === 0 ? '' : `, ${countText(connections.other)} without Kafka data`;
+  const others = connections.other === 0 ? '' : `, ${countText(connections.other)} more without Kafka data`;
   const cluster = clusters.length === 0 ? '' : `; cluster ${clusters.map(safeText).join(', ')}`;
   const read = `${cells.times.span()}  ${cells.times.isPart ? 'whole capture: ' : ''}${many(packets, 'packet')}, ${bytesText(bytes)}`;
   const unseen = unreadTexts(row.unread).map((text) => cells.plain(text));

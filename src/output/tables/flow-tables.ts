@@ -310,13 +310,13 @@ function flowTable(topics: readonly TopicFlows[], more: readonly ColumnOf<FlowLi
       {
         ...extra('acks', ({ acks }) => (acks === -1 ? 'all' : acks)),
         isSparse: agree(producers, 'acks'),
-        ifSame: (acks) => `producers use acks=${acks}`,
+        ifSame: (acks) => `all producers use acks=${acks}`,
       },
-      extra('p95', ({ role, latencyMs }) => (role === 'producer' && latencyMs ? millisText(latencyMs.p95) : null), true),
+      extra('p95 latency', ({ role, latencyMs }) => (role === 'producer' && latencyMs ? millisText(latencyMs.p95) : null), true),
       {
         ...extra('host', (row) => (instancesOf(row) > 1 ? null : row.client)),
         isSparse: agree(all, 'client') && all.every((row) => instancesOf(row) === 1),
-        ifSame: (host) => `clients are on ${host}`,
+        ifSame: (host) => `all clients are on ${host}`,
       },
       {
         ...extra('codec', (row) => row.compression),
@@ -405,7 +405,7 @@ function partitionTable(rows: readonly PartitionRow[], cells: Cells): Table {
       {
         heading: 'share of topic',
         isNumber: true,
-        cell: ({ share }) => (share === null ? null : cells.plain(`${Math.round(share * 100)}%`)),
+        cell: ({ share }) => (share === null ? null : cells.plain(`${(share * 100).toFixed(1)}%`)),
       },
       { heading: '', isExtra: true, cell: ({ share }) => (share === null ? null : cells.good(bar(share))) },
       // Only acknowledged bytes are counted, so with acks=0 they are unknown.

@@ -55,9 +55,9 @@ export function lagTable(rows: readonly LagRow[], cells: Cells): Table {
     { heading: 'markers', isNumber: true, cell: (row) => (row.markers ? cells.count(row.markers) : null) },
     ...timeColumns(cells),
     { heading: 'committed', isNumber: true, isExtra: true, cell: (row) => cells.count(row.committed) },
-    { heading: 'seen at', isExtra: true, cell: (row) => cells.clock(row.committedTime) },
+    { heading: 'as of', isExtra: true, cell: (row) => cells.clock(row.committedTime) },
     { heading: 'high watermark', isNumber: true, isExtra: true, cell: (row) => cells.count(row.highWatermark) },
-    { heading: 'seen at', isExtra: true, cell: (row) => cells.clock(row.highWatermarkTime) },
+    { heading: 'as of', isExtra: true, cell: (row) => cells.clock(row.highWatermarkTime) },
   ];
   const legend = [
     ...timeLegend(rows, cells),

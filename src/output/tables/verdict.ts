@@ -29,7 +29,7 @@ export function verdictTexts(rows: readonly SummaryRow[], client: ProfileRow | u
 /** The page that is most likely to show a problem, or else the list of all pages. A pseudonym can't be given as a name. */
 function nextCommand(group: GroupRow | undefined, client: ProfileRow | undefined, cells: Cells): Cell {
   if (group && !cells.isRedacted)
-    return cells.exactCommand(['describe', '--group', exactPattern(group.group)], 'Check a group that lags: ');
+    return cells.exactCommand(['describe', '--group', exactPattern(group.group)], 'Check this lagging group: ');
   if (client?.clientId && !cells.isRedacted)
     return cells.exactCommand(['describe', '--client-id', exactPattern(client.clientId)], 'Check this client: ');
   return cells.exactCommand(['describe'], 'Choose a topic, group or client to check: ');

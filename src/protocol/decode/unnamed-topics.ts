@@ -22,7 +22,7 @@ export function unjudgedExchanges(count: number | string, ids: readonly string[]
   return { code, message: subject + advice };
 }
 
-const HOW_TO_NAME = 'To look up the names, run kafka-topics --describe. To see them here, add a packet capture of that command.';
+const HOW_TO_NAME = 'To look up the names, run kafka-topics --describe. To see them here, run that command while you capture.';
 
 function quotedIds(ids: readonly string[]): string {
   return [...ids.slice(0, LISTED_IDS).map((id) => JSON.stringify(id)), ...(ids.length > LISTED_IDS ? ['…'] : [])].join(', ');

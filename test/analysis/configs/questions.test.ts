@@ -71,7 +71,7 @@ for (const [about, ageMillis, retention, policy, isShown] of [
 
 for (const [about, acceptedBytes, sizes] of [
   ['rounded', 1000, 'The smallest refused batch had 19.6 KiB, and the largest accepted one had 1 KiB'],
-  ['with the order of a larger accepted one', 40_000, 'batch of 39.1 KiB was accepted at first, but later one of 19.6 KiB was refused'],
+  ['with the order of a larger accepted one', 40_000, 'had 19.6 KiB; one of 39.1 KiB was accepted before the errors began'],
   ['exact if they would read alike', 19_999, 'The smallest refused batch had 20,072 bytes, and the largest accepted one had 20,071 bytes'],
 ] as const)
   test.serial(`a finding and a page give the same sizes of refused and accepted batches, ${about}`, async (t) => {

@@ -462,7 +462,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
       ...range(3).map((at) => ({ client: `10.0.0.8:4000${at}`, script: [], closedAt: 5 * (at + 1) })),
       { client: '10.0.0.7:40000', script: [], closedAt: 20 },
     ],
-    /Routine: health checks from .* 1 connection from 10\.0\.0\.7 to/,
+    /Routine, not a fault: health checks from .* 1 connection from 10\.0\.0\.7 to/,
     /connections? from 10\.0\.0\.8/,
   ],
   [
@@ -480,7 +480,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
         fetch(1, { 'orders-0': { fetchOffset: 5 } }, { 'orders-0': { highWatermark: 5 } }, { fields: { replicaId: 2 } }),
       ]),
     ],
-    /lag in records partitions measured .*broker 1 broker 2 0 1 of 2 /,
+    /lag in records lag known for .*broker 1 broker 2 0 1 of 2 partitions /,
   ],
   [
     'in words that a commit had no generation',

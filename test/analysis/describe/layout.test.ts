@@ -60,7 +60,7 @@ const sectionCases: [string, Read[], number, number | null, string[]][] = [
     [a, many],
     9,
     54,
-    ['', `${ALL} | errors`, 'a | orders | 0 | 0', 'c | refunds | 0, 2, 4, 6, 8 and 25 more | 3'],
+    ['', `${ALL} | errors`, 'a | orders | 0 | 0', 'c | refunds | 0, 2, 4, 6, … (30 in all) | 3'],
   ],
 ];
 

@@ -78,7 +78,7 @@ const keyed = (offset: number, ...records: [key: string | null, value: string | 
 const FIRST = keyed(0, ['secret-key', 'secret-value'], ['b', null], [null, '']);
 const SECOND = keyed(0, ['secret-key', 'v'], ['c', 'v']);
 const KEY_COUNTS =
-  /; 1 has no key, 1 has a null value, 1 has an empty value; they have 3 distinct keys, and 1 key went to several partitions$/;
+  /; 1 has no key, 1 has a null value, 1 has an empty value; they have 3 distinct keys, and 1 key occurred in more than one partition$/;
 
 test.serial(
   'the keys and values that were written are counted, without those of other topics or refused batches, and none is printed',

@@ -31,17 +31,14 @@ const producers = [backlog('cart-st2wdfsjm-6r9qg', 1, 6), backlog('cart-st2wdfsj
 
 test('the backlogs under one cause are one entry by service, and separate rows', async (t) => {
   const text = await screen([monitor, ...producers], 'summary');
-  t.regex(
-    text,
-    /└ {2}3 clients built up a backlog of records: send latency grew by up to 9 s\n.*\n.* kept growing for cart-\* \(2\s+pods\)\s+and\s+"pricing"\./,
-  );
+  t.regex(text.replace(/\s+/g, ' '), /└ 3 producers fell behind: .* grew by up to 9 s\. This affected cart-\* \(2 pods\) and "pricing"\./);
   t.is(text.match(/producer-backlog/g)?.length, 1);
   t.is((await findingsIn([monitor, ...producers])).filter(({ code }) => code === 'producer-backlog').length, 3);
 });
 
-test('the backlogs of one client id on two hosts count as two clients in the title and in the text', async (t) => {
+test('the backlogs of one client id on two hosts count as two producers in the title and in the text', async (t) => {
   const text = await screen([monitor, backlog('cart', 1, 6), backlog('pricing', 2, 9), backlog('pricing', 3, 7)], 'summary');
-  t.regex(text.replace(/\s+/g, ' '), /3 clients built up a backlog .* for "pricing" on 2 hosts and "cart"\./);
+  t.regex(text.replace(/\s+/g, ' '), /3 producers fell behind: .* affected "pricing" on 2 hosts and "cart"\./);
 });
 
 test('a backlog of less than five seconds makes slow responses no problem, and they follow a specific notice', async (t) => {
@@ -55,7 +52,7 @@ test('a backlog of less than five seconds makes slow responses no problem, and t
 
 for (const command of ['summary', 'describe']) {
   test(`${command} lists routine events on one line, unless it is asked for all`, async (t) => {
-    t.regex(await screen([monitor, ...probes], command), /^.*\n +• +Routine: health checks from host 10\.0\.0\.9\.\n\n?$/);
+    t.regex(await screen([monitor, ...probes], command), /^.*\n +• +Routine, not a fault: health checks from host 10\.0\.0\.9\.\n\n?$/);
     t.regex(await screen([monitor, ...probes], command, '--full'), /opened 3 empty connections/);
   });
 }
@@ -73,7 +70,7 @@ test('beside a problem, notices are cut to their titles before its symptoms are'
     connectionFrom(`ops${key}`, [alter(2 + index, 'topic:orders', [[key, 0, '60000']])]),
   );
   const text = await screen([monitor, ...producers, ...changes], 'summary');
-  t.regex(text, /kept growing for cart-\*/);
+  t.regex(text, /grew by up to 9 s\. This affected\s+cart-\*/);
   t.regex(text, /• {2}Config segment\.jitter\.ms .* {2}\d\d:\d\d:\d\d\n/);
 });
 

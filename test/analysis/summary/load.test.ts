@@ -89,7 +89,7 @@ test('the index, the page of a client and the report show a flood of Metadata re
   const path = scratchFile(t, 'a.pcap', captureOf(...busy));
   const { stdout: index } = await runCli(['describe', '-f', 'table', path]);
   t.regex(index, /mostly 10\.0\.1\.100 +received .* of Metadata, \d+ % of all response bytes\n/);
-  t.regex(index, /shop-\* +10\.0\.1\.1 \+29 +60 /);
+  t.regex(index, /shop-\* +30 hosts +60 /);
   t.regex(index, /producer-1 +10\.0\.1\.100 .* Metadata\n/);
   t.regex(index, /producer-1 +10\.0\.1\.101 .* wrote stock\n/);
   t.regex((await runCli(['describe', '-f', 'table', '--client', '10.0.1.100', path])).stdout, /Mainly sent 40 Metadata requests/);

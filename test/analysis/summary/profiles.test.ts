@@ -283,7 +283,7 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
   'a producer that exits before it sends': [
     [closed(app(1, brokers(0), initProducerId(1, '')))],
     ['stopped-early'],
-    /Its last setup step was asking for a producer id; the capture shows no Produce or Fetch from it/,
+    /It got as far as asking for a producer id, but the capture shows no Produce or Fetch from it/,
   ],
   'a producer that may write to another broker': [
     [closed(app(1, brokers(0, 3), initProducerId(1, ''))), { ...until(2), client: '10.0.0.8:40000' }],
@@ -294,7 +294,7 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
   'a producer that exits before it sends, seen at its own host': [
     [closed(app(1, brokers(0, 3)))],
     ['stopped-early'],
-    /Its last setup step was asking for metadata/,
+    /It got as far as asking for metadata/,
   ],
   'a client that sends its handshake without its id': [
     [{ script: [{ ...brokers(0), clientId: 'app' }, write(1)] }],

@@ -9,7 +9,7 @@ import * as say from '../say.ts';
 export function attemptsSentence(model: Model, alike: NonEmpty<Connection>): Message {
   const hosts = unique(alike, ({ host }) => host).map(say.host);
   const connections = say.pluralize(alike.length, wasIdle(alike[0]) && alike[0].outcome !== 'refused' ? 'idle connection' : 'connection');
-  return message`${connections} from ${say.list(hosts)} to ${say.listener(model, alike[0].server)}: ${outcomeText(alike)}`;
+  return message`${connections} from ${say.list(hosts, undefined, 'more hosts')} to ${say.listener(model, alike[0].server)}: ${outcomeText(alike)}`;
 }
 
 /** Metadata doesn't list controllers, so only the source of the connections suggests that an unknown server is one. */
@@ -18,11 +18,8 @@ export function brokerHostSentence(model: Model, alike: NonEmpty<Connection>): M
   const sources = unique(alike, ({ host }) => host).map((host) => brokersOnHost(model, host));
   if (sources.some(({ length }) => length === 0)) return false;
   const mayBeController = broker.nodeId === null && hasKafkaPort(server.address);
-  return say.joined(
-    ', and ',
-    message`the connections came from the ${say.plural(sources.length, 'host')} of ${say.brokers(sources.flat())}`,
-    mayBeController && message`${say.server(server)} may be a controller`,
-  );
+  const source = message`the connections came from the ${say.plural(sources.length, 'host')} of ${say.brokers(sources.flat())}`;
+  return mayBeController ? message`${source}, so they may be a broker's failed attempts to reach a controller` : source;
 }
 
 export const wasIdle = ({ clientBytes, attempts }: Connection) => clientBytes === 0 && attempts === 0;

@@ -21,8 +21,8 @@ export function batchSizeSentence(failures: readonly Failure[]): Message | null 
   const refusal = message`${where}the smallest refused batch had ${size(refused)}`;
   if (accepted === undefined) return refusal;
   if (accepted.bytes < refused) return message`${refusal}, and the largest accepted one had ${size(accepted.bytes)}`;
-  const other = (bytes: number) => (accepted.bytes === refused ? message`that size` : message`one of ${size(bytes)}`);
+  const other = accepted.bytes === refused ? message`that size` : message`one of ${size(accepted.bytes)}`;
   return isAfter(spanOf(refusals).first, accepted.at)
-    ? message`${where}a batch of ${size(accepted.bytes)} was accepted at first, but later ${other(refused)} was refused`
-    : message`${refusal}, but ${other(accepted.bytes)} was accepted after the first refusal`;
+    ? message`${refusal}; ${other} was accepted before the errors began`
+    : message`${refusal}, but ${other} was accepted after the first refusal`;
 }

@@ -69,7 +69,7 @@ export function hintOf(model: Model, failure: Failure, last: PacketPosition): Hi
 /** Tools, and consumers that assign their own partitions, commit with generation -1 (`ClassicGroup.validateOffsetCommit`). */
 function nonMemberHint({ fields }: Failure['details']): Hint | null {
   if (!fields.some(([name, value]) => name === 'generationIdOrMemberEpoch' && value === -1)) return null;
-  return { sentence: message`the commit came from outside the group, which Kafka accepts only while the group has no members` };
+  return { sentence: message`the commit came from outside the group, and Kafka accepts such commits only while the group has no members` };
 }
 
 /** The error message of `LogValidator.validateTimestamp`, in epoch milliseconds. */

@@ -67,7 +67,7 @@ export function memberActivitySection(facts: PageFacts, group: Group): Section {
           ({ member, silence }) =>
             silence &&
             removalOf(facts.model, member)?.wasAlreadyRemoved &&
-            message`${say.client(member.lastRequest.client)} had already been removed from the group when this gap began`,
+            message`gaps this long make a session expire, which is probably why ${say.client(member.lastRequest.client)} had been removed`,
         ),
         rows.some(({ fetch }) => fetch?.isShared) &&
           literal('a Fetch names no member, so "≤" marks the last Fetch of all members with that client id and host'),

@@ -32,8 +32,8 @@ function progressColumns(
   return [
     { heading: 'lag in records', of: (replicas) => (lagsOf(replicas).length === 0 ? null : sumOf(lagsOf(replicas), (lag) => lag)) },
     isPartial && {
-      heading: 'partitions measured',
-      of: (replicas) => message`${say.number(lagsOf(replicas).length)} of ${say.number(replicas.length)}`,
+      heading: 'lag known for',
+      of: (replicas) => message`${say.number(lagsOf(replicas).length)} of ${say.pluralize(replicas.length, 'partition')}`,
     },
     { heading: 'delay', of: (replicas) => millis(delay(replicas)?.p50), isNumber: true },
     { heading: 'slowest', of: (replicas) => millis(delay(replicas)?.max), isNumber: true },

@@ -157,10 +157,10 @@ export function clientSection(
   );
 }
 
-/** `10.0.0.9`, or `10.0.0.9 +3` for four hosts. */
+/** `10.0.0.9`, or `4 hosts` */
 function hostsCell(clients: NonEmpty<Client>): Message {
-  const others = unique(clients, ({ host }) => host).length - 1;
-  return message`${say.host(clients[0].host)}${others > 0 ? message` +${say.number(others)}` : ''}`;
+  const { length } = unique(clients, ({ host }) => host);
+  return length > 1 ? say.pluralize(length, 'host') : say.host(clients[0].host);
 }
 
 /** Each client by itself, or each service if the clients don't fit the table. An instance with another main API keeps its own row. */

@@ -194,10 +194,13 @@ export function listOf(items: readonly Message[]): List | null {
   return (most) => (most >= all.length ? say.list(all, most) : andMore(say.joined(', ', ...all.slice(0, most)), all.length - most));
 }
 
-/** `0 to 3, 7 and 20 more` */
+/** `0 to 3, 7, … (25 in all)`, because the 20 in `7 and 20 more` would read as another of the numbers. */
 export function numberList(numbers: readonly number[]): List {
   const sorted = numbers.toSorted((one, other) => one - other);
-  return (most) => andMore(numberRanges(sorted.slice(0, most)), sorted.length - most);
+  return (most) => {
+    const shown = numberRanges(sorted.slice(0, most));
+    return sorted.length > most ? message`${shown}, … (${say.number(sorted.length)} in all)` : shown;
+  };
 }
 
 function andMore(text: Message, others: number): Message {

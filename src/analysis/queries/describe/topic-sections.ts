@@ -233,7 +233,7 @@ export function keySection(facts: PageFacts, topic: Topic): Section {
   const keys = say.joined(
     ', and ',
     tally.keys > 0 && message`they have ${say.pluralize(tally.keys, 'distinct key')}`,
-    tally.keyMoves.length > 0 && message`${say.pluralize(tally.keyMoves.length, 'key')} went to several partitions`,
+    tally.keyMoves.length > 0 && message`${say.pluralize(tally.keyMoves.length, 'key')} occurred in more than one partition`,
   );
   return {
     title: 'Keys and values',

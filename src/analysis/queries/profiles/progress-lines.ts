@@ -86,7 +86,7 @@ function lastStepLine(model: Model, { profile, members, stages }: ClientFacts): 
   if (withUnansweredWork(model).has(client) || requests.keys().some((apiKey) => !preparingApis.has(apiKey))) return null;
   const [, step = 'connecting'] = LAST_STEPS.find(([apiKey]) => requests.has(apiKey)) ?? [];
   const where = lifeCycle.connections > 2 ? message` (on ${say.pluralize(lifeCycle.connections, 'connection')})` : [];
-  return stopped(message`Its last setup step was ${literal(step)}${where}; the capture shows no Produce or Fetch from it`);
+  return stopped(message`It got as far as ${literal(step)}${where}, but the capture shows no Produce or Fetch from it`);
 }
 
 function lifeCycleLine(model: Model, facts: ClientFacts): Line | null {

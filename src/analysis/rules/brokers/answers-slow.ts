@@ -88,7 +88,7 @@ function describeLate(model: Model, group: NonEmpty<Wait>) {
   const hasQueued = maxOf(group, (wait) => wait.clientMillis) >= maxOf(group, (wait) => wait.millis) + MIN_QUEUED_MILLIS;
   const text = (where: Message): Sentences => {
     const slow = message`${say.pluralize(group.length, 'response')} to ${words.apis} ${where} ${were(group.length)} slow`;
-    const behind = message`${say.number(queued)} more waited behind ${group.length === 1 ? 'it' : 'them'}`;
+    const behind = message`${say.number(queued)} more queued behind ${group.length === 1 ? 'it' : 'them'}`;
     if (queued > 0) return [message`${slow}, and ${behind}`, message`in all, ${responses} ${wereDelayed}`];
     return [message`${slow}, with a delay of ${words.duration}`, hasQueued && message`this includes a wait behind earlier requests`];
   };

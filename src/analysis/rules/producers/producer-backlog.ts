@@ -46,7 +46,7 @@ export const producerBacklog: Rule = {
       const clients = unique(requests, ({ client }) => client);
       const effect = message`${say.clients(clients)} built up a backlog`;
       yield findingFrom(requests, {
-        title: message`${say.client(request.client)} ${builtUpBacklog(growth)}`,
+        title: titleFor(say.client(request.client)),
         text: [
           effect,
           message`the time from a record's timestamp to its acknowledgment grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
@@ -67,21 +67,22 @@ export const producerBacklog: Rule = {
     const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => model.clients.of(id, host));
     const services = byService(model, clients, (client) => client);
     const [first, ...others] = services;
-    const who = first && others.length === 0 ? first.id : say.pluralize(new Set(clients).size, 'client');
+    const who = first && others.length === 0 ? first.id : say.pluralize(new Set(clients).size, 'producer');
     const names = say.list(
       services.map(({ name }) => name),
       MAX_NAMED_SERVICES,
     );
+    const growth = say.duration(maxOf(findings, ({ peak = 0 }) => peak));
     return {
-      title: message`${who} ${builtUpBacklog(maxOf(findings, ({ peak = 0 }) => peak))}`,
-      text: [message`the time from a record's timestamp to its acknowledgment kept growing for ${names}`],
+      title: titleFor(who),
+      text: [message`the time from a record's timestamp to its acknowledgment grew by up to ${growth}`, message`this affected ${names}`],
     };
   },
 };
 
-/** The measured time includes that of the broker, so this doesn't say where the records waited. */
-function builtUpBacklog(growthMillis: number): Message {
-  return message`built up a backlog of records: send latency grew by up to ${say.duration(growthMillis)}`;
+/** The measured time doesn't say whether the record waited before or after it was sent. */
+function titleFor(producers: Message): Message {
+  return message`${producers} fell behind: records took longer and longer to be acknowledged`;
 }
 
 /** Whether the delay fell back, and stayed low. */

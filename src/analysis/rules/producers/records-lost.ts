@@ -36,10 +36,11 @@ export const recordsLost: Rule = {
 function describe(model: Model, losses: NonEmpty<Loss>): Finding {
   const [{ acks, partition, missingAt, proof }] = losses;
   const { subject, count, setting, acknowledged, continued, successors } = factsOf(losses);
+  const isOneTopic = losses.every((each) => each.partition.topic === partition.topic);
   const election = successors.length > 0 && forcedElection(model, losses);
   const mayBeUnclean = acks !== 1 && successors.length > 0 && !election;
   return lossFinding(losses, {
-    title: message`${subject} lost at least ${say.pluralize(count, 'acknowledged record')} written with ${setting}`,
+    title: message`${subject} lost ${isOneTopic ? '' : 'a total of '}at least ${say.pluralize(count, 'acknowledged record')} written with ${setting}`,
     text: [
       acknowledged,
       ...byPartition(losses, (own) => message`${say.partitions([own[0].partition])} lost ${recordsAtOffsets(own)}`),

@@ -37,7 +37,7 @@ export const scenes: readonly Scene[] = [
     trigger: [connectionFrom('shop', [write(1, 6), write(2, 5.5), write(3, 10), write(4, 9.1), write(12.9, 0.3)])],
     script:
       'notice: 4 responses from broker 10.0.0.1:9092 were delayed by up to 10 s | 2 responses to Produce from broker 10.0.0.1:9092 were slow, ' +
-      'and 2 more waited behind them. In all, 4 responses were delayed by up to 10 s. This affected client "shop".',
+      'and 2 more queued behind them. In all, 4 responses were delayed by up to 10 s. This affected client "shop".',
     nearMiss: [connectionFrom('shop', [{ ...poll(1, 10_000), takes: 10 }, ...[2, 3, 4, 5, 6].map((at) => write(at, 11 + at / 100 - at))])],
   },
   {

@@ -87,7 +87,7 @@ export const scenes: readonly Scene[] = [
     trigger: [
       connectionOnPort('worker', 0, leavesForPollTimeout(0.5, 'earlier'), ...leavesAfterFetch.slice(0, 2), leavesForPollTimeout(25)),
     ],
-    script: /twice .* Where the capture shows the timing, the consumer left 20 s after its last Fetch that returned records\./,
+    script: /twice .* In the 1 case that the capture shows in full, the consumer left 20 s after its last Fetch that returned records\./,
     nearMiss: [connectionOnPort('worker', 0, joinsWithPollInterval(1, 1), reads(5, 0, 10, 10), leave(6))],
   },
   {
@@ -152,7 +152,7 @@ export const scenes: readonly Scene[] = [
     about: 'a gap after the first refusal only suggests why the member was removed; not a gap shorter than the session timeout',
     trigger: [refusedTwice(60)],
     script:
-      /^problem: A member .* no heartbeat for 50 s \(session timeout 45 s\) \| .* had already been removed, .* before and after this gap\..* Probably an earlier gap/,
+      /^problem: A member .* was removed, and its later heartbeats were 50 s apart \| .* The session timeout is 45 s\..* before and after this gap\..* Probably an earlier gap/,
     also: ['request-refused'],
     nearMiss: [refusedTwice(30)],
   },

@@ -26,7 +26,7 @@ export const scenes: readonly Scene[] = [
       'problem: Produce failed twice after max.message.bytes of topic "orders" was set | ' +
       'Client "ops" set max.message.bytes of topic "orders" to 2 KiB. ' +
       'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
-      'The cluster refused up to 4 records (fewer if the client retried). ' +
+      'The cluster refused up to 4 records (some may be retries of the same record). ' +
       'This lasted until client "oncall" removed the override, 5 s after the change. ' +
       'At the end of the capture, max.message.bytes was the default.',
     also: ['records-refused', 'config-changed'],
@@ -40,7 +40,7 @@ export const scenes: readonly Scene[] = [
       'problem: Produce failed twice after max.message.bytes of topic "orders" was changed | ' +
       'Client "ops" changed max.message.bytes of topic "orders" from 4 KiB to 1 KiB. ' +
       'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
-      'The cluster refused up to 4 records (fewer if the client retried). The errors stopped, and a comparable request succeeded 4 s later. ' +
+      'The cluster refused up to 4 records (some may be retries of the same record). The errors stopped, and a comparable request succeeded 4 s later. ' +
       'No further change was seen before the capture ended 7 s later (last value: 1 KiB).',
     also: ['records-refused'],
     nearMiss: [ops(ordersConfig('max.message.bytes', '2048'), set(2, 'max.message.bytes', '1024')), tooLarge],
@@ -53,7 +53,7 @@ export const scenes: readonly Scene[] = [
       'problem: Produce failed twice after message.max.bytes of all brokers was set | ' +
       'Client "ops" set message.max.bytes of all brokers to 1 KiB. ' +
       'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
-      'The cluster refused up to 4 records (fewer if the client retried). The errors stopped, and a comparable request succeeded 4 s later. ' +
+      'The cluster refused up to 4 records (some may be retries of the same record). The errors stopped, and a comparable request succeeded 4 s later. ' +
       'No further change was seen before the capture ended 7 s later (last value: 1 KiB).',
     also: ['records-refused'],
     nearMiss: [ops(ordersConfig('max.message.bytes', '2048'), set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],

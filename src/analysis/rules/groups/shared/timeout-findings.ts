@@ -94,9 +94,8 @@ function describeExpiry(gaps: HeartbeatGaps): OwnFields {
 /** The capture began after the removal. A gap explains it whether the session timeout or a rebalance's timeout expired in it. */
 function describeGapAfterRemoval(gaps: HeartbeatGaps): OwnFields {
   const { group, clients, errors, longest } = gaps;
-  const limit = longest.timeout ? message` (session timeout ${say.duration(longest.timeout.millis)})` : '';
   return {
-    title: message`a member of ${say.group(group)} sent no heartbeat for ${say.duration(longest.millis)}${limit}`,
+    title: message`a member of ${say.group(group)} was removed, and its later heartbeats were ${say.duration(longest.millis)} apart`,
     text: [
       message`${say.clients(clients)} of ${say.group(group)} had already been removed, and then ${sentNothing(gaps)}`,
       sessionTimeoutSentence(longest),
@@ -190,7 +189,7 @@ function waitSentence(timeouts: readonly PollTimeout[]): Message | null {
   const time = message`${longest > 1.05 * shortest ? message`${say.duration(shortest)} to ` : ''}${say.duration(longest)}`;
   const left = message`the consumer left ${time} after ${literal(waitStarts[shown[0].since])}`;
   if (shown.length < waits.length) return message`on ${say.number(shown.length)} of those occasions, ${left}`;
-  if (shown.length < timeouts.length) return message`where the capture shows the timing, ${left}`;
+  if (shown.length < timeouts.length) return message`in the ${say.pluralize(shown.length, 'case')} that the capture shows in full, ${left}`;
   return timeouts.length > 1 ? message`each time ${left}` : left;
 }
 
