@@ -115,8 +115,18 @@ test('a perfect capture of all producers shows every lost record of a simulated 
   t.pass();
 });
 
+const step = (fault: Plan['steps'][number]['fault'], ...writers: number[]) => ({ fault, behind: 0, successor: 0, writers });
+
+test("no record is lost if a new topic's first batch happens to continue the offsets that its leader had in the old topic", async (t) => {
+  const plan: Plan = {
+    acks: 1,
+    isIdempotent: false,
+    steps: [step('unclean', 0), step('recreate', 0), step('move', 2, 0), step('move', 0)],
+  };
+  t.is(await claimedLosses(plan, PERFECT), 0);
+});
+
 test("a record from before the topic's id was first listed is not lost when the topic is created again", async (t) => {
-  const step = (fault: Plan['steps'][number]['fault'], ...writers: number[]) => ({ fault, behind: 0, successor: 0, writers });
   const plan: Plan = { acks: 1, isIdempotent: false, steps: [step('kill', 0, 0, 0, 0), step('recreate', 0), step('move', 0)] };
   t.is(await claimedLosses(plan, { ...PERFECT, startsAt: 11 }), 0);
 });

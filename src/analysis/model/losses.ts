@@ -141,11 +141,12 @@ export class Losses extends PerClusterStore {
   #isStillLeading(history: LogHistory, current: Leadership, event: Produced): boolean {
     if (event.baseOffset !== current.to && current.mayHaveRestarted(event.request)) return false;
     // A request by name may be older than the response with the new id, if that is from another capture.
-    const mayBeNewTopic = event.baseOffset < current.to || event.topic !== this.#topics.name(event.topic);
+    const hasSuccessor = current !== history.leaderships.at(-1);
+    const mayBeNewTopic = hasSuccessor || event.baseOffset < current.to || event.topic !== this.#topics.name(event.topic);
     if (mayBeNewTopic && !mayBeSameTopic(current.topicId, this.#idOf(event))) return false;
     const epoch = this.#ownEpoch(event) ?? -1;
     if (epoch <= current.epoch) return true;
-    if (current.epoch >= 0 || current !== history.leaderships.at(-1) || event.baseOffset < current.to) return false;
+    if (current.epoch >= 0 || hasSuccessor || event.baseOffset < current.to) return false;
     current.epoch = epoch;
     current.topicId ??= this.#idOf(event);
     return true;
