@@ -74,6 +74,9 @@ export class LevelHistory {
   #deletedAt: PacketPosition | null = null;
   /** The changes of which any may have been the last, because their requests are in captures whose clocks may differ. */
   #unordered: LevelChange[] = [];
+  #firstReportAt: PacketPosition | null = null;
+  /** A write, and its old state in case a later response shows the write's result: see {@link #mayBeShownAfter}. */
+  #unprovenOldState: { readonly change: LevelChange; readonly from: ConfigValue } | null = null;
 
   constructor(resource: Resource, key: string, source: number, servers: ConfigServers) {
     this.#resource = resource;
@@ -112,14 +115,23 @@ export class LevelHistory {
     const { edit, write } = cause;
     const result = afterEdit(this.#resource, edit, UNKNOWN);
     const rivals = this.#rivalsOf(write, result);
-    const from = rivals.length > 0 ? UNKNOWN : this.#stateBefore(edit);
+    const known = rivals.length > 0 ? UNKNOWN : this.#stateBefore(edit);
+    const from = this.#mayBeShownAfter(write) ? UNKNOWN : known;
     const state = this.#keepsPlaceholder(edit, from) ? from : afterEdit(this.#resource, edit, from);
     const report = { state, server: write.server, at: write.answeredAt };
     const change = this.#add(from, write.sentAt, report, isAccepted(write) ? 'accepted' : 'metadata-log', cause);
+    this.#unprovenOldState = from === known ? null : { change, from: known };
     if (rivals.length === 0) return;
     this.#unordered = [...rivals, change];
     for (const each of this.#unordered) [each.from, each.isUnordered] = [UNKNOWN, true];
     this.#beginDoubt(write.sentAt);
+  }
+
+  /** Whether only responses show the current state, and the first may have followed a write although its capture's clock says otherwise. */
+  #mayBeShownAfter({ sentAt }: ConfigWrite): boolean {
+    const latest = this.#changes.at(-1);
+    const since = latest === undefined ? this.#firstReportAt : isOnlyDescribed(latest) ? latest.notAfter : null;
+    return since !== null && since.capture !== sentAt.capture && leastElapsed(since, sentAt) <= 0;
   }
 
   /** The last changes, from the first one with another result that may have followed a write although its capture's clock says otherwise. */
@@ -222,6 +234,7 @@ export class LevelHistory {
 
   /** Returns false if the report was ignored. */
   described(report: Report): boolean {
+    this.#firstReportAt ??= report.at;
     if (this.#deletedAt !== null && !this.#showsRecentOverride(report)) this.#describedAfterDeletion(report, this.#deletedAt);
     if (this.#unordered.length > 0 && !this.#settleOrder(report)) return true;
     const id = report.isOfController ? '' : this.#servers.of(report.server).id;
@@ -417,6 +430,9 @@ export class LevelHistory {
   #confirm(index: number, report: Report): void {
     const [change, next] = this.#changes.slice(index, index + 2) as [LevelChange, LevelChange?];
     const isFirst = !change.evidence.includes('described');
+    const unproven = this.#unprovenOldState;
+    // If the write's result replaced that state, it was the old one. If the two are equal, the order is still unknown.
+    if (isFirst && unproven?.change === change && !matches(unproven.from, report.state)) change.from = unproven.from;
     if (isFirst) change.evidence = change.evidence.concat('described');
     if (isFirst) [change.shownAt, change.contradictedAt, change.contradiction] = [report.at, null, null];
     if (isFirst || change.to.value === null || isPlaceholder(change.to.value)) {

@@ -157,3 +157,12 @@ test('an unknown value that another capture shows just after a write may be from
     '1 -> 3 changed',
   ]);
 });
+
+test('a value that another capture first shows just before a write is its old value only if the new one is described later', async (t) => {
+  const historyOf = async (...reads: ScriptedExchange[]) => (await statementsOn([write(20, '1')], reads)).history;
+  t.deepEqual(await historyOf(read(10, '7'), read(18, '7')), ['7 -> 1 changed']);
+  t.deepEqual(await historyOf(read(18, '7')), ['? -> 1 unknown']);
+  t.deepEqual(await historyOf(read(17, '1'), read(18, '7')), ['? -> 1 unknown']);
+  t.deepEqual(await historyOf(read(1, '9'), read(18, '7')), ['9 -> 7 changed', '? -> 1 unknown']);
+  t.deepEqual(await historyOf(read(18, '7'), read(30, '1')), ['7 -> 1 changed']);
+});
