@@ -77,6 +77,10 @@ export class Workload {
     await recreate();
     await this.#startConsumer();
     this.#generations.set(topic, this.generationOf(topic) + 1);
+    // A new log accepts any first sequence number. If a later batch overtook an earlier one that got UNKNOWN_TOPIC_ID, the producer would
+    // retry the earlier one with OUT_OF_ORDER_SEQUENCE_NUMBER until its delivery timeout. So the first batch is sent alone.
+    const partitions = this.#plan.partitions.filter((partition) => partition.topic === topic);
+    await Promise.all(partitions.map((partition) => this.write('idempotent', partition, 1)));
     this.#isPaused = false;
   }
 
