@@ -148,6 +148,7 @@ function lateResponses(model: Model, server: Server, group: NonEmpty<Wait>, slow
         ? NO_TCP_EVIDENCE
         : needIsr && followed.every(Boolean) && message`${literal(waiter)} waits for the whole ISR, ${suspect}`,
     ],
+    about: { ...fields.about, brokers: [...fields.about.brokers, ...(slowFollower ? [slowFollower] : [])] },
     action: followed.includes(false) ? ACTION_WITHOUT_FOLLOWERS : undefined,
     harm,
     // Only a broker that was this slow explains the requests that it had not yet answered at the end.
