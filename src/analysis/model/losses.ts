@@ -140,8 +140,8 @@ export class Losses extends PerClusterStore {
   /** Whether a batch continues `current`: not after a restart, a new topic id or a later epoch. It also sets an epoch that was unknown. */
   #isStillLeading(history: LogHistory, current: Leadership, event: Produced): boolean {
     if (event.baseOffset !== current.to && current.mayHaveRestarted(event.request)) return false;
-    // A request by name may be older than the response with the new id, if that is from another capture.
     const hasSuccessor = current !== history.leaderships.at(-1);
+    // A request by name may be older than the response with the new id, if that is from another capture.
     const mayBeNewTopic = hasSuccessor || event.baseOffset < current.to || event.topic !== this.#topics.name(event.topic);
     if (mayBeNewTopic && !mayBeSameTopic(current.topicId, this.#idOf(event))) return false;
     const epoch = this.#ownEpoch(event) ?? -1;
