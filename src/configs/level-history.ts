@@ -75,8 +75,8 @@ export class LevelHistory {
   /** The changes of which any may have been the last, because their requests are in captures whose clocks may differ. */
   #unordered: LevelChange[] = [];
   #firstReportAt: PacketPosition | null = null;
-  /** A write, and its old state in case a later response shows the write's result: see {@link #mayBeShownAfter}. */
-  #unprovenOldState: { readonly change: LevelChange; readonly from: ConfigValue } | null = null;
+  /** A write, and a state that another capture first showed just before it. That was its old state if its result is seen afterwards. */
+  #unprovenOldState: { readonly change: LevelChange; readonly from: ConfigValue; readonly since: PacketPosition } | null = null;
 
   constructor(resource: Resource, key: string, source: number, servers: ConfigServers) {
     this.#resource = resource;
@@ -116,22 +116,23 @@ export class LevelHistory {
     const result = afterEdit(this.#resource, edit, UNKNOWN);
     const rivals = this.#rivalsOf(write, result);
     const known = rivals.length > 0 ? UNKNOWN : this.#stateBefore(edit);
-    const from = this.#mayBeShownAfter(write) ? UNKNOWN : known;
+    const since = this.#unorderedReportBefore(write);
+    const from = since === null ? known : UNKNOWN;
     const state = this.#keepsPlaceholder(edit, from) ? from : afterEdit(this.#resource, edit, from);
     const report = { state, server: write.server, at: write.answeredAt };
     const change = this.#add(from, write.sentAt, report, isAccepted(write) ? 'accepted' : 'metadata-log', cause);
-    this.#unprovenOldState = from === known ? null : { change, from: known };
+    this.#unprovenOldState = since === null || known === UNKNOWN ? null : { change, from: known, since };
     if (rivals.length === 0) return;
     this.#unordered = [...rivals, change];
     for (const each of this.#unordered) [each.from, each.isUnordered] = [UNKNOWN, true];
     this.#beginDoubt(write.sentAt);
   }
 
-  /** Whether only responses show the current state, and the first may have followed a write although its capture's clock says otherwise. */
-  #mayBeShownAfter({ sentAt }: ConfigWrite): boolean {
+  /** The first response with a state that only responses show, if it may have followed a write although its capture's clock says otherwise. */
+  #unorderedReportBefore({ sentAt }: ConfigWrite): PacketPosition | null {
     const latest = this.#changes.at(-1);
     const since = latest === undefined ? this.#firstReportAt : isOnlyDescribed(latest) ? latest.notAfter : null;
-    return since !== null && since.capture !== sentAt.capture && leastElapsed(since, sentAt) <= 0;
+    return since !== null && since.capture !== sentAt.capture && leastElapsed(since, sentAt) <= 0 ? since : null;
   }
 
   /** The last changes, from the first one with another result that may have followed a write although its capture's clock says otherwise. */
@@ -432,7 +433,8 @@ export class LevelHistory {
     const isFirst = !change.evidence.includes('described');
     const unproven = this.#unprovenOldState;
     // If the write's result replaced that state, it was the old one. If the two are equal, the order is still unknown.
-    if (isFirst && unproven?.change === change && !matches(unproven.from, report.state)) change.from = unproven.from;
+    if (unproven?.change === change && leastElapsed(unproven.since, report.at) > 0 && !matches(unproven.from, report.state))
+      [change.from, this.#unprovenOldState] = [unproven.from, null];
     if (isFirst) change.evidence = change.evidence.concat('described');
     if (isFirst) [change.shownAt, change.contradictedAt, change.contradiction] = [report.at, null, null];
     if (isFirst || change.to.value === null || isPlaceholder(change.to.value)) {

@@ -166,3 +166,9 @@ test('a value that another capture first shows just before a write is its old va
   t.deepEqual(await historyOf(read(1, '9'), read(18, '7')), ['9 -> 7 changed', '? -> 1 unknown']);
   t.deepEqual(await historyOf(read(18, '7'), read(30, '1')), ['7 -> 1 changed']);
 });
+
+test("a response with a write's result proves its old value only if the clocks leave no doubt that it came after that value", async (t) => {
+  const historyOf = async (describedAt: number) => (await statementsOn([write(20, '1'), read(describedAt, '1')], [read(18, '7')])).history;
+  t.deepEqual(await historyOf(20.5), ['? -> 1 unknown']);
+  t.deepEqual(await historyOf(30), ['7 -> 1 changed']);
+});
