@@ -2,7 +2,7 @@ import { GROUP, TOPIC } from '../protocol/schema/enums.ts';
 /** Message fields that are not redacted, since their texts don't identify a cluster. Config keys are also kept (`frame-pseudonyms.ts`). */
 export const keptFields: ReadonlySet<string> = new Set([
   ...['configurationKeys', 'documentation', 'mechanism', 'mechanisms', 'protocolType', 'protocolName'],
-  ...['clientSoftwareName', 'clientSoftwareVersion'],
+  ...['clientSoftwareName', 'clientSoftwareVersion', 'groupState'],
 ]);
 
 /** Row members that are not redacted: names of codes, config keys, times, and positions in captures. */

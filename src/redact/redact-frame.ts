@@ -1,3 +1,4 @@
+import { FrameDecoder } from '../protocol/decode/decode-frame.ts';
 import { type Decoded, ENTRY_WORDS, Word } from '../protocol/decode/decoded.ts';
 import type { MessageContext } from '../protocol/decode/message-context.ts';
 import { nextAt, nodeAt } from '../protocol/decode/walk.ts';
@@ -7,13 +8,12 @@ import { type ParentEntry, pseudonymAt } from './frame-pseudonyms.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 import { redactBatches } from './redact-batches.ts';
 
-const SIZE_BYTES = 4;
 const SIZE_ENTRY = 2 * ENTRY_WORDS;
 const MAX_INT32 = 0x7fffffff;
 
 /**
- * Rewrites a message as if it had been sent with pseudonyms. The result is a new frame with its own offsets and sizes, but every tape entry
- * keeps its index, so any printer can print it.
+ * Rewrites a message as if it had been sent with pseudonyms. The result is decoded from the new bytes, so nothing that was cached for the
+ * original can reach it. It has its own offsets and sizes, but every tape entry keeps its index.
  *
  * `bytes` and `records` fields, unknown tagged fields and undecoded bytes are zeroed. Batch headers are kept and, with a `context`,
  * consumers' subscriptions and assignments are kept with pseudonyms.
@@ -59,21 +59,12 @@ interface Edit {
 /** Collects edits in wire order, and builds the new frame from them. */
 class FrameRewriter {
   readonly #decoded: Decoded;
-  readonly #tape: Int32Array;
   readonly #edits: Edit[] = [];
   /** For each tagged field in the schema: the index of the edit that rewrites its size, and its end offset in the old frame. */
   readonly #tags: { readonly edit: number; readonly end: number }[] = [];
-  readonly #parts: Uint8Array[] = [];
-  /** The offset in the old frame up to which `#parts` has been built. */
-  #until = 0;
-  #length = 0;
-  /** Ascending offsets in the old frame. From `#from[i]` on, bytes move by `#shifts[i]` in the new frame. */
-  readonly #from: number[] = [0];
-  readonly #shifts: number[] = [0];
 
   constructor(decoded: Decoded) {
     this.#decoded = decoded;
-    this.#tape = decoded.tape.slice(0, decoded.tapeLength);
   }
 
   string(index: number, pseudonym: (index: number) => string | null): void {
@@ -88,9 +79,7 @@ class FrameRewriter {
     const prefix = compact
       ? varint(bytes.length + 1)
       : (kind === Kind.string ? [8, 0] : [24, 16, 8, 0]).map((shift) => bytes.length >> shift);
-    const start = this.#word(index, Word.start);
-    this.#replace(start, this.#word(index, Word.end), Buffer.concat([Uint8Array.from(prefix), bytes]));
-    this.#tape[index + Word.aux] = start + prefix.length;
+    this.#replace(this.#word(index, Word.start), this.#word(index, Word.end), Buffer.concat([Uint8Array.from(prefix), bytes]));
   }
 
   records(index: number, pseudonyms: Pseudonyms): void {
@@ -134,41 +123,28 @@ class FrameRewriter {
 
   finish(): Decoded {
     this.#resizeTags();
-    for (const edit of this.#edits) this.#apply(edit);
-    const { tapeLength, length, plan, error, unknownTags } = this.#decoded;
-    const known = tapeLength === 0 ? 0 : Math.max(this.#until, this.#word(0, Word.end));
-    this.#copy(Math.min(known, length));
-    this.#add(new Uint8Array(length - this.#until));
-    const bytes = Buffer.concat(this.#parts);
-    for (let index = 0; index < tapeLength; index += ENTRY_WORDS) this.#moveEntry(index);
-    if (plan.frame !== null && tapeLength > SIZE_ENTRY && bytes.length >= SIZE_BYTES) this.#setSize(bytes);
-    return {
-      ...this.#decoded,
-      bytes,
-      origin: 0,
-      length: bytes.length,
-      tape: this.#tape,
-      error: error && { ...error, offset: this.#moved(error.offset) },
-      unknownTags: unknownTags.map((tag) => ({ ...tag, start: this.#moved(tag.start), end: this.#moved(tag.end) })),
-    };
+    const { plan, error, length, tapeLength } = this.#decoded;
+    const start = this.#word(0, Word.start);
+    const bytes = this.#editedBytes(start, this.#word(0, Word.end));
+    const growth = bytes.length - length;
+    // A damaged size prefix may be too large to grow.
+    if (plan.frame !== null && tapeLength > SIZE_ENTRY) bytes.writeInt32BE(Math.min(this.#word(SIZE_ENTRY, Word.aux) + growth, MAX_INT32));
+    if (error === null) return new FrameDecoder().decodeInside(plan, bytes, 0, start, bytes.length);
+    // The bytes from the error on are now zeros, which would decode as fields.
+    const offset = error.offset + growth;
+    return { ...new FrameDecoder().decodeInside(plan, bytes, 0, start, offset), length: bytes.length, error: { ...error, offset } };
   }
 
-  #moveEntry(index: number): void {
-    const { kind } = nodeAt(this.#decoded, index);
-    const start = this.#word(index, Word.start);
-    const moved = this.#moved(start);
-    const isContent = kind === Kind.string || kind === Kind.bytes || kind === Kind.records;
-    const aux = this.#tape[index + Word.aux] as number;
-    if (isContent && aux >= 0) this.#tape[index + Word.aux] = aux + moved - start;
-    this.#tape[index + Word.start] = moved;
-    this.#tape[index + Word.end] = this.#moved(this.#word(index, Word.end));
-  }
-
-  /** Adjusts the size prefix by the total change in length. A damaged prefix may be too large to grow. */
-  #setSize(bytes: Buffer): void {
-    const size = Math.min((this.#decoded.tape[SIZE_ENTRY + Word.aux] as number) + (this.#shifts.at(-1) ?? 0), MAX_INT32);
-    this.#tape[SIZE_ENTRY + Word.aux] = size;
-    bytes.writeInt32BE(size, 0);
+  /** Applies the edits to the decoded fields in `[start, end)`. The rest, such as the Envelope around them, becomes zeros. */
+  #editedBytes(start: number, end: number): Buffer {
+    const parts: Uint8Array[] = [new Uint8Array(start)];
+    let at = start;
+    for (const edit of this.#edits) {
+      parts.push(this.#old(at, edit.start), edit.bytes);
+      at = edit.end;
+    }
+    parts.push(this.#old(at, end), new Uint8Array(this.#decoded.length - end));
+    return Buffer.concat(parts);
   }
 
   /** The span of a tagged field's size, which lies between its tag and its content. */
@@ -183,25 +159,6 @@ class FrameRewriter {
     this.#edits.push({ start, end, bytes });
   }
 
-  #apply({ start, end, bytes }: Edit): void {
-    this.#copy(start);
-    this.#add(bytes);
-    this.#until = end;
-    this.#from.push(end);
-    this.#shifts.push(this.#length - end);
-  }
-
-  #copy(until: number): void {
-    if (until <= this.#until) return;
-    this.#add(this.#old(this.#until, until));
-    this.#until = until;
-  }
-
-  #add(bytes: Uint8Array): void {
-    this.#parts.push(bytes);
-    this.#length += bytes.length;
-  }
-
   #old(start: number, end: number): Uint8Array {
     const { bytes, origin } = this.#decoded;
     return bytes.subarray(origin + start, origin + end);
@@ -209,17 +166,6 @@ class FrameRewriter {
 
   #word(index: number, word: number): number {
     return this.#decoded.tape[index + word] as number;
-  }
-
-  #moved(offset: number): number {
-    let low = 0;
-    let high = this.#from.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if ((this.#from[middle] as number) <= offset) low = middle;
-      else high = middle - 1;
-    }
-    return offset + (this.#shifts[low] as number);
   }
 }
 
