@@ -2,6 +2,7 @@ import { pluralize } from '../../base/text/quantities.ts';
 import type { Side, UnreadReason } from '../../diagnostics.ts';
 import { MAX_FRAME_BYTES } from '../../limits.ts';
 import { copyPosition, isSamePacket, type PacketPosition } from '../capture/packet.ts';
+import type { GapCause } from '../tcp/stream-sink.ts';
 import type { Conversation } from './conversation.ts';
 import type { Frame, Reason } from './exchange.ts';
 import type { FrameFacts, FrameUse } from './frame-splitter.ts';
@@ -15,7 +16,8 @@ const UNSCANNED_BYTES = 2048;
 const TLS_ALERT = 0x1503;
 
 /** Why the bytes are unread that one of these causes cuts off from their frame. With any other cause they are `undecodable`. */
-const UNREAD_REASONS: ReadonlyMap<Reason | null, UnreadReason> = new Map([
+const UNREAD_REASONS: ReadonlyMap<Reason | GapCause | null, UnreadReason> = new Map([
+  ['before-capture', 'capture-edge'],
   ['capture-ended', 'capture-edge'],
   ['connection-closed', 'connection-closed'],
   ['connection-reset', 'connection-closed'],
@@ -25,7 +27,7 @@ const UNREAD_REASONS: ReadonlyMap<Reason | null, UnreadReason> = new Map([
   ['evicted', 'limit'],
 ] as const);
 
-function unreadReasonOf(cause: Reason | null): UnreadReason {
+export function unreadReasonOf(cause: Reason | GapCause | null): UnreadReason {
   return UNREAD_REASONS.get(cause) ?? 'undecodable';
 }
 

@@ -34,6 +34,7 @@ export interface KafkaCounts extends FrameCounts {
 
 const reports: Record<SegmentAnomaly | GapCause, { code: DiagnosticCode; message: (bytes: number) => string }> = {
   gap: { code: 'tcp-gap', message: (bytes) => `${pluralize(bytes, 'byte')} missing` },
+  'before-capture': { code: 'tcp-gap', message: (bytes) => `${pluralize(bytes, 'byte')} sent before the capture began` },
   snaplen: { code: 'tcp-snaplen', message: (bytes) => `${pluralize(bytes, 'byte')} cut by the snapshot length` },
   'not-decrypted': {
     code: 'tls-not-decrypted',
@@ -46,7 +47,7 @@ const reports: Record<SegmentAnomaly | GapCause, { code: DiagnosticCode; message
   'missing-beginning': { code: 'tcp-gap', message: (bytes) => `${pluralize(bytes, 'byte')} missing before the first captured byte` },
   'earlier-start': {
     code: 'frames-skipped',
-    message: (bytes) => `${pluralize(bytes, 'byte')} skipped that precede the other capture's start`,
+    message: (bytes) => `${pluralize(bytes, 'byte')} skipped that precede the start of a capture`,
   },
   stray: { code: 'tcp-dropped', message: (bytes) => `a segment of ${pluralize(bytes, 'byte')} with an impossible sequence number` },
 };
@@ -202,9 +203,10 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     const { conversation } = sides;
     conversation.bytesMissing();
     conversation.lastGapCause = cause;
+    const reason = cause === 'before-capture' ? 'gap' : cause;
     if (direction === sides.client) conversation.requestGap();
-    else conversation.responseGap(cause);
-    framedOf(sides, direction).gap(length, cause);
+    else conversation.responseGap(reason);
+    framedOf(sides, direction).gap(length, reason);
     // This must come last: the call above may still find responses from before the gap.
     if (direction !== sides.client) conversation.queueDelay.forget();
   }
@@ -375,7 +377,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       ...(side === null ? {} : { side }),
       streamOffset: this.#streamOffset(direction),
       bytes,
-      ...(what === 'earlier-start' ? { unreadReason: 'capture-edge' } : {}),
+      ...(what === 'earlier-start' || what === 'before-capture' ? { unreadReason: 'capture-edge' } : {}),
     });
   }
 }

@@ -1,6 +1,7 @@
 import type { UnreadReason } from '../../diagnostics.ts';
 import { assignPosition, noPosition, type PacketPosition } from '../capture/packet.ts';
 import { type Segment, TcpFlag } from '../net/segment.ts';
+import { noteCaptureStart } from './capture-start.ts';
 import { Delivery, type DeliveryOwner } from './delivery.ts';
 import type { HalfStream } from './half-stream.ts';
 import { type HeldKind, HeldSegment } from './held-segment.ts';
@@ -151,7 +152,7 @@ export class Connection {
     if ((flags & TcpFlag.ack) !== 0) this.#recordAck(segment, seq, direction, half, other);
     half.sawSeq(seq, seqAdd(seq, payloadLength));
     if (this.lifetime.isUndecided) this.lifetime.review(segment, direction, half, other);
-    if (packet.hasOtherTap && half.isBeforeBeginning(seq)) this.#skipEarlierStart(direction, seq, packet);
+    if (half.isBeforeBeginning(seq) && this.#isEarlierStart(segment, half)) this.#skipEarlierStart(direction, seq, packet);
     if (payloadLength === 0 && half.isBeforeBeginning(seq)) this.#beginEarlier(direction, seq, half.base, packet);
     if (payloadLength > 0 || (flags & TcpFlag.fin) !== 0) this.#place(segment, seq, 'data', direction);
   }
@@ -204,7 +205,14 @@ export class Connection {
     this.#report(direction, 'missing-beginning', seqDiff(until, first), position);
   }
 
-  /** Two capture points begin at different times, and the clock of the earlier one may be ahead. Its first bytes are then no loss. */
+  /**
+   * Whether a segment before the first delivered byte is no sign of a loss. It may retransmit unacknowledged bytes from before the capture.
+   * Or two capture points begin at different times, and the clock of the earlier one is ahead.
+   */
+  #isEarlierStart({ seq, packet }: Segment, half: HalfStream): boolean {
+    return packet.hasOtherTap || (this.lifetime.opener === null && half.ackSeen && seqLe(half.acked, seq));
+  }
+
   #skipEarlierStart(direction: Direction, first: number, position: PacketPosition): void {
     const half = this.half(direction);
     this.#report(direction, 'earlier-start', seqDiff(half.base, first), position);
@@ -216,7 +224,8 @@ export class Connection {
     this.delivery.isInTimeOrder ||= showsTimeOrder(segment, seq, half, other);
     other.sawAck(ack, packet, this.#packets);
     // Without the handshake, an acknowledgment may be of bytes that were sent before the capture began.
-    if (this.lifetime.opener !== null && other.isBeforeBeginning(ack)) this.#beginEarlier(opposite(direction), ack, other.base, packet);
+    if (this.lifetime.opener === null) noteCaptureStart(segment, half, other);
+    else if (other.isBeforeBeginning(ack)) this.#beginEarlier(opposite(direction), ack, other.base, packet);
   }
 
   /** Buffers a segment with data, FIN or RST, unless all of it has been delivered. */

@@ -1,6 +1,7 @@
 import { internetSum } from '../../base/wire/checksum.ts';
 import { WAIT_NANOS, WAIT_NANOS_ALONE, WAIT_NANOS_UNSEEN, WAIT_PACKETS, WAIT_PACKETS_ALONE } from '../../limits.ts';
 import { nanosBetween, type PacketPosition } from '../capture/packet.ts';
+import { precedesCapture } from './capture-start.ts';
 import { HalfStream } from './half-stream.ts';
 import type { HeldSegment } from './held-segment.ts';
 import type { Lifetime } from './lifetime.ts';
@@ -260,6 +261,10 @@ export class Delivery {
     this.openSink().gap(direction, seqDiff(until, from), cause, position);
   }
 
+  #causeOfHole(half: HalfStream, until: number): GapCause {
+    return this.#lifetime.opener === null && precedesCapture(half, until) ? 'before-capture' : 'gap';
+  }
+
   #finish(direction: Direction, position: PacketPosition): void {
     const half = this.half(direction);
     if (half.ended) return;
@@ -350,7 +355,7 @@ export class Delivery {
     const head = half.held[0] as HeldSegment;
     const proven = this.#missingUntil(half, isForced || !this.#mayRetransmit(direction));
     const until = this.#clampToPeerAck(direction, head.damaged && seqLt(head.seq, proven) ? head.seq : proven);
-    if (until !== half.next) this.#declareGap(direction, until, 'gap', head.position);
+    if (until !== half.next) this.#declareGap(direction, until, this.#causeOfHole(half, until), head.position);
     else {
       half.discard(head);
       this.openSink().anomaly(direction, head.damaged ? 'damaged-copy' : 'stray', head.bytes.length, head.position);
@@ -418,7 +423,7 @@ export class Delivery {
     const half = this.half(direction);
     const missing = seqDiff(until, half.next);
     // One byte may be a FIN that wasn't captured.
-    if (missing > 1) this.#declareGap(direction, until, 'gap', position);
+    if (missing > 1) this.#declareGap(direction, until, this.#causeOfHole(half, until), position);
     else if (missing === 1) half.advanceTo(until);
   }
 }

@@ -45,6 +45,8 @@ export class HalfStream {
   highestSeen = 0;
   /** Equal to `highestSeen`, or one less if only segments without data reach that far, as the ACKs after a FIN do. */
   dataEnd = 0;
+  /** Without a handshake: earlier bytes were first sent before the capture began. See `capture-start.ts`. */
+  capturedFrom: number | null = null;
   /** A SYN was seen, and `synNext` is the sequence number after it. */
   synSeen = false;
   synNext = 0;

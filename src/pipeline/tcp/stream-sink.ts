@@ -81,8 +81,11 @@ export interface TcpConnection {
   replaceSink?(sink: StreamSink): void;
 }
 
-/** Why bytes are missing: they were never captured, the snapshot length truncated them, or the secret to decrypt them is unknown. */
-export type GapCause = 'gap' | 'snaplen' | 'not-decrypted';
+/**
+ * Why bytes are missing: the capture missed them, they were sent before it began, the snapshot length truncated them, or the secret to
+ * decrypt them is unknown.
+ */
+export type GapCause = 'gap' | 'before-capture' | 'snaplen' | 'not-decrypted';
 
 /** Why a sink is closed: a FIN from both sides, an RST, the end of the capture, or eviction at the connection limit. */
 export type CloseCause = 'closed' | 'reset' | 'capture-ended' | 'evicted';
@@ -99,7 +102,7 @@ export type SegmentAnomaly =
   | 'late'
   /** It shows, too late, that the stream began before the first delivered byte. The bytes in between are missing. */
   | 'missing-beginning'
-  /** It precedes the first delivered byte, and is from a capture point that began earlier but whose clock is ahead. */
+  /** It precedes the first delivered byte, as a retransmission or from a capture point that began earlier but whose clock is ahead. */
   | 'earlier-start'
   /** Its sequence number lies beyond any window, or after the FIN. */
   | 'stray';
