@@ -1,6 +1,6 @@
 /**
  * Writes src/protocol/schema/messages/ from the message definitions in Kafka's jars: `npm run messages`. For a new release of Kafka put it first in
- * KAFKA_RELEASES (tools/kafka-releases.ts) and run it; test/differential/kafka-jars.test.ts then compares the files with every jar.
+ * KAFKA_RELEASES (tools/kafka-releases.ts) and run it; test/differential/kafka-jars.nightly.test.ts then compares the files with every jar.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

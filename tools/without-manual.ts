@@ -7,7 +7,7 @@ const ERROR_TEXTS = new Map(Object.entries({ success: 1, retriable: 2, failure: 
 
 /**
  * Empties the texts that only `explain` prints, since a bundler can't drop unused members. The page still shows a rule's `action` and an
- * error's `meaning`. test/page/page.test.ts checks that the page's reports match those of the command.
+ * error's `meaning`. test/page/page.slow.test.ts checks that the page's reports match those of the command.
  */
 export const withoutManual: Plugin = {
   name: 'without-manual',

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gunzipSync } from 'node:zlib';
@@ -56,18 +56,15 @@ function isClassic(file: Uint8Array): boolean {
   return Buffer.from(file).toString('hex', 0, 4) in twins;
 }
 
-const captures = existsSync('captures')
-  ? readdirSync('captures', { recursive: true, encoding: 'utf8' }).filter((name) => /\.pcap(?:\.gz)?$/.test(name))
-  : [];
+const captures = readdirSync('captures', { recursive: true, encoding: 'utf8' }).filter((name) => /\.pcap(?:\.gz)?$/.test(name));
 for (const name of captures) {
   const stored = readFileSync(join('captures', name));
   const file = name.endsWith('.gz') ? gunzipSync(stored) : stored;
   if (!isClassic(file)) continue;
   test(`pcap-parser alone gives the same packets of ${name}`, async (t) => {
     const { records, findings } = await readByUs(file);
-    // Of damage the package says nothing, so only intact captures compare.
-    if (findings.length === 0) t.deepEqual(records, await readByPackage(file));
-    else t.pass(`damaged: ${findings}`);
+    t.deepEqual(findings, []);
+    t.deepEqual(records, await readByPackage(file));
   });
 }
 

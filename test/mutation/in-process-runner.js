@@ -16,10 +16,10 @@ const TEST_FOLDERS = ['base/wire', 'protocol/decode', 'pipeline/tcp', 'pipeline/
 
 /** Tests whose id holds one of these take too long to run them for every mutant. A mutant that only they would find counts as not found. */
 const LEFT_OUT = [
-  'decode/tape-limit.test.js',
+  'decode/tape-limit.slow.test.js',
   'decode/strictness.test.js: 6553',
   'kafka/frame-size.test.js',
-  'kafka/search-limits.test.js: 16777',
+  'kafka/search-limits.slow.test.js: 16777',
   'little time',
   'cost little',
   'answered ones little',

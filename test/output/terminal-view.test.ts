@@ -1,6 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
-import { MAX_REPEAT_BYTES } from '../../src/limits.ts';
 import { columnsOf } from '../../src/output/text.ts';
 import {
   describeTogether as both,
@@ -312,19 +311,6 @@ test.serial('a cut response says what was not captured, and claims nothing about
   ]);
 });
 
-test.serial('a change is marked among 10,000 topics', async (t) => {
-  const topics = (value: string) =>
-    Array.from({ length: 100 }, (_, part) =>
-      both(
-        ...Array.from({ length: 100 }, (_, at) =>
-          describe(0, `topic:t${100 * part + at}`, [...defaults(33), set('x', part + at === 198 ? value : '1')]),
-        ),
-      ),
-    );
-  const script = inTurn(...topics('1'), ...topics('2').slice(-1));
-  t.regex(await screenOf(t, [{ script }], ['--depth', '0']), /Changes seen in these responses\n +topic t9999: x\n +1 → 2 in #101\n/);
-});
-
 test.serial('--topic leaves other topics out of the table, and counts them', async (t) => {
   const text = await screenOf(t, [{ script: [both(onlyX(), clicks(set('x', '2')))] }], ['--topic', 'orders', '-f', 'configs']);
   t.deepEqual(from(1, text).slice(1), ['* x | 1 | set on the topic', 'The filter leaves out 1 other resource.']);
@@ -395,24 +381,10 @@ test.serial('brokers that disagree are not called a change, and their repeats fo
   ]);
 });
 
-test.serial('beyond MAX_REPEAT_BYTES a note says so, exchanges are printed in full, and earlier ones still fold', async (t) => {
-  const value = 'v'.repeat(30_000);
-  const topic = (index: number) => describe(0, `topic:t${index}`, [set('x', value + index)]);
-  // A character counts as two bytes.
-  const count = Math.ceil(MAX_REPEAT_BYTES / (2 * value.length));
-  const topics = Array.from({ length: count }, (_, index) => topic(index));
-  const text = await screenOf(t, [{ script: inTurn(...topics, topic(0), topic(count - 1), topic(0)) }], ['--depth', '0']);
-  const lines = from(count + 2, text);
-  t.is(text.match(/The memory limit for comparing responses is reached/g)?.length, 1);
-  t.deepEqual([lines[0], lines.at(-3)], [`topic t${count - 1}: 1 config`, 'Tree omitted: the same config keys as #1.']);
-  t.regex(lines.at(-2) ?? '', /repeat of #1 /);
-  t.is(lines.at(-1), 'A memory limit was reached, so there may be more changes than are marked.');
-});
-
 test.serial('the first screen of the sample has its value, and the polled incident is short', async (t) => {
   t.regex((await screen([SAMPLE], 80)).split('\n').slice(0, 5).join('\n'), /max\.message\.bytes {2}1048588 \(1 MiB\) {2}default/);
   const lines = (await screen([ORDERS], 80)).split('\n');
-  t.true(lines.length < 2650, `${lines.length} lines`);
+  t.true(lines.length < 1500, `${lines.length} lines`);
   t.true(lines.some((line) => /^ +retention\.ms +604800000 \(7 d\) → 3600000 \(1 h\) /.test(line)));
 });
 

@@ -54,7 +54,7 @@ export interface ApiFacts {
 }
 
 // Columns: key, name, last version, flexible from, minimum in Kafka 4. This is the union of the message definitions in old and new
-// kafka-clients jars; test/differential/kafka-jars.test.ts checks it.
+// kafka-clients jars; test/differential/kafka-jars.nightly.test.ts checks it.
 const rows: readonly (readonly [number, string, number, number | null, number | null])[] = [
   [0, 'Produce', 13, 9, 3],
   [1, 'Fetch', 18, 12, 4],

@@ -19,7 +19,7 @@ import { exitFromMostIsrs, hasFollowers, outOfSyncPeriodsWithin } from './isr.ts
 import { isNotAccepted, isSilent, SHUTDOWN_MILLIS, type Stop, stops } from './stops.ts';
 import { type Wait, waits } from './waits.ts';
 
-// Determines when a broker was down. Each row has a test in test/analysis/findings/outages.test.ts.
+// Determines when a broker was down. Each row has a test in test/analysis/findings/outages.slow.test.ts.
 //
 // | sign                                                                      | verdict              | where            |
 // | ------------------------------------------------------------------------- | -------------------- | ---------------- |

@@ -28,7 +28,7 @@ import { positionsOfGroup, startsIn } from './partition-consumers.ts';
 //
 // An offset is stalled if at least MIN_RECORDS waited, for at least MIN_STALL_SECONDS and more than STALL_FACTOR times as long as
 // records usually do. Only time in which the capture would have shown a commit counts, except in the rows marked (a).
-// The first row that matches decides; test/analysis/rules/consumers/progress.test.ts has a capture for each.
+// The first row that matches decides; test/analysis/rules/consumers/progress.slow.test.ts has a capture for each.
 //
 //   signs                                                                                   verdict
 //   --------------------------------------------------------------------------------------  ----------------------

@@ -13,7 +13,7 @@ import { ownerOf } from './consumers.ts';
 
 // Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. This uses only Kafka
 // requests, since `traffic` doesn't analyse TCP and must agree with `summary`. The first matching row of the table decides;
-// test/analysis/traffic/lag-coverage.test.ts has a capture for each row.
+// test/analysis/traffic/lag-coverage.slow.test.ts has a capture for each row.
 //
 //   condition                                                          commits are shown until
 //   -----------------------------------------------------------------  -------------------------------

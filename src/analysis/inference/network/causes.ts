@@ -13,7 +13,7 @@ import { bothWays, type Path } from './paths.ts';
 //
 // The counters of an `Episode` mean different things for each kind of episode, so each sign names them as it reads them.
 //
-// A new sign needs a case in test/analysis/rules/network/causes.test.ts and a row in docs/network.md.
+// A new sign needs a case in test/analysis/rules/network/causes.slow.test.ts and a row in docs/network.md.
 
 /** The possible causes, the most specific first. */
 export const CAUSES = [

@@ -9,7 +9,7 @@ import {
 } from '../../../src/limits.ts';
 import { run } from '../../helpers/segment-table.ts';
 
-// limits.test.ts checks the exact boundaries with small limits. These tests check that the real ones are in force.
+// limits.slow.test.ts checks the exact boundaries with small limits. These tests check that the real ones are in force.
 
 const SEGMENT_BYTES = 60_000;
 

@@ -1,3 +1,3 @@
 import { load } from './load.js';
 
-await load('messages');
+await load('commands', 'slow');

@@ -30,7 +30,7 @@ import { runCli, withStreams } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { pageOf } from '../page/incident.ts';
 
-// The limits in pipeline-limits.test.ts are reported by a diagnostic of their own. These show only in the result of a whole run.
+// The limits in pipeline-limits.nightly.test.ts are reported by a diagnostic of their own. These show only in the result of a whole run.
 
 const NOT_LEADER_OR_FOLLOWER = 6;
 const LONG_NAME_BYTES = 32_000;

@@ -16,7 +16,7 @@ import { redirectedCapture, sampleMessages } from '../helpers/sample-capture.ts'
 import { scratchFile } from '../helpers/scratch.ts';
 import { fc } from '../helpers/seeded.ts';
 
-/** The incident has thousands of exchanges: test/cli/extract.test.ts takes some of them. */
+/** The incident has thousands of exchanges: test/cli/extract.slow.test.ts takes some of them. */
 const captures = [...filesIn('captures').filter((path) => !path.includes('incident')), ...filesIn('test/data/tcp')];
 
 function filesIn(folder: string): string[] {

@@ -10,7 +10,7 @@ import { blocksMarked, mentionedArguments } from './commands.ts';
 import { documents } from './documents.ts';
 
 // Runs the blocks marked `sh test`. Commands in prose are parsed, never executed.
-// Blocks of `console` are run by examples.test.ts, fleet.test.ts and integrations.test.ts.
+// Blocks of `console` are run by examples.slow.test.ts, fleet.nightly.test.ts and integrations.nightly.test.ts.
 
 const CAPTURE = resolve('captures/kafka2.8-franz-v4.pcap');
 const TLS = resolve('captures/kafka4.1-java-tls1.3-client-certificate');

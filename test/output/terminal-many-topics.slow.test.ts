@@ -1,5 +1,5 @@
 import test from 'ava';
-import { MAX_MERGED_BYTES } from '../../src/limits.ts';
+import { MAX_MERGED_BYTES, MAX_REPEAT_BYTES } from '../../src/limits.ts';
 import { columnsOf } from '../../src/output/text.ts';
 import { type Config, describe, describeTogether, type ScriptedExchange } from '../analysis/lab.ts';
 import { inTurn, rowsOf, screenOf } from './terminal-screen.ts';
@@ -164,4 +164,31 @@ test.serial('a long first tree has the first resource that matches the filter, a
   t.regex(await screenOf(t, inTurn([broker])), /Configs .* = 300 elements, 260 not shown/);
   t.regex(await screenOf(t, connections, ['--depth', '4']), /\+--.*"cluster\.topic-99"/);
   t.notRegex(await screenOf(t, connections, ['-f', 'tree']), /not shown/);
+});
+
+test.serial('a change is marked among 10,000 topics', async (t) => {
+  const polls = (value: string) =>
+    Array.from({ length: 100 }, (_, part) =>
+      describeTogether(
+        ...Array.from({ length: 100 }, (_, at) =>
+          describe(0, `topic:t${100 * part + at}`, [...defaults(33), set('x', part + at === 198 ? value : '1')]),
+        ),
+      ),
+    );
+  const script = [...polls('1'), ...polls('2').slice(-1)];
+  t.regex(await screenOf(t, inTurn(script), ['--depth', '0']), /Changes seen in these responses\n +topic t9999: x\n +1 → 2 in #101\n/);
+});
+
+test.serial('beyond MAX_REPEAT_BYTES a note says so, exchanges are printed in full, and earlier ones still fold', async (t) => {
+  const value = 'v'.repeat(30_000);
+  const topic = (index: number) => describe(0, `topic:t${index}`, [set('x', value + index)]);
+  // A character counts as two bytes.
+  const count = Math.ceil(MAX_REPEAT_BYTES / (2 * value.length));
+  const all = Array.from({ length: count }, (_, index) => topic(index));
+  const text = await screenOf(t, inTurn([...all, topic(0), topic(count - 1), topic(0)]), ['--depth', '0']);
+  const lines = from(count + 2, text);
+  t.is(text.match(/The memory limit for comparing responses is reached/g)?.length, 1);
+  t.deepEqual([lines[1], lines.at(-3)], [`topic t${count - 1}: 1 config`, 'Tree omitted: the same config keys as #1.']);
+  t.regex(lines.at(-2) ?? '', /repeat of #1 /);
+  t.is(lines.at(-1), 'A memory limit was reached, so there may be more changes than are marked.');
 });

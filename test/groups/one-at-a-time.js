@@ -1,0 +1,16 @@
+import test from 'ava';
+
+// Tests from different files share a process, so each waits for the one before it. AVA's option `serial` would do that too, but it also runs
+// only one process at a time.
+
+let lastEnded = Promise.resolve();
+
+test.beforeEach(async (t) => {
+  const previousEnded = lastEnded;
+  lastEnded = new Promise((resolve) => {
+    t.context.startNextTest = resolve;
+  });
+  await previousEnded;
+});
+
+test.afterEach.always((t) => t.context.startNextTest());
