@@ -30,7 +30,7 @@ tap() {
   "$@" > "$tap" 2> "$tap.errors"
   status=$?
   grep -E '^ok .*# SKIP' "$tap"
-  awk '/^not ok/ {left = 60} /^ok |^1\.\./ {left = 0} left-- > 0' "$tap"
+  awk '/^# .* hook/ {next} /^not ok/ {left = 60} /^ok |^1\.\./ {left = 0} left-- > 0' "$tap"
   [ "$status" -eq 0 ] || cat "$tap.errors"
   count_totals "$status" $(for kind in pass fail skip; do sed -nE "s/^# $kind ([0-9]+)$/\1/p" "$tap" | tail -n 1; done)
 }

@@ -4,8 +4,8 @@ import { sep } from 'node:path';
 // The quick and the slow tests are each loaded into three processes. With one process per file, startup and compilation take longer than
 // the tests.
 
-/** The slow tests of these folders get a process for each file, because they use hooks, replace built-in methods or measure memory. */
-export const ISOLATED_FOLDERS = ['docs', 'fuzz', 'hostile', 'package', 'page', 'released'];
+/** The slow tests of these folders get a process for each file: they use top-level await or `afterEach`, or measure memory. */
+export const ISOLATED_FOLDERS = ['docs', 'fuzz', 'hostile', 'package', 'page', 'pipeline/tls', 'released'];
 
 /** The group `commands` has all other folders. */
 const GROUPS = {
@@ -13,8 +13,8 @@ const GROUPS = {
   packets: ['base', 'differential', 'dissection', 'pipeline', 'property', 'protocol'],
 };
 
-const folderOf = (path) => path.split('/')[0];
-const groupOf = (path) => Object.keys(GROUPS).find((group) => GROUPS[group].includes(folderOf(path))) ?? 'commands';
+const isIn = (folders, path) => folders.some((folder) => path.startsWith(`${folder}/`));
+const groupOf = (path) => Object.keys(GROUPS).find((group) => isIn(GROUPS[group], path)) ?? 'commands';
 const tierOf = (path) => /\.(slow|nightly)\.test\.js$/.exec(path)?.[1] ?? 'quick';
 
 /** A group's test files of the tier `quick` or `slow`, as paths below dist/test. */
@@ -22,6 +22,6 @@ export function filesOf(group, tier) {
   return readdirSync('dist/test', { recursive: true })
     .map((name) => name.replaceAll(sep, '/'))
     .filter((path) => path.endsWith('.test.js') && groupOf(path) === group && tierOf(path) === tier)
-    .filter((path) => tier === 'quick' || !ISOLATED_FOLDERS.includes(folderOf(path)))
+    .filter((path) => tier === 'quick' || !isIn(ISOLATED_FOLDERS, path))
     .sort();
 }

@@ -5,5 +5,11 @@ export async function load(group, tier) {
   // One generated module imports all the files, because AVA requires all tests to be declared in one turn of the event loop.
   const paths = ['./one-at-a-time.js', ...filesOf(group, tier).map((path) => `../../dist/test/${path}`)];
   const imports = paths.map((path) => `import ${JSON.stringify(new URL(path, import.meta.url))};`);
-  await import(`data:text/javascript,${encodeURIComponent(imports.join(''))}`);
+  try {
+    await import(`data:text/javascript,${encodeURIComponent(imports.join(''))}`);
+  } catch (error) {
+    // Once tests have started, AVA reports only the exit code.
+    console.error('A test file failed to load. Files that share a process need unique titles, and no top-level await.\n', error);
+    throw error;
+  }
 }
