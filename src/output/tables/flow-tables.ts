@@ -7,7 +7,7 @@ import { recordUnreadTexts } from '../../contract/unread-words.ts';
 import { sparkline } from '../sparkline.ts';
 import type { Cells } from './cells.ts';
 import { groupTable, lagTable } from './lag-tables.ts';
-import type { Cell, Table, TablePrinter } from './table.ts';
+import { type Cell, excerpt, type Table, type TablePrinter } from './table.ts';
 import { type ColumnOf, tableOf } from './table-of.ts';
 
 /** Row limits for a terminal without --rows. */
@@ -53,7 +53,7 @@ export function* showAllTraffic(
       topic: () => topicTable(ofType(part, 'topic'), cells),
       flow: () =>
         flowTable(
-          groupByFields(ofType(part, 'flow'), topicText).map((flows) => ({ flows, hidden: [] })),
+          groupByFields(ofType(part, 'flow'), topicText).map(withAllFlows),
           [{ heading: '', cell: ({ flow }) => (flow ? errorsCell(flow, cells) : null) }],
           cells,
         ),
@@ -101,7 +101,7 @@ export function showTraffic(
     const label = `and ${countText(more)} more`;
     const footer = hasCommand ? cells.muted(`${label} with --rows ${type}`) : cells.command(['traffic', '--rows', type], `${label}: `);
     hasCommand = true;
-    return { ...make(shown, cells), footers: [footer] };
+    return { ...excerpt(make(shown, cells), leftOut[type] ? null : make(all, cells)), footers: [footer] };
   };
   const first = <Row>(all: Row[]) => all.slice(0, MAX_ROWS);
   const tables = [
@@ -151,6 +151,8 @@ interface TopicFlows {
   readonly hidden: readonly FlowRow[];
 }
 
+const withAllFlows = (flows: NonEmpty<FlowRow>): TopicFlows => ({ flows, hidden: [] });
+
 /**
  * The largest flows of the largest topics, and their errors. Some with errors are included whatever their size, so that a client whose
  * requests all fail is not dropped. Followers are shown only if there are no clients.
@@ -176,7 +178,9 @@ function largestFlowTables(all: readonly FlowRow[], topics: readonly TopicRow[],
   const footers =
     more > 0 || isFolded ? [cells.command(['traffic', '--rows', 'flow'], more > 0 ? `and ${rest}: ` : 'Each instance: ')] : [];
   const ordered = writtenFirst(shown, ({ total }) => Boolean(total?.producerCount));
-  return [{ ...flowTable(ordered, [], cells, leftOut.flow !== undefined), footers }, errorTable(shown, cells)];
+  const isPartial = leftOut.flow !== undefined;
+  const whole = isPartial ? null : flowTable(byTopic.map(withAllFlows), [], cells);
+  return [{ ...excerpt(flowTable(ordered, [], cells, isPartial), whole), footers }, errorTable(shown, isPartial ? null : byTopic, cells)];
 }
 
 /** If not all flows fit, one line is left for the sum of the others. */
@@ -273,10 +277,9 @@ function flowLines({ total, flows, hidden }: TopicFlows, isPartial: boolean): Fl
 function flowTable(topics: readonly TopicFlows[], more: readonly ColumnOf<FlowLine>[], cells: Cells, isPartial = false): Table {
   const flows = topics.flatMap((topic) => topic.flows);
   const lines = topics.flatMap((topic) => flowLines(topic, isPartial));
-  // The title also speaks for the flows that have no line of their own.
-  const all = topics.flatMap((topic) => [...topic.flows, ...topic.hidden]);
-  const agree = (some: readonly FlowRow[], member: keyof FlowRow) => !isPartial && some.every((row) => row[member] === some[0]?.[member]);
-  const [producers, withRecords] = [all.filter(({ role }) => role === 'producer'), all.filter(({ records }) => records !== 0)];
+  const agree = (some: readonly FlowRow[], member: keyof FlowRow) => some.every((row) => row[member] === some[0]?.[member]);
+  const producers = flows.filter(({ role }) => role === 'producer');
+  const withRecords = flows.filter(({ records }) => records !== 0);
   const ofFlow =
     (cell: (row: FlowRow) => Cell | null) =>
     ({ flow }: FlowLine) =>
@@ -315,7 +318,7 @@ function flowTable(topics: readonly TopicFlows[], more: readonly ColumnOf<FlowLi
       extra('p95 latency', ({ role, latencyMs }) => (role === 'producer' && latencyMs ? millisText(latencyMs.p95) : null), true),
       {
         ...extra('host', (row) => (instancesOf(row) > 1 ? null : row.client)),
-        isSparse: agree(all, 'client') && all.every((row) => instancesOf(row) === 1),
+        isSparse: agree(flows, 'client') && flows.every((row) => instancesOf(row) === 1),
         ifSame: (host) => `all clients are on ${host}`,
       },
       {
@@ -360,12 +363,15 @@ function errorsCell(flow: FlowRow, cells: Cells): Cell | null {
   return texts.length === 0 ? null : errorCell(flow, texts.join(', '), cells);
 }
 
-/** One line for each error of each flow, the most frequent first. */
-function errorTable(topics: readonly TopicFlows[], cells: Cells): Table {
-  const lines = topics.flatMap(({ flows }) => {
-    const nameOf = clientNamer(flows);
-    return flows.flatMap((flow) => errorCounts(flow).map(([error, times]) => ({ flow, client: nameOf(flow), error, times })));
-  });
+/** One line for each error of each flow of a topic. */
+function errorLines(flows: readonly FlowRow[]) {
+  const nameOf = clientNamer(flows);
+  return flows.flatMap((flow) => errorCounts(flow).map(([error, times]) => ({ flow, client: nameOf(flow), error, times })));
+}
+
+/** The most frequent errors of the flows that are shown. `byTopic` has all flows; null if some are unknown. */
+function errorTable(shown: readonly TopicFlows[], byTopic: readonly FlowRow[][] | null, cells: Cells): Table {
+  const lines = shown.flatMap(({ flows }) => errorLines(flows));
   const columns: ColumnOf<(typeof lines)[number]>[] = [
     { heading: 'topic', ifSame: (topic) => `topic ${topic}`, cell: ({ flow }) => cells.subject(topicText(flow)) },
     { heading: 'client', ifSame: (client) => `client ${client}`, cell: ({ client }) => cells.plain(client) },
@@ -375,7 +381,8 @@ function errorTable(topics: readonly TopicFlows[], cells: Cells): Table {
   ];
   const frequent = lines.sort((one, other) => other.times - one.times).slice(0, MAX_ROWS);
   const footers = lines.length > MAX_ROWS ? [cells.muted(`and ${countText(lines.length - MAX_ROWS)} more with --rows flow`)] : [];
-  return { ...tableOf('Errors of these clients', frequent, columns, cells), footers };
+  const tableWith = (some: typeof lines) => tableOf('Errors of these clients', some, columns, cells);
+  return { ...excerpt(tableWith(frequent), byTopic && tableWith(byTopic.flatMap(errorLines))), footers };
 }
 
 function partitionTable(rows: readonly PartitionRow[], cells: Cells): Table {

@@ -6,7 +6,7 @@ import { sparkline } from '../sparkline.ts';
 import type { Cells } from './cells.ts';
 import { clientText, unreadWarnings } from './flow-tables.ts';
 import { groupTable } from './lag-tables.ts';
-import type { Table, TablePrinter } from './table.ts';
+import { excerpt, type Table, type TablePrinter } from './table.ts';
 import { tableOf } from './table-of.ts';
 
 /** The number of redraws that a sparkline covers, and the number that a rate is averaged over. */
@@ -52,8 +52,9 @@ export class LiveView {
       let lines: string[] = [];
       for (let count = Math.min(rows.length, Math.floor(room)); count > 0 && (lines.length === 0 || lines.length > room); count--) {
         const table = make(rows.slice(0, count), cells);
-        const note = count < rows.length ? { note: `${count} of ${countText(rows.length)}` } : {};
-        lines = ['', ...linesOf(printer.print({ ...table, ...note }))];
+        // Formatting the omitted rows at each redraw would cost more than a shorter table is worth.
+        const shown = count < rows.length ? { ...excerpt(table, null), note: `${count} of ${countText(rows.length)}` } : table;
+        lines = ['', ...linesOf(printer.print(shown))];
       }
       return lines.slice(0, room);
     };

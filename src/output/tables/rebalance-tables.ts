@@ -1,8 +1,8 @@
 import { countText, durationText, many } from '../../base/text/quantities.ts';
 import type { RebalanceMember, RebalanceRow } from '../../contract/rebalance-row.ts';
 import type { Cells } from './cells.ts';
-import type { Table } from './table.ts';
-import { tableOf } from './table-of.ts';
+import { excerpt, type Table } from './table.ts';
+import { type ColumnOf, tableOf } from './table-of.ts';
 
 /** How many rebalances `summary` shows without `--rows`. */
 const MAX_REBALANCES = 5;
@@ -10,19 +10,16 @@ const MAX_LISTED_NAMES = 3;
 
 /** One line for each of the latest rebalances. */
 export function rebalanceTable(rows: readonly RebalanceRow[], cells: Cells): Table {
-  const table = tableOf(
-    'Rebalances',
-    rows.slice(-MAX_REBALANCES),
-    [
-      { heading: 'time', cell: (row) => cells.clock(row.firstTime) },
-      { heading: 'group', ifSame: (group) => `group ${group}`, cell: (row) => cells.subject(row.group) },
-      { heading: 'generation', isNumber: true, isExtra: true, cell: (row) => cells.plain(row.generation ?? 'pending') },
-      { heading: 'members', isNumber: true, cell: (row) => cells.plain(countMembers(row)) },
-      { heading: 'took', isNumber: true, cell: (row) => cells.plain(elapsedText(row)) },
-      { heading: '', cell: (row) => cells.plain(changesText(row)) },
-    ],
-    cells,
-  );
+  const columns: ColumnOf<RebalanceRow>[] = [
+    { heading: 'time', cell: (row) => cells.clock(row.firstTime) },
+    { heading: 'group', ifSame: (group) => `group ${group}`, cell: (row) => cells.subject(row.group) },
+    { heading: 'generation', isNumber: true, isExtra: true, cell: (row) => cells.plain(row.generation ?? 'pending') },
+    { heading: 'members', isNumber: true, cell: (row) => cells.plain(countMembers(row)) },
+    { heading: 'took', isNumber: true, cell: (row) => cells.plain(elapsedText(row)) },
+    { heading: '', cell: (row) => cells.plain(changesText(row)) },
+  ];
+  const tableWith = (some: readonly RebalanceRow[]) => tableOf('Rebalances', some, columns, cells);
+  const table = excerpt(tableWith(rows.slice(-MAX_REBALANCES)), tableWith(rows));
   const footers = [cells.command(['summary', '--rows', 'rebalance'], 'Members and their partitions: ')];
   return { ...table, footers, ...(rows.length > MAX_REBALANCES && { note: `the latest ${MAX_REBALANCES} of ${countText(rows.length)}` }) };
 }

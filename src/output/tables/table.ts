@@ -93,12 +93,29 @@ export class TablePrinter {
   }
 }
 
+/**
+ * Marks `part` as a shortened form of `whole`. A title is read as a statement about the omitted rows too, so a column moves there only if
+ * they have the same text. `whole` is null if some of its rows are unknown.
+ */
+export function excerpt(part: Table, whole: Table | null): Table {
+  const uniform = whole?.columns.filter(({ ifSame }, index) => ifSame && commonText(whole, index) !== undefined) ?? [];
+  const columns = part.columns.map(({ ifSame, ...column }) =>
+    ifSame && uniform.some(({ heading }) => heading === column.heading) ? { ...column, ifSame } : column,
+  );
+  return { ...part, columns };
+}
+
+/** The text that a column has in all of several rows. */
+function commonText({ columns, rows }: Table, index: number): string | undefined {
+  const [first, ...others] = rows.map((row) => row[index]?.text).filter((text) => text || !columns[index]?.isSparse);
+  return first && others.length > 0 && others.every((text) => text === first) ? first : undefined;
+}
+
 /** Applies `ifSame` of each column. */
 function withoutSameColumns(table: Table): Table {
-  const words = table.columns.map(({ ifSame, isSparse }, index) => {
-    if (ifSame === undefined) return undefined;
-    const [first, ...others] = table.rows.map((row) => row[index]?.text).filter((text) => text || !isSparse);
-    return first && others.length > 0 && others.every((text) => text === first) ? ifSame(first) : undefined;
+  const words = table.columns.map(({ ifSame }, index) => {
+    const text = ifSame && commonText(table, index);
+    return text && ifSame(text);
   });
   const same = words.filter(Boolean).join(', ');
   const isKept = (_: unknown, index: number) => words[index] === undefined;

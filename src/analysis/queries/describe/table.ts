@@ -79,7 +79,8 @@ export function table<Item>(
   const [first] = columns;
   if (first) first.cells = first.cells.map((cell, index) => withCount(cell, shown[index]?.length ?? 1));
   const texts = cellTexts(columns, room);
-  const unseen = all.flatMap((column) => (items.length > 0 && !filled.includes(column) && column.ifUnseen) || []);
+  const isUnseen = ({ of }: Column<Item>) => items.length > 0 && items.every((item) => of(item) === null);
+  const unseen = wanted.flatMap((column) => (column.ifUnseen && isUnseen(column) ? column.ifUnseen : []));
   const stated = sentences(facts);
   const notes = [say.joined(', ', ...inTitle), note ?? [], unseenText(unseen)].filter(({ length }) => length > 0);
   return {
