@@ -2,14 +2,16 @@ import { writeFileSync } from 'node:fs';
 import { join as joinPath } from 'node:path';
 import { mock } from 'node:test';
 import test from 'ava';
-import { Gauge } from '../../src/analysis/model/series.ts';
+import { Counter, Gauge } from '../../src/analysis/model/series.ts';
+import { sumOf } from '../../src/base/collections.ts';
 import { summary } from '../../src/index.ts';
 import { RecordReader } from '../../src/pipeline/capture/record-reader.ts';
 import { reads } from '../analysis/consumer-lab.ts';
 import { changed, connectionOnPort, join, leave, listOffsets, offsetFetch, range } from '../analysis/group-lab.ts';
 import { captureOf, describe } from '../analysis/lab.ts';
 import { batch, commit, fetch, produce } from '../analysis/traffic-lab.ts';
-import { scratchFolder } from '../helpers/scratch.ts';
+import { runCli } from '../helpers/run-cli.ts';
+import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
 import { pageOf } from '../page/incident.ts';
 
 // These count the calls that would grow with the square of the input.
@@ -119,6 +121,44 @@ test.serial('a report has a page for every subject, and no page searches the who
   };
   const [few, many] = [await itemsSearched(COUNT / 4), await itemsSearched(COUNT)];
   t.true(many < 4.2 * few, `${few} items, and ${many} for four times as many subjects`);
+});
+
+/** Consumers of one partition, each on a host of its own. */
+function consumersOnHosts(count: number, idOf: (host: number) => string): Uint8Array {
+  const consumer = (host: number) => ({
+    ...connectionOnPort(idOf(host), host, reads(host / 10, 0, 5, 10), reads(30 + host / 10, 5, 5, 10)),
+    client: `10.1.0.${host + 1}:${40_000 + host}`,
+  });
+  return captureOf(...range(count).map(consumer));
+}
+
+test.serial('the time series of one client id on many hosts are added up in one pass', async (t) => {
+  const path = scratchFile(
+    t,
+    'hosts.pcap',
+    consumersOnHosts(COUNT, () => 'cart'),
+  );
+  const listed = mock.method(Counter.prototype, 'buckets');
+  const { stdout } = await runCli(['describe', '-f', 'table', '--topic', 'orders', path]);
+  t.regex(stdout, /cart on 200 hosts .* 2,000 /);
+  const buckets = sumOf(listed.mock.calls, ({ result }) => result?.length ?? 0);
+  t.true(buckets < 10 * COUNT, `${buckets} buckets`);
+});
+
+test.serial("a consumer's page doesn't go through the other consumers of its partition", async (t) => {
+  const itemsSearched = async (count: number) => {
+    const path = scratchFile(
+      t,
+      `${count}.pcap`,
+      consumersOnHosts(count, (host) => `app${host}`),
+    );
+    const { result, items } = await withItemCount(['filter', 'map', 'flatMap'], () => pageOf(path));
+    t.true(result.report.pages.filter(({ content }) => content !== null).length > count);
+    return items;
+  };
+  const few = await itemsSearched(COUNT / 4);
+  const many = await itemsSearched(COUNT);
+  t.true(many < 4.2 * few, `${few} items, and ${many} for four times as many consumers`);
 });
 
 test.serial('the progress of many overlapping captures is known without asking each of them', async (t) => {

@@ -8,7 +8,7 @@ import type { Flow as StoredFlow, PartitionLog as StoredLog } from '../model/tra
 import type { PartitionEvent } from '../model/traffic-events.ts';
 import { type Broker, brokerAt, brokerWithId, clusterIdOf, hasSeveralClusters, isOneCluster } from './brokers.ts';
 import { type Group, groupAt, groupOfConsumer } from './groups.ts';
-import { joinFlows, joinLogs, merged } from './traffic.ts';
+import { joinLogs, merged, sumOfFlows } from './traffic.ts';
 
 /** A topic of one cluster, whether messages gave its name or its id. One object for each. */
 export class Topic {
@@ -188,7 +188,7 @@ function resolvedFlows(model: Model, traffic: Model['traffic']): Flow[] {
   const stored = [...traffic.topics()].flatMap(({ flows }) => itemsOf(flows));
   const resolved = stored.map((flow) => resolvedFlow(model, flow));
   const mayRepeat = hasSeveralClusters(model) || resolved.some(({ topic, nameOrId }) => topic.name !== nameOrId);
-  return mayRepeat ? [...merged(resolved, keyOfFlow, joinFlows).values()] : resolved;
+  return mayRepeat ? Array.from(groupBy(resolved, keyOfFlow).values(), sumOfFlows) : resolved;
 }
 
 function resolvedFlow(model: Model, flow: StoredFlow): Flow {

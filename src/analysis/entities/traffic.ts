@@ -1,7 +1,10 @@
+import { type NonEmpty, sumOf } from '../../base/collections.ts';
 import { compressionTypes } from '../../protocol/schema/enums.ts';
 import { isAfter, isLaterThan } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
+import { CoarseLatency } from '../model/coarse-latency.ts';
 import type { GroupOffset } from '../model/offsets.ts';
+import { Counter } from '../model/series.ts';
 import type { Flow, PartitionLog } from '../model/traffic.ts';
 
 // The model counts traffic by server, and by the name or id that messages give a topic. This file merges the entries that turn out to be
@@ -46,29 +49,32 @@ export function merged<Item, Key>(
 /** The counts of a fact, without what it is about. */
 type WithoutNames<Fact> = Omit<Fact, 'topic' | 'partition' | 'group' | 'clientSerial'>;
 
-export function joinFlows<Item extends WithoutNames<Flow>>(one: Item, other: Item): Item {
-  const errors = new Map(one.errors);
-  for (const [code, count] of other.errors ?? []) errors.set(code, count + (errors.get(code) ?? 0));
+/** What can't be added up, such as the client and its acks, is taken from the flow with the latest request. */
+export function sumOfFlows<Item extends WithoutNames<Flow>>(flows: Readonly<NonEmpty<Item>>): Item {
+  if (flows.length === 1) return flows[0];
+  const errors = new Map<number, number>();
+  for (const flow of flows) for (const [code, count] of flow.errors ?? []) errors.set(code, count + (errors.get(code) ?? 0));
+  const acceptedBytes = ({ largestAccepted }: Item) => largestAccepted?.bytes ?? 0;
   return {
-    ...(later(one.request, other.request) === one.request ? one : other),
-    first: isAfter(one.first, other.first) ? other.first : one.first,
-    requests: one.requests + other.requests,
-    records: one.records + other.records,
-    bytes: one.bytes + other.bytes,
-    batches: one.batches + other.batches,
-    largestAccepted: ((one.largestAccepted?.bytes ?? 0) < (other.largestAccepted?.bytes ?? 0) ? other : one).largestAccepted,
-    recordsRefused: one.recordsRefused + other.recordsRefused,
-    recordsInRefusedAttempts: one.recordsInRefusedAttempts + other.recordsInRefusedAttempts,
-    recordsDeduplicated: one.recordsDeduplicated + other.recordsDeduplicated,
-    recordsAborted: plus(one.recordsAborted, other.recordsAborted),
-    transactionsCommitted: one.transactionsCommitted + other.transactionsCommitted,
-    transactionsAborted: one.transactionsAborted + other.transactionsAborted,
-    uncounted: one.uncounted + other.uncounted,
+    ...flows.reduce((one, other) => (later(one.request, other.request) === one.request ? one : other)),
+    first: flows.reduce((one, other) => (isAfter(one.first, other.first) ? other : one)).first,
+    requests: sumOf(flows, (flow) => flow.requests),
+    records: sumOf(flows, (flow) => flow.records),
+    bytes: sumOf(flows, (flow) => flow.bytes),
+    batches: sumOf(flows, (flow) => flow.batches),
+    recordsRefused: sumOf(flows, (flow) => flow.recordsRefused),
+    recordsInRefusedAttempts: sumOf(flows, (flow) => flow.recordsInRefusedAttempts),
+    recordsDeduplicated: sumOf(flows, (flow) => flow.recordsDeduplicated),
+    transactionsCommitted: sumOf(flows, (flow) => flow.transactionsCommitted),
+    transactionsAborted: sumOf(flows, (flow) => flow.transactionsAborted),
+    uncounted: sumOf(flows, (flow) => flow.uncounted),
+    recordsAborted: flows.map((flow) => flow.recordsAborted).reduce(plus),
+    largestAccepted: flows.reduce((one, other) => (acceptedBytes(one) < acceptedBytes(other) ? other : one)).largestAccepted,
     errors,
-    codecs: one.codecs | other.codecs,
-    hasResponse: one.hasResponse || other.hasResponse,
-    latency: one.latency.joined(other.latency),
-    volume: one.volume.joined(other.volume),
+    codecs: flows.reduce((bits, flow) => bits | flow.codecs, 0),
+    hasResponse: flows.some((flow) => flow.hasResponse),
+    latency: CoarseLatency.sum(flows.map((flow) => flow.latency)),
+    volume: Counter.sum(flows.map((flow) => flow.volume)),
   };
 }
 

@@ -27,12 +27,18 @@ export class CoarseLatency {
     if (micros > this.#maxMicros) this.#maxMicros = micros;
   }
 
+  static sum(histograms: readonly CoarseLatency[]): CoarseLatency {
+    const sum = new CoarseLatency();
+    for (const each of histograms) {
+      const data = each.pairs();
+      sum.#maxMicros = Math.max(sum.#maxMicros, each.#maxMicros);
+      for (let at = 0; at < data.length; at += 2) sum.count(data[at] as number, data[at + 1] as number);
+    }
+    return sum;
+  }
+
   joined(other: CoarseLatency): CoarseLatency {
-    const both = new CoarseLatency();
-    both.#maxMicros = Math.max(this.#maxMicros, other.#maxMicros);
-    for (const data of [this.pairs(), other.pairs()])
-      for (let at = 0; at < data.length; at += 2) both.count(data[at] as number, data[at + 1] as number);
-    return both;
+    return CoarseLatency.sum([this, other]);
   }
 
   percentiles(): Percentiles | null {

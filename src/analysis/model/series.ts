@@ -122,9 +122,11 @@ export class Counter {
     return at < data.length && (data[at] as number) + this.#resolution.seconds <= to;
   }
 
-  joined(other: Counter): Counter {
-    const sum = new Counter((this.#resolution.seconds > other.#resolution.seconds ? this : other).#resolution);
-    for (const { time, records, bytes } of [...this.buckets(), ...other.buckets()].sort(byTime)) sum.put(time, records, bytes);
+  /** The sum has the widest buckets of any of the counters. There must be at least one. */
+  static sum(counters: readonly Counter[]): Counter {
+    const widest = counters.reduce((one, other) => (one.#resolution.seconds > other.#resolution.seconds ? one : other));
+    const sum = new Counter(widest.#resolution);
+    for (const { time, records, bytes } of counters.flatMap((each) => each.buckets()).sort(byTime)) sum.put(time, records, bytes);
     return sum;
   }
 

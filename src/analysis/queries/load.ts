@@ -35,7 +35,7 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
     );
     return largestShares(all, measure).map(({ service, apiKey, amount }, index) => {
       const own = service
-        .map((load) => ({ client: load.client, amount: amountsByApi([load], measure).get(apiKey) ?? 0 }))
+        .map((load) => ({ client: load.client, amount: amountOf(load, measure, apiKey) }))
         .filter((part) => part.amount > 0);
       const parts = own.toSorted((one, other) => other.amount - one.amount) as NonEmpty<Part>;
       // Only the instances that used the API are named.
@@ -81,6 +81,10 @@ function largestShares(services: readonly (readonly ClientLoad[])[], measure: Lo
 interface Part {
   readonly client: Client;
   readonly amount: number;
+}
+
+function amountOf({ apis, newConnections }: ClientLoad, measure: LoadMeasure, apiKey: number | null): number {
+  return measure === 'newConnections' || apiKey === null ? newConnections : (apis.get(apiKey)?.[measure] ?? 0);
 }
 
 /** The sums of a measure by API key. Connections have the key null. */

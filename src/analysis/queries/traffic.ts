@@ -21,7 +21,7 @@ import type { Group } from '../entities/groups.ts';
 import { type CommittedOffset, committedOffsetsOf } from '../entities/offsets.ts';
 import { type ShareDelivery, type ShareOffset, shareDeliveriesIn, shareOffsetsIn, totalDeliveries } from '../entities/shares.ts';
 import { type Flow, flowsOf, logsOf, type Partition, type PartitionLog, type Topic } from '../entities/topics.ts';
-import { codecsText, joinFlows, plus } from '../entities/traffic.ts';
+import { codecsText, plus, sumOfFlows } from '../entities/traffic.ts';
 import * as say from '../findings/say.ts';
 import { byServiceInTopic, isWorthFolding, type Service, serviceCell } from '../findings/services.ts';
 import { offsetsBeforeResumption } from '../inference/consumers/resumptions.ts';
@@ -161,7 +161,7 @@ export class TrafficQuery {
   #serviceRow(instances: Service<Flow>): ServiceFlowRow {
     const { items } = instances;
     const service = serviceCell(this.#model, instances, items[0].topic.name, items[0].group?.id);
-    const row = { ...this.#flowRow(items.reduce(joinFlows), items), service: messageText(service), instances: items.length };
+    const row = { ...this.#flowRow(sumOfFlows(items), items), service: messageText(service), instances: items.length };
     return withMessages(row, { service });
   }
 

@@ -6,7 +6,7 @@ import type { Loss } from '../../entities/losses.ts';
 import { duplicatesOf, topicsWrittenBy } from '../../entities/producers.ts';
 import { totalDeliveries } from '../../entities/shares.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
-import { codecsText, joinFlows } from '../../entities/traffic.ts';
+import { codecsText, sumOfFlows } from '../../entities/traffic.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { type Service, serviceCell } from '../../findings/services.ts';
@@ -66,7 +66,7 @@ function rowsOf({ model, isFull }: PageFacts, flows: readonly Flow[], { about }:
   return [...groupBy(flows, ({ topic }) => topic).values()].flatMap(
     (ofTopic) =>
       flowsByService(model, ofTopic, MAX_INSTANCE_ROWS)?.map((service) => {
-        const sum = service.items.reduce(joinFlows);
+        const sum = sumOfFlows(service.items);
         return { ...sum, instances: service.items, service: nameOf(service, sum) };
       }) ?? ofTopic.map(alone),
   );

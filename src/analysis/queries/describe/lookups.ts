@@ -83,6 +83,11 @@ export const connectionsAbout = lookup(
   (connection, facts) => [facts.clientOf(connection) ?? connection.host, brokerAt(facts.model, connection.server)],
 );
 
+export const positionsOfClients = lookup(
+  ({ positions }) => [...positions.values()].flat(),
+  ({ request }) => [request.client],
+);
+
 export const failuresOfClients = lookup(
   ({ failures }) => failures,
   ({ request }) => [request.client],

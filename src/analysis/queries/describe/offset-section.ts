@@ -11,7 +11,7 @@ import { showsAllMembers } from '../../inference/consumers/subscribers.ts';
 import { secondsAt } from '../../model/series.ts';
 import { isCommitted, type Offset } from '../lag.ts';
 import { absenceOf, describedMembersOf } from './group-sections.ts';
-import { offsetsAbout } from './lookups.ts';
+import { offsetsAbout, positionsOfClients } from './lookups.ts';
 import { offsetSentences, resumeSentence, unsubscribedSentences } from './offset-sentences.ts';
 import type { PageFacts } from './page-facts.ts';
 import { firstValueOf, isWaitOpen, lagColumns, lagOver, logEndOf, offsetMove } from './partition-offsets.ts';
@@ -39,10 +39,13 @@ export function offsetSection(
 ): Section {
   const reads = flows.filter(({ role }) => role === 'consumer');
   const readings = readingsOf(facts);
-  const all = [...groups, null].flatMap((group) => {
-    const own = reads.filter((flow) => (group ? facts.groupsOf(flow).includes(group) : facts.groupsOf(flow).length === 0));
-    return progressOf(facts, group, own, readings, clients && new Set(clients));
-  });
+  const readsByGroup = new Map<Group | null, Flow[]>([...groups, null].map((group) => [group, []]));
+  for (const flow of reads) {
+    const own = facts.groupsOf(flow);
+    for (const group of own.length > 0 ? own : [null]) readsByGroup.get(group)?.push(flow);
+  }
+  const chosen = clients && new Set(clients);
+  const all = [...readsByGroup].flatMap(([group, own]) => progressOf(facts, group, own, readings, chosen));
   if (all.length === 0) return { title: 'Offsets', absent: 'offsets' };
   const nameOf = clientNames(all.flatMap(({ owners }) => owners ?? []));
   const nobodyIn = (group: Group | null) =>
@@ -54,8 +57,9 @@ export function offsetSection(
     ({ values }) => values,
   ).map((same) => ({ indexes: same.map(({ index }) => index), ...same[0].values }));
   const isShared = reads.some(({ shareGroup }) => shareGroup !== null) || all.some(({ position }) => position && !isCommitted(position));
-  const consumers = new Set(reads.map(({ request }) => request.client));
-  const positions = unique(all, ({ partition }) => partition).flatMap((partition) => facts.positions.get(partition) ?? []);
+  const consumers = unique(reads, ({ request }) => request.client);
+  const ownPositions = groupBy(positionsOfClients(facts, consumers), ({ partition }) => partition.likely);
+  const positions = unique(all, ({ partition }) => partition).flatMap((partition) => ownPositions.get(partition) ?? []);
   const committed = all.flatMap(({ position }) => (position && isCommitted(position) ? position : []));
   const markers = sumOf(rows, (row) => row.markers * row.indexes.length);
   const lag = sumOf(rows, (row) => (row.lag?.value ?? 0) * row.indexes.length);
@@ -113,11 +117,7 @@ export function offsetSection(
           all.every(({ position }) => position === undefined) &&
           rows.some(({ lastRecord }) => lastRecord !== null) &&
           message`without commits, the capture shows what was fetched, but not whether the application keeps up with it`,
-        ...offsetSentences(
-          facts,
-          positions.filter(({ request }) => consumers.has(request.client)),
-          committed,
-        ),
+        ...offsetSentences(facts, positions, committed),
       ],
     },
   );

@@ -10,7 +10,7 @@ import * as say from '../../findings/say.ts';
 import { isUnsubscribed } from '../../inference/consumers/subscribers.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { lagSum } from '../lag.ts';
-import { lookup } from './lookups.ts';
+import { lookup, oncePerCapture } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import type { Reading } from './readings.ts';
 
@@ -40,13 +40,21 @@ export function unsubscribedSentences(facts: PageFacts, offsets: readonly Commit
   });
 }
 
+const resetsByClient = oncePerCapture(({ positions }) => {
+  const resets = [...positions.values()].flat().filter(({ reset }) => reset !== null);
+  return groupBy(resets, ({ request }) => request.client);
+});
+
 /**
  * Consumers use `auto.offset.reset` only where their group has no committed offset, or where that offset is out of range. That concerns
  * the group, so a client's page says it only if it explains why the client read nothing.
  */
 export function resumeSentence(facts: PageFacts, readings: readonly Reading[], page: 'group' | 'client'): Message | undefined {
   const wasReset = ({ partition, began }: Reading) =>
-    facts.positions.get(partition)?.some(({ request, reset }) => request.client === began?.request.client && reset !== null);
+    began &&
+    resetsByClient(facts)
+      .get(began.request.client)
+      ?.some((position) => position.partition.likely === partition);
   const resumed = readings.flatMap((each) => (each.began?.reason === 'committed' && !wasReset(each) ? { ...each.began, ...each } : []));
   if (resumed.length === 0) return undefined;
   const who = say.clientOrCount(resumed.map(({ request }) => request.client));

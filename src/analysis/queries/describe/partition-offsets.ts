@@ -1,11 +1,12 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import { literal, type Message, message } from '../../../contract/message.ts';
-import { isoTime } from '../../../contract/time.ts';
+import { type Instant, isoTime } from '../../../contract/time.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Partition, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { type Gauge, secondsAt } from '../../model/series.ts';
 import { hasLag, isCommitted, type Offset } from '../lag.ts';
+import { oncePerCapture } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { count, type Quantity, quantityColumn, quantityText } from './quantity.ts';
 import { type Column, offset } from './table.ts';
@@ -15,12 +16,22 @@ import { type Column, offset } from './table.ts';
 /** A log end that no response has confirmed for this long is printed with its time. */
 const CURRENT_MILLIS = 30_000;
 
+/** The partitions whose log end a Fetch response confirmed shortly before the end. */
+const recentlyFetched = oncePerCapture(({ positions, end }) => {
+  const partitions = new Set<Partition>();
+  for (const [partition, all] of positions) if (all.some(({ run }) => run && !isOutOfDate(run.last, end))) partitions.add(partition);
+  return partitions;
+});
+
+function isOutOfDate(seen: Instant, end: Instant | null): boolean {
+  return elapsed(seen, end) > CURRENT_MILLIS;
+}
+
 /** The high watermark. It is out of date if a group has committed a higher offset since. */
 export function logEndOf(facts: PageFacts, partition: Partition, committed?: Gauge): Quantity | null {
   const { value = null, seen = null } = facts.logOf(partition)?.highWatermark ?? {};
   if (value === null || seen === null) return null;
-  const confirmations = (facts.positions.get(partition.likely) ?? []).flatMap(({ run }) => run?.last ?? []);
-  const isOld = [seen, ...confirmations].every((at) => elapsed(at, facts.end) > CURRENT_MILLIS);
+  const isOld = isOutOfDate(seen, facts.end) && !recentlyFetched(facts).has(partition.likely);
   const isOvertaken = committed?.seen && (committed.value ?? 0) > value && isAfter(committed.seen, seen);
   return { value, asOf: isOld || isOvertaken ? isoTime(seen) : null };
 }

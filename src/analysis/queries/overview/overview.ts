@@ -78,7 +78,7 @@ function failureOf(context: OverviewContext, failure: OtherFailure): OverviewFai
 }
 
 function clientTraits(context: OverviewContext, { scope, captures }: OverviewOptions): ClientTraits[] {
-  const rows = unusualFirst(profileRows(scope, new PacketNames(captures))).slice(0, MAX_PAGE_ROWS);
+  const rows = unusualFirst(profileRows(scope, new PacketNames(captures), MAX_PAGE_ROWS)).slice(0, MAX_PAGE_ROWS);
   return rows.map((row) => ({
     ...(row.clientId ? context.label('client', row.clientId) : context.label('host', hostOf(row.client))),
     traits: traitsText(withoutNormalEnd(row)),

@@ -15,23 +15,39 @@ import { LISTED_VALUES, type Profile } from '../../model/profiles.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { hostText } from '../host-text.ts';
 import { type ClientFacts, factsOf, LISTED_TOPICS, type TopicUse } from './client-facts.ts';
+import type { Line } from './line.ts';
 import { progressLines } from './progress-lines.ts';
 import { timeLines, timingOf } from './time-lines.ts';
 import { workLines } from './work-lines.ts';
 
-/** The profiles of the clients that a filter matched, the one with the most requests first. */
-export function* profileRows({ model, filter, matches }: Scope, packets: PacketNames): Generator<ProfileRow> {
+/**
+ * The profiles of the clients that a filter matched, the one with the most requests first. Of those without an unusual trait, only the
+ * first `mostOrdinary` get a row.
+ */
+export function* profileRows({ model, filter, matches }: Scope, packets: PacketNames, mostOrdinary: number): Generator<ProfileRow> {
   const chosen = [...model.profiles.all()]
     .filter(({ client }) => filter === null || matches.clients.has(client))
     .map((profile) => ({ profile, requests: sumOf(profile.requests.values(), (count) => count) }));
-  for (const { profile } of chosen.sort((one, other) => other.requests - one.requests)) yield profileRow(model, profile, packets);
+  let ordinary = 0;
+  for (const { profile } of chosen.sort((one, other) => other.requests - one.requests)) {
+    const facts = factsOf(model, profile);
+    const lines = linesOf(model, facts);
+    if (lines.some((line) => line.traits.length > 0) || ordinary++ < mostOrdinary) yield rowOf(facts, lines, packets);
+  }
 }
 
 export function profileRow(model: Model, profile: Profile, packets: PacketNames): ProfileRow {
   const facts = factsOf(model, profile);
-  const { writes, reads, stages } = facts;
+  return rowOf(facts, linesOf(model, facts), packets);
+}
+
+function linesOf(model: Model, facts: ClientFacts): Line[] {
+  return [...workLines(model, facts), ...timeLines(model, facts.profile), ...progressLines(model, facts)];
+}
+
+function rowOf(facts: ClientFacts, found: readonly Line[], packets: PacketNames): ProfileRow {
+  const { profile, writes, reads, stages } = facts;
   const { client, lifeCycle, principals, software, timeBreakdowns } = profile;
-  const found = [...workLines(model, facts), ...timeLines(model, profile), ...progressLines(model, facts)];
   const lines = found.map(({ text, brief, traits }) => ({
     text: sentence(text),
     brief: brief?.length ? sentence(brief) : (brief ?? null),
