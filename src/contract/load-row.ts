@@ -1,4 +1,5 @@
 import { bytesText, many } from '../base/text/quantities.ts';
+import { clientCountText } from './client-count.ts';
 import type { Count } from './scalars.ts';
 
 /** What a share is of. Bytes exclude size prefixes. A connection is new if the capture has its handshake and its first request. */
@@ -37,6 +38,9 @@ export interface LoadRow {
   readonly instanceCount: Count;
   /** The number of clients that sent any request, without followers. */
   readonly totalClients: Count;
+  /** The different client ids and hosts among those clients. */
+  readonly totalClientIds: Count;
+  readonly totalHosts: Count;
 }
 
 export const LOAD_TITLE = 'Busiest clients';
@@ -44,10 +48,13 @@ export const LOAD_TITLE = 'Busiest clients';
 /** Fewer clients can be read one by one. */
 const MIN_CLIENTS_FOR_SHARES = 25;
 const SHARES_SHOWN = 2;
+/** A smaller share is shown only if it is the largest. */
+const MIN_SHARE = 0.02;
 
 /** The rows that people are shown unless they ask for all: none if there are only a few clients. */
 export function leadingShares(rows: readonly LoadRow[]): LoadRow[] {
-  return rows.filter(({ rank, totalClients }) => totalClients >= MIN_CLIENTS_FOR_SHARES && rank <= SHARES_SHOWN);
+  const isLeading = ({ rank, share }: LoadRow) => rank === 1 || (rank <= SHARES_SHOWN && share >= MIN_SHARE);
+  return rows.filter((row) => row.totalClients >= MIN_CLIENTS_FOR_SHARES && isLeading(row));
 }
 
 /** What the service did: `sent 383 kB of Produce, 11 % of all request bytes`. The share is that of this API alone. */
@@ -64,6 +71,7 @@ export function shareText({ measure, share, amount, apiName }: LoadRow): string 
 /** `190 clients seen; replication (1.2 MB) is not counted` */
 export function loadNote(rows: readonly LoadRow[]): string {
   const replicated = rows.find(({ measure }) => measure === 'responseBytes')?.replication ?? 0;
-  const clients = many(rows[0]?.totalClients ?? 0, 'client');
+  const { totalClients = 0, totalClientIds = 0, totalHosts = 0 } = rows[0] ?? {};
+  const clients = clientCountText({ clients: totalClients, ids: totalClientIds, hosts: totalHosts });
   return `${clients} seen; replication${replicated === 0 ? '' : ` (${bytesText(replicated)})`} is not counted`;
 }

@@ -39,6 +39,8 @@ export interface Overview {
   readonly charts: readonly Chart[];
   /** The largest shares of the load. It has no rows if there are only a few clients. */
   readonly load: Section<LinkedText>;
+  /** The services with the most open connections. It has no rows if each has only a few. */
+  readonly openConnections: Section<LinkedText>;
   readonly topics: readonly TopicTraffic[];
   /** The clients that match the filter, the unusual ones first. */
   readonly clients: readonly ClientTraits[];

@@ -4,6 +4,7 @@ import type { CertificateFacts, TlsReason } from '../pipeline/tls/tls-facts.ts';
 import type { CapturePoint } from './capture-point.ts';
 import type { FindingCode, FindingSeverity } from './findings.ts';
 import type { LoadRow } from './load-row.ts';
+import type { OpenConnectionsRow } from './open-connections-row.ts';
 import type { PathRow } from './path-row.ts';
 import type { ProfileRow, Software } from './profile-row.ts';
 import type { RebalanceRow } from './rebalance-row.ts';
@@ -394,6 +395,7 @@ export type SummaryRow =
   | TopicRow
   | GroupRow
   | LoadRow
+  | OpenConnectionsRow
   | ProfileRow;
 
 export interface ConfigMembers extends ResourceMembers {

@@ -5,7 +5,7 @@
 import { countWhile, groupBy, interned, type NonEmpty, unique } from '../base/collections.ts';
 import { globRegex } from '../base/text/glob.ts';
 import { many } from '../base/text/quantities.ts';
-import { clientIdentity } from './client-identity.ts';
+import { countClients, hasManyIdsPerHost } from './client-count.ts';
 import { literal, type Message, message, typed } from './message.ts';
 
 export interface ClientOnHost {
@@ -155,8 +155,9 @@ export function countedServiceId(clients: Readonly<NonEmpty<ClientOnHost>>, know
   const ids = unique(clients, ({ id }) => id ?? '');
   if (ids.length === 1) return serviceId(clients, known);
   const pods = unique(ids, podOf);
-  const instances = unique(clients, ({ id, host }) => clientIdentity(id, host)).length;
-  return message`${serviceId(clients, known)} (${literal(pods.includes(null) ? many(instances, 'instance') : many(pods.length, 'pod'))})`;
+  const count = countClients(clients);
+  const instances = hasManyIdsPerHost(count) ? many(ids.length, 'id') : many(count.clients, 'instance');
+  return message`${serviceId(clients, known)} (${literal(pods.includes(null) ? instances : many(pods.length, 'pod'))})`;
 }
 
 /**
@@ -165,9 +166,10 @@ export function countedServiceId(clients: Readonly<NonEmpty<ClientOnHost>>, know
  */
 export function serviceName(clients: Readonly<NonEmpty<ClientOnHost>>, known: KnownIds): Message {
   const [{ id, host }] = clients;
-  const hosts = unique(clients, (client) => client.host).length;
+  const count = countClients(clients);
+  const { hosts } = count;
   const hasOneId = clients.every((client) => client.id === id);
-  const needsHost = isGenericId(id) || (hasOneId && (hosts > 1 || isDefaultId(id ?? '')));
+  const needsHost = isGenericId(id) || hasManyIdsPerHost(count) || (hasOneId && (hosts > 1 || isDefaultId(id ?? '')));
   const name = countedServiceId(clients, known);
   return needsHost ? message`${name} on ${hosts > 1 ? literal(many(hosts, 'host')) : typed('host', host, host)}` : name;
 }

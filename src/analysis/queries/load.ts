@@ -1,4 +1,5 @@
 import { groupBy, type NonEmpty, sumOf } from '../../base/collections.ts';
+import { countClients } from '../../contract/client-count.ts';
 import type { LoadMeasure, LoadRow } from '../../contract/load-row.ts';
 import { type Message, message, messageText, withMessages } from '../../contract/message.ts';
 import { apiNames, FETCH } from '../../protocol/schema/api-keys.ts';
@@ -29,6 +30,7 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
   const byRole = groupBy(filteredCounts.requests.requests.byClient.values(), ({ client }) => client.nodeId !== null);
   const [followers = [], loads = []] = [byRole.get(true), byRole.get(false)];
   const all = [...groupBy(loads, ({ client }) => serviceOf(model, client)).values()];
+  const count = countClients(loads.map(({ client }) => client));
   return MEASURES.flatMap((measure) => {
     const [total = 0, replication = 0] = [loads, followers].map((each) =>
       sumOf([...amountsByApi(each, measure).values()], (amount) => amount),
@@ -58,6 +60,8 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
           .map((part) => ({ clientId: part.client.id, client: hostText(part.client.host), amount: part.amount })),
         instanceCount: parts.length,
         totalClients: loads.length,
+        totalClientIds: count.ids,
+        totalHosts: count.hosts,
       };
       return withMessages(row, { service: name });
     });

@@ -35,6 +35,7 @@ import type { ConfigOptions } from './config-members.ts';
 import { alterationRows, createdRows } from './config-writes.ts';
 import { findingsIn, foldedFindings } from './findings.ts';
 import { loadRows } from './load.ts';
+import { openConnectionRows } from './open-connections.ts';
 import { failureRow, otherFailures } from './other-failures.ts';
 import { pathRows } from './paths.ts';
 import { profileRows } from './profiles/profiles.ts';
@@ -70,6 +71,7 @@ export function* summaryRows(model: Model, record: SummaryRecord, options: Summa
   yield* pathRows(scope);
   const load = loadRows(scope);
   yield* load;
+  yield* openConnectionRows(scope);
   // Beside the shares of the load, people are shown only unusual clients.
   yield* profileRows(scope, packets, options.isFolded && leadingShares(load).length > 0 ? 0 : Number.POSITIVE_INFINITY);
 }

@@ -38,6 +38,8 @@ import { bytesOverTime } from './over-time.ts';
 import { flowsByService } from './service-flows.ts';
 
 const NAMED_PRODUCERS = 3;
+/** Up to this many flows, the table in a pipe has a line for each. */
+const MAX_UNFOLDED_FLOWS = 1000;
 /** The number of topic rows, and of group rows (one for each group and topic), that `summary` shows. */
 const SUMMARY_ROWS = 10;
 
@@ -86,9 +88,12 @@ export class TrafficQuery {
     yield* this.lags();
   }
 
-  /** The rows in the order of the printed tables, which show each topic's flows instead of a topic row. */
-  *tableRows(): Generator<TrafficRow> {
-    yield* this.flows(this.#flowsByTopic().flat());
+  /**
+   * The rows in the order of the printed tables, which show each topic's flows instead of a topic row. `mayFold`: if there are too many
+   * flows to read, those of a service's instances are added up.
+   */
+  *tableRows(mayFold: boolean): Generator<TrafficRow> {
+    yield* mayFold && this.#flows.length > MAX_UNFOLDED_FLOWS ? this.#serviceFlows() : this.flows(this.#flowsByTopic().flat());
     yield* this.groups();
     yield* this.lags();
     yield* this.partitions();
@@ -97,15 +102,19 @@ export class TrafficQuery {
   /** The rows for a terminal, on which the flows of a service's instances are added up. */
   *screenRows(): Generator<TrafficRow> {
     yield* this.topics();
+    yield* this.#serviceFlows();
+    yield* this.partitions();
+    yield* this.groups();
+    yield* this.lags();
+  }
+
+  *#serviceFlows(): Generator<FlowRow> {
     for (const ofTopic of this.#flowsByTopic()) {
       for (const [role, flows] of groupBy(ofTopic, (flow) => flow.role)) {
         const services = role === 'follower' ? null : flowsByService(this.#model, flows, SHOWN_FLOWS);
         yield* services?.map((service) => this.#serviceRow(service)) ?? this.flows(flows);
       }
     }
-    yield* this.partitions();
-    yield* this.groups();
-    yield* this.lags();
   }
 
   get totals(): Pick<CaptureRow, 'topics' | 'groups'> {

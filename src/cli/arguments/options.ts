@@ -210,6 +210,7 @@ export const summaryOptions = {
     'topic',
     'group',
     'load',
+    'openConnections',
     'profile',
   ]),
 };

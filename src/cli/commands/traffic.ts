@@ -24,7 +24,8 @@ export async function run(parsed: Arguments<typeof trafficOptions>, streams: Str
     const rows: TrafficAnswer['rows'] = (record) => {
       unread = record.unread;
       if (isScreen) return candidateRows(answer.screenRows(record), leftOut);
-      return !printsTables(parsed, streams) || parsed.rows === 'topic' ? answer.rows(record) : answer.query(record).tableRows();
+      if (!printsTables(parsed, streams) || parsed.rows === 'topic') return answer.rows(record);
+      return answer.query(record).tableRows(parsed.rows === undefined);
     };
     const showScreen: ShowRows<TrafficRow> = (shown, printer, cells) => {
       if (shown.length > 0) run.markReported(unread.filter(hidesTraffic).map(({ diagnostic }) => diagnostic));

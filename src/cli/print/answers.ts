@@ -173,7 +173,7 @@ export class RowPrinter<Row extends object> {
  * apply to them.
  */
 function isMatch({ type = '', code }: { readonly type?: string; readonly code?: string }): boolean {
-  return code !== 'capture-incomplete' && !['capture', 'unseen', 'tls', 'notKafka', 'exposure', 'path'].includes(type);
+  return code !== 'capture-incomplete' && !['capture', 'unseen', 'tls', 'notKafka', 'exposure', 'path', 'openConnections'].includes(type);
 }
 
 /** Whether the row already lists everything that was lost or not decrypted. */

@@ -12,6 +12,7 @@ import { type ColumnOf, tableOf } from './table-of.ts';
 
 const EXTRA_NUMBER = { isNumber: true, isExtra: true };
 const SEVERAL = 'several';
+const MAX_LISTED_ADDRESSES = 5;
 /** The broker's own time gets a column only if, for some API, it is less than this share of the latency. */
 const MAX_BROKER_SHARE = 0.8;
 const SLOW_MILLIS = 1000;
@@ -63,7 +64,7 @@ export function clientTable(rows: readonly (ClientRow | ServiceClientRow)[], cel
       heading: 'address',
       isExtra: true,
       ifSame: (text) => (text === SEVERAL ? 'each from several addresses' : `from ${text}`),
-      cell: (row) => cells.muted('service' in row && row.addresses.length > 1 ? SEVERAL : row.addresses.join(', ')),
+      cell: (row) => cells.muted(row.addresses.length > ('service' in row ? 1 : MAX_LISTED_ADDRESSES) ? SEVERAL : row.addresses.join(', ')),
     },
     { heading: 'requests', isNumber: true, cell: (row) => cells.plain(countText(row.requests)) },
     { heading: 'per min', isNumber: true, cell: (row) => rateCell(row, cells) },

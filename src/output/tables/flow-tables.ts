@@ -17,6 +17,7 @@ const MAX_CANDIDATE_ROWS = 5000;
 /** A table is laid out in memory, so a longer one is printed in parts. */
 const PART_ROWS = 1000;
 const NOTHING = 'No Produce, Fetch or committed offset to show.';
+const EACH_FLOW = 'By client id and host: ';
 const SHARE_COLUMNS = 8;
 
 /** The rows that a terminal may show: the first of each type, and flows with errors. Counts the others in `leftOut`. */
@@ -62,6 +63,8 @@ export function* showAllTraffic(
       partition: () => partitionTable(ofType(part, 'partition'), cells),
     };
     yield `\n${printer.print(tables[part[0].type]())}`;
+    if (ofType(part, 'flow').some((row) => instancesOf(row) > 1))
+      yield printer.indented(cells.command(['traffic', '--rows', 'flow'], EACH_FLOW));
   }
   if (isEmpty) yield printer.text(cells.plain(NOTHING));
 }
@@ -175,8 +178,7 @@ function largestFlowTables(all: readonly FlowRow[], topics: readonly TopicRow[],
   const moreTopics = topics.length + (leftOut.topic ?? 0) - shown.length;
   const rest = byTopic.length > shown.length ? many(moreTopics, 'more topic') : `${countText(more)} more`;
   const isFolded = lines.some((row) => instancesOf(row) > 1);
-  const footers =
-    more > 0 || isFolded ? [cells.command(['traffic', '--rows', 'flow'], more > 0 ? `and ${rest}: ` : 'Each instance: ')] : [];
+  const footers = more > 0 || isFolded ? [cells.command(['traffic', '--rows', 'flow'], more > 0 ? `and ${rest}: ` : EACH_FLOW)] : [];
   const ordered = writtenFirst(shown, ({ total }) => Boolean(total?.producerCount));
   const isPartial = leftOut.flow !== undefined;
   const whole = isPartial ? null : flowTable(byTopic.map(withAllFlows), [], cells);

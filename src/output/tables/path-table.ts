@@ -6,6 +6,9 @@ import type { Cells } from './cells.ts';
 import type { Cell, Table } from './table.ts';
 import { tableOf } from './table-of.ts';
 
+/** Up to this many paths, a reader sees at once how many have a fault. */
+const FEW_PATHS = 10;
+
 const both = (row: PathRow, count: 'bytes' | 'segments' | 'lost' | 'zeroWindows') =>
   (row.toServer[count] ?? 0) + (row.toClient[count] ?? 0);
 const isLossMeasured = ({ toServer }: PathRow) => toServer.lost !== null;
@@ -33,10 +36,10 @@ export function networkLine(all: readonly PathRow[], hasGaps: boolean, cells: Ce
 
 export function pathTable(rows: readonly PathRow[], cells: Cells): Table {
   const count = (value: number) => (value === 0 ? null : cells.plain(countText(value)));
-  const hasFaults = rows.some(({ faults }) => faults.length > 0);
+  const faulty = rows.filter(({ faults }) => faults.length > 0).length;
   const overTime = ({ toServer, toClient }: PathRow) =>
     toServer.bytesOverTime?.map((bytes, part) => bytes + (toClient.bytesOverTime?.[part] ?? 0)) ?? null;
-  return tableOf(
+  const table = tableOf(
     'Network paths',
     rows,
     [
@@ -50,7 +53,7 @@ export function pathTable(rows: readonly PathRow[], cells: Cells): Table {
       },
       { heading: 'MTU', isNumber: true, cell: ({ pathMtu }) => (pathMtu === undefined ? null : cells.plain(String(pathMtu))) },
       { heading: 'bytes', isNumber: true, cell: (row) => cells.plain(bytesText(both(row, 'bytes'))) },
-      { heading: 'over time', isExtra: hasFaults, cell: (row) => cells.good(sparkline(overTime(row))) },
+      { heading: 'over time', isExtra: faulty > 0, cell: (row) => cells.good(sparkline(overTime(row))) },
       { heading: 'client ids', isExtra: true, cell: ({ clientIds }) => clientIds && cells.muted(idsText(clientIds)) },
       { heading: 'connections', isNumber: true, isExtra: true, cell: (row) => count(row.connections) },
       { heading: 'resets', isNumber: true, isExtra: true, cell: (row) => count(row.resets) },
@@ -58,6 +61,8 @@ export function pathTable(rows: readonly PathRow[], cells: Cells): Table {
     ],
     cells,
   );
+  const total = rows.length > FEW_PATHS && `a fault was found on ${faulty === 0 ? 'none' : countText(faulty)} of ${countText(rows.length)}`;
+  return { ...table, note: [total, table.note].filter(Boolean).join('; ') };
 }
 
 function lossCell(row: PathRow, cells: Cells): Cell {

@@ -1,5 +1,6 @@
 import { maxOf, sumOf } from '../../base/collections.ts';
 import { many } from '../../base/text/quantities.ts';
+import { clientCountText, countClients } from '../../contract/client-count.ts';
 import type { StepRow } from '../../contract/step-row.ts';
 import { brokersText, clientHost, clientKey, clientNames, spanText, withoutSetup } from '../../contract/step-words.ts';
 import { safeText } from '../safe-text.ts';
@@ -22,6 +23,8 @@ const WIDE_COLUMNS = 110;
 const CLIENT_COLUMNS = 24;
 const SPAN_COLUMNS = '59.9 min'.length;
 const NARROWEST_TEXT = 20;
+/** Nobody can follow the interleaved steps of more clients than this. */
+const MAX_READABLE_CLIENTS = 100;
 const GAP = '  ';
 
 /** A heading, and a line for each step, which wraps on a terminal; in Markdown a table. */
@@ -42,8 +45,9 @@ export function* traceLines(
   const names = clientNames(steps);
   const brokers = brokersText(steps);
   const hasOneBroker = steps.every((step) => step.brokers.length === 1 && step.brokers[0] === first.brokers[0]);
+  const count = countClients(steps.map((step) => ({ id: step.clientId, host: clientHost(step) })));
   const who =
-    names.size > 1 ? many(names.size, 'client') : `${first.clientId ? names.get(clientKey(first)) : 'client'} at ${clientHost(first)}`;
+    names.size > 1 ? clientCountText(count) : `${first.clientId ? names.get(clientKey(first)) : 'client'} at ${clientHost(first)}`;
   const title = `${who} → ${brokers}, ${times.day()}`;
   const textOf = (step: StepRow) => (hasOneBroker ? step.text : `${step.text} [${brokersText([step])}]`);
   if (isMarkdown) {
@@ -57,6 +61,8 @@ export function* traceLines(
     return;
   }
   yield printer.text(cells.heading(title));
+  if (names.size > MAX_READABLE_CLIENTS)
+    yield printer.text(cells.muted(`${many(steps.length, 'step')} follow. To see fewer, add --client-id, --client, --group or --topic.`));
 
   const hasColumn = names.size > 1 && (width === null || width >= WIDE_COLUMNS);
   const nameColumns = Math.min(

@@ -56,6 +56,11 @@ function Sections() {
           <PageSection {...report.load} />
         </article>
       )}
+      {!isBlank(report.openConnections) && (
+        <article>
+          <PageSection {...report.openConnections} />
+        </article>
+      )}
       {!hasFindings && directory}
       {report.edges.length > 0 && hasTracks && <Timeline />}
       {hasFindings && directory}

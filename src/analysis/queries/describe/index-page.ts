@@ -1,6 +1,7 @@
 import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import type { Configured } from '../../../configs/last-values.ts';
 import { capturePointText } from '../../../contract/capture-point.ts';
+import { clientCountText, countClients } from '../../../contract/client-count.ts';
 import type { DescribePage, Section } from '../../../contract/description.ts';
 import { literal, type Message, message } from '../../../contract/message.ts';
 import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
@@ -17,6 +18,7 @@ import { volumeOf } from './flow-sections.ts';
 import { absenceOf, isOutOfSight } from './group-sections.ts';
 import { leadershipSection } from './load-sections.ts';
 import { flowsAbout, offsetsAbout } from './lookups.ts';
+import { openConnectionsSection } from './open-connections-section.ts';
 import type { PageFacts } from './page-facts.ts';
 import { lagColumns, lagOver } from './partition-offsets.ts';
 import { errorSection, findingSection, otherFailureSection } from './problem-sections.ts';
@@ -40,11 +42,12 @@ export function indexPage(facts: PageFacts, subjects: Subjects, resources: reado
   const counts = Object.entries({ topic: topics, group: groups, client: clients, ...servers }).filter(([, all]) => all.length > 0);
   // With --key, or for a resource that has nothing but configs, the question is about configs alone.
   const isOfConfigs = facts.options.hasKey !== null || (isChosen && counts.length === 0);
-  const introduction = say.joined(', ', ...counts.map(([noun, all]) => say.pluralize(all.length, noun)));
+  const clientCount = literal(clientCountText(countClients(clients)));
+  const introduction = say.joined(', ', ...counts.map(([noun, all]) => (all === clients ? clientCount : say.pluralize(all.length, noun))));
   const findings = !isOfConfigs && findingSection(facts, isChosen ? subjects : null);
   const sections = [
     ...(findings ? [findings, isChosen ? errorSection(facts, subjects, findings) : otherFailureSection(facts)] : []),
-    ...(isOfConfigs || isChosen ? [] : [shareSection(facts.scope)]),
+    ...(isOfConfigs || isChosen ? [] : [shareSection(facts.scope), openConnectionsSection(facts.scope)]),
     ...(resources.length > 0 || !isChosen ? overrideSections(facts, resources) : []),
     ...(isOfConfigs ? [] : subjectSections(facts, subjects)),
   ];

@@ -53,6 +53,7 @@ import {
 } from './lookups.ts';
 import { memberActivitySection } from './member-activity-section.ts';
 import { offsetSection } from './offset-section.ts';
+import { openConnectionsSection } from './open-connections-section.ts';
 import type { PageFacts } from './page-facts.ts';
 import { errorSection, findingSection } from './problem-sections.ts';
 import { activitySection, identityOf, serviceSection, settingSection } from './profile-sections.ts';
@@ -279,10 +280,10 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
   const has = (wanted: Flow['role']) => flows.some(({ role }) => role === wanted);
   const where = hosts.length > 2 ? say.pluralize(hosts.length, 'host') : say.list(hosts.map(say.host));
   const server = usages[0]?.request.server;
-  const introduction = say.joined(', ', ...identityOf(facts, profiles), usages.length > 0 && activeTime(facts, usages));
+  const introduction = say.joined(', ', ...identityOf(facts, clients, profiles), usages.length > 0 && activeTime(facts, usages));
   const isAtCapturePoint = capturedBroker(model) !== null && hosts.every((host) => onlyBrokerOf(model, { host }) === null);
   const work = [
-    flows.length + members.length > 0 && settingSection(facts, profiles),
+    flows.length + members.length > 0 && settingSection(facts, profiles, clients),
     flows.length === 0 && withoutFlows(usages),
     has('producer') && writeSection(facts, 'Writes', view),
     lossSection(facts, view),
@@ -298,7 +299,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
     sections: [
       ...problemSections(facts, subjects, { topics, groups }, server ? clusterIdOf(model, server) : null),
       ...(isDivided ? [serviceSection(facts, services)] : []),
-      activitySection(facts, profiles, clients.length - profiles.length, isDivided && !facts.isFull),
+      activitySection(facts, profiles, clients, isDivided && !facts.isFull),
       ...work.filter((section) => section !== false),
       requestSection(facts, usages, true),
       destinationSection(facts, usages),
@@ -338,6 +339,7 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
   const { nodeId, clusterId } = broker;
   const usages = usagesAbout(facts, [broker]);
   const clients = unique(usages, ({ request }) => request.client);
+  const connections = connectionsAbout(facts, [broker]);
   const described = nodeId?.toString() ?? broker.servers.flatMap((server) => model.configs.ofBrokerAt(server)?.name ?? [])[0];
   const [configs, loggers] = [BROKER, BROKER_LOGGER].map((type) =>
     described === undefined ? undefined : configsOf(facts, type, described, clusterId),
@@ -362,7 +364,8 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
       ...brokerConfigSections(facts, configs),
       ...(defaults && !configs ? [configSection(facts, defaults, 'Defaults for all brokers')] : []),
       ...(loggers ? [loggerSection(facts, loggers)] : []),
-      clientSection(facts, clients, usages, connectionsAbout(facts, [broker])),
+      clientSection(facts, clients, usages, connections),
+      openConnectionsSection(facts.scope, connections),
       requestSection(facts, serverUsagesAt(facts, [broker]), false),
     ],
     related: busiestClient(usages).map(clientOption),

@@ -1,6 +1,7 @@
 import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { meaningOf } from '../../../base/text/config-values.ts';
 import type { ResourceDescription } from '../../../configs/facts.ts';
+import { clientCountText, countClients } from '../../../contract/client-count.ts';
 import { defaultOf, keyInLibrary, libraryOf } from '../../../contract/client-libraries.ts';
 import type { Section } from '../../../contract/description.ts';
 import { literal, type Message, message, messageOf } from '../../../contract/message.ts';
@@ -25,9 +26,10 @@ export interface Profiled {
 }
 
 /** The clients' software, principals and SASL mechanisms. */
-export function identityOf({ model }: PageFacts, profiles: readonly Profiled[]): Message[] {
-  const software = profiles.flatMap(({ row }) => row.software ?? []).map((each) => literal(`${each.name} ${each.version}`));
-  const principals = profiles.flatMap(({ client }) => model.profiles.of(client)?.principals ?? []).map(loginOf);
+export function identityOf({ model }: PageFacts, clients: readonly Client[], profiles: readonly Profiled[]): Message[] {
+  const all = clients.flatMap((client) => model.profiles.of(client) ?? []);
+  const software = all.flatMap((profile) => profile.software).map((each) => literal(`${each.name} ${each.version}`));
+  const principals = all.flatMap((profile) => profile.principals).map(loginOf);
   const mechanisms = profiles.map(({ row }) => messageOf(row.configs, 'sasl.mechanism')).filter((each) => each !== null);
   const logins = principals.length === 0 && profiles.length > 0 ? [literal('principal not seen')] : principals;
   return [software, logins, mechanisms].filter(({ length }) => length > 0).map((each) => say.list(each));
@@ -75,20 +77,34 @@ export function serviceSection(facts: PageFacts, services: readonly Service<Clie
   );
 }
 
+/** Says that a section covers only some of the page's clients. */
+function sampleNote(profiles: readonly Profiled[], clients: readonly Client[]): Message | false {
+  if (profiles.length === clients.length) return false;
+  return message`a sample of ${say.number(profiles.length)} from ${literal(clientCountText(countClients(clients)))}`;
+}
+
 /** The sentences of the clients' profiles, of which `summary` shows those of the unusual clients. */
-export function activitySection(facts: PageFacts, profiles: readonly Profiled[], otherClients: number, isOnlyUnusual: boolean): Section {
-  const clients = profiles.map(({ client }) => client);
+export function activitySection(
+  facts: PageFacts,
+  profiles: readonly Profiled[],
+  clients: readonly Client[],
+  isOnlyUnusual: boolean,
+): Section {
   const nameOf = namesOnOwnPage(clients);
   // The tables of a page with a time window have other totals than the whole capture.
   const textOf = (line: ProfileRow['lines'][number]) => (!facts.scope.filter && messageOf(line, 'brief')) || messageOf(line, 'text');
+  const sample = sampleNote(profiles, clients);
+  // In a sample, the names matter less, so clients with the same sentences are listed together.
+  const alike = groupByFields(profiles, ({ client, row }) => (sample ? row.lines.map(textOf) : client.serial));
+  const namesOf = (same: NonEmpty<Profiled>) => say.firstAndCount(nameOf(same[0].client), same.length, 'client');
   // Each unusual sentence has a row, and the others share one.
-  const rows = profiles.flatMap(({ client, row }) =>
+  const rows = alike.flatMap((same) =>
     Array.from(
       groupBy(
-        row.lines.filter((line) => textOf(line)?.length && (line.isUnusual || !isOnlyUnusual)),
+        same[0].row.lines.filter((line) => textOf(line)?.length && (line.isUnusual || !isOnlyUnusual)),
         (line) => line.isUnusual && line,
       ).values(),
-      (lines, at) => ({ client, lines, isFirst: at === 0 }),
+      (lines, at) => ({ same, lines, isFirst: at === 0 }),
     ),
   );
   return table(
@@ -96,14 +112,20 @@ export function activitySection(facts: PageFacts, profiles: readonly Profiled[],
     isOnlyUnusual ? 'Unusual activity' : 'Activity',
     rows,
     [
-      profiles.length > 1 && { heading: '', of: ({ client, isFirst }) => (isFirst ? nameOf(client) : []) },
+      profiles.length > 1 && { heading: '', of: ({ same, isFirst }) => (isFirst ? namesOf(same) : []) },
       { heading: '', of: ({ lines }) => say.joined(' ', ...lines.map(textOf)) },
     ],
     {
       note: facts.scope.filter && rows.length > 0 ? literal('over the whole capture') : undefined,
       prose: profiles.length > 1,
       weightOf: ({ lines: [line], isFirst }) => Number(line.isUnusual) + 2 * Number(isFirst),
-      facts: [describedSentence(facts, clients), otherClients > 0 && message`left out: ${say.pluralize(otherClients, 'more client')}`],
+      facts: [
+        describedSentence(
+          facts,
+          profiles.map(({ client }) => client),
+        ),
+        sample && message`this covers only ${sample}`,
+      ],
       toneOf: ({ lines: [line] }) => (line.isUnusual ? 'notable' : undefined),
     },
   );
@@ -130,7 +152,7 @@ const isDefault = ({ value, byDefault }: Setting) => value === byDefault;
 const isChanged = ({ value, byDefault }: Setting) => byDefault !== null && value !== byDefault;
 
 /** Those that differ from their default come first. A setting that has one default value in all clients is only counted, except in full. */
-export function settingSection(facts: PageFacts, profiles: readonly Profiled[]): Section {
+export function settingSection(facts: PageFacts, profiles: readonly Profiled[], clients: readonly Client[]): Section {
   const all = profiles.flatMap(({ client, row }) =>
     Object.entries(row.configs).map(([key, value]): Setting => ({ client, row, key, value, byDefault: defaultOf(row, key) })),
   );
@@ -145,7 +167,7 @@ export function settingSection(facts: PageFacts, profiles: readonly Profiled[]):
   const [library, ...otherLibraries] = unique(all, ({ row }) => libraryOf(row)?.name);
   const whose = literal(otherLibraries.length > 0 ? "their libraries'" : `${library}'s`);
   const hidden = byKey.length - shown.length;
-  const nameOf = namesOnOwnPage(profiles.map(({ client }) => client));
+  const nameOf = namesOnOwnPage(clients);
   const clientsOf = (same: NonEmpty<Setting>) =>
     same.length === profiles.length ? literal('all') : listOf(same.map(({ client }) => nameOf(client)));
   return table(
@@ -164,6 +186,7 @@ export function settingSection(facts: PageFacts, profiles: readonly Profiled[]):
     {
       note: say.joined(
         '; ',
+        sampleNote(profiles, clients),
         library === undefined && otherLibraries.length === 0 && literal('the library and its defaults are not known'),
         hidden > 0 && message`${say.pluralize(hidden, shown.length > 0 ? 'other setting' : 'setting')} at ${whose} defaults`,
       ),

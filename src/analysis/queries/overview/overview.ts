@@ -15,6 +15,7 @@ import { pathFaults } from '../../inference/network/path-faults.ts';
 import { type Activity, OTHERS } from '../../model/activity.ts';
 import type { Model } from '../../model/model.ts';
 import type { Counter } from '../../model/series.ts';
+import { openConnectionsSection } from '../describe/open-connections-section.ts';
 import { shareSection } from '../describe/share-section.ts';
 import { findingsIn, foldedFindings } from '../findings.ts';
 import { failureText, type OtherFailure, otherFailures } from '../other-failures.ts';
@@ -60,6 +61,7 @@ export function overviewOf(model: Model, activity: Activity, options: OverviewOp
       ...describes.filter((chart) => throughput.length === 0 || isBusy(chart)),
     ],
     load: linkedSection(shareSection(options.scope), context),
+    openConnections: linkedSection(openConnectionsSection(options.scope), context),
     topics: topicTraffic(context),
     clients: clientTraits(context, options),
     topicNames: topicNames(context),

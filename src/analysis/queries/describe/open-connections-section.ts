@@ -1,0 +1,25 @@
+import type { Section } from '../../../contract/description.ts';
+import { literal, message, messageOf } from '../../../contract/message.ts';
+import { notableConnectionRows, OPEN_CONNECTIONS_TITLE, openConnectionsNote } from '../../../contract/open-connections-row.ts';
+import type { Connection } from '../../entities/connections.ts';
+import * as say from '../../findings/say.ts';
+import type { Scope } from '../../scope/scope.ts';
+import { openConnectionRows } from '../open-connections.ts';
+import { table } from './table.ts';
+
+/** The table of `summary` with the services that hold the most of all connections, or of these. It has no rows if each has only a few. */
+export function openConnectionsSection(scope: Scope, connections?: readonly Connection[]): Section {
+  const rows = notableConnectionRows(openConnectionRows(scope, connections));
+  return table(
+    { style: { maxRows: rows.length } },
+    OPEN_CONNECTIONS_TITLE,
+    rows,
+    [
+      { heading: 'service', of: (row) => messageOf(row, 'service') },
+      { heading: 'open', of: (row) => row.open },
+      { heading: 'of which new', of: (row) => row.newlyOpened },
+      { heading: 'most on one host', of: ({ topHost }) => message`${say.number(topHost.open)} on ${say.host(topHost.client)}` },
+    ],
+    { note: rows[0] && literal(openConnectionsNote(rows[0])) },
+  );
+}

@@ -1,0 +1,31 @@
+import { unique } from '../base/collections.ts';
+import { many } from '../base/text/quantities.ts';
+import { clientIdentity } from './client-identity.ts';
+
+/** A host rarely runs more processes of one kind than this. More ids suggest a process that gives each connection its own. */
+const MAX_PROCESSES_PER_HOST = 25;
+
+export interface ClientCount {
+  /** Pairs of a client id and a host. */
+  readonly clients: number;
+  readonly ids: number;
+  readonly hosts: number;
+}
+
+export function countClients(all: readonly { readonly id: string | null; readonly host: string }[]): ClientCount {
+  return {
+    clients: unique(all, ({ id, host }) => clientIdentity(id, host)).length,
+    ids: unique(all, ({ id }) => id).length,
+    hosts: unique(all, ({ host }) => host).length,
+  };
+}
+
+/** Whether the number of clients would mislead a reader who takes each for a process. */
+export function hasManyIdsPerHost({ clients, hosts }: ClientCount): boolean {
+  return clients > MAX_PROCESSES_PER_HOST * hosts;
+}
+
+/** `190 clients`, `151 client ids on 100 hosts` */
+export function clientCountText(count: ClientCount): string {
+  return hasManyIdsPerHost(count) ? `${many(count.ids, 'client id')} on ${many(count.hosts, 'host')}` : many(count.clients, 'client');
+}

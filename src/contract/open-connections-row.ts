@@ -1,0 +1,46 @@
+import { countText } from '../base/text/quantities.ts';
+import type { Count } from './scalars.ts';
+
+/**
+ * One of the ten services with the most connections that were open at the end of the capture, or of the selected time. A connection counts
+ * if the capture has a packet of it, but no FIN or reset. So one that was idle throughout is missing, and one whose host vanished counts.
+ */
+export interface OpenConnectionsRow {
+  readonly type: 'openConnections';
+  /** The service's name for people, which may change between versions. Scripts should use `topHost`. */
+  readonly service: string;
+  readonly open: Count;
+  /** Those of `open` whose handshake is in the capture, or in the selected time. */
+  readonly newlyOpened: Count;
+  readonly hostCount: Count;
+  /** The host with the most of these connections. */
+  readonly topHost: {
+    /** Its address, without a port. */
+    readonly client: string;
+    /** The id on the first of them; null if none could be read. */
+    readonly clientId: string | null;
+    readonly open: Count;
+  };
+  /** The open connections of all services together. */
+  readonly total: Count;
+  /** False if the capture has only packets with data. It then lacks the closes, so closed connections count too. */
+  readonly showsCloses: boolean;
+}
+
+export const OPEN_CONNECTIONS_TITLE = 'Open connections';
+
+/** A few processes have this many in normal use: each producer and consumer needs one or two for each broker. */
+const MIN_NOTABLE_CONNECTIONS = 50;
+const SERVICES_SHOWN = 3;
+
+/** The rows that people are shown unless they ask for all. */
+export function notableConnectionRows(rows: readonly OpenConnectionsRow[]): OpenConnectionsRow[] {
+  return rows.filter(({ open }) => open >= MIN_NOTABLE_CONNECTIONS).slice(0, SERVICES_SHOWN);
+}
+
+/** The total, and how far it can be trusted. */
+export function openConnectionsNote({ total, showsCloses }: OpenConnectionsRow): string {
+  return showsCloses
+    ? `${countText(total)} at the end, not counting any that sent no packet`
+    : `${countText(total)} seen, but the capture can't show which of them were closed`;
+}
