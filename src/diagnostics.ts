@@ -55,6 +55,8 @@ export const diagnosticCodes = {
   'exchanges-translated': warning,
   /** A connection is no longer tracked, because there were too many. */
   'connection-evicted': lostWarning,
+  /** No request was found in a connection that began before the capture, although it leads to a broker and has much data. */
+  'connection-unreadable': lostWarning,
   /** A connection is not plaintext Kafka. */
   'not-kafka': warning,
   /** Part of a TLS connection could not be decrypted, although other parts were. */

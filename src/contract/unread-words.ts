@@ -41,6 +41,7 @@ const PHRASES: Readonly<Record<Unread['diagnostic'], (count: number, reason: Unr
   'tcp-snaplen': () => 'packets cut by the snapshot length',
   'tcp-dropped': () => 'TCP data that could not be reassembled',
   'connection-evicted': (count) => many(count, 'evicted connection'),
+  'connection-unreadable': (count) => `${many(count, 'broker connection')} in which no request was found`,
   'not-kafka': (count) => many(count, 'TLS connection'),
   'tls-not-decrypted': () => 'parts of TLS connections',
   'frame-size-invalid': (count, reason) => `${frames(count)} ${reason === 'limit' ? 'too large to decode' : 'with an invalid size'}`,

@@ -8,7 +8,7 @@ import type { Count } from './scalars.ts';
 /** The total of the data that was not read for one reason, and was reported under one diagnostic code. */
 export interface Unread {
   readonly reason: UnreadReason;
-  /** `not-kafka` stands for whole connections, and every other code for parts of a connection or file. */
+  /** `not-kafka` and `connection-unreadable` stand for whole connections, and every other code for parts of a connection or file. */
   readonly diagnostic: UnreadCode;
   /** Why these TLS connections were not decrypted. */
   readonly tlsReason?: UndecryptedReason;

@@ -1,7 +1,7 @@
 import { int16, int32 } from '../base/wire/bytes.ts';
 import { type FrameValidator, ResponseMatch } from '../pipeline/kafka/frame-finder.ts';
 import type { PendingRequest } from '../pipeline/kafka/pending.ts';
-import type { BodyEvidence } from '../pipeline/kafka/request-evidence.ts';
+import { type BodyEvidence, EVIDENCE_BYTES } from '../pipeline/kafka/request-evidence.ts';
 import { FrameDecoder } from '../protocol/decode/decode-frame.ts';
 import { hasPlausibleValues, namesSubjectPlausibly } from '../protocol/decode/plausibility.ts';
 import { resourcesOf } from '../protocol/decode/resources.ts';
@@ -13,7 +13,7 @@ export class SchemaValidator implements FrameValidator {
   readonly #allSchemas: Schemas;
   readonly #decoder = new FrameDecoder();
 
-  /** Only {@link bodyEvidence} uses `allSchemas`. It is called for few frames, and for any API. */
+  /** Only {@link bodyEvidence} and {@link fitsSchema} use `allSchemas`. They are called for few frames, and for any API. */
   constructor(schemas: Schemas, allSchemas = schemas) {
     this.#schemas = schemas;
     this.#allSchemas = allSchemas;
@@ -26,6 +26,16 @@ export class SchemaValidator implements FrameValidator {
     if (namesSubjectPlausibly(decoded)) return 'names-subject';
     if (decoded.error === null) return decoded.length - decoded.trailingBytes === 4 + int32(bytes, start) ? 'decodes' : 'none';
     return decoded.error.code === 'truncated' && hasPlausibleValues(decoded) ? 'plausible-so-far' : 'none';
+  }
+
+  fitsSchema(bytes: Uint8Array, start: number, end: number): boolean | null {
+    const plan = this.#allSchemas.plan(int16(bytes, start + 4), int16(bytes, start + 6), 'request');
+    if (plan === null) return null;
+    const frameEnd = start + 4 + int32(bytes, start);
+    const until = Math.min(end, frameEnd, start + EVIDENCE_BYTES);
+    const decoded = this.#decoder.decode(plan, bytes, start, until);
+    const endsInPlace = until < frameEnd ? decoded.error?.code === 'truncated' : decoded.error === null && decoded.trailingBytes === 0;
+    return endsInPlace && hasPlausibleValues(decoded);
   }
 
   isRequest(bytes: Uint8Array, start: number, end: number): boolean | null {

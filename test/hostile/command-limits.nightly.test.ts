@@ -71,12 +71,12 @@ async function correlationIds(capture: Uint8Array) {
 }
 
 test.serial('dissect() skips a request that takes more than SEEK_BYTES to find', async (t) => {
-  // A search needs 128 bytes of memory for each segment, and these have one byte each.
+  // A search needs 128 bytes of memory for each segment, and these have one byte each. With a new client id, the whole request is needed.
   const found = (memory: number) =>
     correlationIds(
       longCapture((capture) => {
         const link = exchange(capture.link().open(), 1).send(0, noise(100));
-        for (const byte of describe(2, 'a'.repeat(memory / 128))) link.send(0, Uint8Array.of(byte));
+        for (const byte of describe(2, 'a'.repeat(memory / 128), 'new')) link.send(0, Uint8Array.of(byte));
         exchange(link, 3);
       }),
     );
@@ -85,7 +85,7 @@ test.serial('dissect() skips a request that takes more than SEEK_BYTES to find',
 });
 
 test.serial('dissect() skips a request that came more than UNDECIDED_BYTES before the client was known', async (t) => {
-  // Only a request at the start of a segment shows which side is the client.
+  // The first request is followed by other bytes, so it doesn't show which side is the client.
   const found = (bytes: number) =>
     correlationIds(
       longCapture((capture) => {

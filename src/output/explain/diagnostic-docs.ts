@@ -98,6 +98,11 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     routineWhen: null,
     action: "Split the capture: tcpdump -r in.pcap -w out.pcap 'net 10.1.0.0/16'.",
   },
+  'connection-unreadable': {
+    what: 'A connection to a broker began before the capture and has more than 16 KiB of data, but no request was found in it.',
+    routineWhen: 'The capture has only the end of one large request or response.',
+    action: 'Capture for longer, or start the capture before the client connects.',
+  },
   'not-kafka': {
     what: 'A connection is not plain-text Kafka: it is TLS, HTTP or another protocol.',
     routineWhen: 'The capture has no port filter, or a health check probes the listener.',

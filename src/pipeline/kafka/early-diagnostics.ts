@@ -6,7 +6,7 @@ const KEPT = 16;
 /** Buffers the diagnostics of a connection until it is known to be Kafka. Those of other connections are of no interest. */
 export class EarlyDiagnostics implements DiagnosticSink {
   readonly #diagnostics: DiagnosticSink;
-  readonly #kept: Diagnostic[] = [];
+  #kept: Diagnostic[] | null = null;
   #isOpen = false;
 
   constructor(diagnostics: DiagnosticSink) {
@@ -15,12 +15,13 @@ export class EarlyDiagnostics implements DiagnosticSink {
 
   report(diagnostic: Diagnostic): void {
     if (this.#isOpen) this.#diagnostics.report(diagnostic);
+    else if (this.#kept === null) this.#kept = [diagnostic];
     else if (this.#kept.length < KEPT || !this.#count(diagnostic)) this.#kept.push(diagnostic);
   }
 
   /** Merges a diagnostic into the last one of its kind. Returns false if there is none. */
   #count({ code, connection, bytes = 0, count = 1, unreadReason }: Diagnostic): boolean {
-    const last = this.#kept.findLast((each) => each.code === code && each.connection === connection && each.unreadReason === unreadReason);
+    const last = this.#kept?.findLast((each) => each.code === code && each.connection === connection && each.unreadReason === unreadReason);
     if (last === undefined) return false;
     last.count = (last.count ?? 1) + count;
     last.bytes = (last.bytes ?? 0) + bytes;
@@ -31,11 +32,12 @@ export class EarlyDiagnostics implements DiagnosticSink {
   /** The connection is, or may be, Kafka: reports the buffered diagnostics, and later ones immediately. */
   open(): void {
     this.#isOpen = true;
-    for (const diagnostic of this.#kept.splice(0)) this.#diagnostics.report(diagnostic);
+    for (const diagnostic of this.#kept ?? []) this.#diagnostics.report(diagnostic);
+    this.#kept = null;
   }
 
   /** The connection isn't Kafka: discards the buffered diagnostics. */
   drop(): void {
-    this.#kept.length = 0;
+    this.#kept = null;
   }
 }

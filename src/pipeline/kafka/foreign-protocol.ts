@@ -8,6 +8,7 @@ export interface ForeignProtocol {
 }
 
 const FIRST_TLS_TYPE = 20;
+const TLS_HEADER_BYTES = 5;
 const HTTP_STARTS = ['GET ', 'POST', 'HEAD', 'PUT ', 'DELE', 'OPTI', 'PATC', 'CONN', 'TRAC', 'HTTP', 'PRI '];
 /** ZooKeeper's four-letter words (its administrator's guide). */
 const ZOOKEEPER_WORDS = [
@@ -46,17 +47,17 @@ const TLS_VERSIONS = new Map([
 ]);
 
 /**
- * Recognises another protocol by the first bytes of either side; null if they match none. `inMiddle` means that the connection began before
- * the capture. The bytes may then be text inside a Kafka record, such as a log line, so a whole line of the protocol must match.
+ * Recognises another protocol by the first bytes of either side; null if they match none. `inMiddle` means that the bytes are not the first
+ * of their stream. They may then be text inside a Kafka record, such as a log line, so a whole line of the protocol must match.
  */
 export function foreignProtocol(bytes: Uint8Array, start: number, end: number, inMiddle: boolean): ForeignProtocol | null {
   if (end - start < 4) return null;
   // A plausible Kafka size prefix begins with a small byte. Of the other protocols, only ZooKeeper and a run of zeros begin that way.
   const first = bytes[start] as number;
-  if (first === 0 && isZeros(bytes, start, end)) return { name: 'unknown', detail: 'zeros' };
+  if (first === 0 && !inMiddle && isZeros(bytes, start, end)) return { name: 'unknown', detail: 'zeros' };
   if (first === 0 && isZooKeeperRequest(bytes, start, end)) return { name: 'ZooKeeper', detail: "a ZooKeeper client's session" };
   if (first < FIRST_TLS_TYPE) return null;
-  if (isTlsRecord(bytes, start)) return { name: 'TLS', detail: tlsDetail(bytes, start, end) };
+  if (inMiddle ? areTlsRecords(bytes, start, end) : isTlsRecord(bytes, start)) return { name: 'TLS', detail: tlsDetail(bytes, start, end) };
   const named = textProtocol(String.fromCharCode(...bytes.subarray(start, start + 4)));
   return named === null || (inMiddle && !isWholeLine(bytes, start, end)) ? null : named;
 }
@@ -74,6 +75,14 @@ function isTlsRecord(bytes: Uint8Array, start: number): boolean {
   const type = bytes[start] as number;
   const minor = bytes[start + 2] as number;
   return type >= FIRST_TLS_TYPE && type <= 23 && bytes[start + 1] === 3 && minor <= 4 && (bytes[start + 3] as number) <= 0x48;
+}
+
+/** Whether each record of a segment is followed by another. SSL 3.0 is left out, since its header reads as a small little-endian number. */
+function areTlsRecords(bytes: Uint8Array, start: number, end: number): boolean {
+  for (let at = start; at + TLS_HEADER_BYTES <= end; at += TLS_HEADER_BYTES + uint16(bytes, at + 3)) {
+    if (!isTlsRecord(bytes, at) || bytes[at + 2] === 0) return false;
+  }
+  return end - start >= TLS_HEADER_BYTES;
 }
 
 /** A request or status line of HTTP, an SSH identification string (RFC 4253, section 4.2), or a four-letter word by itself. */

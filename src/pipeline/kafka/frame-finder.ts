@@ -1,8 +1,8 @@
 import { int16, int32 } from '../../base/wire/bytes.ts';
 import { isLater } from '../capture/packet.ts';
 import type { PendingRequest, PendingRequests } from './pending.ts';
-import { type BodyReader, isConvincingRequest } from './request-evidence.ts';
-import { FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead, isPlausibleHead } from './request-head.ts';
+import { type BodyReader, EVIDENCE_BYTES, isConvincingRequest } from './request-evidence.ts';
+import { FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead, isPlausibleHead, RESPONSE_HEAD_BYTES } from './request-head.ts';
 import type { SeekBuffer } from './seek-buffer.ts';
 
 /** Whether a frame is the response to a given request. */
@@ -21,6 +21,8 @@ export type ResponseMatch = (typeof ResponseMatch)[keyof typeof ResponseMatch];
 export interface FrameValidator extends BodyReader {
   /** Whether the frame decodes, to its last byte, as the request that its header names; null if the API has no schema. */
   isRequest(bytes: Uint8Array, start: number, end: number): boolean | null;
+  /** Whether a request of any API, or just its beginning, decodes with plausible values; null if its version has no schema. */
+  fitsSchema(bytes: Uint8Array, start: number, end: number): boolean | null;
   /** Whether the frame decodes as the response to `request`, and names only resources that were requested. */
   answers(bytes: Uint8Array, start: number, end: number, request: PendingRequest): ResponseMatch;
 }
@@ -29,10 +31,10 @@ export interface FrameValidator extends BodyReader {
 const Verdict = { no: 0, yes: 1, later: 2 } as const;
 type Verdict = (typeof Verdict)[keyof typeof Verdict];
 
-/** The finder doesn't wait for the end of a larger frame. It accepts one by its header alone, if it begins at the start of a segment. */
+/** The finder doesn't wait for the end of a larger frame. */
 const MAX_AWAITED_BYTES = 64 << 10;
-/** Size prefix and correlation id. */
-const RESPONSE_HEAD_BYTES = 8;
+/** How many apparent frames of that size are remembered. Those that end soonest are kept, since a false size is usually huge. */
+const MAX_LARGE_FRAMES = 16;
 /** The largest expected step between two correlation ids. Clients count up, some with one counter for all their connections. */
 const MAX_ID_STEP = 100;
 
@@ -47,6 +49,8 @@ const MAX_ID_STEP = 100;
  *   also be convincing by itself (`request-evidence.ts`).
  * - A response needs the correlation id of a pending request that was captured before it, a body that decodes and names the requested
  *   resources, and after it either nothing or the next response. A frame inside a value is followed by more of that value.
+ * - A frame that is too large to wait for is accepted by its beginning. It must begin a segment, have the client id of earlier requests, or
+ *   directly follow another such frame.
  *
  * Skipped bytes are reported (`frames-skipped`).
  */
@@ -106,14 +110,27 @@ function firstAtMost(most: number, bytes: Uint8Array, start: number, end: number
   return at;
 }
 
+/** Remembers an apparent frame whose end isn't awaited. Returns whether it begins exactly where an earlier one ends. */
+function followsLargeFrame(buffer: SeekBuffer, offset: number, correlationId: number): boolean {
+  const start = buffer.streamOffsetOf(offset);
+  const earlier = buffer.largeFrames ?? [];
+  // Data that merely repeats has the same id each time.
+  if (earlier.some((frame) => frame.end === start && frame.correlationId !== correlationId)) return true;
+  const open = earlier.filter(({ end }) => end > start);
+  open.push({ end: start + 4 + int32(buffer.bytes, offset), correlationId });
+  buffer.largeFrames = open.sort((a, b) => a.end - b.end).slice(0, MAX_LARGE_FRAMES);
+  return false;
+}
+
 /** Finds requests: a likely header, and a body that decodes exactly; without a schema, a client id that is known or at least is text. */
 export class RequestFinder extends FrameFinder {
   /** Client id of the connection's earlier requests. */
-  clientId: Uint8Array | null = null;
+  readonly #clientId: Uint8Array | null;
   readonly #validator: FrameValidator;
 
-  constructor(validator: FrameValidator, maxBytes: number) {
+  constructor(clientId: Uint8Array | null, validator: FrameValidator, maxBytes: number) {
     super(maxBytes);
+    this.#clientId = clientId;
     this.#validator = validator;
   }
 
@@ -122,7 +139,7 @@ export class RequestFinder extends FrameFinder {
     if (verdict !== Verdict.yes) return verdict;
     const { bytes } = buffer;
     const available = buffer.end - offset;
-    if (this.clientId !== null && this.#hasClientId(bytes, offset, available)) return Verdict.yes;
+    if (this.#clientId !== null && this.#hasClientId(bytes, offset, available)) return Verdict.yes;
     return isConvincingRequest(bytes, offset, available, isFinal, this.#validator) ? Verdict.yes : Verdict.no;
   }
 
@@ -133,14 +150,33 @@ export class RequestFinder extends FrameFinder {
     const size = int32(bytes, offset);
     if (size > this.maxBytes || !isLikelyHead(bytes, offset, available, size)) return Verdict.no;
     const end = offset + 4 + size;
-    // An undecided candidate delays all bytes after it. Away from the start of a segment, only a promising one is worth that wait.
-    if (!atSegment && (!this.#mayHaveClientId(bytes, offset) || (end > buffer.end && size > MAX_AWAITED_BYTES))) return Verdict.no;
-    if (!isFinal && available < FIXED_HEAD_BYTES + int16(bytes, offset + 12)) return Verdict.later;
+    const mayBeNamed = this.#mayHaveClientId(bytes, offset, available);
+    if (!atSegment && !mayBeNamed) return Verdict.no;
     const isNamed = this.#hasClientId(bytes, offset, available);
     if (end <= buffer.end) return this.#wholeVerdict(buffer, offset, end, isNamed, atSegment, isFinal);
-    if (!atSegment) return isNamed && size <= MAX_AWAITED_BYTES && !isFinal ? Verdict.later : Verdict.no;
-    if (!isFinal && size <= MAX_AWAITED_BYTES) return Verdict.later;
-    return isNamed ? Verdict.yes : Verdict.no;
+    if (mayBeNamed && !isFinal && available < FIXED_HEAD_BYTES + int16(bytes, offset + 12)) return Verdict.later;
+    return this.#partialVerdict(buffer, offset, isNamed, atSegment, isFinal);
+  }
+
+  /** While a candidate is awaited, the responses to any requests behind it pass unpaired. So only a promising one is awaited. */
+  #partialVerdict(buffer: SeekBuffer, offset: number, isNamed: boolean, atSegment: boolean, isFinal: boolean): Verdict {
+    const { bytes } = buffer;
+    const isAwaited = !isFinal && int32(bytes, offset) <= MAX_AWAITED_BYTES;
+    if (!isNamed) return atSegment ? this.#unnamedVerdict(buffer, offset, isAwaited) : Verdict.no;
+    if (!atSegment && this.#validator.fitsSchema(bytes, offset, buffer.end) === false) return Verdict.no;
+    if (isAwaited) return Verdict.later;
+    return atSegment || this.#clientId !== null || followsLargeFrame(buffer, offset, int32(bytes, offset + 8)) ? Verdict.yes : Verdict.no;
+  }
+
+  /** For an incomplete frame that begins a segment, and has no client id or another one than earlier requests. */
+  #unnamedVerdict({ bytes, end }: SeekBuffer, offset: number, isAwaited: boolean): Verdict {
+    const evidence = this.#validator.bodyEvidence(bytes, offset, Math.min(end, offset + EVIDENCE_BYTES));
+    if (evidence !== 'names-subject') {
+      const mayFollow = evidence === 'plausible-so-far' && end - offset < EVIDENCE_BYTES && hasTextClientId(bytes, offset, end - offset);
+      return isAwaited && mayFollow ? Verdict.later : Verdict.no;
+    }
+    if (isAwaited) return Verdict.later;
+    return !this.#clientId?.length && this.#validator.fitsSchema(bytes, offset, end) ? Verdict.yes : Verdict.no;
   }
 
   #wholeVerdict(buffer: SeekBuffer, offset: number, end: number, isNamed: boolean, atSegment: boolean, isFinal: boolean): Verdict {
@@ -150,6 +186,8 @@ export class RequestFinder extends FrameFinder {
     if (atSegment && (decodes === true || isNamed)) return Verdict.yes;
     if (!atSegment && !isNamed) return Verdict.no;
     const follows = this.#follows(buffer, end);
+    // The response may arrive before the rest of the next header does.
+    if (follows === Verdict.later && isNamed && this.#clientId !== null && beginsLikeHead(buffer, end)) return Verdict.yes;
     if (follows === Verdict.later && isFinal) return decodes === true ? Verdict.yes : Verdict.no;
     return follows;
   }
@@ -162,19 +200,24 @@ export class RequestFinder extends FrameFinder {
     return isPlausibleHead(buffer.bytes, end, available, int32(buffer.bytes, end)) ? Verdict.yes : Verdict.no;
   }
 
-  /** Whether the header has a client id, with the same length as in the connection's earlier requests if there were any. */
-  #mayHaveClientId(bytes: Uint8Array, offset: number): boolean {
+  /** Whether the header has a client id with the length of that in earlier requests. If there were none, it must be text so far. */
+  #mayHaveClientId(bytes: Uint8Array, offset: number, available: number): boolean {
     const length = int16(bytes, offset + 12);
-    return length > 0 && (this.clientId === null || length === this.clientId.length);
+    return length > 0 && (this.#clientId === null ? hasTextClientId(bytes, offset, available) : length === this.#clientId.length);
   }
 
   #hasClientId(bytes: Uint8Array, offset: number, available: number): boolean {
     const length = int16(bytes, offset + 12);
     if (length <= 0) return false;
-    if (this.clientId === null) return hasTextClientId(bytes, offset, available);
-    if (length !== this.clientId.length || available < FIXED_HEAD_BYTES + length) return false;
-    return this.clientId.every((byte, i) => byte === bytes[offset + FIXED_HEAD_BYTES + i]);
+    if (this.#clientId === null) return hasTextClientId(bytes, offset, available);
+    if (length !== this.#clientId.length || available < FIXED_HEAD_BYTES + length) return false;
+    return this.#clientId.every((byte, i) => byte === bytes[offset + FIXED_HEAD_BYTES + i]);
   }
+}
+
+/** A size below 16 MiB, an API key and a version each begin with a zero byte. Checks those that the buffer has. */
+function beginsLikeHead({ bytes, end }: SeekBuffer, offset: number): boolean {
+  return [0, 4, 6].every((field) => offset + field >= end || bytes[offset + field] === 0);
 }
 
 /** What is known of the requests whose responses are looked for. */
@@ -208,7 +251,7 @@ export class ResponseFinder extends FrameFinder {
     const end = offset + 4 + size;
     if (end > buffer.end) {
       if (!isFinal && size <= MAX_AWAITED_BYTES) return Verdict.later;
-      return atSegment ? Verdict.yes : Verdict.no;
+      return atSegment || followsLargeFrame(buffer, offset, correlationId) ? Verdict.yes : Verdict.no;
     }
     // A loop, because the closure of `map` would cost an allocation for each offset that is tried.
     const fits: ResponseMatch[] = [];

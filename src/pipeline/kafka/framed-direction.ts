@@ -1,5 +1,5 @@
 import { SEEK_BYTES } from '../../limits.ts';
-import { assignPosition, noPosition, type PacketPosition } from '../capture/packet.ts';
+import type { PacketPosition } from '../capture/packet.ts';
 import type { PositionTest } from '../tcp/stream-sink.ts';
 import type { Reason } from './exchange.ts';
 import type { FrameFinder } from './frame-finder.ts';
@@ -7,12 +7,16 @@ import { type FrameConsumer, FrameSplitter } from './frame-splitter.ts';
 import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
 import { BUDGET_STEP_BYTES } from './memory-budget.ts';
 import { SeekBuffer } from './seek-buffer.ts';
-import type { UnframedBytes } from './unclassified-stream.ts';
 
 /** Receives the frames of a {@link FramedDirection}, and notice of the bytes that belong to none. */
 export interface FramedDirectionConsumer extends FrameConsumer {
   /** `length` bytes from stream offset `from` on were skipped in the search for the next frame. */
   skipped(length: number, from: number, position: PacketPosition): void;
+}
+
+/** A consumer that also knows how to recognise its frames. */
+interface SearchingConsumer extends FramedDirectionConsumer {
+  createFinder(): FrameFinder;
 }
 
 /** One direction of a Kafka connection. It is split into frames while their boundaries are known, and otherwise searched for a frame. */
@@ -22,28 +26,22 @@ export class FramedDirection implements BufferOwner {
   #unframed: SeekBuffer | null;
   /** The memory of the current frame, as last reported to the budget. */
   #frameBytes = 0;
-  readonly #consumer: FramedDirectionConsumer;
-  readonly #finder: FrameFinder;
+  readonly #consumer: SearchingConsumer;
   readonly #budget: MemoryBudget;
-  #skippedBytes = 0;
-  #skippedFrom = 0;
-  /** The packet with the first skipped byte, if known. */
-  readonly #skippedAt = noPosition();
-  /** The splitter met an invalid size prefix while it read from `#unframed`, and how many bytes it had buffered as a head by then. */
-  #isDesynced = false;
-  #desyncedHeadBytes = 0;
+  /** The splitter is reading from `#unframed`. An invalid size prefix ends that. */
+  #isSplitting = false;
 
   /** `unframed` has the bytes so far, which {@link search} will search. It is null if the direction's next byte begins a frame. */
-  constructor(consumer: FramedDirectionConsumer, finder: FrameFinder, budget: MemoryBudget, unframed: UnframedBytes | null) {
+  constructor(consumer: SearchingConsumer, budget: MemoryBudget, unframed: SeekBuffer | null) {
     this.splitter = new FrameSplitter(consumer, budget.pool);
     this.#consumer = consumer;
-    this.#finder = finder;
     this.#budget = budget;
-    this.#unframed = unframed?.buffer ?? null;
-    if (unframed === null) return;
-    this.splitter.streamOffset = unframed.streamOffset;
-    this.#skippedBytes = unframed.skippedBytes;
-    this.#skippedFrom = unframed.skippedFrom;
+    this.#unframed = unframed;
+  }
+
+  /** Sets the stream offset of the first byte. */
+  startAt(streamOffset: number): void {
+    (this.#unframed ?? this.splitter).streamOffset = streamOffset;
   }
 
   /** Whether any of the next `length` bytes will be read. */
@@ -58,7 +56,7 @@ export class FramedDirection implements BufferOwner {
 
   /** Stream offset of the next byte. */
   get offset(): number {
-    return this.splitter.streamOffset + (this.#unframed?.length ?? 0);
+    return this.#unframed?.streamEnd ?? this.splitter.streamOffset;
   }
 
   /** The next byte begins a frame. */
@@ -79,7 +77,7 @@ export class FramedDirection implements BufferOwner {
   #seek(unframed: SeekBuffer, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
     if (start < end) unframed.append(bytes, start, end, position);
     this.search();
-    if (this.#unframed !== null && this.#unframed.heldBytes > SEEK_BYTES) this.#makeRoom();
+    if (this.#unframed !== null && this.#unframed.heldBytes > SEEK_BYTES) this.#makeRoom(unframed);
   }
 
   /** Searches the buffered bytes for the next frame. */
@@ -90,12 +88,8 @@ export class FramedDirection implements BufferOwner {
 
   gap(length: number, cause: Reason): void {
     this.#search(true);
-    if (this.#unframed === null) {
-      if (!this.splitter.gap(length, cause)) this.#unframed = new SeekBuffer(this.#budget.pool);
-    } else {
-      this.#skipUnframed();
-      this.splitter.streamOffset += length;
-    }
+    if (this.#unframed !== null) this.#unframed.gap(length);
+    else if (!this.splitter.gap(length, cause)) this.#unframed = new SeekBuffer(this.#budget.pool, this.splitter.streamOffset);
     this.#updateBudget();
   }
 
@@ -104,24 +98,24 @@ export class FramedDirection implements BufferOwner {
     this.#search(true);
     if (this.#unframed === null) this.splitter.cut(cause);
     else {
-      this.#skipUnframed();
-      this.#reportSkipped(this.#skippedAt);
+      this.#unframed.skipAll();
+      this.#reportSkipped(this.#unframed, this.#unframed.skippedAt);
     }
     this.#updateBudget();
   }
 
   /** The splitter met an invalid size prefix. Starts a search, beginning with `bytes[start, end)`, which the splitter had buffered. */
   beginResync(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
-    this.#isDesynced = true;
-    this.#desyncedHeadBytes = end - start;
+    this.#isSplitting = false;
     if (this.#unframed !== null) return;
-    this.#unframed = new SeekBuffer(this.#budget.pool);
+    this.#unframed = new SeekBuffer(this.#budget.pool, this.splitter.streamOffset);
     if (end > start) this.#unframed.append(bytes, start, end, position);
   }
 
   /** Frees the current frame, whose remaining bytes will be skipped, and the bytes that are being searched. */
   evict(): void {
-    this.#skipUnframed();
+    if (this.#isSplitting) return;
+    this.#unframed?.skipAll();
     this.splitter.evict();
   }
 
@@ -130,62 +124,46 @@ export class FramedDirection implements BufferOwner {
     this.#budget.update(this);
   }
 
-  /** Skips all bytes that are being searched. */
-  #skipUnframed(): void {
-    if (this.#unframed === null) return;
-    this.#skip(this.#unframed.length);
-    // Not released: eviction can happen while the splitter still reads this buffer.
-    this.#unframed = new SeekBuffer(this.#budget.pool);
-  }
-
-  /** The search buffer is full. Forces a decision on undecided candidates, and if that frees too little, skips the older half. */
-  #makeRoom(): void {
-    this.#search(true);
-    const { length = 0, heldBytes = 0 } = this.#unframed ?? {};
-    if (heldBytes > SEEK_BYTES) this.#skip(Math.ceil(length / 2));
+  /** The search buffer is full. Skips its older half, after forcing a decision on any undecided candidate there. */
+  #makeRoom(buffer: SeekBuffer): void {
+    if (buffer.scanned - buffer.start < buffer.length / 2) this.#search(true);
+    if (buffer.heldBytes > SEEK_BYTES) buffer.skip(Math.ceil(buffer.length / 2));
     this.#updateBudget();
   }
 
   /** `isFinal`: no more bytes will follow those in the buffer. */
   #search(isFinal: boolean): void {
-    while (this.#unframed !== null) {
-      const found = this.#finder.find(this.#unframed, isFinal);
+    while (this.#unframed !== null && this.#unframed.length > 0) {
+      const found = this.#consumer.createFinder().find(this.#unframed, isFinal);
       if (found < 0) return;
-      this.#skip(found - this.#unframed.start);
+      this.#unframed.skip(found - this.#unframed.start);
       this.#split(this.#unframed);
     }
   }
 
   /** Feeds the search buffer to the splitter, until it is used up or the splitter meets an invalid size prefix. */
   #split(buffer: SeekBuffer): void {
-    this.#isDesynced = false;
-    const { start, end } = buffer;
-    for (let i = 0; i < buffer.marks.length; i++) {
-      const mark = buffer.marks[i] as (typeof buffer.marks)[number];
-      const until = buffer.marks[i + 1]?.offset ?? end;
-      this.#reportSkipped(mark.position);
-      const at = this.splitter.data(buffer.bytes, Math.max(start, mark.offset), until, mark.position);
-      if (!this.#isDesynced) continue;
-      const used = at - this.#desyncedHeadBytes - start;
+    const { splitter } = this;
+    const { bytes, start, end, marks } = buffer;
+    this.#reportSkipped(buffer, buffer.packetAt(start));
+    splitter.streamOffset = buffer.streamOffset;
+    this.#isSplitting = true;
+    for (let i = 0; i < marks.length; i++) {
+      const { offset, position } = marks[i] as (typeof marks)[number];
+      splitter.data(bytes, Math.max(start, offset), marks[i + 1]?.offset ?? end, position);
+      if (this.#isSplitting) continue;
+      const used = splitter.streamOffset - buffer.streamOffset;
       if (used > 0) buffer.drop(used);
-      else this.#skip(1);
+      else buffer.skip(1);
       return;
     }
+    this.#isSplitting = false;
     this.#unframed = null;
+    buffer.release();
   }
 
-  #skip(count: number): void {
-    if (count === 0) return;
-    if (this.#skippedBytes === 0) this.#skippedFrom = this.splitter.streamOffset;
-    const first = this.#unframed?.marks[0];
-    if (first !== undefined && (this.#skippedBytes === 0 || this.#skippedAt.number === 0)) assignPosition(this.#skippedAt, first.position);
-    this.#unframed?.drop(count);
-    this.#skippedBytes += count;
-    this.splitter.streamOffset += count;
-  }
-
-  #reportSkipped(position: PacketPosition): void {
-    if (this.#skippedBytes > 0) this.#consumer.skipped(this.#skippedBytes, this.#skippedFrom, position);
-    this.#skippedBytes = 0;
+  #reportSkipped(buffer: SeekBuffer, position: PacketPosition | null): void {
+    if (buffer.skippedBytes > 0 && position !== null) this.#consumer.skipped(buffer.skippedBytes, buffer.skippedFrom, position);
+    buffer.skippedBytes = 0;
   }
 }

@@ -2,8 +2,8 @@
 // only frame sizes and headers. Bodies are decoded later, in `dissection/exchange-decoder.ts`.
 //
 // - `kafka-stream.ts` handles one connection. The SYN shows which side is the broker. Without a SYN, the side whose bytes parse and pair as
-//   requests is the client, on any port (`unclassified-stream.ts`, `roles.ts`). `foreign-protocol.ts` recognises other protocols, and
-//   `request-evidence.ts` decides whether the first frame is really a request.
+//   requests is the client, on any port (`unclassified-stream.ts`, `request-signs.ts`). `foreign-protocol.ts` recognises other protocols,
+//   and `request-evidence.ts` decides whether the first frame is really a request. `unread-connections.ts` reports those that have none.
 // - `frame-splitter.ts` cuts a direction into frames by their size prefixes. A gap inside a frame of known size costs only that frame.
 // - `frame-finder.ts` finds the next frame when a size prefix is lost, or the connection began before the capture. `framed-direction.ts`
 //   switches between splitting and searching.
@@ -18,20 +18,25 @@
 import { MAX_KEPT_BYTES } from '../../limits.ts';
 import type { StreamSink, StreamSinkFactory, TcpConnection } from '../tcp/stream-sink.ts';
 import type { KafkaOptions } from './conversation.ts';
-import { type KafkaCounts, KafkaStream } from './kafka-stream.ts';
+import { type KafkaCounts, KafkaStream, type StageContext } from './kafka-stream.ts';
 import { MemoryBudget } from './memory-budget.ts';
+import { UnreadConnections } from './unread-connections.ts';
 
 /** Opens a {@link KafkaStream} for each TCP connection. */
 export class KafkaStage implements StreamSinkFactory {
   readonly counts: KafkaCounts = { kafka: 0, tls: 0, requests: 0, responses: 0 };
-  readonly #options: KafkaOptions;
-  readonly #budget = new MemoryBudget(MAX_KEPT_BYTES);
+  readonly #context: StageContext;
 
   constructor(options: KafkaOptions) {
-    this.#options = options;
+    this.#context = { options, counts: this.counts, budget: new MemoryBudget(MAX_KEPT_BYTES), unread: new UnreadConnections(options) };
   }
 
   open(connection: TcpConnection): StreamSink {
-    return new KafkaStream(connection, this.#options, this.counts, this.#budget);
+    return new KafkaStream(connection, this.#context);
+  }
+
+  /** Call this after the last connection was closed. */
+  end(): void {
+    this.#context.unread.end();
   }
 }

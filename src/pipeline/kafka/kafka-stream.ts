@@ -1,7 +1,6 @@
 import { pluralize } from '../../base/text/quantities.ts';
 import type { DiagnosticCode, Side } from '../../diagnostics.ts';
-import { SEEK_BYTES } from '../../limits.ts';
-import { assignPosition, noPosition, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
+import { assignPosition, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
 import {
   type CloseCause,
   type Direction,
@@ -14,17 +13,17 @@ import {
   type TcpConnection,
 } from '../tcp/stream-sink.ts';
 import { Conversation, closeReason, connectionOf, type FrameCounts, type KafkaOptions } from './conversation.ts';
-import { DetectionBudget } from './detection-budget.ts';
+import { Detection } from './detection.ts';
 import { EarlyDiagnostics } from './early-diagnostics.ts';
 import type { KafkaConnection } from './exchange.ts';
 import { type ForeignProtocol, foreignProtocol } from './foreign-protocol.ts';
-import { RequestFinder, ResponseFinder } from './frame-finder.ts';
 import { FramedDirection } from './framed-direction.ts';
 import type { MemoryBudget } from './memory-budget.ts';
 import { type FirstRequestListener, RequestSide } from './request-side.ts';
 import { ResponseSide } from './response-side.ts';
 import { SeekBuffer } from './seek-buffer.ts';
-import { UnclassifiedStream, type UnframedBytes } from './unclassified-stream.ts';
+import { UnclassifiedStream } from './unclassified-stream.ts';
+import { NO_REQUEST_FOUND, type UnreadConnections } from './unread-connections.ts';
 
 /** The numbers of Kafka connections, TLS connections and frames so far. */
 export interface KafkaCounts extends FrameCounts {
@@ -52,7 +51,13 @@ const reports: Record<SegmentAnomaly | GapCause, { code: DiagnosticCode; message
   stray: { code: 'tcp-dropped', message: (bytes) => `a segment of ${pluralize(bytes, 'byte')} with an impossible sequence number` },
 };
 
-const noRequestFound: ForeignProtocol = { name: 'unknown', detail: 'nothing like a Kafka request was seen' };
+/** What all connections of a run share. */
+export interface StageContext {
+  readonly options: KafkaOptions;
+  readonly counts: KafkaCounts;
+  readonly budget: MemoryBudget;
+  readonly unread: UnreadConnections;
+}
 
 /** The state of a possible Kafka connection, once it is known which side is the client. */
 interface Sides {
@@ -83,39 +88,37 @@ function framedOf(sides: Sides, direction: Direction): FramedDirection {
 export class KafkaStream implements StreamSink, FirstRequestListener {
   ignoring = false;
   readonly #tcp: TcpConnection;
-  readonly #options: KafkaOptions;
-  readonly #counts: KafkaCounts;
-  readonly #budget: MemoryBudget;
+  readonly #context: StageContext;
   /** `#undecided` buffers the data until the client is known, and `#sides` is set from then on. Both are null once `ignoring` is set. */
   #sides: Sides | null = null;
   #undecided: UnclassifiedStream | null = null;
-  /** A first request was seen: the connection counts as Kafka. */
-  #isKafka = false;
-  /** Counts the bytes before the first request. */
-  readonly #detection = new DetectionBudget();
-  /** Some of the bytes before the first request may have come from the client. */
-  #hasClientData = false;
-  #lastGapCause: GapCause | null = null;
-  readonly #lastPosition = noPosition();
+  /** Null once the protocol is known: a first request was seen, or `ignoring` is set. */
+  #detection: Detection | null = null;
+  /** The packet with the first request after a PROXY protocol header; null without such a header. */
+  #proxiedAt: PacketPosition | null = null;
   readonly #diagnostics: EarlyDiagnostics;
 
-  constructor(tcp: TcpConnection, options: KafkaOptions, counts: KafkaCounts, budget: MemoryBudget, resumption?: Resumption) {
+  constructor(tcp: TcpConnection, context: StageContext, resumption?: Resumption) {
     this.#tcp = tcp;
-    this.#options = options;
-    this.#counts = counts;
-    this.#budget = budget;
-    this.#diagnostics = new EarlyDiagnostics(options.diagnostics);
-    const client = tcp.opener;
-    if (resumption !== undefined) this.#resume(resumption);
-    else if (client === null) this.#undecided = new UnclassifiedStream(budget, options.validator);
+    this.#context = context;
+    this.#diagnostics = new EarlyDiagnostics(context.options.diagnostics);
+    if (resumption === undefined) this.#begin();
+    else this.#resume(resumption);
+  }
+
+  #begin(): void {
+    const { opener: client, headerBytes } = this.#tcp;
+    this.#detection = new Detection();
+    if (headerBytes !== undefined) this.#proxiedAt = this.#detection.position;
+    if (client === null) this.#undecided = new UnclassifiedStream(this.#context.budget, this.#context.options.validator);
     else {
       this.#sides = this.#makeSides(client, this.#beginning(client), this.#beginning(opposite(client)));
-      framedOf(this.#sides, client).splitter.streamOffset = tcp.headerBytes ?? 0;
+      framedOf(this.#sides, client).startAt(headerBytes ?? 0);
     }
   }
 
   suspend(): Suspension | null {
-    if (!this.#isKafka || this.#sides === null) return null;
+    if (this.#detection !== null || this.#sides === null) return null;
     const { client, conversation, first, second } = this.#sides;
     const resumption: Resumption = {
       client,
@@ -124,36 +127,35 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       isBetweenFrames: [first.isBetweenFrames && !conversation.tokensFollow, second.isBetweenFrames && !conversation.tokensFollow],
     };
     // The closure must not hold on to this stream.
-    const [options, counts, budget] = [this.#options, this.#counts, this.#budget];
+    const context = this.#context;
     return {
       isIdle: conversation.pending.size === 0 && !resumption.isBetweenFrames.includes(false),
-      open: (tcp) => new KafkaStream(tcp, options, counts, budget, resumption),
+      open: (tcp) => new KafkaStream(tcp, context, resumption),
     };
   }
 
   #resume({ client, connection, streamOffset, isBetweenFrames }: Resumption): void {
     const beginning = (direction: Direction) => this.#beginning(direction, isBetweenFrames[direction]);
     this.#sides = this.#makeSides(client, beginning(client), beginning(opposite(client)), connection);
-    [this.#sides.first.splitter.streamOffset, this.#sides.second.splitter.streamOffset] = streamOffset;
-    this.#isKafka = true;
+    this.#sides.first.startAt(streamOffset[0]);
+    this.#sides.second.startAt(streamOffset[1]);
     this.#diagnostics.open();
   }
 
   /** An empty search buffer for a direction, or null if its next byte is known to begin a frame. */
-  #beginning(direction: Direction, beginsFrame = this.#tcp.hasKnownStart(direction)): UnframedBytes | null {
-    return beginsFrame ? null : { buffer: new SeekBuffer(this.#budget.pool), streamOffset: 0, skippedBytes: 0, skippedFrom: 0 };
+  #beginning(direction: Direction, beginsFrame = this.#tcp.hasKnownStart(direction)): SeekBuffer | null {
+    return beginsFrame ? null : new SeekBuffer(this.#context.budget.pool, 0);
   }
 
-  #makeSides(client: Direction, requests: UnframedBytes | null, responses: UnframedBytes | null, connection?: KafkaConnection): Sides {
-    const conversation = new Conversation(this.#tcp, client, this.#options, this.#counts, this.#budget, this.#diagnostics, connection);
-    const { validator, maxFrameBytes } = this.#options;
-    const requestFinder = new RequestFinder(validator, maxFrameBytes);
-    const requestSide = new RequestSide(conversation, requestFinder, this, requests === null);
-    const framedRequests = new FramedDirection(requestSide, requestFinder, this.#budget, requests);
+  #makeSides(client: Direction, requests: SeekBuffer | null, responses: SeekBuffer | null, connection?: KafkaConnection): Sides {
+    const { options, counts, budget } = this.#context;
+    const conversation = new Conversation(this.#tcp, client, options, counts, budget, this.#diagnostics, connection);
+    const requestSide = new RequestSide(conversation, this, requests === null);
+    requestSide.clientId = this.#undecided?.clientIdOf(client) ?? null;
+    const framedRequests = new FramedDirection(requestSide, budget, requests);
     requestSide.framed = framedRequests;
     const responseSide = new ResponseSide(conversation);
-    const responseFinder = new ResponseFinder(conversation, validator, maxFrameBytes);
-    const framedResponses = new FramedDirection(responseSide, responseFinder, this.#budget, responses);
+    const framedResponses = new FramedDirection(responseSide, budget, responses);
     responseSide.framed = framedResponses;
     const [first, second] = client === 0 ? [framedRequests, framedResponses] : [framedResponses, framedRequests];
     return { client, conversation, first, second };
@@ -161,40 +163,46 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
 
   wants(direction: Direction, length: number): boolean {
     if (this.ignoring) return false;
-    return this.#sides === null ? !this.#detection.isExceededBy(direction) : framedOf(this.#sides, direction).wants(length);
+    return this.#sides === null ? this.#isExamined(direction) : framedOf(this.#sides, direction).wants(length);
   }
 
   data(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
-    if (this.ignoring) return;
-    if (this.#isKafka && this.#sides !== null) framedOf(this.#sides, direction).data(bytes, start, end, position);
-    else this.#dataBeforeFirstRequest(direction, bytes, start, end, position);
+    if (this.#detection !== null) this.#detect(this.#detection, direction, bytes, start, end, position);
+    else if (this.#sides !== null) framedOf(this.#sides, direction).data(bytes, start, end, position);
   }
 
   /** Handles data until the first request is seen. */
-  #dataBeforeFirstRequest(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
-    assignPosition(this.#lastPosition, position);
-    if (this.#undecided !== null && this.#detection.isExceededBy(direction)) {
-      this.#undecided.skip(direction, end - start);
-      return;
-    }
-    if (this.#isForeign(direction, bytes, start, end, position)) return;
-    if (this.#sides !== null) framedOf(this.#sides, direction).data(bytes, start, end, position);
+  #detect(detection: Detection, direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
+    if (detection.resembles === null) assignPosition(detection.position, position);
+    if (!this.#isExamined(direction)) this.#undecided?.skip(direction, end - start);
+    else if (this.#isForeign(detection, direction, bytes, start, end, position)) return;
+    else if (this.#sides !== null) framedOf(this.#sides, direction).data(bytes, start, end, position);
     else {
       this.#undecided?.data(direction, bytes, start, end, position);
-      this.#decide(false);
+      this.#assignRoles();
     }
-    if (!this.#isKafka) this.#countBefore(direction, end - start, position);
+    if (this.#detection === null) return;
+    if (this.#sides === null || direction === this.#sides.client) detection.hasClientData = true;
+    if (detection.add(direction, end - start) && !this.#isPromising()) this.#giveUp(detection, null);
   }
 
-  #countBefore(direction: Direction, bytes: number, position: PacketPosition): void {
-    if (this.#sides === null || direction === this.#sides.client) this.#hasClientData = true;
-    if (this.#detection.add(direction, bytes)) this.#notKafka(noRequestFound, position);
+  #isExamined(direction: Direction): boolean {
+    return this.#undecided === null || !this.#detection?.isExceededBy(direction) || this.#isPromising();
+  }
+
+  /** Whether the search for a first request should go on beyond its usual limit. */
+  #isPromising(): boolean {
+    const { unread } = this.#context;
+    if (this.#undecided?.isInRequest && this.#undecided.likelyClient !== null) return true;
+    return unread.isBroker(this.#tcp.endpoint(0)) || unread.isBroker(this.#tcp.endpoint(1));
   }
 
   gap(direction: Direction, length: number, cause: GapCause, position: PacketPosition): void {
     if (this.ignoring) return;
+    this.#undecided?.interrupt(direction);
+    this.#assignRoles();
     this.#report(cause, direction, length, position);
-    this.#lastGapCause = cause;
+    if (this.#detection !== null) this.#detection.lastGapCause = cause;
     const sides = this.#sides;
     if (sides === null) {
       this.#undecided?.gap(direction, length);
@@ -231,37 +239,46 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
 
   close(cause: CloseCause): void {
     if (this.ignoring) return;
-    if (this.#sides === null) this.#decide(true);
-    const mayBeLoneResponse = this.#mayBeLoneResponse();
-    this.#undecided?.forget();
+    const undecided = this.#undecided;
+    if (undecided !== null) {
+      undecided.interrupt(0);
+      undecided.interrupt(1);
+      this.#assignRoles(undecided.client ?? (this.#detection?.resembles ? null : undecided.likelyClient));
+    }
     if (this.#sides !== null) this.#closeSides(this.#sides, cause);
-    if (this.#isKafka) return;
-    if (mayBeLoneResponse) {
-      const message = 'protocol unknown: only one side sent data, perhaps the response to a request before the capture';
-      this.#options.diagnostics.report({
-        code: 'not-kafka',
-        message,
-        ...packetDiagnosticFields(this.#lastPosition),
-        stream: this.#tcp.stream,
-        unreadReason: 'capture-edge',
-      });
-    } else if (this.#hasClientData && this.#lastGapCause === null) this.#notKafka(noRequestFound, this.#lastPosition);
-    else this.#diagnostics.open();
+    if (this.#detection !== null) this.#closeWithoutRequest(this.#detection);
   }
 
-  /** The connection began before the capture, one side sent a little data, and the other only acknowledged it. */
-  #mayBeLoneResponse(): boolean {
-    if (this.#sides !== null || this.#lastGapCause !== null || !this.#tcp.hasPackets(0) || !this.#tcp.hasPackets(1)) return false;
-    const [one, other] = [this.#streamOffset(0), this.#streamOffset(1)];
-    return (one === 0) !== (other === 0) && one + other <= SEEK_BYTES;
+  #closeWithoutRequest(detection: Detection): void {
+    const { hasClientData, lastGapCause, loss, resembles } = detection;
+    const mayBeKafka = resembles === null && (!hasClientData || lastGapCause !== null);
+    if (mayBeKafka) this.#diagnostics.open();
+    // The sides report the bytes that they skip, among the diagnostics that were just passed on.
+    const isReported = mayBeKafka && this.#sides !== null;
+    if (!isReported && detection.bytes > 0) this.#giveUp(detection, loss);
+  }
+
+  /** Reports that no request was found, and ignores the rest of the connection. `loss`: missing bytes may be the reason. */
+  #giveUp({ bytes, position, resembles }: Detection, loss: GapCause | null): void {
+    const { unread } = this.#context;
+    const connection = connectionOf(this.#tcp, this.#sides?.client ?? 0);
+    if (connection.fromStart && this.#sides !== null) unread.reportForeign(connection, resembles ?? NO_REQUEST_FOUND, position, bytes);
+    else unread.add({ connection, position, bytes, onlySender: this.#onlySender(), loss, resembles });
+    this.#ignore();
+  }
+
+  /** The endpoint that sent data, if the other one only acknowledged it. */
+  #onlySender(): string | null {
+    const silent = this.#streamOffset(0) === 0 ? 0 : 1;
+    return this.#streamOffset(silent) === 0 && this.#tcp.hasPackets(silent) ? this.#tcp.endpoint(opposite(silent)) : null;
   }
 
   #closeSides(sides: Sides, cause: CloseCause): void {
     const { client, conversation } = sides;
     const server = opposite(client);
     const isAnswered = this.#streamOffset(server) > 0 || !this.#tcp.hasPackets(server);
-    if (this.#tcp.headerBytes !== undefined && !isAnswered && (cause === 'closed' || cause === 'reset')) {
-      conversation.report('client', this.#lastPosition, {
+    if (this.#proxiedAt !== null && !isAnswered && (cause === 'closed' || cause === 'reset')) {
+      conversation.report('client', this.#proxiedAt, {
         code: 'not-kafka',
         message: "a PROXY protocol header, and no response before the connection ended: Apache Kafka doesn't support it",
       });
@@ -272,15 +289,16 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     if (!end) return;
     const by = end.by === client ? 'client' : 'server';
     const closing = { by, at: end.at, beganWithReset: end.isReset, endedWithReset: cause === 'reset' } as const;
-    this.#options.exchanges.closed?.(conversation.connection, closing);
+    this.#context.options.exchanges.closed?.(conversation.connection, closing);
   }
 
   onFirstRequest(): void {
-    if (this.#isKafka) return;
-    this.#isKafka = true;
-    this.#counts.kafka++;
+    if (this.#detection === null || this.#sides === null) return;
+    this.#detection = null;
+    this.#context.counts.kafka++;
     // The connection was counted as TLS when it was handed over for decryption.
-    if (this.#tcp.tls !== undefined) this.#counts.tls--;
+    if (this.#tcp.tls !== undefined) this.#context.counts.tls--;
+    else this.#context.unread.addBroker(this.#sides.conversation.connection.server);
     this.#diagnostics.open();
   }
 
@@ -288,32 +306,37 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     this.#notKafka(foreignProtocol(bytes, start, end, false) ?? { name: 'unknown', detail: 'the first bytes are not a request' }, position);
   }
 
-  /** Returns whether the bytes belong to another protocol. If so, reports that, or hands the connection over for decryption. */
-  #isForeign(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): boolean {
-    const foreign = foreignProtocol(bytes, start, end, this.#sides === null);
+  /** Returns whether the bytes prove another protocol. If so, reports that, or hands the connection over for decryption. */
+  #isForeign(detection: Detection, direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): boolean {
+    const sides = this.#sides;
+    const isInRequest = this.#undecided?.isInRequest ?? this.#tcp.opener === null;
+    if (isInRequest) return false;
+    const isStart = sides !== null && this.#payloadOffset(direction) === 0;
+    const foreign = foreignProtocol(bytes, start, end, !isStart);
     if (foreign === null) return false;
-    // From the server, only a greeting of SSH or HTTP is conclusive. Other bytes could be part of a broker's response.
-    const isConclusive =
-      this.#sides === null
-        ? foreign.name !== 'unknown'
-        : direction === this.#sides.client || foreign.name === 'SSH' || foreign.name === 'HTTP';
-    if (isConclusive && !(foreign.name === 'TLS' && this.#handOverToTls(direction, bytes, start, end, position)))
-      this.#notKafka(foreign, position);
-    return isConclusive;
+    // From the server, only a greeting of SSH or HTTP counts. Other bytes could be part of a broker's response.
+    if (sides !== null && direction !== sides.client && foreign.name !== 'SSH' && foreign.name !== 'HTTP') return false;
+    if (!isStart && foreign.name !== 'TLS') {
+      detection.resembles ??= foreign;
+      this.#undecided?.discard();
+      return false;
+    }
+    if (foreign.name !== 'TLS' || !this.#handOverToTls(direction, bytes, start, end, position)) this.#notKafka(foreign, position);
+    return true;
   }
 
   /**
    * Hands a TLS connection over for decryption, with a gap for the bytes that came before. Returns false if there is no TLS stage for it.
    */
   #handOverToTls(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): boolean {
-    const { encrypted } = this.#options;
+    const { encrypted } = this.#context.options;
     if (encrypted === undefined || this.#tcp.replaceSink === undefined) return false;
     const sink = encrypted.open(this.#tcp);
     for (const each of [0, 1] as const) {
-      const streamOffset = this.#streamOffset(each) - (each === this.#tcp.opener ? (this.#tcp.headerBytes ?? 0) : 0);
+      const streamOffset = this.#payloadOffset(each);
       if (streamOffset > 0) sink.gap(each, streamOffset, 'gap', position);
     }
-    this.#counts.tls++;
+    this.#context.counts.tls++;
     this.#ignore();
     this.#tcp.replaceSink(sink);
     sink.data(direction, bytes, start, end, position);
@@ -321,39 +344,31 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   }
 
   #notKafka(foreign: ForeignProtocol, position: PacketPosition): void {
-    if (foreign.name === 'TLS') this.#counts.tls++;
-    const connection = connectionOf(this.#tcp, this.#sides?.client ?? 0);
-    this.#options.diagnostics.report({
-      code: 'not-kafka',
-      message: foreign.name === 'unknown' ? `not Kafka: ${foreign.detail}` : `${foreign.detail}, not Kafka in plain text: can't be decoded`,
-      ...packetDiagnosticFields(position),
-      stream: this.#tcp.stream,
-      connection: `${connection.client} → ${connection.server}`,
-      unreadReason: foreign.name === 'TLS' ? 'not-decrypted' : 'other-protocol',
-    });
-    this.#options.traffic?.notKafka(connection, foreign.name, foreign.detail, position);
+    if (foreign.name === 'TLS') this.#context.counts.tls++;
+    this.#context.unread.reportForeign(connectionOf(this.#tcp, this.#sides?.client ?? 0), foreign, position);
     this.#ignore();
   }
 
   #ignore(): void {
     this.ignoring = true;
     this.#diagnostics.drop();
-    this.#undecided?.forget();
+    this.#detection = null;
+    this.#undecided?.discard();
     this.#undecided = null;
     this.#sides = null;
   }
 
-  /** Checks whether the buffered bytes show which side is the broker. If so, searches all of them for frames. */
-  #decide(isFinal: boolean): void {
+  /** Once the buffered bytes show which side is the client, searches all of them for frames. */
+  #assignRoles(client = this.#undecided?.client ?? null): void {
     const undecided = this.#undecided;
-    const client = undecided?.client(isFinal) ?? null;
     if (undecided === null || client === null) return;
     const server = opposite(client);
-    const sides = this.#makeSides(client, undecided.take(client), undecided.take(server));
+    undecided.handOver();
+    const sides = this.#makeSides(client, undecided.buffers[client], undecided.buffers[server]);
     this.#sides = sides;
     this.#undecided = null;
-    sides.conversation.lastGapCause = this.#lastGapCause;
-    if (this.#lastGapCause !== null) sides.conversation.bytesMissing();
+    sides.conversation.lastGapCause = this.#detection?.lastGapCause ?? null;
+    if (sides.conversation.lastGapCause !== null) sides.conversation.bytesMissing();
     framedOf(sides, client).search();
     framedOf(sides, server).search();
   }
@@ -361,7 +376,12 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   /** The number of bytes of a direction so far, missing ones included. */
   #streamOffset(direction: Direction): number {
     const sides = this.#sides;
-    return sides === null ? (this.#undecided?.streamOffset(direction) ?? 0) : framedOf(sides, direction).splitter.streamOffset;
+    return sides === null ? (this.#undecided?.buffers[direction].streamEnd ?? 0) : framedOf(sides, direction).offset;
+  }
+
+  /** The same without a PROXY protocol header. */
+  #payloadOffset(direction: Direction): number {
+    return this.#streamOffset(direction) - (direction === this.#tcp.opener ? (this.#tcp.headerBytes ?? 0) : 0);
   }
 
   #report(what: SegmentAnomaly | GapCause, direction: Direction, bytes: number, position: PacketPosition): void {

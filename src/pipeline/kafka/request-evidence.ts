@@ -54,3 +54,30 @@ export function isConvincingRequest(bytes: Uint8Array, start: number, available:
       return false;
   }
 }
+
+/** How many bytes after the client id {@link mayBeResponse} reads. */
+export const RESPONSE_TEST_BYTES = 8;
+/** Counts of topics and partitions, and partition indexes, are assumed to be below this. The usual timeout of a Produce is not. */
+const MAX_COUNT = 10_000;
+
+/**
+ * Whether an apparent request may really be a response, whose correlation id reads as an API key and a version: 7 as Produce v7, and
+ * 65,540 as Fetch v4.
+ *
+ * - Most responses begin with a throttle time of 0, which reads as correlation id 0. In flexible versions, an array length then reads as
+ *   the length of a client id.
+ * - Older responses, such as Produce before version 9, begin with a topic count, and a topic that reads as the client id. A partition
+ *   count and a partition index follow.
+ */
+export function mayBeResponse(bytes: Uint8Array, start: number, available: number): boolean {
+  const topics = int32(bytes, start + 8);
+  if (topics === 0) return true;
+  const body = FIXED_HEAD_BYTES + int16(bytes, start + 12);
+  if (!isCount(topics) || body <= FIXED_HEAD_BYTES || available < body + RESPONSE_TEST_BYTES) return false;
+  const partitions = int32(bytes, start + body);
+  return partitions > 0 && isCount(partitions) && isCount(int32(bytes, start + body + 4));
+}
+
+function isCount(value: number): boolean {
+  return value >= 0 && value < MAX_COUNT;
+}

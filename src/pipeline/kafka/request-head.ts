@@ -8,6 +8,8 @@ import { beginsLikeToken } from '../../protocol/schema/sasl-tokens.ts';
 export const FIXED_HEAD_BYTES = 14;
 /** Size prefix, API key, version and correlation id: all of a version 0 header, and enough for pairing. */
 export const PAIRING_HEAD_BYTES = 12;
+/** Size prefix and correlation id of a response. */
+export const RESPONSE_HEAD_BYTES = 8;
 const TRANSACTIONAL_ID_SINCE = 3;
 /** Room for the longest client id and transactional id, and as much for tagged fields, of which Kafka defines none in headers. */
 const MAX_HEAD_BYTES = 128 << 10;
@@ -109,6 +111,19 @@ export function isLikelyHead(bytes: Uint8Array, start: number, available: number
 /** A stricter {@link isLikelyHead} for use without other evidence: the available part of the client id must be text. */
 export function isPlausibleHead(bytes: Uint8Array, start: number, available: number, size: number): boolean {
   return isLikelyHead(bytes, start, available, size) && hasTextClientId(bytes, start, available);
+}
+
+/**
+ * The first offset in `[start, until)` at which a request may begin whose client id has 1 to 255 bytes; else `until`. The API key, the
+ * version and that length each begin with a zero byte. {@link FIXED_HEAD_BYTES} must be available at each offset.
+ */
+export function nextNamedHead(bytes: Uint8Array, start: number, until: number): number {
+  for (let at = start; at < until; at++) {
+    // One of these two bytes would begin the API key or the version for this offset, and for each of the next three.
+    if (bytes[at + 6] !== 0 && bytes[at + 7] !== 0) at += 3;
+    else if (bytes[at + 13] !== 0 && bytes[at + 12] === 0 && bytes[at + 4] === 0 && bytes[at + 6] === 0) return at;
+  }
+  return until;
 }
 
 /** Whether a frame begins like a SASL token, although no SaslHandshake v0 was seen before it. */

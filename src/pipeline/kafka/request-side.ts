@@ -5,7 +5,7 @@ import { copyPosition, isSamePacket, type PacketPosition } from '../capture/pack
 import type { Conversation } from './conversation.ts';
 import { ConversationSide } from './conversation-side.ts';
 import { isClosed, type Reason } from './exchange.ts';
-import type { RequestFinder } from './frame-finder.ts';
+import { RequestFinder } from './frame-finder.ts';
 import { type FrameFacts, FrameUse } from './frame-splitter.ts';
 import { MAX_REMEMBERED_ID_BYTES, notWaiting, type PendingRequest } from './pending.ts';
 import type { ScanSpec } from './record-scan.ts';
@@ -31,7 +31,8 @@ export interface FirstRequestListener {
 
 /** Receives the frames that a client sends: its requests, and SASL tokens without a Kafka header. */
 export class RequestSide extends ConversationSide {
-  readonly #finder: RequestFinder;
+  /** The client id of the latest request. It helps to find the next one after a gap. */
+  clientId: Uint8Array | null = null;
   readonly #listener: FirstRequestListener;
   /** The capture holds the connection's beginning, so if the first bytes are not a request, the connection isn't Kafka. */
   readonly #fromStart: boolean;
@@ -43,11 +44,15 @@ export class RequestSide extends ConversationSide {
   /** The current frame is a SASL token. */
   #inToken = false;
 
-  constructor(conversation: Conversation, finder: RequestFinder, listener: FirstRequestListener, fromStart: boolean) {
+  constructor(conversation: Conversation, listener: FirstRequestListener, fromStart: boolean) {
     super(conversation, 'client');
-    this.#finder = finder;
     this.#listener = listener;
     this.#fromStart = fromStart;
+  }
+
+  createFinder(): RequestFinder {
+    const { validator, maxFrameBytes } = this.conversation.options;
+    return new RequestFinder(this.clientId, validator, maxFrameBytes);
   }
 
   headBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
@@ -173,10 +178,10 @@ export class RequestSide extends ConversationSide {
   #readClientId(bytes: Uint8Array, start: number, available: number, length: number): Uint8Array | null {
     if (length < 0 || available < FIXED_HEAD_BYTES + length) return null;
     const at = start + FIXED_HEAD_BYTES;
-    const last = this.#finder.clientId;
+    const last = this.clientId;
     if (last?.length === length && isAt(bytes, at, last)) return last;
     const clientId = new Uint8Array(bytes.subarray(at, at + length));
-    if (length <= MAX_REMEMBERED_ID_BYTES) this.#finder.clientId = clientId;
+    if (length <= MAX_REMEMBERED_ID_BYTES) this.clientId = clientId;
     return clientId;
   }
 

@@ -6,13 +6,12 @@ import { copyPosition, nanosBetween, type PacketPosition } from '../capture/pack
 import type { Conversation } from './conversation.ts';
 import { ConversationSide } from './conversation-side.ts';
 import type { Frame, Reason } from './exchange.ts';
-import { ResponseMatch } from './frame-finder.ts';
+import { ResponseFinder, ResponseMatch } from './frame-finder.ts';
 import { type FrameFacts, FrameUse } from './frame-splitter.ts';
 import { NO_REQUESTS, type PendingRequest } from './pending.ts';
 import type { ScanSpec } from './record-scan.ts';
+import { RESPONSE_HEAD_BYTES } from './request-head.ts';
 
-/** Size prefix and correlation id. */
-const HEAD_BYTES = 8;
 /** Larger ApiVersions responses aren't checked for a version fallback. Real ones have about a kilobyte. */
 const MAX_API_VERSIONS_BYTES = 64 << 10;
 /** Limits how many requests with the same correlation id a response is compared with, since each comparison decodes it. */
@@ -31,6 +30,11 @@ export class ResponseSide extends ConversationSide {
     super(conversation, 'server');
   }
 
+  createFinder(): ResponseFinder {
+    const { validator, maxFrameBytes } = this.conversation.options;
+    return new ResponseFinder(this.conversation, validator, maxFrameBytes);
+  }
+
   headBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
     const { conversation } = this;
     const { pending } = conversation;
@@ -39,8 +43,8 @@ export class ResponseSide extends ConversationSide {
     const { next } = pending;
     if (next?.isToken === true && !conversation.mayBeLost(next)) return size > this.maxPlausibleBytes ? -1 : 4;
     // A response may exceed the broker's size limit for requests. Accept a huge frame if it has the id of a pending request.
-    const isHuge = size > this.maxPlausibleBytes && available >= HEAD_BYTES && !pending.hasId(int32(bytes, start + 4));
-    return isHuge ? -1 : HEAD_BYTES;
+    const isHuge = size > this.maxPlausibleBytes && available >= RESPONSE_HEAD_BYTES && !pending.hasId(int32(bytes, start + 4));
+    return isHuge ? -1 : RESPONSE_HEAD_BYTES;
   }
 
   onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
@@ -217,6 +221,6 @@ export class ResponseSide extends ConversationSide {
 /** The throttle time at the start of a response's body; 0 if the body doesn't start with one, or those bytes haven't arrived yet. */
 function throttleMillis(bytes: Uint8Array, start: number, available: number, { apiKey, apiVersion }: PendingRequest): number {
   if (!beginsWithThrottleTime(apiKey, apiVersion)) return 0;
-  const at = HEAD_BYTES + (isFlexible(apiKey, apiVersion) ? 1 : 0);
+  const at = RESPONSE_HEAD_BYTES + (isFlexible(apiKey, apiVersion) ? 1 : 0);
   return available < at + 4 ? 0 : Math.max(0, int32(bytes, start + at));
 }

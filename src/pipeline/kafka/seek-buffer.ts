@@ -8,14 +8,21 @@ interface Mark {
   readonly position: PacketPosition;
 }
 
-const FIRST_BYTES = 256;
+interface LargeFrame {
+  /** The stream offset after its last byte. */
+  readonly end: number;
+  readonly correlationId: number;
+}
+
+/** The smallest size that the pool reuses. */
+const FIRST_BYTES = 512;
 /** The memory that a mark takes, measured on Node 20. It keeps many small segments within the limits. */
 const MARK_BYTES = 128;
 const NOTHING = new Uint8Array(0);
 
 /**
- * Buffers the bytes of a direction whose frame boundaries aren't known, as `bytes[start, end)`, and marks where each segment began. All
- * offsets are indexes into `bytes`, and {@link append} may shift them.
+ * Buffers the bytes of a direction whose frame boundaries aren't known, as `bytes[start, end)`, and marks where each segment began. It
+ * also counts the skipped bytes. Offsets other than stream offsets are indexes into `bytes`, and {@link append} may shift them.
  */
 export class SeekBuffer {
   bytes: Uint8Array = NOTHING;
@@ -26,12 +33,32 @@ export class SeekBuffer {
   /** How far the search has got: no frame begins at the marks before index `marksTried`, or at the offsets before `scanned`. */
   marksTried = 0;
   scanned = 0;
-  /** The marks before this index have no request header. `roles.ts` runs after each segment, and need not check them again. */
-  marksRuledOut = 0;
+  /** The apparent frames that were too large to wait for: see `frame-finder.ts`. */
+  largeFrames: LargeFrame[] | null = null;
+  /** The stream offset of `start`. */
+  streamOffset: number;
+  /** The bytes that were skipped and not yet reported, with the stream offset and the packet of the first. */
+  skippedBytes = 0;
+  skippedFrom = 0;
+  skippedAt: PacketPosition | null = null;
   readonly #pool: BufferPool;
 
-  constructor(pool: BufferPool) {
+  constructor(pool: BufferPool, streamOffset: number) {
     this.#pool = pool;
+    this.streamOffset = streamOffset;
+  }
+
+  /** The number of bytes of the direction so far, missing ones included. */
+  get streamEnd(): number {
+    return this.streamOffset + this.length;
+  }
+
+  streamOffsetOf(offset: number): number {
+    return this.streamOffset + offset - this.start;
+  }
+
+  offsetOf(streamOffset: number): number {
+    return this.start + streamOffset - this.streamOffset;
   }
 
   get length(): number {
@@ -76,15 +103,48 @@ export class SeekBuffer {
     for (const mark of this.marks) mark.offset -= start;
   }
 
-  /** Returns the memory to the pool. The buffer must not be read afterwards. */
+  /** Drops the first `count` bytes as part of no frame. */
+  skip(count: number): void {
+    if (count === 0) return;
+    if (this.skippedBytes === 0) {
+      this.skippedFrom = this.streamOffset;
+      this.skippedAt = this.packetAt(this.start);
+    }
+    this.skippedBytes += count;
+    this.drop(count);
+  }
+
+  skipAll(): void {
+    this.skip(this.length);
+    this.release();
+  }
+
+  /** The next `length` bytes are missing, so the buffered ones are skipped. */
+  gap(length: number): void {
+    this.skipAll();
+    this.streamOffset += length;
+  }
+
+  /** Drops all bytes, and returns their memory to the pool. */
   release(): void {
     this.#pool.give(this.bytes);
+    this.streamOffset += this.length;
     this.bytes = NOTHING;
+    this.start = 0;
+    this.end = 0;
+    this.marks.length = 0;
+    this.marksTried = 0;
+    this.scanned = 0;
+  }
+
+  /** The first start of a segment from `offset` on; the end of the buffer if there is none. */
+  nextMark(offset: number): number {
+    return this.marks[this.#firstMarkFrom(offset)]?.offset ?? this.end;
   }
 
   /** Whether a segment begins at `offset`. True at the end of the buffer, where the next segment will begin. */
   isMark(offset: number): boolean {
-    return offset === this.end || this.marks[this.#firstMarkFrom(offset)]?.offset === offset;
+    return this.nextMark(offset) === offset;
   }
 
   /** The packet that had the byte at `offset`. */
@@ -103,12 +163,6 @@ export class SeekBuffer {
     return low;
   }
 
-  /** Resets the search position, so that another finder starts from the beginning. */
-  searchAgain(): void {
-    this.marksTried = this.#isFrontCut() ? 1 : 0;
-    this.scanned = this.start;
-  }
-
   #isFrontCut(): boolean {
     return (this.marks[0]?.offset ?? this.start) < this.start;
   }
@@ -118,10 +172,10 @@ export class SeekBuffer {
    */
   drop(count: number): void {
     this.start += count;
+    this.streamOffset += count;
     let over = 0;
     while (over < this.marks.length && (this.marks[over + 1]?.offset ?? this.end) <= this.start) over++;
     this.marks.splice(0, over);
-    this.marksRuledOut = Math.max(0, this.marksRuledOut - over);
     this.marksTried = Math.max(this.#isFrontCut() ? 1 : 0, this.marksTried - over);
     this.scanned = Math.max(this.scanned, this.start);
   }

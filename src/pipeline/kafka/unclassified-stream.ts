@@ -1,129 +1,114 @@
+import { int32 } from '../../base/wire/bytes.ts';
 import { UNDECIDED_BYTES } from '../../limits.ts';
 import type { PacketPosition } from '../capture/packet.ts';
-import type { Direction, PositionTest } from '../tcp/stream-sink.ts';
+import { type Direction, opposite, type PositionTest } from '../tcp/stream-sink.ts';
 import type { FrameValidator } from './frame-finder.ts';
 import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
-import { clientByContent } from './roles.ts';
+import { RequestSigns } from './request-signs.ts';
 import { SeekBuffer } from './seek-buffer.ts';
 
-/** Bytes of one direction whose frame boundaries aren't known. */
-export interface UnframedBytes {
-  readonly buffer: SeekBuffer;
-  /** The stream offset of the first byte in the buffer. */
-  readonly streamOffset: number;
-  /** How many bytes before the buffer were skipped, and the stream offset of the first of them. */
-  readonly skippedBytes: number;
-  readonly skippedFrom: number;
-}
+/** Kept while a chain of requests is followed. Half of it holds a conclusive chain and one more packet. */
+const CHAIN_BUFFER_BYTES = 4 * UNDECIDED_BYTES;
 
 /** Buffers a connection that began before the capture, until it is known whether it is Kafka and which side is the broker. */
-export class UnclassifiedStream {
-  readonly #sides: readonly [UndecidedSide, UndecidedSide];
-
-  readonly #validator: FrameValidator;
+export class UnclassifiedStream implements BufferOwner {
+  /** By direction. */
+  readonly buffers: readonly [SeekBuffer, SeekBuffer];
+  readonly #signs: readonly [RequestSigns, RequestSigns];
+  readonly #budget: MemoryBudget;
+  #isHandedOver = false;
 
   constructor(budget: MemoryBudget, validator: FrameValidator) {
-    this.#validator = validator;
-    this.#sides = [new UndecidedSide(budget), new UndecidedSide(budget)];
+    this.#budget = budget;
+    this.buffers = [new SeekBuffer(budget.pool, 0), new SeekBuffer(budget.pool, 0)];
+    this.#signs = [new RequestSigns(this.buffers[0], validator), new RequestSigns(this.buffers[1], validator)];
+  }
+
+  /** The direction that is proven to hold the requests; null if neither is. */
+  get client(): Direction | null {
+    if (this.#signs[0].isProven) return 0;
+    return this.#signs[1].isProven ? 1 : null;
+  }
+
+  /** The only direction that is likely to hold requests; null if both are, or neither. */
+  get likelyClient(): Direction | null {
+    if (this.#signs[0].isLikely === this.#signs[1].isLikely) return null;
+    return this.#signs[0].isLikely ? 0 : 1;
+  }
+
+  /** One side is sending an apparent request. */
+  get isInRequest(): boolean {
+    return this.#signs[0].isInRequest || this.#signs[1].isInRequest;
+  }
+
+  clientIdOf(direction: Direction): Uint8Array | null {
+    return this.#signs[direction].clientId;
   }
 
   data(direction: Direction, bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
-    this.#sides[direction].append(bytes, start, end, position);
+    this.buffers[direction].append(bytes, start, end, position);
+    this.#signs[direction].examine(false);
+    if (this.client === null) this.#signs[opposite(direction)].examineReply(bytes, start, end);
+    if (this.client !== null) return;
+    this.#trim(direction);
+    this.#budget.update(this);
+  }
+
+  #trim(direction: Direction): void {
+    const buffer = this.buffers[direction];
+    if (this.#holdsOnlyEarlierResponse(buffer)) buffer.skipAll();
+    if (buffer.heldBytes <= (this.isInRequest ? CHAIN_BUFFER_BYTES : UNDECIDED_BYTES)) return;
+    for (const signs of this.#signs) signs.acceptShortChain();
+    if (this.client === null) buffer.skip(Math.ceil(buffer.length / 2));
+  }
+
+  /** Many connections begin with the response to a request from before the capture. It is of no use, so it need not take memory. */
+  #holdsOnlyEarlierResponse({ bytes, start, length, streamOffset }: SeekBuffer): boolean {
+    const isOneFrame = streamOffset === 0 && length > 4 && int32(bytes, start) === length - 4;
+    return isOneFrame && !this.#signs[0].awaitsResponse && !this.#signs[1].awaitsResponse;
+  }
+
+  /** The next bytes of a direction are missing, or it ends. This may prove the {@link client}, so call it before {@link gap}. */
+  interrupt(direction: Direction): void {
+    if (this.client === null) this.#signs[direction].examine(true);
+    for (const signs of this.#signs) if (this.client === null) signs.acceptShortChain();
   }
 
   gap(direction: Direction, length: number): void {
-    const side = this.#sides[direction];
-    side.evict();
-    side.streamOffset += length;
+    this.buffers[direction].gap(length);
+    this.#signs[direction].skipToBuffer();
+    this.#budget.update(this);
   }
 
   /** Skips the next bytes of a direction without examining them. */
   skip(direction: Direction, length: number): void {
-    this.#sides[direction].skip(length);
-  }
-
-  /** The number of bytes of a direction so far, missing ones included. */
-  streamOffset(direction: Direction): number {
-    const { streamOffset, buffer } = this.#sides[direction];
-    return streamOffset + buffer.length;
-  }
-
-  /** The direction that holds the requests; null while that can't be determined. `isFinal`: no more bytes will arrive. */
-  client(isFinal: boolean): Direction | null {
-    return clientByContent(this.#sides[0].buffer, this.#sides[1].buffer, this.#validator, isFinal);
+    this.gap(direction, length);
+    this.buffers[direction].skippedBytes += length;
   }
 
   /** Whether any buffered bytes came from a packet that `matches`. */
   hasOpen(matches: PositionTest): boolean {
-    return this.#sides.some(({ buffer }) => buffer.hasOpen(matches));
-  }
-
-  /** Frees both buffers. */
-  forget(): void {
-    for (const side of this.#sides) side.take().buffer.release();
-  }
-
-  /** Hands the buffered bytes of a direction over to the caller. */
-  take(direction: Direction): UnframedBytes {
-    return this.#sides[direction].take();
-  }
-}
-
-class UndecidedSide implements BufferOwner {
-  buffer: SeekBuffer;
-  streamOffset = 0;
-  #skippedBytes = 0;
-  #skippedFrom = 0;
-  readonly #budget: MemoryBudget;
-
-  constructor(budget: MemoryBudget) {
-    this.#budget = budget;
-    this.buffer = new SeekBuffer(budget.pool);
+    return this.buffers.some((buffer) => buffer.hasOpen(matches));
   }
 
   get keptBytes(): number {
-    return this.buffer.keptBytes;
-  }
-
-  append(bytes: Uint8Array, start: number, end: number, position: PacketPosition): void {
-    this.buffer.append(bytes, start, end, position);
-    if (this.buffer.heldBytes > UNDECIDED_BYTES) this.#skip(Math.ceil(this.buffer.length / 2));
-    this.#budget.update(this);
+    return this.#isHandedOver ? 0 : this.buffers[0].keptBytes + this.buffers[1].keptBytes;
   }
 
   evict(): void {
-    if (this.buffer.length === 0) return;
-    this.#skip(this.buffer.length);
-    this.buffer.release();
-    this.buffer = new SeekBuffer(this.#budget.pool);
+    for (const buffer of this.buffers) buffer.skipAll();
+    for (const signs of this.#signs) signs.skipToBuffer();
   }
 
-  skip(length: number): void {
+  /** Frees both buffers. */
+  discard(): void {
     this.evict();
-    this.#countSkipped(length);
-  }
-
-  #skip(count: number): void {
-    if (count === 0) return;
-    this.buffer.drop(count);
-    this.#countSkipped(count);
-  }
-
-  #countSkipped(count: number): void {
-    if (this.#skippedBytes === 0) this.#skippedFrom = this.streamOffset;
-    this.#skippedBytes += count;
-    this.streamOffset += count;
-  }
-
-  take(): UnframedBytes {
-    const taken = {
-      buffer: this.buffer,
-      streamOffset: this.streamOffset,
-      skippedBytes: this.#skippedBytes,
-      skippedFrom: this.#skippedFrom,
-    };
-    this.buffer = new SeekBuffer(this.#budget.pool);
     this.#budget.update(this);
-    return taken;
+  }
+
+  /** From now on, the {@link buffers} belong to the caller. */
+  handOver(): void {
+    this.#isHandedOver = true;
+    this.#budget.update(this);
   }
 }

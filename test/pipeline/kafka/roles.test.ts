@@ -1,26 +1,21 @@
 import test from 'ava';
 import { SchemaValidator } from '../../../src/dissection/frame-validator.ts';
-import { BufferPool } from '../../../src/pipeline/kafka/buffer-pool.ts';
-import { clientByContent } from '../../../src/pipeline/kafka/roles.ts';
-import { SeekBuffer } from '../../../src/pipeline/kafka/seek-buffer.ts';
+import { MemoryBudget } from '../../../src/pipeline/kafka/memory-budget.ts';
+import { UnclassifiedStream } from '../../../src/pipeline/kafka/unclassified-stream.ts';
+import { type Direction, opposite } from '../../../src/pipeline/tcp/stream-sink.ts';
+import { messages } from '../../../src/protocol/schema/messages/messages.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
-import { describe, described, request, response } from '../../helpers/kafka-script.ts';
-import { concat } from '../../helpers/packets.ts';
+import { describe, described, request, response, string } from '../../helpers/kafka-script.ts';
+import { bigEndian, concat } from '../../helpers/packets.ts';
 
 const METADATA = 3;
 const position = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
-
-/** What a direction brought, a segment each. */
-function bufferOf(segments: readonly Uint8Array[]): SeekBuffer {
-  const buffer = new SeekBuffer(new BufferPool());
-  for (const bytes of segments) buffer.append(bytes, 0, bytes.length, position);
-  return buffer;
-}
 
 const rubbish = new Uint8Array(40).fill(0xee);
 /** A request that nothing but its answer tells: of an API that has no schema here, with a client id that is no text. */
 const bare = request(METADATA, 1, 7, [0, 0, 0, 0], '\u0001');
 const anonymous = request(METADATA, 1, 7, [0, 0, 0, 0], null);
+const twoRequests = concat(describe(7, 'a'), describe(8, 'a'));
 
 interface Scene {
   readonly title: string;
@@ -66,7 +61,7 @@ const scenes: readonly Scene[] = [
   { title: 'an answer with a size below that of its id', one: [anonymous], other: [Uint8Array.of(0, 0, 0, 3, 0, 0, 0, 7)], isClient: null },
   { title: 'a client id that is no text', one: [bare], other: [], isClient: null },
   { title: 'a request without a client id that decodes', one: [describe(7, 'a', null)], other: [], isClient: true },
-  { title: 'requests on both sides that tell as much', one: [request(METADATA, 1, 7)], other: [request(METADATA, 1, 9)], isClient: null },
+  { title: 'requests on both sides that tell as much', one: [anonymous], other: [anonymous], isFinal: true, isClient: null },
   { title: 'requests on both sides of which one decodes', one: [describe(7, 'a')], other: [request(METADATA, 1, 9)], isClient: true },
   {
     title: 'a request that decodes inside of a segment, and nothing more to come',
@@ -75,7 +70,28 @@ const scenes: readonly Scene[] = [
     isFinal: true,
     isClient: true,
   },
-  { title: 'a request inside of a segment', one: [concat(rubbish, describe(7, 'a'))], other: [described(7, 'a')], isClient: null },
+  { title: 'a request inside of a segment', one: [concat(rubbish, describe(7, 'a'))], other: [described(6, 'a')], isClient: null },
+  {
+    title: 'a request inside of a segment, and its answer',
+    one: [concat(rubbish, describe(7, 'a'))],
+    other: [described(7, 'a')],
+    isClient: true,
+  },
+  { title: 'a request followed by other bytes', one: [concat(describe(7, 'a'), rubbish)], other: [], isFinal: true, isClient: null },
+  { title: 'two requests inside of a segment', one: [concat(rubbish, twoRequests)], other: [], isClient: null },
+  {
+    title: 'two requests and an answer, all inside of segments',
+    one: [concat(rubbish, twoRequests)],
+    other: [concat(rubbish, described(7, 'a'))],
+    isClient: true,
+  },
+  {
+    title: 'requests among other bytes, as in a capture file',
+    one: [concat(rubbish, twoRequests, rubbish), twoRequests.subarray(0, -1)],
+    other: [],
+    isFinal: true,
+    isClient: null,
+  },
   {
     title: 'requests that decode inside of segments of both sides',
     one: [concat(rubbish, describe(7, 'a'))],
@@ -85,10 +101,35 @@ const scenes: readonly Scene[] = [
   },
 ];
 
-const validator = new SchemaValidator(new Schemas());
-for (const { title, one, other, isFinal = false, isClient } of scenes) {
+const schemas = new Schemas();
+schemas.add(messages);
+const validator = new SchemaValidator(new Schemas(), schemas);
+
+/** Sends the segments of `one` in the direction `first`, and then those of `other`, until the client is known. */
+function clientOf({ one, other, isFinal }: Omit<Scene, 'title' | 'isClient'>, first: Direction): Direction | null {
+  const stream = new UnclassifiedStream(new MemoryBudget(Number.POSITIVE_INFINITY), validator);
+  for (const [i, bytes] of [...one, ...other].entries()) {
+    if (stream.client === null) stream.data(i < one.length ? first : opposite(first), bytes, 0, bytes.length, position);
+  }
+  if (!isFinal) return stream.client;
+  stream.interrupt(0);
+  stream.interrupt(1);
+  return stream.client ?? stream.likelyClient;
+}
+
+for (const { title, isClient, ...scene } of scenes) {
   test(`${title}: ${isClient === null ? 'nothing tells who the client is' : 'that side is the client'}`, (t) => {
-    t.is(clientByContent(bufferOf(one), bufferOf(other), validator, isFinal), isClient === null ? null : 0);
-    t.is(clientByContent(bufferOf(other), bufferOf(one), validator, isFinal), isClient === null ? null : 1);
+    t.is(clientOf(scene, 0), isClient === null ? null : 0);
+    t.is(clientOf(scene, 1), isClient === null ? null : 1);
   });
 }
+
+test('a Produce v7 response is no request, whichever API and version its correlation id reads as', (t) => {
+  const ids = Array.from({ length: 100 * 20 }, (_, i) => ((i % 100) << 16) + Math.floor(i / 100));
+  for (const partition of [0, 1, 2000]) {
+    const offsets = [...bigEndian(0, 4), ...bigEndian(partition * 70_000, 4), ...Array(8).fill(255), ...Array(8).fill(0)];
+    const body = [0, 0, 0, 1, ...string('orders'), 0, 0, 0, 1, ...bigEndian(partition, 4), 0, 0, ...offsets, 0, 0, 0, 0];
+    const mistaken = ids.filter((id) => clientOf({ one: [response(id, body)], other: [], isFinal: true }, 0) !== null);
+    t.deepEqual(mistaken, []);
+  }
+});

@@ -13,6 +13,7 @@ import { sampleFrame } from '../../helpers/sample-capture.ts';
 const position: PacketPosition = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
 
 interface Play {
+  readonly stage: KafkaStage;
   readonly sink: StreamSink;
   readonly diagnostics: Diagnostic[];
   /** Correlation ids of the exchanges. */
@@ -33,7 +34,7 @@ function play(opener: Direction | null): Play {
   });
   const endpoint = (direction: Direction) => `192.0.2.${direction + 1}:9092`;
   const sink = stage.open({ stream: 0, opener, endpoint, hasKnownStart: () => opener !== null, seqAt: () => null, hasPackets: () => true });
-  return { sink, diagnostics, ids };
+  return { stage, sink, diagnostics, ids };
 }
 
 /** Sends bytes that are nothing, in pieces. */
@@ -78,10 +79,11 @@ for (const { length, codes } of [
   { length: UNDECIDED_BYTES_IN_ALL + 1, codes: ['not-kafka'] },
 ]) {
   test(`${length} bytes of both sides without a request are ${codes.length === 0 ? 'not enough to' : 'enough to'} call a connection not Kafka`, (t) => {
-    const { sink, diagnostics } = play(null);
+    const { stage, sink, diagnostics } = play(null);
     noise(sink, 0, UNDECIDED_BYTES_IN_ALL / 4);
     noise(sink, 1, UNDECIDED_BYTES_IN_ALL / 2);
     noise(sink, 0, length - (3 * UNDECIDED_BYTES_IN_ALL) / 4);
+    stage.end();
     t.deepEqual(
       diagnostics.map(({ code }) => code),
       codes,
@@ -106,7 +108,7 @@ test('beyond UNDECIDED_BYTES the older half is skipped', (t) => {
   const skipped = (length: number) => {
     const undecided = new UnclassifiedStream(new MemoryBudget(Number.POSITIVE_INFINITY), new SchemaValidator(new Schemas()));
     undecided.data(0, new Uint8Array(length), 0, length, position);
-    return undecided.take(0).skippedBytes;
+    return undecided.buffers[0].skippedBytes;
   };
   t.deepEqual([UNDECIDED_BYTES - 1000, UNDECIDED_BYTES + 2].map(skipped), [0, UNDECIDED_BYTES / 2 + 1]);
 });
