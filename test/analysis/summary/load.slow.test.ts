@@ -85,6 +85,11 @@ test('summary shows the shares of the load only for many clients', async (t) => 
   t.notRegex(await screenOf('few.pcap', [...shops(20), flood]), /Busiest clients/);
 });
 
+test('summary leaves out a second largest share of less than 2 %', async (t) => {
+  const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(...shops(60), peer))]);
+  t.deepEqual(stdout.match(/\d+ % of all requests/g), ['98 % of all requests']);
+});
+
 test('the index, the page of a client and the report show a flood of Metadata requests', async (t) => {
   const path = scratchFile(t, 'a.pcap', captureOf(...busy));
   const { stdout: index } = await runCli(['describe', '-f', 'table', path]);
