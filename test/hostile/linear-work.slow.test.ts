@@ -65,7 +65,7 @@ function groupsOnOnePartition(count: number): Uint8Array {
 }
 
 /** Runs a task, and adds up the lengths of the arrays on which it calls these methods. */
-async function withItemCount<Result>(methods: readonly ('filter' | 'map' | 'flatMap')[], task: () => Promise<Result>) {
+async function withItemCount<Result>(methods: readonly ('filter' | 'map' | 'flatMap' | 'some')[], task: () => Promise<Result>) {
   const originals = methods.map((name) => [name, Array.prototype[name] as (...given: unknown[]) => unknown] as const);
   let items = 0;
   // `mock.method` refuses arrays, and Array.prototype is one.
@@ -152,13 +152,32 @@ test.serial("a consumer's page doesn't go through the other consumers of its par
       `${count}.pcap`,
       consumersOnHosts(count, (host) => `app${host}`),
     );
-    const { result, items } = await withItemCount(['filter', 'map', 'flatMap'], () => pageOf(path));
+    const { result, items } = await withItemCount(['filter', 'map', 'flatMap', 'some'], () => pageOf(path));
     t.true(result.report.pages.filter(({ content }) => content !== null).length > count);
     return items;
   };
   const few = await itemsSearched(COUNT / 4);
   const many = await itemsSearched(COUNT);
   t.true(many < 4.2 * few, `${few} items, and ${many} for four times as many consumers`);
+});
+
+test.serial("a producer's slow response is judged without going through the other producers of its topic", async (t) => {
+  const producer = (n: number) =>
+    connectionOnPort(`app${n}`, n, { ...produce(n / 100, { 'orders-0': { records: [batch(1)], baseOffset: n } }), takes: 8 });
+  const itemsSearched = async (count: number) => {
+    const prompt = connectionOnPort(
+      'admin',
+      count,
+      range(12).map((at) => describe(at, 'topic:orders', [])),
+    );
+    const capture = captureOf(prompt, ...range(count).map(producer));
+    const { result: rows, items } = await withItemCount(['some'], () => summary(capture));
+    t.true(rows.some((row) => row.type === 'finding' && row.code === 'answers-slow'));
+    return items;
+  };
+  const few = await itemsSearched(COUNT / 4);
+  const many = await itemsSearched(COUNT);
+  t.true(many < 4.2 * few, `${few} items, and ${many} for four times as many producers`);
 });
 
 test.serial('the progress of many overlapping captures is known without asking each of them', async (t) => {

@@ -72,6 +72,16 @@ export class Topic {
     return flowsByTopic(this.#model).get(this) ?? [];
   }
 
+  /** The capture shows a follower that fetches it. */
+  get hasFollowerFetches(): boolean {
+    return followedTopics(this.#model).has(this);
+  }
+
+  /** The capture shows the end of a transaction that wrote to it. */
+  get hasTransactions(): boolean {
+    return transactionalTopics(this.#model).has(this);
+  }
+
   partition(index: number): Partition {
     for (const known of candidates(this.#partitions, index)) if (known.index === index) return known;
     const partition = new Partition(this.#model, this, index);
@@ -246,4 +256,11 @@ const likelyTopics = memoized((model) => {
 export function guessByTopic<Item extends { readonly topic: Topic }>(topic: Topic, items: readonly Item[]): Item | undefined {
   const [item, ...others] = items.filter((each) => each.topic.isUnnamed !== topic.isUnnamed);
   return others.length === 0 ? item : undefined;
+}
+
+const followedTopics = topicsWithFlow(({ role }) => role === 'follower');
+const transactionalTopics = topicsWithFlow((flow) => flow.transactionsCommitted + flow.transactionsAborted > 0);
+
+function topicsWithFlow(test: (flow: Flow) => boolean): (model: Model) => ReadonlySet<Topic> {
+  return memoized((model) => new Set(flowsOf(model).flatMap((flow) => (test(flow) ? flow.topic : []))));
 }

@@ -100,8 +100,7 @@ export function hasFollowers(model: Model, { apiKey, client }: RequestInfo): boo
   if (apiKey !== PRODUCE) return brokerCount(model) > 1 || null;
   return interned(followedProducers(model), client, () => {
     const topics = (flowsByClient(model).get(client) ?? []).flatMap(({ role, topic }) => (role === 'producer' ? topic : []));
-    const isFollowed = (topic: Topic) =>
-      (replicaCounts(model, topic)?.most ?? 0) > 1 || topic.flows.some(({ role }) => role === 'follower');
+    const isFollowed = (topic: Topic) => (replicaCounts(model, topic)?.most ?? 0) > 1 || topic.hasFollowerFetches;
     if (topics.some(isFollowed)) return true;
     return topics.length > 0 && topics.every((topic) => replicaCounts(model, topic) !== null) ? false : null;
   });

@@ -33,13 +33,13 @@ export function soleClientHostNote(facts: PageFacts): Message | undefined {
  * A capture on the clients' host has all their requests, whichever brokers they went to. A follower fetches from several brokers too,
  * but a capture on its host lacks the requests of their clients.
  */
-function isCapturedAtClients(facts: PageFacts): boolean {
+const isCapturedAtClients = oncePerCapture((facts) => {
   const clientHost = soleClientHost(facts);
   const reached = [...facts.clientsByBroker].filter(([, clients]) =>
     clients.some(({ host, nodeId }) => host === clientHost && nodeId === null),
   );
   return unique(reached, ([{ servers }]) => servers[0]?.host).length > 1;
-}
+});
 
 /** For when the brokers that matter to a page are unknown, so that we can't tell whether they were captured. */
 function unknownBrokersCaveats(facts: PageFacts, unknown: Message): Sentences {

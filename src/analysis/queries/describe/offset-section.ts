@@ -18,7 +18,7 @@ import { firstValueOf, isWaitOpen, lagColumns, lagOver, logEndOf, offsetMove } f
 import { quantityText } from './quantity.ts';
 import { earliest, firstOffsetText, lastRecordOf, type Reading, readingsOf } from './readings.ts';
 import { ABNORMAL, after, type ClientName, clientNames, listOf, name, numberList, offset, table, topicColumn } from './table.ts';
-import { hasTransactions, partitionsOf } from './topic-sections.ts';
+import { partitionsOf } from './topic-sections.ts';
 
 /** What one group, or the consumers without a group, did in one partition. */
 interface Progress {
@@ -99,7 +99,7 @@ export function offsetSection(
         clients !== null &&
           groups.some((group) => facts.membersOf(group).length > 1) &&
           literal('commits and lag are those of the whole group'),
-        unique(all, ({ partition }) => partition.topic).some(hasTransactions) && literal('offsets also count transaction markers'),
+        all.some(({ partition }) => partition.topic.hasTransactions) && literal('offsets also count transaction markers'),
         isShared && rows.some(({ lag }) => lag) && literal("the lag is the broker's report, and leaves out the records that are done"),
       ),
       weightOf: ({ lag, writtenSince, owners }) => (lag?.value ?? 0) + writtenSince + (owners?.length === 0 ? ABNORMAL : 0),

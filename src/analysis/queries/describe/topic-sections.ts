@@ -25,10 +25,6 @@ export function partitionsOf(facts: PageFacts, topic: Topic): Partition[] {
   return facts.visit(Array.from({ length }, (_, index) => topic.partition(index)));
 }
 
-export function hasTransactions({ flows }: Topic): boolean {
-  return flows.some((flow) => flow.transactionsCommitted + flow.transactionsAborted > 0);
-}
-
 /** By how many offsets a log grew in the time window, at least. */
 export function growthOf(facts: PageFacts, partition: Partition): number {
   const gauge = facts.logOf(partition)?.highWatermark;
@@ -40,7 +36,7 @@ export function growthOf(facts: PageFacts, partition: Partition): number {
 function writtenCounter(facts: PageFacts, topic: Topic, flows: readonly Flow[]): (partition: Partition) => Quantity | null {
   const traffic = logsOf(facts.model, facts.scope.filteredCounts.volumes.traffic);
   const isUndercounted = flows.some((flow) => flow.role === 'producer' && facts.isUndercounted(flow));
-  const hasMarkers = hasTransactions(topic);
+  const hasMarkers = topic.hasTransactions;
   return (partition) => {
     const { recordsProduced = null, recordsUnconfirmed } = traffic.get(partition) ?? {};
     const hasOtherWriters = !hasMarkers && growthOf(facts, partition) > (recordsProduced ?? 0);
@@ -72,7 +68,7 @@ export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly
   if (partitions.length === 0) return { title: 'Partitions', note: literal('not seen') };
 
   const writtenTo = writtenCounter(facts, topic, flows);
-  const hasMarkers = hasTransactions(topic);
+  const hasMarkers = topic.hasTransactions;
   const sent = groupBy(sentToTopics(facts, [topic.likely]), ({ partition }) => partition);
   // With acks=1, records are appended before any response shows a high watermark.
   const firstEndOf = (partition: Partition) => {
