@@ -1,25 +1,17 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { Zstd } from '@hpcc-js/wasm-zstd';
+import { gzipSync } from 'node:zlib';
 import { build, type OutputOptions, type Plugin, rolldown } from 'rolldown';
-import { groupByFields } from '../src/base/collections.ts';
-import { toBase85 } from '../src/base/text/base85.ts';
-import { staticImports } from './static-imports.ts';
-import { withoutManual } from './without-manual.ts';
 
 // Builds dist/page.html, the single file without data that `kafka-dissect report` fills. The page's worker runs the same stages as the
 // command. It uses pako for gzip, because `DecompressionStream` doesn't report where a gzip member ends.
 //
-// The Content Security Policy allows the page's two scripts and its style by their hashes and forbids everything else, so text from a
+// The Content Security Policy allows the page's script and its style by their hashes and forbids everything else, so text from a
 // capture can't run as code, and no data leaves the page.
-//
-// To keep the file below 600 KB, the views and the worker are stored as zstd in base85, without the texts that only `explain`
-// prints (tools/without-manual.ts).
 
 /** The licence files of the bundled packages, which every copy of the page must include. */
 const BUNDLED = ['preact/LICENSE', 'preact-render-to-string/LICENSE', 'pako/LICENSE', 'fzstd/LICENSE', 'xxhash-wasm/LICENSE.md'];
-const ZSTD_LEVEL = 19;
 const platform = resolve('src/base/platform');
 
 /** Code that needs Node is in src/base/platform. In the page, a file of the same name in src/base/platform/browser replaces it. */
@@ -40,7 +32,7 @@ async function bundled(input: string, format: NonNullable<OutputOptions['format'
   const bundle = await rolldown({
     input,
     platform: 'browser',
-    plugins: [browser, withoutManual, staticImports],
+    plugins: [browser],
     transform: { inject: { Buffer: [join(platform, 'browser', 'buffer.ts'), 'Buffer'] }, target: 'es2022' },
     logLevel: 'warn',
   });
@@ -52,51 +44,34 @@ function textOf(path: string): string {
   return readFileSync(path, 'utf8').trim();
 }
 
-/** Each package's copyright notice. Packages with identical licence terms are grouped, and the terms follow once for each group. */
-function licenses(): string {
-  const all = BUNDLED.map((path) => {
-    const [notice, ...terms] = textOf(join('node_modules', path)).split(/(?=Permission is hereby granted)/);
-    return { notice: `${dirname(path)}\n${notice?.trim()}`, terms: terms.join('').replaceAll(/\s+/g, ' ') };
-  });
-  return groupByFields(all, ({ terms }) => terms)
-    .flatMap((same) => [...same.map(({ notice }) => notice), same[0].terms])
-    .join('\n\n');
-}
-
 function hash(text: string): string {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 }
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly version: string };
-const style = textOf('src/page/page.css')
-  .replaceAll(/\/\*.*?\*\//gs, '')
-  .replaceAll(/\s*([{};])\s*|(:) /g, '$1$2');
-const script = await bundled('src/page/start.ts', 'esm');
-const views = await bundled('src/page/main.tsx', 'esm');
+const style = textOf('src/page/page.css');
+const script = await bundled('src/page/main.tsx', 'esm');
 const worker = await bundled('src/page/worker.ts', 'iife');
 if (/<\/script|<!--/i.test(script)) throw new Error('the script would end its own element');
 const policy = [
   "default-src 'none'",
-  `script-src ${hash(script)} ${hash(views)} 'wasm-unsafe-eval'`,
+  `script-src ${hash(script)} 'wasm-unsafe-eval'`,
   `style-src ${hash(style)}`,
   'worker-src blob:',
   "base-uri 'none'",
   "form-action 'none'",
   "require-trusted-types-for 'script'",
-  'trusted-types views worker',
+  'trusted-types worker',
 ].join('; ');
-const zstd = await Zstd.load();
-// zstd is a seventh smaller here than gzip, whose window is only 32 KiB. The scripts share code, so they are compressed together.
-const scripts = zstd.compress(Buffer.concat([Buffer.from(views), Buffer.of(0xff), Buffer.from(worker)]), ZSTD_LEVEL);
 const parts: Readonly<Record<string, string>> = {
   '/* style */': style,
   '/* script */': script,
-  LICENSES: licenses(),
+  LICENSES: BUNDLED.map((path) => `${dirname(path)}\n${textOf(join('node_modules', path))}`).join('\n\n'),
   POLICY: policy,
   VERSION: version,
-  SCRIPTS: toBase85(scripts),
+  WORKER: gzipSync(worker).toString('base64'),
 };
-const places = /\/\* (?:style|script) \*\/|\b(?:LICENSES|POLICY|VERSION|SCRIPTS)\b/g;
+const places = /\/\* (?:style|script) \*\/|\b(?:LICENSES|POLICY|VERSION|WORKER)\b/g;
 writeFileSync(
   'dist/page.html',
   readFileSync('src/page/page.html', 'utf8').replaceAll(places, (place) => parts[place] as string),

@@ -1,4 +1,4 @@
-import { storedScript, textIn } from './stored-script.ts';
+import { unpacked } from './unpacked.ts';
 import type { Reply, WorkerRequest, WorkerResults } from './worker-messages.ts';
 
 /**
@@ -8,7 +8,7 @@ import type { Reply, WorkerRequest, WorkerResults } from './worker-messages.ts';
 export class Dissector {
   readonly #onProgress: (share: number) => void;
   readonly #pending = new Map<number, { resolve(answer: never): void; reject(error: Error): void }>();
-  #worker: Worker | null = null;
+  #worker: Promise<Worker> | null = null;
   #lastRequestId = 0;
 
   /** `onProgress` receives the fraction of the work done, from 0 to 1. */
@@ -18,7 +18,7 @@ export class Dissector {
 
   async ask<Kind extends WorkerRequest['kind']>(question: WorkerRequest & { readonly kind: Kind }): Promise<WorkerResults[Kind]> {
     this.#worker ??= this.#start();
-    const worker = this.#worker;
+    const worker = await this.#worker;
     const id = ++this.#lastRequestId;
     return new Promise((resolve, reject) => {
       this.#pending.set(id, { resolve, reject });
@@ -27,8 +27,8 @@ export class Dissector {
   }
 
   /** Starts a classic worker from a blob: a page opened from a file can't load a worker by URL, nor start a module worker. */
-  #start(): Worker {
-    const url = URL.createObjectURL(new Blob([storedScript('worker')], { type: 'text/javascript' }));
+  async #start(): Promise<Worker> {
+    const url = URL.createObjectURL(new Blob([await unpacked('worker')], { type: 'text/javascript' }));
     const policy = window.trustedTypes?.createPolicy('worker', { createScriptURL: (own: string) => own });
     const worker = new Worker(policy?.createScriptURL(url) ?? url);
     worker.addEventListener('message', ({ data }: MessageEvent<Reply>) => this.#onReply(data));
@@ -53,8 +53,11 @@ export class Dissector {
   }
 }
 
-/** Unpacks an element's content, which is gzip in base64. Base64 has no character that could end the element. */
-export async function unpacked(id: string): Promise<ArrayBuffer> {
-  const bytes = Uint8Array.from(atob(textIn(id)), (sign) => sign.charCodeAt(0));
-  return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'))).arrayBuffer();
+declare global {
+  interface Window {
+    /** https://www.w3.org/TR/trusted-types/; TypeScript's DOM library doesn't declare it yet. */
+    readonly trustedTypes?: {
+      createPolicy<Rules>(name: string, rules: Rules): Rules;
+    };
+  }
 }

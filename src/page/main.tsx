@@ -2,8 +2,7 @@
 //
 // analysis/queries/overview/ computes the report's findings, timeline lanes and chart series from the cluster model. A second pass over the
 // captures collects the exchanges that are their evidence (output/page/). The views in views/ are Preact components (https://preactjs.com)
-// of that data and of the URL fragment (view.ts). The charts are plain SVG (views/plot.tsx), because a chart library would take the empty
-// page over its limit of 600 KB.
+// of that data and of the URL fragment (view.ts). The charts are plain SVG (views/plot.tsx).
 //
 // The `report` command renders the same views into the file, for readers without scripts (fill-page.tsx). Captures dropped on the page are
 // read by a Web Worker (worker.ts). The terminal and the page draw message trees from the same rows (output/tree/message-rows.ts).
@@ -12,8 +11,9 @@ import { render } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { PageData, Report, StoredFrame } from '../output/page/report.ts';
 import type { Browser } from './context.ts';
-import { Dissector, unpacked } from './dissector.ts';
+import { Dissector } from './dissector.ts';
 import { titleOf } from './format.ts';
+import { unpacked } from './unpacked.ts';
 import { useView } from './use-view.ts';
 import { parseView } from './view.ts';
 import { FileButton } from './views/controls.tsx';

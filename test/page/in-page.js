@@ -1,8 +1,8 @@
 // Runs inside the page: asks the page's own worker to dissect a capture, as the page does when one is dropped.
 globalThis.dissectInPage = async (name, base64) => {
   const bytes = (text) => Uint8Array.from(atob(text), (sign) => sign.charCodeAt(0));
-  const scripts = fzstd.decompress(fromBase85(document.getElementById('scripts').textContent));
-  const script = new Blob([scripts.subarray(scripts.indexOf(0xff) + 1)]);
+  const packed = new Blob([bytes(document.getElementById('worker').textContent)]);
+  const script = await new Response(packed.stream().pipeThrough(new DecompressionStream('gzip'))).blob();
   globalThis.workerPolicy ??= trustedTypes.createPolicy('worker', { createScriptURL: (url) => url });
   const worker = new Worker(globalThis.workerPolicy.createScriptURL(URL.createObjectURL(script)));
   const reply = await new Promise((resolve) => {

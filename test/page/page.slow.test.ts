@@ -60,9 +60,7 @@ async function textOf(element: Locator): Promise<string> {
   return (await element.textContent()) ?? '';
 }
 
-const inPage = ['node_modules/fzstd/umd/index.js', 'dist/src/base/text/base85.js', 'test/page/in-page.js']
-  .map((path) => readFileSync(path, 'utf8').replaceAll(/^export /gm, ''))
-  .join(';\n');
+const inPage = readFileSync('test/page/in-page.js', 'utf8');
 
 async function rowsOf(words: readonly string[]): Promise<unknown[]> {
   const { stdout } = await runCli([...words, '--format', 'ndjson', '-q']);

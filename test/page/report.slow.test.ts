@@ -407,9 +407,9 @@ linuxTest('a page of a pipe has its proofs, and says at its top that it was inte
   t.is(report.inputArguments, null);
 });
 
-test('a page without data is smaller than 600 KB', async (t) => {
+test('a page without data is smaller than 1.5 MB', async (t) => {
   const { stdout } = await runCli(['report', '--empty']);
-  t.true(stdout.length < 600_000, String(stdout.length));
+  t.true(stdout.length < 1_500_000, String(stdout.length));
 });
 
 test('a report lists the failures that no finding covers, in place of its verdict', async (t) => {
