@@ -10,7 +10,7 @@ import { sweep } from '../helpers/sweep.ts';
 
 const recordings = ['captures', 'test/data'].flatMap((folder) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((name) => /\.pcap(ng)?(\.gz)?$/.test(name) && !/^(released|formats)\b/.test(name))
+    .filter((name) => /\.pcap(ng)?(\.gz)?$/.test(name) && !/^(answers|released|formats)\b/.test(name))
     .map((name) => join(folder, name)),
 );
 
