@@ -38,8 +38,9 @@ export interface LoadRow {
   readonly instanceCount: Count;
   /** The number of clients that sent any request, without followers. */
   readonly totalClients: Count;
-  /** The different client ids and hosts among those clients. */
+  /** The different client ids among those clients. @added */
   readonly totalClientIds: Count;
+  /** The different hosts among those clients. @added */
   readonly totalHosts: Count;
 }
 
