@@ -2,7 +2,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join, resolve } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'rolldown';
-import { constantImports } from './constant-imports.ts';
 import { writeRecordSchemas } from './record-schemas.ts';
 
 // Bundles the command and the library into a few files in dist/bundle, as part of `npm run build`. That folder is what gets installed, and
@@ -44,7 +43,7 @@ await build({
   ...shared,
   // Every run needs yargs, so it is bundled: it loads five times as fast from one file.
   external: (id, importer = '') => PACKAGE.test(id) && !/^yargs\b/.test(id) && (!importer.includes('node_modules') || isBuiltin(id)),
-  plugins: [lateStringWidth, constantImports, licenses],
+  plugins: [lateStringWidth, licenses],
   // Only yargs' support for config files, which isn't used, needs these two. `process.cwd()` throws in a folder that was deleted.
   transform: { define: { 'import.meta.resolve': 'require.resolve', 'process.cwd': '(() => __dirname)' } },
   input: 'src/cli/main.ts',

@@ -10,7 +10,6 @@
 //
 // A command receives its `Streams` as an argument, so most tests call `execute` in process.
 
-import type { Command } from './arguments/command.ts';
 import { readCommandLine } from './arguments/command-line.ts';
 import { ExitCode } from './exit-code.ts';
 import { print, type Streams } from './io/streams.ts';
@@ -19,11 +18,8 @@ import { packageVersion } from './version.ts';
 /** The argument with which the shell completion scripts ask for completions. */
 const COMPLETION_FLAG = '--get-yargs-completions';
 
-/** `hasApiOption`: the command line has `--api`, so that more than DescribeConfigs may be decoded. */
-type BeforeRun = (command: Command, hasApiOption: boolean) => void;
-
 /** Runs a command line and returns its exit code, without ending the process. Errors are reported on stderr, not thrown. */
-export function execute(args: readonly string[], streams: Streams, beforeRun?: BeforeRun): Promise<ExitCode> {
+export function execute(args: readonly string[], streams: Streams, beforeRun?: () => void): Promise<ExitCode> {
   return dispatch(args, streams, beforeRun).catch((error) => fail(error, streams));
 }
 
@@ -34,7 +30,7 @@ export async function fail(error: unknown, streams: Streams): Promise<ExitCode> 
 }
 
 /** Modules are imported on demand, so that a run loads only the code of its own command. */
-async function dispatch(args: readonly string[], streams: Streams, beforeRun?: BeforeRun): Promise<ExitCode> {
+async function dispatch(args: readonly string[], streams: Streams, beforeRun?: () => void): Promise<ExitCode> {
   if (args[0] === COMPLETION_FLAG) {
     const { completions } = await import('./arguments/completion.ts');
     print(streams, completions(args.slice(1)));
@@ -43,7 +39,7 @@ async function dispatch(args: readonly string[], streams: Streams, beforeRun?: B
   const line = readCommandLine(args);
   if (line.asksFor === 'run') {
     const { run } = await line.command.load();
-    beforeRun?.(line.command, line.parsed['api'] !== undefined);
+    beforeRun?.();
     return run(line.parsed, streams);
   }
   if (line.asksFor === 'version') print(streams, `${packageVersion()}\n`);

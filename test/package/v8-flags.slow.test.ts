@@ -11,12 +11,10 @@ function run(nodeOptions: readonly string[], words: readonly string[]) {
   return spawnSync(process.execPath, [...nodeOptions, cliPath, ...words, '--quiet', CAPTURE], { encoding: 'utf8' });
 }
 
-// V8 reports a flag that it doesn't know on standard error. Each of these commands gets other flags, and CI runs them on every Node.
-for (const words of [[], ['--api', 'all'], ['summary']]) {
-  test(`this Node accepts the V8 flags of: kafka-dissect ${words.join(' ')}`, (t) => {
-    t.like(run([], words), { status: 0, stderr: '' });
-  });
-}
+// V8 reports a flag that it doesn't know on standard error. CI runs this on every Node.
+test('this Node accepts the V8 flags', (t) => {
+  t.like(run([], []), { status: 0, stderr: '' });
+});
 
 test('V8 flags are set only on the major versions of Node that CI runs', (t) => {
   const setsFlags = (major: number) => {

@@ -62,8 +62,6 @@ export interface Command<Table extends OptionTable = OptionTable> {
   /** `$0` stands for the program name. */
   readonly examples: readonly (readonly [command: string, about: string])[];
   readonly options: Table;
-  /** The command keeps a model of the cluster in memory, so V8 is configured to collect garbage sooner. */
-  readonly keepsModel?: true;
   /** Imports the command's file in commands/. `run` throws a `UsageError` if the options are invalid. */
   load(): Promise<{ readonly run: (parsed: Arguments<NoInfer<Table>>, streams: Streams) => Promise<ExitCode> }>;
 }

@@ -43,7 +43,6 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 summary --rows client capture.pcap | jq "select(.storm)"', 'who floods the brokers with requests'],
     ],
     options: options.summaryOptions,
-    keepsModel: true,
     load: () => import('../commands/summary.ts'),
   }),
   defineCommand({
@@ -63,7 +62,6 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 describe --key retention.ms capture.pcap', 'one config of all resources'],
     ],
     options: options.describeOptions,
-    keepsModel: true,
     load: () => import('../commands/describe.ts'),
   }),
   defineCommand({
@@ -79,7 +77,6 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 traffic -i eth0 --filter "port 9092"', 'live, like top'],
     ],
     options: options.trafficOptions,
-    keepsModel: true,
     load: () => import('../commands/traffic.ts'),
   }),
   defineCommand({
@@ -95,7 +92,6 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 trace --since 18:15 --until 18:16 capture.pcap', 'all clients in one minute'],
     ],
     options: options.traceOptions,
-    keepsModel: true,
     load: () => import('../commands/trace.ts'),
   }),
   defineCommand({
@@ -111,7 +107,6 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 timeline --rows history -f csv capture.pcap', 'the changes and their authors, for a spreadsheet'],
     ],
     options: options.timelineOptions,
-    keepsModel: true,
     load: () => import('../commands/timeline.ts'),
   }),
   defineCommand({
@@ -130,7 +125,6 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 diff --left server:10.0.0.1:9092 \\\n    --right server:10.0.0.2:9092 capture.pcap', 'the responses of two servers'],
     ],
     options: options.diffOptions,
-    keepsModel: true,
     load: () => import('../commands/diff.ts'),
   }),
   defineCommand({
@@ -170,7 +164,6 @@ EXCHANGE is one of:
       ['$0 report --empty -o kafka-dissect.html', 'an empty report that reads captures dropped on it'],
     ],
     options: options.reportOptions,
-    keepsModel: true,
     load: () => import('../commands/report.ts'),
   }),
   defineCommand({

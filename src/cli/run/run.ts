@@ -15,7 +15,6 @@ import { reportFailure } from '../failure.ts';
 import { StdoutWriter } from '../io/stdout-writer.ts';
 import type { Streams } from '../io/streams.ts';
 import { OutputError } from '../io/write-all.ts';
-import { setV8Phase } from '../v8-flags.ts';
 import { ClosingNote } from './closing-note.ts';
 import { Inputs } from './inputs.ts';
 import type { InterfaceCapture } from './interface-capture.ts';
@@ -156,10 +155,8 @@ export class Run {
     this.#progress = quiet || display ? null : Progress.of(inputs, this.streams, printsAtEnd, () => reading.totals);
     if (live && !quiet && !display && this.#progress === null) this.#announceCapture(printsAtEnd);
     display?.start(() => reading.record);
-    setV8Phase('reading');
     await this.interruptible(inputs.isLive ? stopAfterFlush : stop, async () => {
       await reading.run().finally(() => {
-        setV8Phase('printing');
         clearTimeout(flushTimer);
         this.#progress?.stop();
         stop();
