@@ -1,18 +1,19 @@
 import { utf8Text } from '../base/wire/text.ts';
-import { hostOf } from '../contract/address.ts';
 import { type Call, isClosed, type KafkaConnection, type RequestHead } from '../pipeline/kafka/exchange.ts';
+import { RequestsInFlight } from './requests-in-flight.ts';
 
 /** This many of a connection's first requests are compared. If all match, the rest are assumed to match too. */
 const COMPARED = 8;
 /** Twice as many are remembered, since a capture that begins late may lack the forwarded copies of the first ones. */
 const REMEMBERED = 2 * COMPARED;
-/** The most requests in flight that are remembered. Few are enough, since a proxy forwards a request within milliseconds. */
-const MAX_IN_FLIGHT = 256;
 
-interface InFlight extends Pick<RequestHead, 'apiKey' | 'correlationId' | 'bytes' | 'clientId'> {
+interface InFlight extends Pick<RequestHead, 'apiKey' | 'correlationId' | 'bytes'> {
+  readonly clientId: string | null;
+  /** Its place in the order of all connections' requests. */
+  readonly serial: number;
   readonly connection: KafkaConnection;
   /** It seems to repeat another request under a new correlation id. Its response must confirm that. */
-  readonly isRenumbered: boolean;
+  isRenumbered: boolean;
 }
 
 /**
@@ -26,8 +27,8 @@ interface InFlight extends Pick<RequestHead, 'apiKey' | 'correlationId' | 'bytes
 export class ProxyLegs {
   /** For each leg to a broker, the client's request that it forwarded last, among those compared. */
   readonly #originals = new WeakMap<KafkaConnection, InFlight>();
-  /** The requests of all connections, oldest first. */
-  readonly #inFlight: InFlight[] = [];
+  readonly #inFlight = new RequestsInFlight<InFlight>();
+  #requests = 0;
 
   isForwarded(connection: KafkaConnection): boolean {
     return this.#originals.has(connection);
@@ -51,30 +52,40 @@ export class ProxyLegs {
     // Keep other requests without a response: a Produce with acks=0 ends before the proxy has forwarded it.
     if (!isAnswered && !isClosed(call.reason)) return;
     const { connection, correlationId } = call;
-    const index = this.#inFlight.findLastIndex((each) => each.connection === connection && each.correlationId === correlationId);
-    const request = index < 0 ? undefined : this.#inFlight.splice(index, 1)[0];
-    if (!request?.isRenumbered) return;
-    const isOriginalPending = this.#inFlight.slice(0, index).some((other) => mayRepeat(connection, request, other));
+    const sent = this.#inFlight.sentFrom(connection.client);
+    const request = sent.findLast((each) => each.connection === connection && each.correlationId === correlationId);
+    if (request === undefined) return;
+    this.#inFlight.delete(request);
+    if (!request.isRenumbered) return;
+    const isOriginalPending = this.#possibleOriginals(request).length > 0;
     if (isAnswered ? !isOriginalPending : isOriginalPending) this.#setOriginal(connection, undefined);
   }
 
   #track(connection: KafkaConnection, head: RequestHead): void {
-    const { ordinal = 0, apiKey, correlationId, bytes, clientId } = head;
+    const { ordinal = 0, apiKey, correlationId, bytes } = head;
     const wasForwarded = this.isForwarded(connection);
     if (connection.duplicateOf !== undefined && !wasForwarded) return;
+    const clientId = head.clientId && utf8Text(head.clientId);
+    const request = { connection, apiKey, correlationId, bytes, clientId, serial: this.#requests++, isRenumbered: false };
     // If the capture missed the connection's start, try the second request too: the first one's original may be older than the capture.
-    const isUndecided = ordinal < (wasForwarded ? COMPARED : connection.fromStart ? 1 : 2);
-    const original = isUndecided ? this.#originalOf(connection, head) : undefined;
-    if (isUndecided) this.#setOriginal(connection, original);
-    const isRenumbered = original !== undefined && original.correlationId !== correlationId;
-    if (this.isForwarded(connection) && !isRenumbered) return;
-    if (this.#inFlight.push({ connection, apiKey, correlationId, bytes, clientId, isRenumbered }) > MAX_IN_FLIGHT) this.#inFlight.shift();
+    const tried = connection.fromStart ? 1 : 2;
+    if (ordinal < (wasForwarded ? COMPARED : tried)) {
+      const original = this.#originalOf(request);
+      this.#setOriginal(connection, original);
+      request.isRenumbered = original !== undefined && original.correlationId !== correlationId;
+    }
+    if (request.isRenumbered || !this.isForwarded(connection)) this.#inFlight.add(request);
   }
 
-  #originalOf(connection: KafkaConnection, head: RequestHead): InFlight | undefined {
+  #possibleOriginals(request: InFlight): InFlight[] {
+    return this.#inFlight.forwardableOn(request.connection).filter((other) => mayRepeat(request, other));
+  }
+
+  #originalOf(request: InFlight): InFlight | undefined {
+    const { connection } = request;
     const previous = this.#originals.get(connection);
-    const alike = this.#inFlight.filter((other) => mayRepeat(connection, head, other));
-    const exact = alike.find(({ correlationId }) => correlationId === head.correlationId);
+    const alike = this.#possibleOriginals(request);
+    const exact = alike.find(({ correlationId }) => correlationId === request.correlationId);
     return exact ?? alike.find((other) => other !== previous && other.connection.server !== connection.server);
   }
 
@@ -87,19 +98,8 @@ export class ProxyLegs {
   }
 }
 
-/** Whether a request on a connection can be a proxy's copy of `other`, whatever their correlation ids. */
-function mayRepeat(connection: KafkaConnection, one: Pick<RequestHead, 'apiKey' | 'bytes' | 'clientId'>, other: InFlight): boolean {
-  if (other.isRenumbered || one.apiKey !== other.apiKey || one.bytes !== other.bytes) return false;
-  const hasSameClientId = (one.clientId && utf8Text(one.clientId)) === (other.clientId && utf8Text(other.clientId));
-  return hasSameClientId && forwards(connection, other.connection);
-}
-
-/**
- * Whether a connection can be a proxy's continuation of `original`. A PROXY protocol header names the client's leg. Without one, the proxy
- * must send from the address that the client connected to, and be on another host than the client.
- */
-function forwards({ client, proxiedFor }: KafkaConnection, original: KafkaConnection): boolean {
-  if (proxiedFor !== undefined) return proxiedFor === original.client;
-  const host = hostOf(client);
-  return host === hostOf(original.server) && host !== hostOf(original.client);
+/** Whether a request can be a proxy's copy of `other`, whatever their addresses and correlation ids. */
+function mayRepeat(one: InFlight, other: InFlight): boolean {
+  if (other.isRenumbered || other.serial > one.serial) return false;
+  return one.apiKey === other.apiKey && one.bytes === other.bytes && one.clientId === other.clientId;
 }
