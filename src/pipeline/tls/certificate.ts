@@ -1,9 +1,14 @@
+import { interned } from '../../base/collections.ts';
 import { X509Certificate } from '../../base/platform/ciphers.ts';
 import { uint16 } from '../../base/wire/bytes.ts';
 import type { CertificateFacts } from './tls-facts.ts';
 
 /** The attributes that RFC 2253, section 2.3, writes by name. Java writes all others as an OID and bytes. */
 const NAMED_ATTRIBUTE = /^(CN|L|ST|O|OU|C|street|DC|UID)=(.*)/s;
+
+/** Recent certificates by their bytes. A broker sends the same one on every connection, and parsing it takes a quarter of a handshake's time. */
+const parsed = new Map<string, CertificateFacts | null>();
+const MAX_PARSED = 64;
 
 /**
  * The certificate's subject as a broker uses it for the principal (`X500Principal.getName`): last part first (RFC 2253, section 2.1).
@@ -36,8 +41,14 @@ export function readCertificate(body: Buffer, isTls13: boolean): CertificateFact
   const from = list + 6;
   if (body.length <= from) return null;
   const length = ((body[list + 3] as number) << 16) | uint16(body, list + 4);
+  const der = body.subarray(from, from + length);
+  if (parsed.size >= MAX_PARSED) parsed.clear();
+  return interned(parsed, der.toString('latin1'), () => parseCertificate(der));
+}
+
+function parseCertificate(der: Buffer): CertificateFacts | null {
   try {
-    const { subject, validTo } = new X509Certificate(body.subarray(from, from + length));
+    const { subject, validTo } = new X509Certificate(der);
     return { subject: subject.split('\n').join(', '), notAfter: new Date(validTo).toISOString() };
   } catch {
     return null;

@@ -1,12 +1,13 @@
 import { MAX_TLS_MESSAGE_BYTES } from '../../limits.ts';
 
 const HEAD_BYTES = 4;
+const NOTHING = Buffer.alloc(0);
 
 /**
  * Splits the content of handshake records into messages. A message may span records, and a record may hold several (RFC 8446, section 5.1).
  */
 export class HandshakeMessages {
-  #rest: Buffer = Buffer.alloc(0);
+  #rest: Buffer = NOTHING;
   /** The remaining bytes of a message that is too long to buffer. */
   #bytesToSkip = 0;
 
@@ -15,7 +16,7 @@ export class HandshakeMessages {
     const skipped = Math.min(this.#bytesToSkip, content.length);
     this.#bytesToSkip -= skipped;
     let bytes = Buffer.concat([this.#rest, content.subarray(skipped)]);
-    this.#rest = Buffer.alloc(0);
+    this.#rest = NOTHING;
     while (bytes.length >= HEAD_BYTES) {
       const length = HEAD_BYTES + bytes.readUIntBE(1, 3);
       if (length > MAX_TLS_MESSAGE_BYTES) {
@@ -29,12 +30,13 @@ export class HandshakeMessages {
         onMessage(type, body);
       }
     }
-    this.#rest = bytes;
+    // An empty view would keep all the messages in memory.
+    if (bytes.length > 0) this.#rest = bytes;
   }
 
   /** Call after a gap. The next content is assumed to begin a new message. */
   reset(): void {
-    this.#rest = Buffer.alloc(0);
+    this.#rest = NOTHING;
     this.#bytesToSkip = 0;
   }
 }

@@ -10,7 +10,8 @@ export interface ClientHello {
 
 /** The parameters that a ServerHello selects (RFC 8446, section 4.1.3; RFC 5246, section 7.4.1.3). */
 export interface ServerHello {
-  readonly random: Buffer;
+  /** In hex. */
+  readonly random: string;
   /** In hex. */
   readonly sessionId: string;
   readonly suite: number;
@@ -43,7 +44,7 @@ export function readClientHello(body: Buffer): ClientHello | null {
  */
 export function readServerHello(body: Buffer): ServerHello | null {
   const suite = SESSION_ID_OFFSET + 1 + (body[SESSION_ID_OFFSET] ?? 0);
-  const random = body.subarray(RANDOM_OFFSET, SESSION_ID_OFFSET);
+  const random = body.toString('hex', RANDOM_OFFSET, SESSION_ID_OFFSET);
   if (body.length < suite + 3) return null;
   let version = uint16(body, 0);
   let encryptThenMac = false;

@@ -2,6 +2,8 @@ import { MAX_TLS_RECORDS_BYTES } from '../../limits.ts';
 import { MAX_BODY_BYTES, RECORD_HEADER_BYTES } from './record-keys.ts';
 
 const FIRST_BYTES = 2048;
+/** So much of each buffer is not counted, so that every connection has room for a small record however many there are. */
+const UNCOUNTED_BYTES = 8192;
 /** Most full-size buffers that are pooled for reuse, over all connections. */
 const MAX_SPARE = 16;
 
@@ -10,7 +12,7 @@ const MAX_SPARE = 16;
  */
 export class RecordBuffers {
   readonly #spare: Buffer[] = [];
-  /** Bytes of the buffers in use. */
+  /** The counted bytes of the buffers in use. */
   #used = 0;
 
   /**
@@ -19,10 +21,11 @@ export class RecordBuffers {
    */
   grown(old: Buffer | null, held: number, needed: number): Buffer | null {
     if (old !== null && old.length >= needed) return old;
-    if (this.#used + needed > MAX_TLS_RECORDS_BYTES) return null;
-    const buffer =
-      this.#spare.pop() ?? Buffer.allocUnsafeSlow(Math.min(RECORD_HEADER_BYTES + MAX_BODY_BYTES, Math.max(FIRST_BYTES, 4 * needed)));
-    this.#used += buffer.length;
+    const isFull = this.#used >= MAX_TLS_RECORDS_BYTES;
+    if (isFull && needed > UNCOUNTED_BYTES) return null;
+    const length = Math.min(RECORD_HEADER_BYTES + MAX_BODY_BYTES, Math.max(FIRST_BYTES, 4 * needed));
+    const buffer = isFull ? Buffer.allocUnsafeSlow(UNCOUNTED_BYTES) : (this.#spare.pop() ?? Buffer.allocUnsafeSlow(length));
+    this.#used += countedBytes(buffer);
     if (old !== null) {
       old.copy(buffer, 0, 0, held);
       this.release(old);
@@ -32,7 +35,11 @@ export class RecordBuffers {
 
   /** Returns a buffer that is no longer in use. */
   release(buffer: Buffer): void {
-    this.#used -= buffer.length;
+    this.#used -= countedBytes(buffer);
     if (buffer.length === RECORD_HEADER_BYTES + MAX_BODY_BYTES && this.#spare.length < MAX_SPARE) this.#spare.push(buffer);
   }
+}
+
+function countedBytes(buffer: Buffer): number {
+  return Math.max(0, buffer.length - UNCOUNTED_BYTES);
 }

@@ -108,7 +108,13 @@ function keysOfTls12(
   const { keyBytes } = suite;
   // RFC 5288, section 3; RFC 7905, section 2. With CBC each record carries its own IV.
   const ivBytes = macBytes > 0 ? 0 : suite.cipher === 'chacha20-poly1305' ? 12 : 4;
-  const block = keyBlock(suite.hash, master, random, Buffer.from(clientRandom, 'hex'), 2 * (macBytes + keyBytes + ivBytes));
+  const block = keyBlock(
+    suite.hash,
+    master,
+    Buffer.from(random, 'hex'),
+    Buffer.from(clientRandom, 'hex'),
+    2 * (macBytes + keyBytes + ivBytes),
+  );
   const index = sender === 'client' ? 0 : 1;
   const part = (offset: number, length: number) => block.subarray(offset + index * length, offset + (index + 1) * length);
   const key = part(2 * macBytes, keyBytes);

@@ -86,6 +86,10 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
     return this.#secrets.size > 0;
   }
 
+  get hasNumbersToTry(): boolean {
+    return this.#numbersLeft > 0;
+  }
+
   numbersToTry(): number {
     const numbers = Math.min(this.#numbersLeft, Math.ceil(MAX_TLS_NUMBERS / this.#secrets.size));
     this.#numbersLeft -= numbers;

@@ -62,6 +62,7 @@ export interface TlsContext {
   readonly hasSecrets: boolean;
   /** How many TLS record numbers to try with one candidate secret. They are deducted from the run's budget; 0 if it is used up. */
   numbersToTry(): number;
+  readonly hasNumbersToTry: boolean;
   /** Files may hold more secrets. If a stream waits, they are read before the next packet. */
   readonly canReadAhead: boolean;
   /**
@@ -317,6 +318,7 @@ export class TlsStream implements StreamSink {
 
   /** For a connection without a ServerHello: tries all secrets that may belong to this direction. */
   #tryAllSecrets(direction: Direction, record: Uint8Array): Buffer | null {
+    if (this.#session.client === null && !this.#context.hasNumbersToTry) return null;
     const side = this.#sides[direction];
     const wanted = this.#client === null ? null : this.#sender(direction);
     for (const { keys, random, sender, epoch } of this.#session.possibleKeys()) {

@@ -97,7 +97,8 @@ test('records in parts take no more memory than they may, and give it back', (t)
   const buffers = new RecordBuffers();
   const taken: Buffer[] = [];
   for (let buffer = buffers.grown(null, 0, 16_000); buffer !== null; buffer = buffers.grown(null, 0, 16_000)) taken.push(buffer);
-  const bytes = taken.reduce((sum, { length }) => sum + length, 0);
+  const bytes = taken.reduce((sum, { length }) => sum + length - 8192, 0);
+  t.not(buffers.grown(null, 0, 8192), null);
   t.true(bytes > 0.99 * MAX_TLS_RECORDS_BYTES && bytes < 1.01 * MAX_TLS_RECORDS_BYTES);
   for (const buffer of taken) buffers.release(buffer);
   t.not(buffers.grown(null, 0, 16_000), null);

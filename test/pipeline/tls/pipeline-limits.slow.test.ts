@@ -49,7 +49,7 @@ test('dissect() forgets the oldest secrets beyond MAX_TLS_SECRETS', async (t) =>
 });
 
 test('dissect() skips incomplete records beyond MAX_TLS_RECORDS_BYTES', async (t) => {
-  const count = Math.ceil(MAX_TLS_RECORDS_BYTES / 16_000);
+  const count = Math.ceil(MAX_TLS_RECORDS_BYTES / 9000);
   const end = large.sent.at(-1)?.bytes ?? Buffer.alloc(0);
   const capture = longCapture((file) => {
     const links = range(count).map(() => replay(file.link().open(), large.sent.slice(0, -1)).send(0, end.subarray(0, -10)));
