@@ -53,7 +53,7 @@ export const diagnosticCodes = {
   'packets-copied': info,
   /** Exchanges are in the capture twice with different server addresses, as before and after NAT or a TCP proxy. */
   'exchanges-translated': warning,
-  /** A connection is no longer tracked, because there were too many. */
+  /** Connections were skipped or evicted, because too many were open. */
   'connection-evicted': lostWarning,
   /** No request was found in a connection that began before the capture, although it leads to a broker and has much data. */
   'connection-unreadable': lostWarning,

@@ -40,7 +40,7 @@ const PHRASES: Readonly<Record<Unread['diagnostic'], (count: number, reason: Unr
   'tcp-gap': (count) => `${many(count, 'gap')} where TCP data was never captured`,
   'tcp-snaplen': () => 'packets cut by the snapshot length',
   'tcp-dropped': () => 'TCP data that could not be reassembled',
-  'connection-evicted': (count) => many(count, 'evicted connection'),
+  'connection-evicted': (count) => `at least ${many(count, 'connection')}`,
   'connection-unreadable': (count) => `${many(count, 'broker connection')} in which no request was found`,
   'not-kafka': (count) => many(count, 'TLS connection'),
   'tls-not-decrypted': () => 'parts of TLS connections',

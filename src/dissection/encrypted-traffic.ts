@@ -44,6 +44,10 @@ export class EncryptedTraffic implements StreamSinkFactory, SecretsSink {
     this.needsSettle = true;
   }
 
+  get hasSecrets(): boolean {
+    return this.#decryption?.stage.hasSecrets === true;
+  }
+
   /** Some TLS data is still waiting for its secrets. */
   get isWaiting(): boolean {
     return this.needsSettle || this.#decryption?.stage.isWaiting === true;

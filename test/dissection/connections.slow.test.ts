@@ -1,12 +1,11 @@
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { MAX_CONNECTIONS } from '../../src/limits.ts';
 import { TcpFlag } from '../../src/pipeline/net/segment.ts';
 import { readPackets, segmentsOf } from '../helpers/dissect-packets.ts';
 import { describe, described, frame, request, response, string } from '../helpers/kafka-script.ts';
 import { type Conversation, concat, pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { PcapngWriter } from '../helpers/pcapng.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
 
 /** The packets of a connection on which requests and responses take turns. */
@@ -23,7 +22,11 @@ const login = [
 
 /** One member of all rows of a type. */
 async function column(args: readonly string[], type: string, member: string): Promise<unknown[]> {
-  const lines = (await runCli(args)).stdout.split('\n').filter(Boolean);
+  return columnOf(await runCli(args), type, member);
+}
+
+function columnOf({ stdout }: { stdout: string }, type: string, member: string): unknown[] {
+  const lines = stdout.split('\n').filter(Boolean);
   return lines
     .map((line) => JSON.parse(line) as Record<string, unknown>)
     .filter((row) => row['type'] === type)
@@ -40,15 +43,19 @@ async function extract(t: ExecutionContext, ...args: string[]): Promise<string> 
 }
 
 test('an idle connection that is evicted keeps its user and stream, loses nothing, and is extracted whole', async (t) => {
-  const packets = connection([...login, ...describes(2)]);
-  const others = Array.from({ length: MAX_CONNECTIONS }, (_, at) =>
+  // A heap this small has room for only half of the other connections.
+  const small = (...words: string[]) => spawnCli(words, { environment: { NODE_OPTIONS: '--max-old-space-size=80' } });
+  const others = Array.from({ length: 8192 }, (_, at) =>
     connection([], { client: { address: '10.0.0.1', port: at + 1 }, close: false }).slice(0, 1),
   );
-  const file = saved(t, packets.toSpliced(7, 0, ...others.flat()));
-  t.deepEqual(await principals(file), ['User:alice']);
-  t.deepEqual(await column([file], 'exchange', 'stream'), [0, 0]);
-  t.deepEqual(await column(['--events', file], 'summary', 'lost'), [{}]);
-  t.deepEqual(await statuses('--api', 'all', await extract(t, '--api', 'all', file)), Array(4).fill('complete'));
+  const file = saved(t, connection([...login, ...describes(2)]).toSpliced(7, 0, ...others.flat()));
+  t.deepEqual(columnOf(await small('summary', file), 'client', 'principals'), [['User:alice']]);
+  const events = await small('--events', file);
+  t.deepEqual(columnOf(events, 'exchange', 'stream'), [0, 0]);
+  t.deepEqual(columnOf(events, 'summary', 'lost'), [{}]);
+  const extracted = join(scratchFolder(t), 'extract.pcapng');
+  await small('--api', 'all', '-w', extracted, file);
+  t.deepEqual(await statuses('--api', 'all', extracted), Array(4).fill('complete'));
 });
 
 for (const handshake of [true, false]) {

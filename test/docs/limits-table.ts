@@ -10,8 +10,8 @@ const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] 
   [mebibytes(limits.MAX_FRAME_BYTES), 'Size of a request or response', 'It is reported, but not decoded. `--max-frame` raises the limit.'],
   [
     count(limits.MAX_CONNECTIONS),
-    'Connections tracked at once',
-    'The longest idle ones are evicted. An idle plaintext connection loses nothing.',
+    'Connections open at once',
+    'Idle ones are evicted, or else new ones are skipped: see [connections](#connections).',
   ],
   [mebibytes(limits.MAX_HELD_BYTES), 'Out-of-order data in one direction of a connection', 'The missing bytes are reported as a gap.'],
   [

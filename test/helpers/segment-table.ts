@@ -65,9 +65,11 @@ export function run(rows: readonly string[], options: TableOptions = {}) {
     recorder.afterRow();
   }
   const openAtEnd = recorder.events.length;
+  const { openConnections } = reassembler;
   reassembler.end();
+  reassembler.reportExcess();
   const { events, packets, eventsAfter, ends } = recorder;
-  return { events, openAtEnd, diagnostics, reassembler, packets, eventsAfter, ends };
+  return { events, openAtEnd, openConnections, diagnostics, reassembler, packets, eventsAfter, ends };
 }
 
 class Recorder {

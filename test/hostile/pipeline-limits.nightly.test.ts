@@ -116,7 +116,7 @@ const ofDissect: Excesses = {
     (limit) =>
       longCapture((capture) => {
         exchange(capture.link().open());
-        for (const _ of range(limits.MAX_CONNECTIONS + limit + 1)) capture.link().open();
+        for (const host of range(limits.MAX_CONNECTIONS + limit + 1)) capture.link(host).open();
       }),
     /^connection-evicted/,
   ],
@@ -211,6 +211,19 @@ const ofSummary: Excesses = {
   MAX_WATCHED_CONNECTIONS: [
     (limit) => longCapture((capture) => range(limit + 1).map(() => capture.link().open().close())),
     /connections: findings about connecting/,
+  ],
+  MAX_CONNECTION_EVENTS: [
+    (limit) =>
+      longCapture((capture) =>
+        range(limit / 1024 + 1).map(() =>
+          capture
+            .link()
+            .open()
+            .send(0, Buffer.concat(range(1024).map((id) => request(18, 0, id))))
+            .close(),
+        ),
+      ),
+    /unanswered requests/,
   ],
   MAX_PATHS: [(limit) => longCapture((capture) => range(limit + 1).map((host) => capture.link(host).open().close())), /network paths/],
   MAX_NETWORK_EVENTS: [

@@ -1,4 +1,4 @@
-import { MAX_BROKER_ADDRESSES, MAX_CLIENTS, MAX_LISTED_PER_CLIENT, MAX_SUMMARY_ROWS } from '../../limits.ts';
+import { MAX_BROKER_ADDRESSES, MAX_CLIENTS, MAX_LISTED_PER_CLIENT } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
@@ -62,7 +62,7 @@ export class Identities<Key> extends BoundedMap<Key, SeenIds> {
 export class Bootstraps extends PerClusterStore {
   readonly unfinished = this.map<Client, Bootstrap>(
     'bootstraps',
-    MAX_SUMMARY_ROWS,
+    MAX_CLIENTS,
     ({ request, advertised }) => senderTextLength(request) + textLength(...advertised.map(({ address }) => address)),
   );
   /** Servers to which a client on another host sent more than bootstrap requests. */

@@ -1,6 +1,6 @@
 import { hostOf } from '../../contract/address.ts';
 import type { NotKafkaRow } from '../../contract/rows.ts';
-import { MAX_SUMMARY_ROWS } from '../../limits.ts';
+import { MAX_CONNECTION_EVENTS, MAX_SUMMARY_ROWS } from '../../limits.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
@@ -125,21 +125,21 @@ export class Connections extends Store {
   readonly holes = new Holes(this.limits);
   /** The first and the latest request in each capture, by its index. */
   readonly captureSpans: { first: PacketPosition; last: PacketPosition }[] = [];
-  readonly unanswered = this.list<Unanswered>('unanswered requests', MAX_SUMMARY_ROWS, textOf);
-  readonly late = this.list<LateResponse>('late responses', MAX_SUMMARY_ROWS, textOf);
+  readonly unanswered = this.list<Unanswered>('unanswered requests', MAX_CONNECTION_EVENTS, textOf);
+  readonly late = this.list<LateResponse>('late responses', MAX_CONNECTION_EVENTS, textOf);
   /** Maps the first and last packet of a response to the first packet of its request, if it took more than {@link QUICK_MILLIS}. */
   readonly requestOfSlowResponse = new WeakMap<PacketTime, PacketTime>();
   readonly overtaken = this.list<Overtaken>('responses out of order', MAX_SUMMARY_ROWS, textOf);
   /** The latest possible trigger of a close on each connection, by stream number. */
   readonly closeTriggers = this.map<number, CloseTrigger>(
     'last requests of connections',
-    MAX_SUMMARY_ROWS,
+    MAX_CONNECTION_EVENTS,
     (each) => textOf(each) + ('topics' in each ? textLength(...each.topics) : 0),
   );
-  readonly foreign = this.list<ForeignConnection>('connections that are not Kafka', MAX_SUMMARY_ROWS);
+  readonly foreign = this.list<ForeignConnection>('connections that are not Kafka', MAX_CONNECTION_EVENTS);
   /** TLS connections, grouped by listener and by the outcome of their handshakes: see {@link tlsKey}. */
   readonly tls = this.map<string, TlsGroup>('TLS listeners', MAX_SUMMARY_ROWS);
-  readonly exposures = this.list<Exposure>('exposed secrets', MAX_SUMMARY_ROWS, ({ key, client }) => textLength(key, client.id));
+  readonly exposures = this.list<Exposure>('exposed secrets', MAX_CONNECTION_EVENTS, ({ key, client }) => textLength(key, client.id));
 
   tlsEnded(facts: TlsFacts): void {
     const alike = this.tls.ensure(tlsKey(facts), () => ({ facts, connections: 0, decrypted: 0, last: facts.first, hasOtherHosts: false }));

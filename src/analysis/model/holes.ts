@@ -1,4 +1,4 @@
-import { MAX_SUMMARY_ROWS } from '../../limits.ts';
+import { MAX_CONNECTION_EVENTS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
@@ -20,7 +20,7 @@ export interface Hole {
 export class Holes extends Store {
   readonly #byConnection = this.map<string, { readonly server: Server; readonly holes: Hole[] }>(
     'connections with missing bytes',
-    MAX_SUMMARY_ROWS,
+    MAX_CONNECTION_EVENTS,
   );
 
   /** The caller sets the end of the hole. */

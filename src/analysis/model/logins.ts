@@ -1,5 +1,5 @@
 import type { Software } from '../../contract/profile-row.ts';
-import { MAX_SUMMARY_ROWS } from '../../limits.ts';
+import { MAX_CLIENTS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { BoundedMap, Limits } from './bounded.ts';
@@ -17,9 +17,7 @@ export interface AcceptedLogin {
 
 /** Accepted logins, for comparison with rejected ones. No rule concludes anything from a missing entry, so evictions aren't reported. */
 export class Logins {
-  readonly #accepted = new BoundedMap<string, AcceptedLogin>(new Limits(), '', MAX_SUMMARY_ROWS, ({ request }) =>
-    senderTextLength(request),
-  );
+  readonly #accepted = new BoundedMap<string, AcceptedLogin>(new Limits(), '', MAX_CLIENTS, ({ request }) => senderTextLength(request));
 
   accepted(request: RequestInfo, user: string | null, mechanism: string | null, software: Software | null): void {
     const key = JSON.stringify([request.client.serial, request.server, user, mechanism, software]);

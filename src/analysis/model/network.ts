@@ -1,5 +1,5 @@
 import { hostOf } from '../../contract/address.ts';
-import { MAX_LISTED_PER_CLIENT, MAX_PATHS, MAX_STORE_TEXT, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
+import { MAX_CONNECTIONS, MAX_LISTED_PER_CLIENT, MAX_PATHS, MAX_STORE_TEXT, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { ByteMeter } from '../../pipeline/tcp/connection-facts.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
@@ -71,11 +71,11 @@ export interface ConnectionUse {
  */
 export class Network extends Store {
   readonly resolution = new Resolution();
-  readonly byStream = this.map<number, ConnectionUse>('', MAX_WATCHED_CONNECTIONS, ({ client }) => textLength(client.id));
+  readonly byStream = this.map<number, ConnectionUse>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS, ({ client }) => textLength(client.id));
   /** Streams with a TLS alert that could be read. */
-  readonly alerted = this.map<number, true>('', MAX_WATCHED_CONNECTIONS);
+  readonly alerted = this.map<number, true>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
   /** Streams on which a proxy forwards the requests of another stream. */
-  readonly forwarded = this.map<number, true>('', MAX_WATCHED_CONNECTIONS);
+  readonly forwarded = this.map<number, true>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
   readonly #paths = this.map<string, PathUse>('', MAX_PATHS);
   readonly #listedText = this.budget('', MAX_STORE_TEXT);
 

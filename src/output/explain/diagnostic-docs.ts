@@ -94,9 +94,9 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: 'Choose one address with --server. summary, timeline and diff count them once.',
   },
   'connection-evicted': {
-    what: 'More connections were open at once than are tracked, and the longest idle one was evicted.',
+    what: 'More connections were open at once than are tracked, so some were skipped or evicted.',
     routineWhen: null,
-    action: "Split the capture: tcpdump -r in.pcap -w out.pcap 'net 10.1.0.0/16'.",
+    action: "Raise Node's heap limit if the message suggests it, or split the capture: tcpdump -r in.pcap -w out.pcap 'net 10.1.0.0/16'.",
   },
   'connection-unreadable': {
     what: 'A connection to a broker began before the capture and has more than 16 KiB of data, but no request was found in it.',

@@ -28,7 +28,8 @@ export class KafkaStage implements StreamSinkFactory {
   readonly #context: StageContext;
 
   constructor(options: KafkaOptions) {
-    this.#context = { options, counts: this.counts, budget: new MemoryBudget(MAX_KEPT_BYTES), unread: new UnreadConnections(options) };
+    const budget = new MemoryBudget(MAX_KEPT_BYTES, options.openConnections);
+    this.#context = { options, counts: this.counts, budget, unread: new UnreadConnections(options) };
   }
 
   open(connection: TcpConnection): StreamSink {

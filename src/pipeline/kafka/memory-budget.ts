@@ -1,8 +1,13 @@
+import { BUFFER_BYTES_PER_CONNECTION } from '../../limits.ts';
 import { BufferPool } from './buffer-pool.ts';
 import { SmallFramePool } from './small-frame-pool.ts';
 
 /** Owners don't report smaller changes of their memory to the budget, to save time. */
 export const BUDGET_STEP_BYTES = 2048;
+/** An owner with less is not counted. Most have that little, and the limit of connections bounds their total. */
+const MIN_COUNTED_BYTES = 1024;
+/** Beyond the limit, this share of it is freed at once. Each search for the oldest owner walks over the Map's deleted entries. */
+const FREED_SHARE = 1 / 64;
 
 /** An object that buffers bytes, or other state, within the memory budget. */
 export interface BufferOwner {
@@ -18,6 +23,7 @@ export class MemoryBudget {
   readonly pool = new BufferPool();
   readonly smallFrames = new SmallFramePool();
   readonly #limit: number;
+  readonly #openConnections: () => number;
   /** The memory of each owner, the least recently updated first. */
   readonly #taken = new Map<BufferOwner, number>();
   #latest: BufferOwner | null = null;
@@ -25,7 +31,9 @@ export class MemoryBudget {
   /** The latest owner to take more than half of the limit. It isn't counted, or one large response would evict its own request. */
   #large: BufferOwner | null = null;
 
-  constructor(limit: number) {
+  /** Each open connection raises `limit` by {@link BUFFER_BYTES_PER_CONNECTION}. */
+  constructor(limit: number, openConnections = () => 0) {
+    this.#openConnections = openConnections;
     this.#limit = limit;
   }
 
@@ -34,10 +42,12 @@ export class MemoryBudget {
     if (owner.keptBytes > this.#limit / 2) this.#large = owner;
     else if (this.#large === owner) this.#large = null;
     this.#count(owner);
-    const room = this.#limit + (this.#large === null ? 0 : (this.#taken.get(this.#large) ?? 0));
+    if (this.#bytes <= this.#limit) return;
+    const largeBytes = this.#large === null ? 0 : (this.#taken.get(this.#large) ?? 0);
+    const room = this.#limit + largeBytes + BUFFER_BYTES_PER_CONNECTION * this.#openConnections();
     if (this.#bytes <= room) return;
     for (const oldest of this.#taken.keys()) {
-      if (this.#bytes <= room || oldest === owner) return;
+      if (this.#bytes <= room - FREED_SHARE * this.#limit || oldest === owner) return;
       if (oldest === this.#large) continue;
       oldest.evict();
       this.#count(oldest);
@@ -45,10 +55,11 @@ export class MemoryBudget {
   }
 
   #count(owner: BufferOwner): void {
-    this.#bytes += owner.keptBytes - (this.#taken.get(owner) ?? 0);
+    const bytes = owner.keptBytes < MIN_COUNTED_BYTES ? 0 : owner.keptBytes;
+    this.#bytes += bytes - (this.#taken.get(owner) ?? 0);
     // Deleting moves the owner to the end. It is slow, since a Map that has had many deletions is copied.
-    if (owner !== this.#latest || owner.keptBytes === 0) this.#taken.delete(owner);
+    if (owner !== this.#latest || bytes === 0) this.#taken.delete(owner);
     this.#latest = owner;
-    if (owner.keptBytes > 0) this.#taken.set(owner, owner.keptBytes);
+    if (bytes > 0) this.#taken.set(owner, bytes);
   }
 }

@@ -20,13 +20,20 @@ export interface EvictedConnection {
   readonly sinks: Suspension | null;
 }
 
+/** Whether an {@link EvictedConnection} can hold a connection's TCP state. */
+export function isResumable({ connection, otherHalf, rival }: FlowEntry): boolean {
+  const isEstablished = [connection.half(0), connection.half(1)].every((half) => half.hasNextSeq && half.hasPackets && !half.ended);
+  return isEstablished && !connection.closed && !connection.lifetime.isReset && otherHalf === null && rival === null;
+}
+
 /** Delivers a connection's buffered segments, and returns the state needed to {@link resume} it; null if it can't be resumed. */
-export function suspend({ key, stream, connection, otherHalf, rival }: FlowEntry): EvictedConnection | null {
+export function suspend(entry: FlowEntry): EvictedConnection | null {
+  const { key, stream, connection } = entry;
   const { delivery, lifetime, lastDataSeconds } = connection;
   delivery.drain();
-  const [a, b] = [connection.half(0), connection.half(1)];
-  const isEstablished = [a, b].every((half) => half.hasNextSeq && half.hasPackets && !half.ended);
-  if (!isEstablished || connection.closed || lifetime.isReset || otherHalf !== null || rival !== null) return null;
+  if (!isResumable(entry)) return null;
+  const a = connection.half(0);
+  const b = connection.half(1);
   const sinks = delivery.sink?.suspend?.() ?? null;
   if (sinks === null && delivery.sink !== null) return null;
   const numbers = { first: [a.first, b.first], base: [a.base, b.base], next: [a.next, b.next] } as const;
@@ -53,11 +60,6 @@ export function resume(evicted: EvictedConnection, openSink: SinkOpener): FlowEn
 /** Evicted connections, which are resumed if another of their segments arrives. */
 export class EvictedConnections {
   readonly #table = new FlowTable<EvictedConnection>();
-  readonly #limit: number;
-
-  constructor(limit: number) {
-    this.#limit = limit;
-  }
 
   add(connection: EvictedConnection): void {
     this.#table.add(connection);
@@ -71,8 +73,8 @@ export class EvictedConnections {
   }
 
   /** If the limit is exceeded, removes and returns the quarter of the connections that has been idle longest. */
-  takeExcess(): EvictedConnection[] {
-    if (this.#table.size <= this.#limit) return [];
+  takeExcess(limit: number): EvictedConnection[] {
+    if (this.#table.size <= limit) return [];
     const all = this.#table.all().sort((a, b) => a.lastDataSeconds - b.lastDataSeconds || a.stream - b.stream);
     const excess = all.slice(0, Math.ceil(all.length / 4));
     for (const connection of excess) this.#table.remove(connection);

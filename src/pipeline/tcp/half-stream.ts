@@ -64,7 +64,7 @@ export class HalfStream {
 
   // What is buffered.
   /** Sorted by sequence number, then by arrival. */
-  readonly held: HeldSegment[] = [];
+  held: HeldSegment[] = [];
   /** The memory that the buffered segments take, overhead included. */
   heldBytes = 0;
   /** The packet that acknowledged the hole before the buffered segments, and its ordinal in the connection; null until one does. */
@@ -300,12 +300,13 @@ export class HalfStream {
     if (index === 0) this.held.shift();
     else this.held.splice(index, 1);
     this.heldBytes -= segment.bytes.length + HELD_OVERHEAD_BYTES;
-    if (this.held.length === 0) this.holeAcked = null;
+    if (this.held.length === 0) this.dropHeld();
     return segment;
   }
 
   dropHeld(): void {
-    this.held.length = 0;
+    // An emptied array would keep its capacity.
+    this.held = [];
     this.heldBytes = 0;
     this.holeAcked = null;
   }

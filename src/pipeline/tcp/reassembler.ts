@@ -1,6 +1,7 @@
 // TCP reassembly: turns captured segments into two ordered byte streams for each connection, with explicit gaps for missing bytes.
 //
 // - `reassembler.ts` finds or opens the `FlowEntry` of each segment (in a `FlowTable`), and enforces the limits.
+// - `idle-connections.ts`, `evicted-connections.ts` and `excess-connections.ts` handle more connections than the limit allows.
 // - `identity.ts`, `rivals.ts`, `redirects.ts` and `syn-cookies.ts` decide which connection a segment belongs to.
 // - `connection.ts` applies a segment to the two `HalfStream`s: it delivers the segment at once, or buffers it.
 // - `delivery.ts` delivers buffered segments in order, and declares gaps.
@@ -14,6 +15,7 @@
 import { pluralize } from '../../base/text/quantities.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import {
+  BUFFER_BYTES_PER_CONNECTION,
   MAX_CONNECTIONS,
   MAX_ENDED_CONNECTIONS,
   MAX_EVICTED_CONNECTIONS,
@@ -28,17 +30,23 @@ import type { BytesAfterEnd } from './connection.ts';
 import { sinkOpener } from './connection-view.ts';
 import { DuplicatePackets } from './duplicate-packets.ts';
 import { EndedConnections } from './ended-connections.ts';
-import { EvictedConnections, resume, suspend } from './evicted-connections.ts';
+import { type EvictedConnection, EvictedConnections, resume, suspend } from './evicted-connections.ts';
+import { ExcessConnections, type SkippedConnection } from './excess-connections.ts';
 import { FlowEntry, type SinkOpener } from './flow-entry.ts';
 import { FlowKey, FlowTable } from './flow-table.ts';
 import { acceptsSyn, differsFromCopy, isPortReuse } from './identity.ts';
+import { isAbandoned, isIdle } from './idle-connections.ts';
 import { Redirects } from './redirects.ts';
 import { hasNewData, isReplaced, ownerOf } from './rivals.ts';
 import { type Direction, opposite, type PositionTest, type StreamSinkFactory } from './stream-sink.ts';
 import { followHandshake } from './syn-cookies.ts';
 
-/** After this many segments, the timeouts of all connections with buffered segments are checked. */
+/** The timeouts of all connections with buffered segments are checked after this many segments, or one for each of them if that is more. */
 const WAITING_CHECKED_EVERY = 1024;
+/** Abandoned connections are looked for when the number of open ones has grown by this many, and by half. */
+const ABANDONED_CHECKED_EVERY = 8192;
+/** At a limit, this share of it is freed at once, so that many connections share the cost of the search. */
+const FREED_SHARE = 1 / 16;
 
 export interface ReassemblerLimits {
   readonly connections: number;
@@ -47,6 +55,8 @@ export interface ReassemblerLimits {
   readonly heldBytes: number;
   readonly heldSegments: number;
   readonly heldBytesTotal: number;
+  /** What each open connection adds to `heldBytesTotal`. */
+  readonly heldBytesPerConnection: number;
 }
 
 const defaultLimits: ReassemblerLimits = {
@@ -56,12 +66,15 @@ const defaultLimits: ReassemblerLimits = {
   heldBytes: MAX_HELD_BYTES,
   heldSegments: MAX_HELD_SEGMENTS,
   heldBytesTotal: MAX_HELD_BYTES_TOTAL,
+  heldBytesPerConnection: BUFFER_BYTES_PER_CONNECTION,
 };
 
 /** Finds or opens the connection of each segment, and keeps the number of connections and their buffered bytes within limits. */
 export class Reassembler implements SegmentSink {
   /** The number of connections opened so far. */
   connections = 0;
+  /** How many connections may be open at once. The caller may lower it at any time. */
+  maxConnections: number;
   /** If set before the first segment, each connection gets a `TcpAnalysis`. */
   analyzer: TcpAnalyzer | null = null;
   /** Can exceed `connections`: as in Wireshark, a late duplicate of an ended connection uses up a stream number. */
@@ -72,7 +85,8 @@ export class Reassembler implements SegmentSink {
   readonly #table = new FlowTable<FlowEntry>();
   /** Ended connections still in the table. */
   readonly #ended = new EndedConnections();
-  readonly #evicted: EvictedConnections;
+  readonly #evicted = new EvictedConnections();
+  readonly #excess = new ExcessConnections();
   readonly #waiting = new Set<FlowEntry>();
   readonly #duplicates = new DuplicatePackets();
   readonly #redirects = new Redirects();
@@ -82,16 +96,72 @@ export class Reassembler implements SegmentSink {
   #direction: Direction = 0;
   #heldBytes = 0;
   #segments = 0;
+  /** The segment counts at which timeouts are checked next, and from which idle connections may be looked for again. */
+  #nextWaitingCheck = WAITING_CHECKED_EVERY;
+  #nextIdleCheck = 0;
+  /** The number of open connections at which abandoned ones are looked for next. */
+  #nextAbandonedCheck = ABANDONED_CHECKED_EVERY;
+  /** The entry that {@link hasOpen} found last, and will most likely find again. */
+  #lastWithOpen: FlowEntry | undefined;
 
   constructor(sinks: StreamSinkFactory, diagnostics: DiagnosticSink, limits: Partial<ReassemblerLimits> = {}) {
     this.#openSink = sinkOpener(sinks);
     this.#diagnostics = diagnostics;
     this.#limits = { ...defaultLimits, ...limits };
-    this.#evicted = new EvictedConnections(this.#limits.evictedConnections);
+    this.maxConnections = this.#limits.connections;
+  }
+
+  get openConnections(): number {
+    return this.#table.size - this.#ended.size - this.#otherHalves;
   }
 
   segment(segment: Segment): void {
-    const found = this.#table.find(segment) ?? this.#resume(segment);
+    this.#segments++;
+    const found = this.#table.find(segment);
+    if (found === null) this.#applyToUntracked(segment);
+    else this.#apply(segment, found);
+    if (this.#segments >= this.#nextWaitingCheck) this.#checkWaiting(segment.packet);
+  }
+
+  /** Handles a segment of a connection that is new, evicted or skipped. */
+  #applyToUntracked(segment: Segment): void {
+    const skipped = this.#excess.find(segment);
+    if (skipped !== null && !isOpening(segment)) {
+      this.#applyToSkipped(segment, skipped);
+      return;
+    }
+    if (skipped !== null) this.#excess.delete(skipped);
+    const evicted = this.#evicted.take(segment);
+    if (!this.#makeRoom(segment.packet)) this.#skip(segment, evicted);
+    else if (evicted === null) this.#apply(segment, null);
+    else this.#applyToReturned(segment, resume(evicted, this.#openSink));
+  }
+
+  /** A skipped connection is read again only once others have ended. If it could take an evicted one's place, both would lose data. */
+  #applyToSkipped(segment: Segment, skipped: SkippedConnection): void {
+    const hasRoom = this.openConnections < (1 - 2 * FREED_SHARE) * this.maxConnections;
+    if (hasRoom && !skipped.isIgnored && segment.payloadLength > 0) {
+      this.#excess.delete(skipped);
+      this.connections++;
+      this.#applyToReturned(segment, new FlowEntry(skipped.stream, new FlowKey(segment), this.#openSink));
+    } else this.#excess.countSkipped(segment, skipped);
+  }
+
+  #applyToReturned(segment: Segment, entry: FlowEntry): void {
+    this.#table.add(entry);
+    this.#apply(segment, this.#table.find(segment));
+  }
+
+  /** Begins to skip the connection of a segment. As many skipped connections are remembered as may be open. */
+  #skip(segment: Segment, evicted: EvictedConnection | null): void {
+    let skipped: SkippedConnection | null = null;
+    if (this.#excess.size < this.maxConnections)
+      skipped = this.#excess.add(evicted ?? { key: new FlowKey(segment), stream: this.#nextStream++ }, false);
+    this.#excess.countSkipped(segment, skipped);
+  }
+
+  /** `found` is what the table's last `find` returned for the segment. */
+  #apply(segment: Segment, found: FlowEntry | null): void {
     const isInHandshake = found !== null && ((segment.flags & TcpFlag.syn) !== 0 || found.serverStarts !== null);
     if (isInHandshake && !followHandshake(found, segment, this.#table.direction)) return;
     const entry =
@@ -100,18 +170,24 @@ export class Reassembler implements SegmentSink {
       this.#open(segment, this.#streamAfter(found, segment));
     const direction = this.#direction;
     if (this.analyzer !== null) {
-      if (entry.lastUsed === 0) entry.analysis = this.analyzer.open(entry, segment, found?.analysis ?? null);
+      if (entry.lastUsed === 0) entry.analysis = this.analyzer.open(entry, segment, found?.analysis ?? null, this.openConnections);
       entry.analysis?.segment(segment, direction);
     }
-    entry.lastUsed = ++this.#segments;
+    entry.lastUsed = this.#segments;
     if (entry.repeatedAs !== null) this.#duplicates.count(segment.packet);
     if (entry.connection.segment(segment, direction)) this.#updateCounts(entry, segment.packet, direction);
-    if (this.#segments % WAITING_CHECKED_EVERY === 0) this.#checkWaiting(segment.packet);
   }
 
   /** See {@link StreamSink.hasOpen}. */
   hasOpen(matches: PositionTest): boolean {
-    return this.#openEntries().some(({ connection }) => connection.delivery.hasOpen(matches));
+    const hasOpen = ({ connection }: FlowEntry) => connection.delivery.hasOpen(matches);
+    if (this.#lastWithOpen === undefined || !hasOpen(this.#lastWithOpen)) this.#lastWithOpen = this.#openEntries().find(hasOpen);
+    return this.#lastWithOpen !== undefined;
+  }
+
+  /** Reports what the limit of connections has cost. Call it once, when reading has stopped. */
+  reportExcess(): void {
+    this.#excess.report(this.#diagnostics, this.maxConnections);
   }
 
   /** The capture ended: delivers all buffered segments and closes all connections, in the order in which they began. */
@@ -156,9 +232,8 @@ export class Reassembler implements SegmentSink {
   }
 
   /** The stream number of a new connection. As in Wireshark, only a client's SYN gives the same endpoints a new number. */
-  #streamAfter(before: FlowEntry | null, { flags }: Segment): number {
-    const isOpening = (flags & (TcpFlag.syn | TcpFlag.ack)) === TcpFlag.syn;
-    return before === null || isOpening ? this.#nextStream++ : (before.repeatedAs ?? before.stream);
+  #streamAfter(before: FlowEntry | null, segment: Segment): number {
+    return before === null || isOpening(segment) ? this.#nextStream++ : (before.repeatedAs ?? before.stream);
   }
 
   /**
@@ -184,17 +259,7 @@ export class Reassembler implements SegmentSink {
     this.#forget(entry);
   }
 
-  /** Resumes the evicted connection between a segment's endpoints, and returns its new entry; null if there is none. */
-  #resume(segment: Segment): FlowEntry | null {
-    const evicted = this.#evicted.take(segment);
-    if (evicted === null) return null;
-    this.#evictIfFull();
-    this.#table.add(resume(evicted, this.#openSink));
-    return this.#table.find(segment);
-  }
-
   #open(segment: Segment, stream: number): FlowEntry {
-    this.#evictIfFull();
     this.connections++;
     const entry = new FlowEntry(stream, new FlowKey(segment), this.#openSink);
     const before = this.#redirects.openedBy(segment);
@@ -226,21 +291,39 @@ export class Reassembler implements SegmentSink {
     return this.#table.all().filter(({ connection, partOf }) => !connection.closed && partOf === null);
   }
 
-  /** At the limit, evicts the least recently used sixteenth of the connections, so that the cost of the sort is shared by many. */
-  #evictIfFull(): void {
-    if (this.#table.size - this.#ended.size - this.#otherHalves < this.#limits.connections) return;
-    const open = this.#openEntries();
-    open.sort((a, b) => a.lastUsed - b.lastUsed);
-    for (const entry of open.slice(0, Math.ceil(open.length / 16))) this.#evict(entry);
-    for (const forgotten of this.#evicted.takeExcess()) if (forgotten.sinks?.isIdle) this.#reportEviction(forgotten);
+  /** Returns whether another connection can be opened. Active connections are never evicted: they would only evict each other in turn. */
+  #makeRoom(now: PacketPosition): boolean {
+    if (this.openConnections >= this.#nextAbandonedCheck) this.#retireAbandoned(now);
+    if (this.openConnections >= this.maxConnections && this.#segments >= this.#nextIdleCheck) this.#evictIdle(now);
+    return this.openConnections < this.maxConnections;
+  }
+
+  #retireAbandoned(now: PacketPosition): void {
+    for (const entry of this.#leastRecentlyUsed((each) => isAbandoned(each, now))) this.#retire(entry);
+    this.#nextAbandonedCheck = this.openConnections + Math.max(ABANDONED_CHECKED_EVERY, this.openConnections / 2);
+  }
+
+  #evictIdle(now: PacketPosition): void {
+    const count = Math.ceil(FREED_SHARE * this.maxConnections);
+    this.#nextIdleCheck = this.#segments + count;
+    for (const entry of this.#leastRecentlyUsed((each) => isIdle(each, now)).slice(0, count)) this.#evict(entry);
+    for (const forgotten of this.#evicted.takeExcess(this.#limits.evictedConnections))
+      if (forgotten.sinks?.isIdle) this.#excess.countLoss(forgotten);
+  }
+
+  #leastRecentlyUsed(test: (entry: FlowEntry) => boolean): FlowEntry[] {
+    return this.#openEntries()
+      .filter(test)
+      .sort((a, b) => a.lastUsed - b.lastUsed);
   }
 
   #evict(entry: FlowEntry): void {
-    const { sink, isWaiting } = entry.connection.delivery;
-    const mayBeKafka = sink === null ? isWaiting : !sink.ignoring;
+    const { sink, isWaiting, isIgnored } = entry.connection.delivery;
+    const mayBeKafka = sink === null ? isWaiting : !isIgnored;
     const evicted = suspend(entry);
     if (evicted !== null) this.#evicted.add(evicted);
-    if (mayBeKafka && !evicted?.sinks?.isIdle) this.#reportEviction(entry);
+    else if (isIgnored && entry.analysis === null && this.#excess.size < this.maxConnections) this.#excess.add(entry, true);
+    if (mayBeKafka && !evicted?.sinks?.isIdle) this.#excess.countLoss(entry);
     entry.connection.flush('evicted');
     this.analyzer?.evicted(entry);
     this.#forget(entry);
@@ -266,15 +349,6 @@ export class Reassembler implements SegmentSink {
       ...packetDiagnosticFields(position),
       stream: entry.stream,
       connection: `${entry.endpoint(0)} → ${entry.endpoint(1)}`,
-    });
-  }
-
-  #reportEviction({ stream, key }: Pick<FlowEntry, 'stream' | 'key'>): void {
-    this.#diagnostics.report({
-      code: 'connection-evicted',
-      message: `more than ${this.#limits.connections} connections at once: this one, the longest idle, is evicted`,
-      stream,
-      connection: `${key.endpoint(0)} → ${key.endpoint(1)}`,
     });
   }
 
@@ -309,12 +383,13 @@ export class Reassembler implements SegmentSink {
     const { delivery } = entry.connection;
     while (delivery.holdsMoreThan(this.#limits.heldBytes, this.#limits.heldSegments)) delivery.makeRoom();
     this.#countHeld(entry);
-    if (this.#heldBytes <= this.#limits.heldBytesTotal) return;
+    const limit = this.#limits.heldBytesTotal + this.#limits.heldBytesPerConnection * this.openConnections;
+    if (this.#heldBytes <= limit) return;
     for (const oldest of this.#waiting) {
       oldest.connection.delivery.drain();
       this.#countHeld(oldest);
       if (oldest !== entry && oldest.connection.closed) this.#remember(oldest);
-      if (this.#heldBytes <= this.#limits.heldBytesTotal) return;
+      if (this.#heldBytes <= (1 - FREED_SHARE) * limit) return;
     }
   }
 
@@ -333,5 +408,11 @@ export class Reassembler implements SegmentSink {
       this.#limitHeld(entry);
       if (entry.connection.closed) this.#remember(entry);
     }
+    this.#nextWaitingCheck = this.#segments + Math.max(WAITING_CHECKED_EVERY, this.#waiting.size);
   }
+}
+
+/** Whether a segment is a client's SYN. */
+function isOpening({ flags }: Segment): boolean {
+  return (flags & (TcpFlag.syn | TcpFlag.ack)) === TcpFlag.syn;
 }

@@ -4,6 +4,7 @@ import { Model } from '../../../src/analysis/model/model.ts';
 import {
   MAX_BROKER_ADDRESSES,
   MAX_CLIENTS,
+  MAX_CONNECTION_EVENTS,
   MAX_LISTED_PER_CLIENT,
   MAX_MEASURED_APIS,
   MAX_PARTITION_STATES,
@@ -63,7 +64,7 @@ const stores: readonly (readonly [what: string, limit: number, add: (model: Mode
   ],
   [
     'connections that are not Kafka',
-    MAX_SUMMARY_ROWS,
+    MAX_CONNECTION_EVENTS,
     ({ connections }) => connections.foreign.push({ client: 'c', server: server.address, protocol: 'TLS', at }),
   ],
   ['clients of DescribeConfigs', MAX_SUMMARY_CLIENTS, ({ requests }, n) => requests.ofConfigClient(`${n}`)],

@@ -1,6 +1,6 @@
 import test from 'ava';
 import {
-  MAX_CONNECTIONS,
+  BUFFER_BYTES_PER_CONNECTION,
   MAX_ENDED_CONNECTIONS,
   MAX_EVICTED_CONNECTIONS,
   MAX_HELD_BYTES,
@@ -19,15 +19,18 @@ function connections(count: number, rows: readonly string[]): string[] {
 
 /** Segments with a hole before each. No time passes, so only a limit can end the wait. */
 function held(count: number, bytes: number): string[] {
-  return ['> 0 SYN t=0', '< 0 SYN t=0', ...Array.from({ length: count }, (_, i) => `> ${2 + i * (bytes + 1)} x*${bytes} t=0`)];
+  return ['> 0 SYN t=0', '< 0 SYN ack=1 t=0', ...Array.from({ length: count }, (_, i) => `> ${2 + i * (bytes + 1)} x*${bytes} t=0`)];
 }
 
 /** The limit, rows that use `n` of it, and the event that shows that it was exceeded. */
 const cases: Record<string, readonly [limit: number, rows: (n: number) => string[], event: string]> = {
-  MAX_CONNECTIONS: [MAX_CONNECTIONS, (n) => connections(n, ['> 0 SYN', '> 1 a']), 'evicted'],
   MAX_HELD_SEGMENTS: [MAX_HELD_SEGMENTS, (n) => held(n, 1), 'gap'],
   MAX_HELD_BYTES: [MAX_HELD_BYTES, (n) => held(n / SEGMENT_BYTES, SEGMENT_BYTES), 'gap'],
-  MAX_HELD_BYTES_TOTAL: [MAX_HELD_BYTES_TOTAL, (n) => connections(n / SEGMENT_BYTES, held(1, SEGMENT_BYTES)), 'gap'],
+  MAX_HELD_BYTES_TOTAL: [
+    MAX_HELD_BYTES_TOTAL,
+    (n) => connections(n / (SEGMENT_BYTES - BUFFER_BYTES_PER_CONNECTION), held(1, SEGMENT_BYTES)),
+    'gap',
+  ],
 };
 
 test('beyond MAX_ENDED_CONNECTIONS a late segment of the oldest opens a new connection', (t) => {
@@ -37,7 +40,7 @@ test('beyond MAX_ENDED_CONNECTIONS a late segment of the oldest opens a new conn
 
 test('beyond MAX_EVICTED_CONNECTIONS the oldest begins anew, and a later one is resumed', (t) => {
   const count = MAX_EVICTED_CONNECTIONS + 2;
-  const { events } = run([...connections(count, ['> 0 SYN', '< 0 SYN']), `> 1 y port=${count - 1}`, '> 1 z port=1'], {
+  const { events } = run([...connections(count, ['> 0 SYN', '< 0 SYN']), `> 1 y port=${count - 1}`, '> 1 z port=1 t=999'], {
     limits: { connections: 1 },
   });
   t.deepEqual(

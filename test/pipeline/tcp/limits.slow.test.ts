@@ -1,4 +1,5 @@
 import test from 'ava';
+import { SILENT_CONNECTION_SECONDS } from '../../../src/limits.ts';
 import { run } from '../../helpers/segment-table.ts';
 
 const handshake = ['> 0 SYN', '< 0 SYN', '> 1'];
@@ -44,7 +45,7 @@ const heldInAll = [
 for (const { limit, gaps } of heldInAll) {
   test(`two connections that hold a segment each with room for ${limit} bytes in all give up ${gaps.join(', ') || 'nothing'}`, (t) => {
     const second = [...handshake, '> 9 c'].map((row) => `${row} port=2`);
-    const { events, openAtEnd } = run([...handshake, '> 3 c', ...second], { limits: { heldBytesTotal: limit } });
+    const { events, openAtEnd } = run([...handshake, '> 3 c', ...second], { limits: { heldBytesTotal: limit, heldBytesPerConnection: 0 } });
     t.deepEqual(
       events.slice(0, openAtEnd).filter((event) => event.includes('gap')),
       gaps,
@@ -52,23 +53,52 @@ for (const { limit, gaps } of heldInAll) {
   });
 }
 
-const connections = [
-  { limit: 3, evicted: [] },
-  { limit: 2, evicted: ['192'] },
+const twoActive = ['> 0 SYN', '> 1 a', '> 0 SYN port=2 isn=9', '> 1 b port=2', '> 2 c isn=1000'];
+const thirdConnections = [
+  { outcome: 'is read if there is room', limit: 3, seconds: 1, lost: [], last: ['#2 >de'] },
+  {
+    outcome: 'is skipped and reported once',
+    limit: 2,
+    seconds: SILENT_CONNECTION_SECONDS,
+    lost: [{ stream: 2, count: 1, bytes: 2 }],
+    last: [],
+  },
+  {
+    outcome: 'evicts one that has long been silent',
+    limit: 2,
+    seconds: SILENT_CONNECTION_SECONDS + 1,
+    lost: [{ stream: 1, count: 1, bytes: 0 }],
+    last: ['#1 evicted', '#2 >de'],
+  },
 ];
-for (const { limit, evicted } of connections) {
-  test(`of two connections that speak, ${evicted.length} are given up for a third where ${limit} may be open`, (t) => {
-    const { diagnostics, events } = run(
-      ['> 0 SYN', '> 1 a', '> 0 SYN port=2 isn=9', '> 1 b port=2', '> 2 c isn=1000', '> 0 SYN port=3 isn=70', '> 1 d port=3'],
-      { limits: { connections: limit } },
-    );
+for (const { outcome, limit, seconds, lost, last } of thirdConnections) {
+  test(`a third connection beside two that can't be resumed ${outcome}`, (t) => {
+    const third = [`> 0 SYN port=3 isn=70 t=${seconds}`, '> 1 d port=3', '> 2 e port=3'];
+    const { diagnostics, events, openAtEnd } = run([...twoActive, ...third], { limits: { connections: limit } });
     t.deepEqual(
-      diagnostics.map(({ code, stream, connection }) => ({ code, stream, connection })),
-      evicted.map(() => ({ code: 'connection-evicted' as const, stream: 1, connection: '0.0.0.1:2 → 0.0.0.2:9092' })),
+      diagnostics.map(({ stream, count, bytes }) => ({ stream, count, bytes })),
+      lost,
     );
-    t.is(events.includes('#1 evicted'), evicted.length > 0);
+    t.deepEqual(events.slice(0, openAtEnd), ['>a', '#1 >b', '>c', ...last]);
   });
 }
+
+test('a skipped connection is read, with its own stream number, once another has ended', (t) => {
+  const rows = ['> 0 SYN', '> 1 a', '> 0 SYN port=2', '> 1 b port=2', '> 2 RST', '> 2 c port=2'];
+  t.deepEqual(run(rows, { limits: { connections: 1 } }).events, ['>a', 'reset', '#1 >c', '#1 capture-ended']);
+});
+
+test('with more skipped connections than can be remembered, their number is a lower bound and their bytes are exact', (t) => {
+  const rows = [1, 2, 3, 4].flatMap((port) => [`> 0 SYN port=${port}`, `> 1 abc port=${port}`]);
+  const { diagnostics } = run(rows, { limits: { connections: 1 } });
+  t.like(diagnostics, [{ code: 'connection-evicted', count: 2, bytes: 9 }]);
+  t.regex(diagnostics[0]?.message ?? '', /at least 2 connections/);
+});
+
+test('an ignored connection that was evicted is not counted again', (t) => {
+  const rows = ['> 0 SYN', '> 1 tls', '> 0 SYN port=2', '> 4 more'];
+  t.is(run(rows, { limits: { connections: 1 }, ignoreAfter: 'tls' }).reassembler.connections, 2);
+});
 
 test('connections that said nothing are given up without a word', (t) => {
   const rows = Array.from({ length: 50 }, (_, i) => `> 0 SYN port=${i + 1}`);
@@ -122,7 +152,9 @@ test('many limits hit at once leave no connection behind', (t) => {
     `> 3 c port=${i + 1}`,
     `> 4 RST port=${i + 1}`,
   ]).flat();
-  const { events, openAtEnd } = run(rows, { limits: { connections: 8, endedConnections: 4, heldBytesTotal: 2 * HELD } });
+  const { events, openAtEnd } = run(rows, {
+    limits: { connections: 8, endedConnections: 4, heldBytesTotal: 2 * HELD, heldBytesPerConnection: 0 },
+  });
   t.is(events.filter((event) => event.endsWith('reset') || event.endsWith('evicted') || event.endsWith('capture-ended')).length, 400);
   t.true(events.length - openAtEnd < 40);
 });

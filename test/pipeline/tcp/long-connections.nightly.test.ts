@@ -71,7 +71,7 @@ for (const gibibytes of [2.25, 4]) {
 test('a connection that is evicted after 2 GiB still ends by a reset', async (t) => {
   const capture = longCapture((file) => {
     const link = exchange(transfer(exchange(file.link().open(), 1), 1, 2.25), 2);
-    for (let other = 0; other < MAX_CONNECTIONS; other++) file.link(2).packet(0, Flag.syn);
+    for (let other = 0; other < MAX_CONNECTIONS; other++) file.link(2 + other).packet(0, Flag.syn);
     link.send(0, describe(3, 'orders')).packet(1, Flag.rst | Flag.ack);
   });
   t.deepEqual((await outcomes(capture)).at(-1), [3, 0, 'connection-reset']);
@@ -184,7 +184,7 @@ test('redirected connections that have ended evict no live one', async (t) => {
   const file = new LongCapture();
   const live = exchange(file.link().open(), 1).send(0, describe(2, 'orders'));
   for (let count = 0; count < MAX_CONNECTIONS + 10; count++) {
-    const link = file.link(2);
+    const link = file.link(2 + count);
     // A sidecar gets the requests, and the responses have the address that the client asked for.
     link.routes[0][1] = [0x7f000001, 15_001];
     link.open().close();

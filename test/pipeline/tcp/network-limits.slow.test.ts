@@ -1,5 +1,5 @@
 import test from 'ava';
-import { MAX_NETWORK_EVENTS, MAX_PATHS, MAX_PAUSES } from '../../../src/limits.ts';
+import { MAX_NETWORK_EVENTS, MAX_PAUSES } from '../../../src/limits.ts';
 import { PacketDecoder } from '../../../src/pipeline/net/packet-decoder.ts';
 import { TcpAnalyzer } from '../../../src/pipeline/tcp/analyzer/tcp-analyzer.ts';
 import { Reassembler, type ReassemblerLimits } from '../../../src/pipeline/tcp/reassembler.ts';
@@ -21,7 +21,7 @@ const ignoring: StreamSink = {
 };
 
 function read(rows: readonly string[], limits: Partial<ReassemblerLimits> = {}) {
-  const analyzer = new TcpAnalyzer();
+  const analyzer = new TcpAnalyzer(limits.connections);
   const reassembler = Object.assign(new Reassembler({ open: () => ignoring }, { report: no }, limits), { analyzer });
   const decoder = new PacketDecoder(reassembler, { report: no });
   for (const { bytes, ...time } of scriptedPackets(rows)) decoder.packet(packetOf(bytes, time));
@@ -30,9 +30,12 @@ function read(rows: readonly string[], limits: Partial<ReassemblerLimits> = {}) 
   return { analyzer, reported };
 }
 
-test('beyond MAX_PATHS, further paths are reported', (t) => {
-  const { analyzer, reported } = read(repeated(MAX_PATHS + 1, 1, (index) => [`${index} > 0 SYN host=${index + 2}`]));
-  t.deepEqual([analyzer.paths().length, reported], [MAX_PATHS, [1]]);
+test('no more paths are analysed than connections may be open, and further ones are reported', (t) => {
+  const { analyzer, reported } = read(
+    repeated(101, 1, (index) => [`${index} > 0 SYN host=${index + 2}`]),
+    { connections: 100 },
+  );
+  t.deepEqual([analyzer.paths().length, reported], [100, [1]]);
 });
 
 test('beyond MAX_NETWORK_EVENTS, the shortest stalls are dropped and reported', (t) => {
@@ -50,8 +53,8 @@ test('beyond MAX_PAUSES, the shortest pauses of the capture are dropped', (t) =>
 });
 
 test('an evicted connection keeps its analysis, whichever side resumes it', (t) => {
-  const others = repeated(3, 1, (index) => on(`port=${40_001 + index}`, exchange(100 + 10 * index)));
-  const { analyzer } = read(['0 > 100', '5 < 50', '6 > 0', ...others, '9000 < 0', ...timeouts(70_000, 5)], { connections: 2 });
+  const others = repeated(3, 1, (index) => on(`port=${40_001 + index}`, exchange(200_000 * (index + 1))));
+  const { analyzer } = read(['0 > 100', '5 < 50', '6 > 0', ...others, '809000 < 0', ...timeouts(870_000, 5)], { connections: 2 });
   t.like(analyzer.paths(), [{ connections: 4 }]);
   t.like(analyzer.stalls(), [{ client: '10.0.0.9:40000', sender: 'client', idleMillis: 61_000 }]);
 });

@@ -12,7 +12,9 @@ function analyzerOf(rows: readonly string[]): TcpAnalyzer {
 test('beyond MAX_WATCHED_CONNECTIONS, early and late failures are kept, and the drop is reported', (t) => {
   const rows = Array.from({ length: MAX_WATCHED_CONNECTIONS + 1 }, (_, i) => {
     const isRefused = i === 0 || i === MAX_WATCHED_CONNECTIONS;
-    return (isRefused ? ['> 0 SYN', '< 0 RST ack=1'] : [`< ${i} abc`]).map((row) => `${row} port=${10_000 + i}`);
+    return (isRefused ? ['> 0 SYN', '< 0 RST ack=1'] : ['> 0 SYN', '< 0 SYN ack=1', '< 1 abc ack=1', '> 1 RST']).map(
+      (row) => `${row} port=${10_000 + i}`,
+    );
   }).flat();
   const analyzer = analyzerOf(rows);
   const facts = analyzer.facts();
@@ -21,6 +23,11 @@ test('beyond MAX_WATCHED_CONNECTIONS, early and late failures are kept, and the 
   const reported: unknown[] = [];
   analyzer.report({ report: ({ code, count }) => reported.push([code, count]) });
   t.deepEqual(reported, [['answer-limited', MAX_WATCHED_CONNECTIONS / 4]]);
+});
+
+test('connections that are open at once are all watched', (t) => {
+  const rows = Array.from({ length: MAX_WATCHED_CONNECTIONS + 100 }, (_, i) => `< ${i} abc port=${10_000 + i}`);
+  t.is(analyzerOf(rows).facts().length, rows.length);
 });
 
 test('a connection that the capture has before and after a translation of addresses is told once', (t) => {

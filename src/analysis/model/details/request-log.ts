@@ -1,5 +1,5 @@
 import { withoutQuarter } from '../../../base/collections.ts';
-import { MAX_API_USAGES, MAX_STORE_TEXT, MAX_SUMMARY_ROWS } from '../../../limits.ts';
+import { MAX_API_USAGES, MAX_CONNECTION_EVENTS, MAX_STORE_TEXT, MAX_SUMMARY_ROWS } from '../../../limits.ts';
 import { nanosBetween, type PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Call, type Closing, wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
@@ -145,7 +145,7 @@ export class RequestLog extends Store {
   readonly droppedUsages = this.map<string, ApiUsage>('request totals of servers', MAX_SUMMARY_ROWS, ({ request }) =>
     senderTextLength(request),
   );
-  readonly closes = this.list<Close>('closed connections', MAX_SUMMARY_ROWS, ({ request }) => senderTextLength(request));
+  readonly closes = this.list<Close>('closed connections', MAX_CONNECTION_EVENTS, ({ request }) => senderTextLength(request));
   /** The requests that got an error, by their first packet, for as long as the model keeps that packet. */
   readonly failed = new WeakMap<PacketPosition, SentRequest>();
   /** For each client: its first listing, and the first one with the latest count. */

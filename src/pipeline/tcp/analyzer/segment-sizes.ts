@@ -7,7 +7,8 @@ const STRIDE = 3;
 
 /** The sizes of a sender's unacknowledged segments, as runs of equal size. Used to find the sizes of those that an ACK or SACK covers. */
 export class SegmentSizes {
-  readonly #runs: number[] = [];
+  /** Has room for one run at first, which is all that a sender of small requests or responses needs. */
+  readonly #runs = [0, 0, 0];
   /** Runs since the last `clear()`, overwritten ones included. */
   #count = 0;
 

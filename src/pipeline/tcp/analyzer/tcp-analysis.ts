@@ -85,8 +85,8 @@ export class TcpAnalysis implements StallSink {
   /** Bytes of gaps, beside `#droppedBytes`, for which the capture doesn't show whether they arrived. */
   #doubtfulBytes = 0;
   #firstToAlert: Side | null = null;
-  /** The client's `Sender` for each tap; null while the reassembler doesn't follow the connection. */
-  #senders: Map<Tap, Sender> | null = new Map();
+  /** The client's `Sender` for each tap, in the order of the taps; null while the reassembler doesn't follow the connection. */
+  #senders: readonly Sender[] | null = [];
   /** The last one that was looked up. Most captures have only one tap. */
   #lastClient: Sender | null = null;
   #clocks: ClockProbes | null = null;
@@ -163,14 +163,18 @@ export class TcpAnalysis implements StallSink {
 
   #senderAt(tap: Tap, side: Direction): Sender | null {
     if (this.#senders === null || tap.details.ttl === 0) return null;
-    let client = this.#lastClient?.tap === tap ? this.#lastClient : this.#senders.get(tap);
-    if (client === undefined) {
-      const isKnown = this.#byClient.isHeard || this.#byServer.isHeard;
-      client = new Sender(this.path.viewAt(tap.index), tap, this, isKnown ? this.#analyzer.millisOf(this.#last) : tap.startedAt);
-      this.#senders.set(tap, client);
-    }
-    this.#lastClient = client;
-    return side === CLIENT ? client : client.peer;
+    if (this.#lastClient?.tap !== tap) this.#lastClient = this.#clientSenderAt(tap);
+    return side === CLIENT ? this.#lastClient : this.#lastClient.peer;
+  }
+
+  #clientSenderAt(tap: Tap): Sender {
+    const senders = this.#clientSenders();
+    const known = senders.find((sender) => sender.tap === tap);
+    if (known !== undefined) return known;
+    const isHeard = this.#byClient.isHeard || this.#byServer.isHeard;
+    const client = new Sender(this.path.viewAt(tap.index), tap, this, isHeard ? this.#analyzer.millisOf(this.#last) : tap.startedAt);
+    this.#senders = senders.concat(client).sort((one, other) => one.tap.index - other.tap.index);
+    return client;
   }
 
   #count(segment: Segment, side: Direction, tap: Tap): void {
@@ -273,9 +277,8 @@ export class TcpAnalysis implements StallSink {
     else if (senders.length > 0 && senders.every((sender) => sender.isUnacknowledged(seq))) this.#doubtfulBytes += bytes;
   }
 
-  /** In the order of their taps. */
-  #clientSenders(): Sender[] {
-    return [...(this.#senders?.values() ?? [])].sort((one, other) => one.tap.index - other.tap.index);
+  #clientSenders(): readonly Sender[] {
+    return this.#senders ?? [];
   }
 
   stalled(stall: StallCore, sender: Side, tap: Tap | null): void {
@@ -319,11 +322,15 @@ export class TcpAnalysis implements StallSink {
     this.#closingStalls = NO_STALLS;
   }
 
+  get isReleased(): boolean {
+    return this.#senders === null;
+  }
+
   /** Called when the reassembler follows the connection again. `segment` travels in direction 0 of `key`. */
   resume(key: FlowKey, segment: Segment): void {
     if (key !== this.key) this.clientDirection = (this.clientDirection ^ this.key.directionOf(segment)) as Direction;
     this.key = key;
-    this.#senders = new Map();
+    this.#senders = [];
     this.#lastClient = null;
   }
 

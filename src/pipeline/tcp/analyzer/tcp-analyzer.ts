@@ -27,7 +27,7 @@
 
 import { withoutQuarter } from '../../../base/collections.ts';
 import type { DiagnosticSink } from '../../../diagnostics.ts';
-import { MAX_NETWORK_EVENTS, MAX_PATHS, MAX_WATCHED_CONNECTIONS } from '../../../limits.ts';
+import { MAX_CONNECTIONS, MAX_NETWORK_EVENTS, MAX_PATHS, MAX_WATCHED_CONNECTIONS } from '../../../limits.ts';
 import type { PacketPosition } from '../../capture/packet.ts';
 import { type IcmpSink, type PacketTooBig, type Segment, TcpFlag } from '../../net/segment.ts';
 import type {
@@ -70,12 +70,19 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
   #hasExtract = false;
   #droppedEvents = 0;
   #pathless = 0;
+  readonly #maxPaths: number;
+  /** Grows with the most connections that were open at once, but not with a long series of short ones. */
+  #maxAnalyses = MAX_WATCHED_CONNECTIONS;
+
+  constructor(maxConnections = MAX_CONNECTIONS) {
+    this.#maxPaths = Math.min(MAX_PATHS, maxConnections);
+  }
 
   /**
    * The analysis for a connection that the reassembler opens or resumes. `before` is that of the previous connection with the same
    * endpoints. Returns null for the second copy of a connection whose addresses or sequence numbers a host translates.
    */
-  open(entry: FlowEntry, segment: Segment, before: TcpAnalysis | null): TcpAnalysis | null {
+  open(entry: FlowEntry, segment: Segment, before: TcpAnalysis | null, openConnections: number): TcpAnalysis | null {
     const { key, natCandidate } = entry;
     const { flags, packet, seq } = segment;
     const isSyn = (flags & TcpFlag.syn) !== 0;
@@ -91,7 +98,8 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
     // Programs that generate captures begin all connections with the same small sequence number, which is no sign of NAT.
     const isTranslated = natCandidate !== null && (natCandidate.key.sourcePort === key.sourcePort || Math.abs(seq) > 0xffff);
     if ((isTranslated ? natCandidate.analysis : before)?.isOpeningAt(packet)) return null;
-    if (this.#analyses.length >= MAX_WATCHED_CONNECTIONS) this.#makeRoom();
+    this.#maxAnalyses = Math.max(this.#maxAnalyses, MAX_WATCHED_CONNECTIONS + openConnections - 1);
+    if (this.#analyses.length >= this.#maxAnalyses) this.#makeRoom();
     const ends = [key.endpoint(0), key.endpoint(1)] as const;
     const direction = isSyn ? (isOpening ? 0 : 1) : (this.#clientOf(ends) ?? key.likelyClient);
     const path = this.#addToPath(ends[direction], ends[1 - direction] as string);
@@ -106,12 +114,13 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
   }
 
   #makeRoom(): void {
-    const [kept, dropped] = withoutQuarter(this.#analyses, ({ retentionPriority }) => retentionPriority);
+    const released = this.#analyses.filter(({ isReleased }) => isReleased);
+    const [, dropped] = withoutQuarter(released, ({ retentionPriority }) => retentionPriority);
     for (const analysis of dropped) {
       analysis.isKept = false;
       this.#evicted.remove(analysis);
     }
-    this.#analyses = kept;
+    this.#analyses = this.#analyses.filter(({ isKept }) => isKept);
     this.dropped += dropped.size;
   }
 
@@ -122,7 +131,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
     if (path === undefined) {
       const hosts = { client: this.#watchersOf(client), server: this.#watchersOf(server) };
       path = new Path(client, server, this.#listeners.get(server) ?? new Listener(), hosts, this.#keepEpisode);
-      if (this.#paths.size < MAX_PATHS) {
+      if (this.#paths.size < this.#maxPaths) {
         path.meters = this.openMeter && [this.openMeter(), this.openMeter()];
         this.#paths.set(key, path);
         this.#listeners.set(server, path.listener);
@@ -135,7 +144,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
   #watchersOf(endpoint: string): Watchers {
     const host = addressOf(endpoint);
     const watchers = this.#hosts.get(host) ?? new Watchers();
-    if (this.#paths.size < MAX_PATHS) this.#hosts.set(host, watchers);
+    if (this.#paths.size < this.#maxPaths) this.#hosts.set(host, watchers);
     return watchers;
   }
 
@@ -259,8 +268,8 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
   /** Reports what was dropped at the limits. */
   report(diagnostics: DiagnosticSink): void {
     const limits = [
-      [this.dropped, `${MAX_WATCHED_CONNECTIONS} connections: findings about connecting and closing`, ', uneventful ones first'],
-      [this.#pathless, `${MAX_PATHS} network paths: their rows and findings`, ' connections'],
+      [this.dropped, `${this.#maxAnalyses} connections: findings about connecting and closing`, ', uneventful ones first'],
+      [this.#pathless, `${this.#maxPaths} network paths: their rows and findings`, ' connections'],
       [this.#droppedEvents, `${MAX_NETWORK_EVENTS} stalls or episodes: findings about the network`, ', the shortest first'],
     ] as const;
     for (const [count, what, which] of limits)
