@@ -53,6 +53,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
   busy: (scale) => realTraffic('busy', scale),
   chatty: (scale) => realTraffic('chatty', scale),
   wide: wideCluster,
+  crowd: simultaneousConnections,
   'mix-1500': async ({ fraction, runs }) => {
     const file = await captureOf('mix-1500', fraction);
     const costs = await measure({ ours: ndjson(file), tcpdump: tcpdump(file), cat: ['cat', file], tshark: tshark(file) }, runs);
@@ -239,6 +240,22 @@ async function realTraffic(name: Exclude<Recording, 'wire'>, { fraction, runs }:
     ...figures,
     figure(name, '--api all, CPU / tshark -T ek', costs.ours.cpuSeconds / costs.ek.cpuSeconds, '×', null),
     figure(name, 'peak memory', peak, 'MB', 200),
+  ];
+}
+
+async function simultaneousConnections({ fraction, runs }: Scale): Promise<Figure[]> {
+  const file = await captureOf('crowd', fraction);
+  const tenth = await captureOf('crowd', fraction / 10);
+  const summaryOf = (path: string): Command => [...DISSECT, 'summary', ...NDJSON, path];
+  const commands = { ours: ndjson(file), oursTenth: ndjson(tenth), summary: summaryOf(file), summaryTenth: summaryOf(tenth) };
+  const costs = await measure({ ...commands, tshark: tshark(file) }, runs);
+  return [
+    figure('crowd', 'CPU / tshark', costs.ours.cpuSeconds / costs.tshark.cpuSeconds, '×', 0.5),
+    figure('crowd', 'CPU / a tenth of the connections', costs.ours.cpuSeconds / costs.oursTenth.cpuSeconds, '×', 12),
+    figure('crowd', 'peak memory', costs.ours.peakMegabytes, 'MB', null),
+    figure('crowd', 'summary, CPU / tshark', costs.summary.cpuSeconds / costs.tshark.cpuSeconds, '×', 2),
+    figure('crowd', 'summary, CPU / a tenth of the connections', costs.summary.cpuSeconds / costs.summaryTenth.cpuSeconds, '×', 12),
+    figure('crowd', 'summary, peak memory', costs.summary.peakMegabytes, 'MB', null),
   ];
 }
 

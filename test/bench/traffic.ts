@@ -15,6 +15,10 @@ const ETHERNET_SEGMENT_BYTES = 1448;
 const PAUSE_MICROS = 120_000;
 /** The number of distinct Produce and Fetch exchanges. All connections pick from the same pool. */
 const POOL = 256;
+/** About what one connection of {@link writeCrowd} adds to the file. */
+const CROWD_CONNECTION_BYTES = 1400;
+/** The default of `fetch.max.wait.ms`. */
+const FETCH_WAIT_MICROS = 500_000;
 
 /** A traffic pattern: how the next exchange is chosen, and the average pause between a client's exchanges. */
 interface Mix {
@@ -79,6 +83,28 @@ export function writeMany(file: PacketFile, bytes: number): void {
   }
 }
 
+/** Writes simultaneous connections that began before the capture, 150 on each host. Each always has a Fetch waiting at the broker. */
+export function writeCrowd(file: PacketFile, bytes: number): void {
+  const random = new Random(SEED);
+  const fetch = new FrameMaker(random).fetch(100);
+  interleave(
+    file,
+    Array.from({ length: bytes / CROWD_CONNECTION_BYTES }, (_, index) => consumer(index)),
+  );
+
+  function* consumer(index: number): Steps {
+    const pair = new TcpPair(file, clientOf(index, 150), SERVER, firstSeqs(random), ETHERNET_SEGMENT_BYTES);
+    yield random.below(FETCH_WAIT_MICROS);
+    for (let id = 1000; id < 1003; id++) {
+      setCorrelationId(fetch, id);
+      yield* pair.send(1, fetch.response);
+      setCorrelationId(fetch, id + 1);
+      yield* pair.send(0, fetch.request);
+      yield FETCH_WAIT_MICROS;
+    }
+  }
+}
+
 function writeConnections(file: PacketFile, bytes: number, options: { connections: number; segmentBytes: number; mix: Mix }): void {
   const { connections, segmentBytes, mix } = options;
   interleave(
@@ -120,8 +146,8 @@ function broker(id: number): Described {
   return { resourceType: ResourceType.broker, resourceName: String(id) };
 }
 
-function clientOf(index: number): { address: number; port: number } {
-  return { address: FIRST_CLIENT + Math.floor(index / PORTS), port: FIRST_PORT + (index % PORTS) };
+function clientOf(index: number, perHost = PORTS): { address: number; port: number } {
+  return { address: FIRST_CLIENT + Math.floor(index / perHost), port: FIRST_PORT + (index % perHost) };
 }
 
 function firstSeqs(random: Random): [number, number] {
