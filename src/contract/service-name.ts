@@ -7,6 +7,7 @@ import { globRegex } from '../base/text/glob.ts';
 import { many } from '../base/text/quantities.ts';
 import { countClients, hasManyIdsPerHost } from './client-count.ts';
 import { literal, type Message, message, typed } from './message.ts';
+import { isPseudonym } from './pseudonym.ts';
 
 export interface ClientOnHost {
   readonly id: string | null;
@@ -16,20 +17,32 @@ export interface ClientOnHost {
 /** The characters of the names that Kubernetes generates (`alphanums` in k8s.io/apimachinery/pkg/util/rand). */
 const GENERATED = '[bcdfghjklmnpqrstvwxz2456789]';
 
-/** The parts of an id that differ between instances. Each follows a separator, and ends at another or with the id. */
+/** Abbreviations that fit that alphabet, as in `cdc-mssql`. About one random suffix in a thousand has one. */
+const ABBREVIATION = '(?:sql|ftp|xml|csv|dlq|svc|http|html|smtp|grpc|jdbc|mqtt|hdfs)';
+const SEPARATOR = '[-_.:@]';
+
+const POD_SUFFIXES = [
+  // The pod of a Deployment has the hash of its template, and that of a CronJob its start in minutes.
+  String.raw`(?<=.-)(?:${GENERATED}{6,10}|\d{8,10})-${GENERATED}{5}`,
+  // That of a Job or DaemonSet has neither.
+  String.raw`(?<=.-)(?!\d{5}|\w{0,2}${ABBREVIATION})${GENERATED}{5}$`,
+  // A long name is cut to 58 characters before the last five are added (`GenerateName` in k8s.io/apiserver/pkg/storage/names).
+  String.raw`(?:(?<=-)(?:${GENERATED}{1,10}|\d{1,8}))?${GENERATED}{5}(?<=(?:^|${SEPARATOR})[a-z\d-]{63})`,
+];
+
+/** The parts of an id that differ between instances. Each ends at a separator or with the id. */
 const VARIABLE_PARTS = {
-  uuid: String.raw`[\da-fA-F]{8}(?:-[\da-fA-F]{4}){3}-[\da-fA-F]{12}`,
-  // The pod of a Deployment has the hash of its template, and that of a CronJob its start in minutes. That of a Job or DaemonSet has neither.
-  pod: String.raw`(?<=-)(?:(?:${GENERATED}{6,10}|\d{8,10})-${GENERATED}{5}|(?!\d{5})${GENERATED}{5}$)`,
+  uuid: String.raw`(?<=.${SEPARATOR})[\da-fA-F]{8}(?:-[\da-fA-F]{4}){3}-[\da-fA-F]{12}`,
   // Docker's default host name, or a UUID without its hyphens.
-  hash: String.raw`(?=\d*[a-f])(?:[\da-f]{12}|[\da-f]{32})`,
+  hash: String.raw`(?<=.${SEPARATOR})(?=\d*[a-f])(?:[\da-f]{12}|[\da-f]{32})`,
+  pod: POD_SUFFIXES.join('|'),
   // Seconds or milliseconds since 1970.
-  time: String.raw`1\d{9}(?:\d{3})?`,
+  time: String.raw`(?<=.${SEPARATOR})1\d{9}(?:\d{3})?`,
   // The ordinal of a StatefulSet's pod or a Connect task, the number of a Streams thread, or the counter in a default id of the Java client.
-  number: String.raw`(?<=-)(?:\d{1,3}(?=$|-StreamThread-)|(?<=-StreamThread-)\d+|\d+$(?<=^(?:consumer|producer|adminclient)-.*))`,
+  number: String.raw`(?<=.-)(?:\d{1,3}(?=$|-StreamThread-)|(?<=-StreamThread-)\d+|\d+$(?<=^(?:consumer|producer|adminclient)-.*))`,
 };
 const KINDS = Object.keys(VARIABLE_PARTS);
-const VARIABLE_PART = new RegExp(`(?<=.[-_.:@])(?:(${Object.values(VARIABLE_PARTS).join(')|(')}))(?=$|[-_.:@])`, 'g');
+const VARIABLE_PART = new RegExp(`(?:(${Object.values(VARIABLE_PARTS).join(')|(')}))(?=$|${SEPARATOR})`, 'g');
 
 /** Far longer than any name of a pod. It bounds the work for each id. */
 const MAX_ID_LENGTH = 512;
@@ -58,7 +71,7 @@ export function isGenericId(id: string | null): boolean {
 
 /** The id with each variable part replaced. */
 function masked(id: string, mask: (part: string, kind: string) => string): string {
-  if (id.length > MAX_ID_LENGTH || NODE_ID.test(id)) return id;
+  if (id.length > MAX_ID_LENGTH || NODE_ID.test(id) || isPseudonym(id, 'client')) return id;
   return id.replace(VARIABLE_PART, (part, ...groups) => mask(part, KINDS[groups.indexOf(part)] as string));
 }
 
@@ -83,11 +96,13 @@ function globOf(id: string, mask: (part: string) => string): string {
     .replace(/\0([-_.:@]\0)*/g, '*');
 }
 
-/** From the shortest pattern to the narrowest: `cart-*`, `cart-st2wdfsjm-*`, `cart-?????????-?????`. */
+/** From the shortest pattern to the narrowest: `cart-*`, `cart-st2wdfsjm-*`, `cart-?????????-?????`, `cart-6????`, the id itself. */
 const MASKS: readonly ((part: string) => string)[] = [
   () => '*',
   (part) => part.replace(/^(\w+-)?\w+$|^.*$/, '$1*'),
   (part) => part.replace(/\w/g, '?'),
+  (part) => part.replace(/\B\w/g, '?'),
+  (part) => part,
 ];
 
 /** The client ids among which a service's pattern should select only that service. */

@@ -16,6 +16,20 @@ function namesOf(ids: readonly (string | null)[]): string[] {
 
 const [UUID, OTHER_UUID] = ['0b6f1c1e-7a55-4f0e-9c1d-3e2a8f6b7c90', 'd41d8cd9-8f00-4204-a980-0998ecf8427e'];
 
+/** The names of two pods, as Kubernetes generates them. */
+const podsOf = (owner: string) => ['6r9qg', 'bbk97'].map((suffix) => `${owner}-`.slice(0, 58) + suffix);
+
+test('pods are folded wherever their long names are cut', (t) => {
+  for (let length = 40; length <= 63; length++) {
+    const name = 'order-'.padEnd(length, 'a');
+    const pods = [...podsOf(`${name}-5d8f7c9b64`), ...podsOf(`${name}-st2wdfsjm`)];
+    for (const ids of [pods, pods.map((pod) => `app-${pod}-0`)]) {
+      const names = namesOf(ids);
+      t.true(names.length === 1 && /order-a+-?\* \([24] pods\)$/.test(names.join()), names.join());
+    }
+  }
+});
+
 const folded: readonly [name: string, ...ids: (string | null)[]][] = [
   ['consent-* (3 pods)', 'consent-kb7rspssm-djrt5', 'consent-kb7rspssm-f64ht', 'consent-psxrl2p79-4pg46'],
   ['stock-report-* (2 pods)', 'stock-report-29975794-bsl7m', 'stock-report-29975801-fzwkb'],
@@ -41,6 +55,8 @@ for (const [name, ...ids] of folded) test(`the instances of a service are named 
 
 for (const ids of [
   ['orders-v1', 'orders-v2'],
+  ['cdc-mssql', 'cdc-pgsql', 'cdc-https', 'cdc-http2'],
+  ['shop', 'billing'].map((id) => new Pseudonyms('key').of('client', id)),
   ['broker-1-fetcher-0', 'broker-1-fetcher-1', 'broker-2-fetcher-0'],
   ['raft-client-1', 'raft-client-2'],
   ['report-2024', 'report-2025'],
@@ -56,6 +72,8 @@ for (const ids of [
 const patterns: readonly [pattern: string, ids: string[], others: string[]][] = [
   ['cart-*', ['cart-st2wdfsjm-6r9qg', 'cart-st2wdfsjm-bbk97'], ['cart', 'carts-0']],
   ['cart-st2wdfsjm-*', ['cart-st2wdfsjm-6r9qg', 'cart-st2wdfsjm-bbk97'], ['cart-api-5d8f7c9b64-6r9qg']],
+  ['cart-6????,cart-b????', ['cart-6r9qg', 'cart-bbk97', 'cart-b2lwm'], ['cart-admin']],
+  ['cart-6r9qg,cart-bbk97', ['cart-6r9qg', 'cart-bbk97'], ['cart-batch']],
   ['cart-?,cart-??', ['cart-0', 'cart-11'], ['cart-api-0']],
   ['a?b?c (d)-*', ['a,b*c (d)-0', 'a,b*c (d)-1'], ['a', 'a,bbb c (d)-0']],
   ['?jobs/[a]-*', ['/jobs/[a]-0', '/jobs/[a]-1'], ['jobs']],

@@ -1,4 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
+import { isPseudonym } from '../../../contract/pseudonym.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
@@ -10,8 +11,6 @@ import type { PartitionState } from '../../model/topics.ts';
 import { leaderMoves, offlineFromTheStart } from './leader-moves.ts';
 
 const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
-/** A redacted extract has pseudonyms, whose hashes differ from those of the ids. */
-const PSEUDONYM = /^[a-z]+-[\da-f]{12}$/;
 const MIN_INT32 = -(2 ** 31);
 
 /** The offline partition whose leader would have been the coordinator that a request needed. */
@@ -46,7 +45,8 @@ const offlinePeriods = memoized((model) => {
 export function missingCoordinator(model: Model, failure: Failure): MissingCoordinator | null {
   const { code, request, group, first, last } = failure;
   const id = group?.id ?? transactionalIdOf(failure);
-  if (!coordinatorErrors.has(code) || id === null || PSEUDONYM.test(id)) return null;
+  // The hash of a pseudonym differs from that of the id.
+  if (!coordinatorErrors.has(code) || id === null || isPseudonym(id, 'group', 'text')) return null;
   const topic = topicAt(model, group ? '__consumer_offsets' : '__transaction_state', request.server);
   if (topic.partitionCount === null) return null;
   const partition = topic.partition(partitionFor(id, topic.partitionCount));

@@ -1,5 +1,6 @@
 import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
+import { isPseudonym } from '../../../contract/pseudonym.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
@@ -25,7 +26,6 @@ const ONSET_MILLIS = 15_000;
 const MIN_UNKNOWN_TOPIC_ERRORS = 3;
 /** At most this many of the latest changes are examined for one failure. */
 const MAX_SUSPECTS = 1000;
-const PSEUDONYM = /^value-[\da-f]{12}$/;
 
 /** A change that can make requests fail. */
 export interface CausingChange {
@@ -218,7 +218,7 @@ function configCauses(model: Model, change: ConfigChange, key: string, failure: 
   if (!errors.has(failure.code) || to.value === null) return false;
   // A redacted extract has pseudonyms instead of values, which can't be compared. There the errors must begin right after the change.
   const isPrompt = !change.isUndo && elapsed(change.at, failure.first) < ONSET_MILLIS;
-  if (!(PSEUDONYM.test(to.value) ? isPrompt : breaks(from.value, to.value, failure))) return false;
+  if (!(isPseudonym(to.value, 'value') ? isPrompt : breaks(from.value, to.value, failure))) return false;
   if (resource.type !== BROKER) return resource.type === TOPIC;
   // A topic's own value overrides the broker's.
   const topic = { type: TOPIC, name: failure.topic?.name ?? '' };
