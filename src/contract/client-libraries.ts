@@ -12,6 +12,8 @@ interface ClientLibrary {
   readonly shareDefaults?: BySetting;
   /** The settings that it doesn't call by the Java client's key. */
   readonly keys?: BySetting;
+  /** Its consumers stay in their group however long the application takes between polls. */
+  readonly hasNoPollLimit?: true;
 }
 
 const common = {
@@ -78,6 +80,7 @@ const libraries: Readonly<Record<string, ClientLibrary>> = {
       '1.49.0': { 'fetch.max.bytes': '52428800' },
     },
     keys: REBALANCE_TIMEOUT,
+    hasNoPollLimit: true,
   },
   // pkg/kgo/config.go of 1.15.0 and 1.22.4
   kgo: {
@@ -97,6 +100,7 @@ const libraries: Readonly<Record<string, ClientLibrary>> = {
     },
     shareDefaults: { 'fetch.max.wait.ms': '500' },
     keys: REBALANCE_TIMEOUT,
+    hasNoPollLimit: true,
   },
   // src/consumer/index.js and src/producer/
   kafkajs: {
@@ -114,6 +118,7 @@ const libraries: Readonly<Record<string, ClientLibrary>> = {
       },
     },
     keys: REBALANCE_TIMEOUT,
+    hasNoPollLimit: true,
   },
   // producer/kafka.py and consumer/group.py up to 3.0.13
   'kafka-python': {

@@ -8,7 +8,7 @@ import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { senderTextLength } from './clients.ts';
 import type { Fetchers } from './fetchers.ts';
-import { AUTO_COMMIT_MILLIS, Member, type Status } from './members.ts';
+import { AUTO_COMMIT_MILLIS, type Ending, Member, type Status } from './members.ts';
 import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { Topics } from './topics.ts';
@@ -175,7 +175,7 @@ export class Groups extends PerClusterStore {
     member.fetchedAt = this.#fetchers.lastRecordsAt(member.lastRequest.client);
   }
 
-  ended(member: Member, how: 'left' | 'removed', reason?: string | null): void {
+  ended(member: Member, how: Ending, reason?: string | null): void {
     if (how === 'left') this.accepted(member);
     member.end ??= { how, request: member.lastRequest, reason: reason ? shortened(reason) : null };
   }

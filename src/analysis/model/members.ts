@@ -21,6 +21,9 @@ export interface Status {
   readonly since: RequestInfo;
 }
 
+/** How a membership ends: the member leaves, learns that the coordinator has removed it, or is refused for its epoch (KIP-848). */
+export type Ending = 'left' | 'removed' | 'fenced';
+
 /**
  * One period of membership in a group: a consumer that leaves and joins again is a new member, even with the same member id. A static
  * member remains the same member across restarts, unless it misses a rebalance.
@@ -40,6 +43,8 @@ export class Member {
   lastRequest: RequestInfo;
   /** Null if the capture has only its commits. A consumer group may also have classic members (KIP-848). */
   protocol: 'classic' | 'consumer' | 'share' | 'streams' | null = null;
+  /** From the protocol type in its JoinGroup. Kafka Connect and others, such as Schema Registry, use groups too. */
+  kind: 'consumer' | 'connect' | 'other' = 'consumer';
   /** 0 until it has been part of a generation. */
   generation = 0;
   sessionTimeoutMillis = SESSION_TIMEOUT_MILLIS;
@@ -71,8 +76,8 @@ export class Member {
   hadPartitions = false;
   /** The statuses in its latest heartbeat response. */
   statuses: readonly Status[] = NONE;
-  /** How the membership ended: the member left, or learned that the coordinator had removed it. Null while it lasts. */
-  end: { readonly how: 'left' | 'removed'; readonly request: RequestInfo; readonly reason: string | null } | null = null;
+  /** Null while the membership lasts. */
+  end: { readonly how: Ending; readonly request: RequestInfo; readonly reason: string | null } | null = null;
   /** The latest Fetch response with records that its client had got when the coordinator last accepted a request of the member. */
   fetchedAt: PacketPosition | null = null;
   /** Its last two commits that advanced an offset. The last one may be the commit with which it gave up its partitions. */

@@ -9,7 +9,7 @@ import { type Assignment, PENDING } from '../model/participants.ts';
 import { fetchedOffsets, topicOf } from './commits.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 import { heartbeats } from './heartbeats.ts';
-import { readResult, removalErrors } from './members.ts';
+import { readResult, UNKNOWN_MEMBER_ID } from './members.ts';
 
 /** A rebalance takes longer than this, because the other members learn of it only with their next heartbeat. */
 const AT_ONCE_MILLIS = 100;
@@ -23,7 +23,7 @@ export const groupMembers: Handler = {
   Heartbeat: classicMember,
   LeaveGroup({ request, requestBody, responseBody }, { groups }) {
     if (requestBody === null || responseBody?.errorCode) return;
-    const unknown = new Set(responseBody?.members?.flatMap(({ memberId, errorCode }) => (removalErrors.has(errorCode) ? memberId : [])));
+    const unknown = new Set(responseBody?.members?.flatMap(({ memberId, errorCode }) => (errorCode === UNKNOWN_MEMBER_ID ? memberId : [])));
     for (const { memberId, reason } of requestBody.members ?? [{ memberId: requestBody.memberId, reason: null }])
       if (memberId)
         groups.ended(groups.seen(request, requestBody.groupId, memberId, 0), unknown.has(memberId) ? 'removed' : 'left', reason);
@@ -67,6 +67,7 @@ function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model): void 
   member.assignment = null;
   readResult(groups, member, responseBody?.errorCode, groupInstanceId);
   const isConsumer = requestBody.protocolType === 'consumer';
+  if (!isConsumer) member.kind = requestBody.protocolType === 'connect' ? 'connect' : 'other';
   const topicsIn = (metadata?: Buffer) => (isConsumer ? embedded('ConsumerProtocolSubscription', metadata)?.topics : undefined);
   const topics = topicsIn(requestBody.protocols[0]?.metadata);
   for (const topic of isConsumer ? (topics ?? []) : [null]) groups.consumes(member, topic);

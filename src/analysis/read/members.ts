@@ -5,7 +5,9 @@ import type { Member } from '../model/members.ts';
 // What the requests of members say in all group protocols.
 
 const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
-export const removalErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH');
+export const [UNKNOWN_MEMBER_ID] = errorCodesOf('UNKNOWN_MEMBER_ID');
+/** Only a member that the coordinator still has gets this (`GroupMetadataManager.throwIfConsumerGroupMemberEpochIsInvalid`). */
+const [FENCED_MEMBER_EPOCH] = errorCodesOf('FENCED_MEMBER_EPOCH');
 const [FENCED_INSTANCE_ID] = errorCodesOf('FENCED_INSTANCE_ID');
 
 /** `errorCode` is undefined without a response. `instanceId` is the `group.instance.id` in the request. */
@@ -15,5 +17,6 @@ export function readResult(groups: Groups, member: Member, errorCode: number | u
   if (errorCode === FENCED_INSTANCE_ID) member.fencedAt ??= member.lastRequest.answeredAt;
   else if (instanceId) groups.identified(member, instanceId);
   if (coordinatorErrors.has(errorCode)) member.hasLostCoordinator = true;
-  if (removalErrors.has(errorCode)) groups.ended(member, 'removed');
+  if (errorCode === UNKNOWN_MEMBER_ID) groups.ended(member, 'removed');
+  if (errorCode === FENCED_MEMBER_EPOCH) groups.ended(member, 'fenced');
 }

@@ -75,7 +75,7 @@ function firstAfterTimeout(model: Model, member: Member, latestFirst: readonly R
     lastWhere(latestFirst, ({ first }) => elapsed(member.lastRequest.answeredAt, first) >= millis - TOLERANCE_MILLIS);
   const stated = sessionTimeoutOf(model, member);
   // If the timeout is unknown, an earlier rebalance counts too, unless a member that joined or left explains it.
-  const earliest = stated === null && member.protocol !== 'classic' ? firstAfter(shortestSessionMillis(member)) : undefined;
+  const earliest = stated === null && member.protocol !== 'classic' ? firstAfter(shortestSessionMillis(model, member)) : undefined;
   const isUnexplained = earliest?.left.length === 0 && !earliest.participants.some(({ isNew }) => isNew);
   const rebalance = isUnexplained ? earliest : firstAfter(stated?.millis ?? member.sessionTimeoutMillis);
   // A classic group forms no generation while it still counts on a member.

@@ -1,5 +1,4 @@
 import { maxOf } from '../../../base/collections.ts';
-import { keyInLibrary, libraryOf } from '../../../contract/client-libraries.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
@@ -13,7 +12,7 @@ import { secondsOf } from '../../model/series.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { wouldShowClosing } from '../coverage.ts';
 import type { Removal } from './removals.ts';
-import { successorOf, timeoutSourceOf } from './timeouts.ts';
+import { POLL_KEY, pollLimitOf, sendsPollInterval, successorOf, timeoutSourceOf, WORKER_POLL_KEY } from './timeouts.ts';
 
 // A consumer leaves its group by itself if its application doesn't poll in time (`AbstractCoordinator.handlePollTimeoutExpiry`), and joins
 // again with the next poll. Only some clients state that reason (KIP-800). For the others, the process must have kept running: it
@@ -23,7 +22,6 @@ import { successorOf, timeoutSourceOf } from './timeouts.ts';
 // - probable, if it left later than that, while records were waiting and its commits had stopped advancing.
 //   librdkafka fetches in the background, so its Fetch requests don't show when the application polled.
 
-const POLL_KEY = 'max.poll.interval.ms';
 /** A poll may come a little before or after a Fetch response, and librdkafka checks the interval only twice a second. */
 const TOLERANCE_MILLIS = 750;
 /** A consumer that is being closed disconnects within this time after it left. */
@@ -34,7 +32,7 @@ export interface PollTimeout {
   readonly member: Member;
   /** The request with which it left. */
   readonly request: RequestInfo;
-  /** Its `max.poll.interval.ms`; null if the capture doesn't show it. */
+  /** The value of its poll limit; null if the capture doesn't show it. */
   readonly intervalMillis: number | null;
   /** The time until it left, from the event that is the best estimate of its last poll; null if the capture has none. */
   readonly wait: Wait | null;
@@ -59,12 +57,16 @@ export function pollTimeoutsOf(model: Model, { group, members }: Membership): Po
 
 function pollTimeoutOf(model: Model, member: Member, offsets: readonly CommittedOffset[]): PollTimeout | null {
   const { end } = member;
-  if (end?.how !== 'left' || member.protocol === 'share') return null;
+  if (end?.how !== 'left') return null;
+  const limit = pollLimitOf(model, member);
+  if (limit === null) return null;
   const { request, reason } = end;
   if (reason === null ? !keptRunning(model, member, request) : !/poll/i.test(reason)) return null;
 
   const waits = waitsUntil(member, request.sentAt);
   const intervalMillis = pollIntervalOf(model, member, waits, reason !== null);
+  // A worker neither fetches nor commits, so only its reason shows a timeout.
+  if (limit === WORKER_POLL_KEY) return reason === null ? null : { member, request, intervalMillis, wait: null, isCertain: true };
   const exact = intervalMillis === null ? undefined : waits.find((wait) => lastsFor(wait, intervalMillis));
   const long = waits.find(({ millis }) => millis >= (intervalMillis ?? AUTO_COMMIT_MILLIS) - TOLERANCE_MILLIS);
   const commit = waitSinceCommit(member, request.sentAt);
@@ -89,7 +91,7 @@ function pollTimeoutOf(model: Model, member: Member, offsets: readonly Committed
  * member doesn't leave after a poll timeout (KIP-345), and librdkafka with KIP-848 leaves only at the next poll, so their sessions expire.
  */
 export function pollIntervalCausingRemoval(model: Model, { member, first: lastRequestAt, timeout }: Removal): number | null {
-  if (member.instanceId === null && member.protocol !== 'consumer') return null;
+  if ((member.instanceId === null && member.protocol !== 'consumer') || pollLimitOf(model, member) !== POLL_KEY) return null;
   const waits = waitsUntil(member, lastRequestAt);
   const intervalMillis = pollIntervalOf(model, member, waits, false);
   if (intervalMillis === null) return null;
@@ -122,13 +124,6 @@ function waitSinceCommit({ advancedAt, advancedBefore }: Member, end: PacketPosi
 
 function lastsFor({ millis }: Wait, intervalMillis: number): boolean {
   return Math.abs(millis - intervalMillis) <= Math.min(TOLERANCE_MILLIS, intervalMillis / 4);
-}
-
-/** Whether a client's library sends its `max.poll.interval.ms` as the rebalance timeout; null if the library is unknown. */
-function sendsPollInterval({ profiles }: Model, client: Client): boolean | null {
-  const software = profiles.of(client)?.software ?? [];
-  const identity = { clientId: client.id, software: software.length > 0 ? software : null };
-  return libraryOf(identity) && keyInLibrary(identity, POLL_KEY) === POLL_KEY;
 }
 
 /** Those of a group's clients whose rebalance timeout is their poll interval, as their library or a poll timeout shows. */

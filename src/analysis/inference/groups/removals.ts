@@ -30,7 +30,7 @@ export function removalOf(model: Model, member: Member): Removal | null {
   const { request, first, last } = silence;
   const millis = elapsed(first, last);
   const timeout = sessionTimeoutOf(model, member);
-  const isExpired = millis >= (timeout?.millis ?? shortestSessionMillis(member));
+  const isExpired = millis >= (timeout?.millis ?? shortestSessionMillis(model, member));
   if (!isExpired || !wouldShow(model, request, first, last)) return null;
   return { member, ...silence, millis, timeout, wasAlreadyRemoved: isRemovedAt(member, first) };
 }

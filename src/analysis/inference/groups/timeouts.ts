@@ -1,16 +1,28 @@
 import { groupBy, lastWhere } from '../../../base/collections.ts';
+import { keyInLibrary, libraryOf } from '../../../contract/client-libraries.ts';
+import { BROKER, GROUP } from '../../../protocol/schema/enums.ts';
 import { isAfter } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
+import { brokerAt } from '../../entities/brokers.ts';
 import { groupOfMember, memberships } from '../../entities/memberships.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { endOf } from './rejoins.ts';
 
-// The timeouts of a member. Only a join states them, so for a member that joined before the capture they come from a later join.
+// Which timeouts a member has depends on its protocol and its library. Only a join states their values, so for a member that joined before
+// the capture they come from a later join.
 
 /** The default of `group.min.session.timeout.ms`. */
 const MIN_SESSION_MILLIS = 6000;
-/** The longest default heartbeat interval, that of `group.consumer.heartbeat.interval.ms`. */
+/** The default of `group.consumer.min.session.timeout.ms`, and of the same keys for share and Streams groups. */
+const MIN_BROKER_SESSION_MILLIS = 45_000;
+/** The longest default heartbeat interval. It is also the default of `group.consumer.min.heartbeat.interval.ms`. */
 const HEARTBEAT_INTERVAL_MILLIS = 5000;
+/** KafkaJS sends no software name, but has its own name for its assignor. */
+const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
+
+export const POLL_KEY = 'max.poll.interval.ms';
+export const WORKER_POLL_KEY = 'rebalance.timeout.ms';
 
 export interface Timeout {
   readonly millis: number;
@@ -40,9 +52,50 @@ export function sessionTimeoutOf(model: Model, member: Member): Timeout | null {
   return { millis: source.sessionTimeoutMillis, isOwn: source.lastRequest.client === member.lastRequest.client };
 }
 
-/** The shortest silence that can end a session whose timeout is unknown. */
-export function shortestSessionMillis({ heartbeatIntervalMillis }: Member): number {
-  return Math.max(MIN_SESSION_MILLIS, 2 * (heartbeatIntervalMillis ?? HEARTBEAT_INTERVAL_MILLIS));
+/** The shortest silence that can end a session whose timeout no join states. */
+export function shortestSessionMillis(model: Model, member: Member): number {
+  const heartbeatMillis =
+    member.heartbeatIntervalMillis ?? successorOf(model, member)?.heartbeatIntervalMillis ?? HEARTBEAT_INTERVAL_MILLIS;
+  const byHeartbeats = Math.max(MIN_SESSION_MILLIS, 2 * heartbeatMillis);
+  if ((member.protocol ?? 'classic') === 'classic') return byHeartbeats;
+  // A shorter heartbeat interval shows that the broker's minimums were lowered.
+  return configuredSessionMillis(model, member) ?? (heartbeatMillis < HEARTBEAT_INTERVAL_MILLIS ? byHeartbeats : MIN_BROKER_SESSION_MILLIS);
+}
+
+/** The group's session timeout or else its coordinator's minimum, if the capture has that config. */
+function configuredSessionMillis(model: Model, { protocol, groupId, lastRequest: { server, sentAt } }: Member): number | null {
+  const valueIn = (type: number, name: string, key: string) =>
+    Number(model.configs.valueAt({ type, name }, key, sentAt, server)?.value) || null;
+  return (
+    valueIn(GROUP, groupId, `${protocol}.session.timeout.ms`) ??
+    valueIn(BROKER, String(brokerAt(model, server).nodeId), `group.${protocol}.min.session.timeout.ms`)
+  );
+}
+
+/** Without any join of its group, only its reason for leaving shows a Connect worker (`WorkerCoordinator.handlePollTimeoutExpiry`). */
+export function kindOfMember(model: Model, member: Member): Member['kind'] {
+  return timeoutSourceOf(model, member)?.kind ?? (member.end?.reason?.startsWith('worker poll') ? 'connect' : 'consumer');
+}
+
+/** The config that limits the time between a member's polls; null if it has none. An unknown library may have one. */
+export function pollLimitOf(model: Model, member: Member): typeof POLL_KEY | typeof WORKER_POLL_KEY | null {
+  const kind = kindOfMember(model, member);
+  if (kind === 'connect') return WORKER_POLL_KEY;
+  if (kind === 'other' || member.protocol === 'share') return null;
+  const { client } = member.lastRequest;
+  const isKafkaJs = model.profiles.of(client)?.settings.get('partition.assignment.strategy')?.includes(KAFKAJS_ASSIGNOR);
+  return isKafkaJs || libraryOf(identityOf(model, client))?.hasNoPollLimit ? null : POLL_KEY;
+}
+
+/** Whether a client's library sends its `max.poll.interval.ms` as the rebalance timeout; null if the library is unknown. */
+export function sendsPollInterval(model: Model, client: Client): boolean | null {
+  const identity = identityOf(model, client);
+  return libraryOf(identity) && keyInLibrary(identity, POLL_KEY) === POLL_KEY;
+}
+
+function identityOf({ profiles }: Model, client: Client) {
+  const software = profiles.of(client)?.software ?? [];
+  return { clientId: client.id, software: software.length > 0 ? software : null };
 }
 
 const joinsByConnection = memoized((model) => {

@@ -244,6 +244,7 @@ function whatConsumerDid(
   if (state === 'overtaken') return message`${who ?? 'the group'} went on with other partitions`;
   if (who === null)
     return members.length === 0 ? null : message`the capture shows ${names} in the group, but no successful commit in these partitions`;
+  if (owner?.end?.how === 'fenced') return message`the coordinator fenced ${memberName(model, owner)}`;
   if (owner?.end?.how === 'removed') return message`the coordinator removed ${memberName(model, owner)} from the group`;
   if (state === 'silent') return message`${who} fell silent${owner ? ' without leaving the group' : ''}`;
   if (state === 'left') return message`${who} left the group${owner?.end?.reason ? message` (${say.quoted(owner.end.reason)})` : ''}`;

@@ -115,7 +115,7 @@ function stableMillisAfter(model: Model, { members, participants, rebalancedAt, 
 function howGone(rejoins: readonly Rejoin[], consumers: number): Message {
   const [how, ...others] = unique(rejoins, ({ before }) => before.end?.how);
   if (others.length > 0 || how === undefined) return literal('dropped out');
-  return how === 'left' ? literal('left') : message`${consumers === 1 ? 'was' : 'were'} removed`;
+  return how === 'left' ? literal('left') : message`${consumers === 1 ? 'was' : 'were'} ${literal(how)}`;
 }
 
 /** Whether the consumer restarts each time, and each new process commits all available records. */
@@ -136,7 +136,7 @@ function causeOf(rejoins: readonly Rejoin[]): Pick<Finding, 'text' | 'probableCa
   const stated = rejoins.map(({ before }) => before.end?.reason).find(Boolean);
   if (mostly(rejoins, ({ isSameProcess }) => isSameProcess))
     return { text: [stated ? message`the consumer gave the reason ${say.quoted(stated)}` : null] };
-  if (mostly(rejoins, ({ before }) => before.end?.how === 'removed')) return { text: [] };
+  if (mostly(rejoins, ({ before }) => before.end !== null && before.end.how !== 'left')) return { text: [] };
   return {
     text: [stated ? message`when leaving, the consumer gave the reason ${say.quoted(stated)}` : null],
     probableCause: message`the consumer keeps restarting`,

@@ -13,7 +13,7 @@ import * as say from '../../../findings/say.ts';
 import { offsetsInPartitions } from '../../../findings/wording/partition-offsets.ts';
 import { type PollTimeout, pollIntervalCausingRemoval, type Wait } from '../../../inference/groups/poll-timeouts.ts';
 import { formerMemberErrors, type Removal } from '../../../inference/groups/removals.ts';
-import { successorOf } from '../../../inference/groups/timeouts.ts';
+import { kindOfMember, POLL_KEY, successorOf, WORKER_POLL_KEY } from '../../../inference/groups/timeouts.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { groupFields, rebalanced } from './group-findings.ts';
 
@@ -24,6 +24,14 @@ const SESSION_ACTION =
   'a garbage collection pause or the network. Send heartbeats from a slow handler, or raise the session timeout.';
 const POLL_ACTION =
   'Process the records of one poll sooner: lower max.poll.records, or speed up the handler. Otherwise raise max.poll.interval.ms.';
+
+const CONSUMER_WORDS = { noun: 'consumer', key: literal(POLL_KEY), action: POLL_ACTION } as const;
+const WORKER_WORDS = {
+  noun: 'Connect worker',
+  key: literal(WORKER_POLL_KEY),
+  action:
+    "Find in the worker's log what blocked its herder thread, such as a connector that is slow to start or stop. Otherwise raise rebalance.timeout.ms.",
+} as const;
 
 const waitStarts: Record<Wait['since'], string> = {
   fetch: 'its last Fetch that returned records',
@@ -151,24 +159,23 @@ export function describePollTimeouts(
   const { text, ...fields } = commonFields(model, membership, timeouts, span, loop);
   const { clients } = fields.about;
 
-  const who = clients.length === 1 ? message`a consumer` : say.pluralize(clients.length, 'consumer');
+  const { noun, key, action } = kindOfMember(model, timeouts[0].member) === 'connect' ? WORKER_WORDS : CONSUMER_WORDS;
+  const who = clients.length === 1 ? literal(`a ${noun}`) : say.pluralize(clients.length, noun);
   const value = intervals.length > 0 ? message` (${say.list(intervals)})` : '';
   const often = howOften(timeouts.length);
   const title = isCertain
-    ? message`${who} of ${say.group(group)} exceeded max.poll.interval.ms${value}${often}`
-    : message`${who} of ${say.group(group)} may have exceeded max.poll.interval.ms${value}${often}`;
+    ? message`${who} of ${say.group(group)} exceeded ${key}${value}${often}`
+    : message`${who} of ${say.group(group)} may have exceeded ${key}${value}${often}`;
   return {
     title,
     text: [
       message`${say.clients(clients)} left ${say.group(group)}${often}${reason ? message` with the reason ${say.quoted(reason)}` : ', but kept running'}`,
       waitSentence(timeouts),
-      intervals.length > 0
-        ? message`its max.poll.interval.ms is ${say.list(intervals)}`
-        : message`the capture does not show the value of max.poll.interval.ms`,
+      intervals.length > 0 ? message`its ${key} is ${say.list(intervals)}` : message`the capture does not show the value of ${key}`,
       ...text,
     ],
-    probableCause: !isCertain && message`the application exceeded max.poll.interval.ms`,
-    action: POLL_ACTION,
+    probableCause: !isCertain && message`the application exceeded ${key}`,
+    action,
     ...fields,
     proof: timeouts[0].request.sentAt,
     harm:
@@ -199,7 +206,7 @@ const failuresByGroup = memoized((model) => groupBy(failuresOf(model), ({ group 
 function commonFields(
   model: Model,
   membership: Membership,
-  timeouts: NonEmpty<{ readonly request: RequestInfo }>,
+  timeouts: NonEmpty<Removal | PollTimeout>,
   span: Span,
   loop: LoopRebalances | null,
 ) {
@@ -211,6 +218,7 @@ function commonFields(
   );
   const offsets = offsetsByGroup(model).get(group) ?? [];
   const hasCommits = offsets.some(({ commits, unsettledCommits }) => commits + unsettledCommits > 0);
+  const lacksCommits = !hasCommits && kindOfMember(model, timeouts[0].member) === 'consumer';
   const rereads = rereadsOf(model, group, clients, timeouts[0].request);
   const records = sumOf(rereads, ({ offsetsAgain }) => offsetsAgain);
   const committed = new Map(offsets.map((each) => [each.partition.likely, each.committed.value ?? 0]));
@@ -219,7 +227,7 @@ function commonFields(
   const commitErrors = unique(refusedCommits, ({ code }) => code).map(say.error);
   const text: Sentences = [
     refusedCommits.length > 0 && message`${say.pluralize(countResponses(refusedCommits), 'commit')} failed with ${say.list(commitErrors)}`,
-    !hasCommits && message`the capture shows no successful commit by the group`,
+    lacksCommits && message`the capture shows no successful commit by the group`,
     records > 0 &&
       message`${say.pluralize(records, 'record')} ${records === 1 ? 'was' : 'were'} fetched again, from ${offsetsInPartitions(rereads)}`,
     hasMovedOn &&
@@ -239,7 +247,7 @@ function commonFields(
     count: timeouts.length,
     ...spanOf(loop ? [span, loop.span.last] : [span]),
     // Without a commit, the group's lag goes on growing.
-    ...(!hasCommits && { until: model.capture.end }),
+    ...(lacksCommits && { until: model.capture.end }),
     ...groupFields(membership),
     subjects: [group, ...clients],
   };
