@@ -1,4 +1,5 @@
 import { crc32c } from '../../base/wire/crc32c.ts';
+import { addressOf } from '../../contract/address.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { type Bodies, entryOf } from '../../protocol/decode/views.ts';
 import type { DescribedMember } from '../model/group-descriptions.ts';
@@ -34,7 +35,9 @@ function readGroup(
   group: Described<DescribeApi>,
   readMembers: () => DescribedMember[],
 ): void {
-  if (group.errorCode !== 0 || decoded.response === null) return;
+  // Before version 6, DescribeGroups has the state Dead in place of GROUP_ID_NOT_FOUND, also for a live group that isn't a classic one
+  // (`GroupMetadataManager.describeGroups`).
+  if (group.errorCode !== 0 || group.groupState === 'Dead' || decoded.response === null) return;
   const { groupId } = group;
   const checksum = checksumOf(decoded.response, entryOf(group));
   const known = descriptions.of(groupId, request.server);
@@ -90,7 +93,13 @@ function streamsMembers({ request }: ReadExchange<DescribeApi>, model: Model, gr
   }));
 }
 
-/** Kafka formats the host with `InetAddress.toString`, as in `/10.0.0.8`. */
 function identityOf({ memberId, clientId, clientHost }: Described<DescribeApi>['members'][number], instanceId: string | null = null) {
-  return { memberId, instanceId, clientId, host: clientHost.slice(clientHost.lastIndexOf('/') + 1) };
+  return { memberId, instanceId, clientId, host: addressIn(clientHost) };
+}
+
+/** Kafka formats the host with `InetAddress.toString`, which doesn't shorten IPv6 addresses: `/10.0.0.8`, `/fe80:0:0:0:0:0:0:18%2`. */
+function addressIn(clientHost: string): string {
+  const address = clientHost.slice(clientHost.lastIndexOf('/') + 1);
+  const groups = /^(?:[\da-f]{1,4}:){7}[\da-f]{1,4}(?=$|%)/.exec(address)?.[0].split(':');
+  return groups ? addressOf(Buffer.from(groups.map((group) => group.padStart(4, '0')).join(''), 'hex')) : address;
 }

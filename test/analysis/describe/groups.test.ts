@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import type { EncodableStruct } from '../../../src/protocol/encode/encode.ts';
-import { runCli } from '../../helpers/run-cli.ts';
+import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { commits, consumerConnection, everySecond, outOfRange, reads, writes } from '../consumer-lab.ts';
 import {
@@ -229,3 +229,26 @@ for (const [title, [connections, isPartial]] of Object.entries(consumers)) {
     );
   });
 }
+
+test.serial('the state Dead, which old versions of DescribeGroups give a live consumer group, does not replace its members', async (t) => {
+  const dead = described(15, 5, 2, { groupState: 'Dead', protocolType: '', protocolData: '', members: [] });
+  const shown = await page(t, BILLING, exporter(subscriber(69, 1, 'orders'), dead));
+  t.like(tableOf(shown, 'Members'), [{ client: 'reader' }]);
+  t.notRegex(shown, /Dead/);
+});
+
+test.serial('the IPv6 host of a described member is shortened like any other', async (t) => {
+  const rest = { groupInstanceId: null, memberMetadata: '', memberAssignment: '' };
+  const hosts = ['/2001:db8:0:0:0:0:0:18', 'pod/fe80:0:0:0:0:0:0:1%2'];
+  const members = hosts.map((clientHost) => ({ ...identity, ...rest, memberId: clientHost, clientHost }));
+  const shown = await page(t, BILLING, exporter(described(15, 5, 1, { protocolType: 'consumer', protocolData: '', members })));
+  t.like(tableOf(shown, 'Members'), [{ host: '2001:db8::18' }, { host: 'fe80::1' }]);
+});
+
+test.serial('a redacted capture and a redacted page keep the state and the assignments of a described group', async (t) => {
+  const original = scratchFile(t, 'a.pcap', captureOf(exporter(classic(1, 'orders'))));
+  const { stdout } = await runInProcess(['--api=all', '--redact', '--write=-', original]);
+  const shown = await pageOf(['--group', 'group-*', '--redact'], scratchFile(t, 'b.pcapng', stdout), 200);
+  t.regex(textOf(shown, 'Members'), /state was Stable/);
+  t.regex(shown, /topic-\w+ \[0\]/);
+});

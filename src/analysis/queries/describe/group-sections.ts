@@ -93,7 +93,9 @@ export function groupMemberSections(facts: PageFacts, group: Group): Section[] {
   const others = describedMembersOf(facts, group);
   if (others.length === 0 && members.length > 0) return [seen];
   const at = facts.when(facts.hasHappened(confirmed) ? confirmed : request.answeredAt);
-  const source = message`${say.api(request.apiKey)} at ${at}, when the group's state was ${name('text', state)}`;
+  // Kafka's states are single words, which need neither quotes nor a pseudonym.
+  const stateName = /^[A-Za-z]+$/.test(state) ? literal(state) : name('text', state);
+  const source = message`${say.api(request.apiKey)} at ${at}, when the group's state was ${stateName}`;
   const described = table(
     facts,
     seen.absent ? 'Members' : 'Other members',
@@ -175,7 +177,7 @@ export function absenceOf(facts: PageFacts, member: Member): Message | null {
   // The capture shows only when a member learned of its removal.
   if (end && facts.hasHappened(end.request.sentAt)) {
     const time = facts.when(end.request.sentAt);
-    return end.how === 'left' ? message`left at ${time}` : message`removed before ${time}`;
+    return end.how === 'removed' ? message`removed before ${time}` : message`${literal(end.how)} at ${time}`;
   }
   if (departure && facts.hasHappened(departure)) return message`disconnected at ${facts.when(departure)} without leaving`;
   return isOutOfSight(facts, member) || elapsed(lastRequest.answeredAt, facts.end) > sessionTimeoutMillis
