@@ -15,7 +15,10 @@ const LATE_MILLIS = 1000;
 const LARGE_BYTES = 2048;
 const LISTED_TOPICS = 4;
 
-/** Coordinators respond once their log is replicated (`CoordinatorRuntime`, `TransactionStateManager`). */
+/**
+ * Coordinators respond once their log is replicated (`CoordinatorRuntime`, `TransactionStateManager`), and a leader to DeleteRecords
+ * once its followers have deleted too (`Partition.lowWatermarkIfLeader`).
+ */
 const replicatedApis = apiKeysOf(
   ...[
     'OffsetCommit',
@@ -27,6 +30,7 @@ const replicatedApis = apiKeysOf(
     'StreamsGroupHeartbeat',
   ],
   ...['LeaveGroup', 'InitProducerId', 'AddPartitionsToTxn', 'AddOffsetsToTxn', 'EndTxn', 'WriteTxnMarkers', 'ShareAcknowledge', 'Produce'],
+  ...['DeleteRecords', 'DeleteGroups', 'OffsetDelete', 'AlterShareGroupOffsets', 'DeleteShareGroupOffsets'],
 );
 
 /** Responses that are late, missing or out of order, and connections that don't speak Kafka. */

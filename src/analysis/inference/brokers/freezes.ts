@@ -1,6 +1,6 @@
 import { groupBy, lastWhere, unique } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, leastElapsed, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { brokerAt } from '../../entities/brokers.ts';
@@ -10,6 +10,14 @@ import { wouldShow, wouldShowClosing, wouldShowResponse } from '../coverage.ts';
 import { isrExits } from './isr.ts';
 import { leaderMoves } from './leader-moves.ts';
 import { type Wait, waits } from './waits.ts';
+
+/** What a node answers from its own state (`KafkaApis`). Any other API may wait for a follower, a coordinator or the controller. */
+const localApis = apiKeysOf(
+  ...['ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'Metadata', 'FindCoordinator', 'GetTelemetrySubscriptions', 'PushTelemetry'],
+  ...['Produce', 'Fetch', 'ListOffsets', 'OffsetForLeaderEpoch', 'Vote', 'BeginQuorumEpoch'],
+  ...['DescribeCluster', 'DescribeTopicPartitions', 'DescribeConfigs', 'DescribeAcls', 'DescribeLogDirs'],
+  ...['ListGroups', 'DescribeGroups', 'ConsumerGroupDescribe'],
+);
 
 /** A period in which a listener sent no response at all, although requests were waiting. */
 export interface Freeze extends Silence {
@@ -48,7 +56,7 @@ export function* freezes(model: Model): Generator<Freeze> {
       const hasDecodedTraffic = model.servers.of(server).apis.size > 0;
       // If the broker froze before the capture began, the pending fetches were not captured. Its leaving the ISR is the evidence then.
       const isAtFault =
-        (hasDecodedTraffic && waiting.some(({ needsIsr }) => !needsIsr)) ||
+        (hasDecodedTraffic && waiting.some(needsNoOtherNode)) ||
         (silence.from === null && isrExits(model, server, first, silence.to).length > 0);
       const areSeveral = unique(waiting, ({ request }) => request.endpoint).length > 1;
       const isCovered = silence.from === null || silence.to === null || wouldShow(model, { server }, first, silence.to);
@@ -59,6 +67,10 @@ export function* freezes(model: Model): Generator<Freeze> {
       };
     }
   }
+}
+
+function needsNoOtherNode({ request, behind = request, needsIsr }: Wait): boolean {
+  return !needsIsr && localApis.has(behind.apiKey);
 }
 
 const movesByOldLeader = memoized((model) => groupBy(leaderMoves(model), ({ oldLeader }) => oldLeader));

@@ -18,6 +18,8 @@ export interface Wait extends Omit<LateResponse, 'until'> {
   readonly broker: Broker;
   readonly outcome: 'late' | 'given-up' | 'overdue';
   readonly until: Instant | null;
+  /** The earlier request of the connection that had no response yet, and so held this one up. */
+  readonly behind?: RequestInfo | undefined;
 }
 
 const everyWait = memoized(allWaits);
@@ -62,7 +64,9 @@ function allWaits(model: Model): Wait[] {
     const { needsIsr } = behind?.allowedWait ?? allowedWait;
     const broker = brokerAt(model, request.server);
     const outcome = isGivenUp ? 'given-up' : 'overdue';
-    return millis > 0 ? [{ request, broker, millis, needsIsr, until, outcome, queued: 0, clientMillis: millis }] : [];
+    return millis > 0
+      ? [{ request, behind: behind?.request, broker, millis, needsIsr, until, outcome, queued: 0, clientMillis: millis }]
+      : [];
   });
   const answered = late
     .all()

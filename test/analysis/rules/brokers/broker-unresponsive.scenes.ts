@@ -1,13 +1,32 @@
 import { repeated } from '../../../helpers/tcp-script.ts';
 import { silence } from '../../../helpers/tcp-situations.ts';
 import { connectionFrom, ordersMetadata } from '../../cluster-lab.ts';
+import { alter, describe, type ScriptedExchange } from '../../lab.ts';
 import { afterNormalStart, otherHost } from '../network/network-lab.ts';
 import type { Scene } from '../scene.ts';
 import { follower, heldBack, monitor, poll, write } from './broker-lab.ts';
 
 const steadily = Array.from({ length: 30 }, (_, index) => 2 * index + 1);
+const alsoWaiting = (exchange: ScriptedExchange) => [monitor, heldBack, connectionFrom('admin', [{ ...exchange, takes: 10 }])];
+const empty = { topics: [], groupsNames: [], results: [], groupId: 'billing', timeoutMs: 30_000, throttleTimeMs: 0, errorCode: 0 };
+const emptyExchange = (api: number) => ({ api, version: 0, at: 6, request: empty, response: empty });
+const needingOtherNodes = {
+  DeleteRecords: emptyExchange(21),
+  DeleteGroups: emptyExchange(42),
+  OffsetDelete: emptyExchange(47),
+  IncrementalAlterConfigs: alter(6, 'topic:orders', []),
+};
 
 export const scenes: readonly Scene[] = [
+  ...Object.entries(needingOtherNodes).map(
+    ([api, exchange]): Scene => ({
+      code: 'broker-unresponsive',
+      about: `a delayed DescribeConfigs is proof, but ${api} may wait for another node`,
+      trigger: alsoWaiting(describe(6, 'topic:orders', [])),
+      script: /Probably the broker was frozen\.$/,
+      nearMiss: alsoWaiting(exchange),
+    }),
+  ),
   {
     code: 'broker-unresponsive',
     about: 'responds to nothing, unlike a leader that holds back only acks=all',
