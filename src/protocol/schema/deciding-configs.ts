@@ -12,7 +12,8 @@ export const decidingConfigs = {
   NOT_ENOUGH_REPLICAS: ['min.insync.replicas'],
   NOT_ENOUGH_REPLICAS_AFTER_APPEND: ['min.insync.replicas'],
   INVALID_SESSION_TIMEOUT: ['group.min.session.timeout.ms', 'group.max.session.timeout.ms'],
-  INVALID_TIMESTAMP: ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms'],
+  // Brokers before 3.6 have only the last key, and those since 4.0 only the others (KIP-937).
+  INVALID_TIMESTAMP: ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms', 'message.timestamp.difference.max.ms'],
   INVALID_TRANSACTION_TIMEOUT: ['transaction.max.timeout.ms'],
   LOG_DIR_NOT_FOUND: ['log.dirs'],
   TOPIC_DELETION_DISABLED: ['delete.topic.enable'],

@@ -188,7 +188,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   GROUP_AUTHORIZATION_FAILED: failure('the principal is not authorized for the group', CHECK_ACLS),
   CLUSTER_AUTHORIZATION_FAILED: failure('the principal is not authorized for this cluster operation', CHECK_ACLS),
   INVALID_TIMESTAMP: failure(
-    "a record's timestamp is outside the topic's message.timestamp.before.max.ms or message.timestamp.after.max.ms",
+    "a record's timestamp is outside the topic's message.timestamp.before.max.ms or message.timestamp.after.max.ms (before Kafka 3.6, message.timestamp.difference.max.ms)",
     "Check the producer's clock, and that its timestamps are in milliseconds.",
   ),
   UNSUPPORTED_SASL_MECHANISM: failure(

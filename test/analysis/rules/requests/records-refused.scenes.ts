@@ -1,5 +1,5 @@
 import { connectionFrom, ordersMetadata } from '../../cluster-lab.ts';
-import type { ScriptedExchange } from '../../lab.ts';
+import { describe, type ScriptedExchange } from '../../lab.ts';
 import { batch, produce } from '../../traffic-lab.ts';
 import { accepted, idempotentWrite, NOW, onPort } from '../producers/producer-lab.ts';
 import type { Scene } from '../scene.ts';
@@ -39,6 +39,16 @@ function refusedTimestamp(age: number, brokerTime = NOW + 1000) {
 }
 
 export const scenes: readonly Scene[] = [
+  {
+    code: 'records-refused',
+    about: 'the timestamp limit of a broker before 3.6',
+    trigger: [
+      ops(describe(0, 'topic:orders', [{ key: 'message.timestamp.difference.max.ms', value: String(HOUR), source: 1 }])),
+      shop(write(1, 32)),
+    ],
+    script: /message\.timestamp\.difference\.max\.ms was 1 hour/,
+    nearMiss: [shop(write(1))],
+  },
   {
     code: 'records-refused',
     about: "the epoch times in the broker's message, for an old record",
