@@ -93,6 +93,7 @@ export const findingCodes = [
   'version-refused',
   'window-limited',
   'zero-window',
+  'check-failed',
 ] as const;
 
 /** The kind of a finding. */
@@ -101,4 +102,9 @@ export type FindingCode = (typeof findingCodes)[number];
 /** Whether a finding is a security risk, which explains no incident. Tables and the report list these last, under their own mark. */
 export function isSecurityRisk({ code, severity }: { readonly code: FindingCode; readonly severity: FindingSeverity }): boolean {
   return code === 'secrets-readable' && severity === 'problem';
+}
+
+/** Whether a finding says that other findings may be missing. Lists never leave it out. */
+export function isCaveat({ code }: { readonly code: string }): boolean {
+  return code === 'capture-incomplete' || code === 'check-failed';
 }

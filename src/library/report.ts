@@ -27,7 +27,7 @@ import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Redactor } from '../redact/redactor.ts';
 import { PacketNames } from '../request/instants.ts';
-import { analysisPass } from './answer.ts';
+import { type AnalysisPass, analysisPass } from './answer.ts';
 import type { Pass } from './reading.ts';
 
 /** Keeps a sample of exchanges for the page. It prefers those that are the evidence for findings and changes. */
@@ -44,7 +44,7 @@ interface ReportSource {
   readonly redactor?: Redactor | null;
   /** Returns the format of the times on pages. */
   clockOf(record: SummaryRecord): (time: string | null) => string;
-  read(pass: Pass): Promise<SummaryRecord>;
+  read(pass: Pass & Pick<AnalysisPass, 'failedChecks'>): Promise<SummaryRecord>;
   /** Called between the two passes. Don't keep the scope, or the model's memory can't be freed. */
   onAnalysed?(scope: Scope): void;
   /** Null if the captures can be read only once, as from a pipe. Resolves to false if the pass was interrupted. */
@@ -88,12 +88,12 @@ async function analyse(source: ReportSource, pass: Pass, others: readonly Handle
   const details = filter === null || filter.isTimeOnly ? new Details(scope.model) : null;
   const ofMatches = [activityHandler(activity), ...others];
   // The handlers of filtered counts run only if there is a filter. Otherwise all exchanges match.
-  const { observer, report } = analysisPass(
+  const { observer, report, failedChecks } = analysisPass(
     scope,
     [...allHandlers, stepHandler(tracer), ...(details ? everySubjectHandlers(details, scope) : []), ...(filter ? [] : ofMatches)],
     { ...allCountHandlers, requests: [...allCountHandlers.requests, ...ofMatches] },
   );
-  const record = await read({ ...pass, filter, observer, report, namesTopics: true });
+  const record = await read({ ...pass, filter, observer, report, failedChecks, namesTopics: true });
   const model = withInferredNodeIds(observer.finish(record));
   const { steps, stepsNote } = pageSteps(tracer, model);
   const overview = {

@@ -16,6 +16,7 @@ const SUBJECTS = {
   groups: 'Consumer groups',
   connections: 'Connections',
   network: 'Network',
+  internal: 'Internal errors',
 };
 
 /** The pages of the manual that are made of the texts of `explain CODE`, by path. */

@@ -1,11 +1,11 @@
 // A simulated partition goes through leader changes, restarts and deletions. What a capture of it says is compared with the final log.
 
 import test from 'ava';
-import { summary } from '../../src/index.ts';
 import { ordersMetadata } from '../analysis/cluster-lab.ts';
 import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../analysis/lab.ts';
 import { batch, idOf, produce } from '../analysis/traffic-lab.ts';
 import { fc } from '../helpers/seeded.ts';
+import { strictSummary } from '../helpers/strict-summary.ts';
 
 const NOW = 1_700_000_000_000;
 const NOT_LEADER = 6;
@@ -98,7 +98,7 @@ async function claimedLosses(plan: Plan, { hasMetadata, missing, startsAt, clock
     return seen.length === 0 ? [] : { client: `10.0.0.9:${40_000 + index}`, server: `10.0.0.${broker}:9092`, closedBy, script: seen };
   });
   if (connections.length === 0) return 0;
-  const rows = await summary(captureOf(...connections));
+  const rows = await strictSummary(captureOf(...connections));
   return rows.reduce((sum, row) => sum + (row.type === 'finding' && row.code === 'records-lost' ? row.count : 0), 0);
 }
 

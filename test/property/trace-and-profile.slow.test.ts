@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import test from 'ava';
 import { sumOf } from '../../src/base/collections.ts';
 import { clientHost } from '../../src/contract/step-words.ts';
-import { type ProfileRow, type StepRow, summary, trace } from '../../src/index.ts';
+import { type ProfileRow, type StepRow, trace } from '../../src/index.ts';
+import { strictSummary } from '../helpers/strict-summary.ts';
 import { sweep } from '../helpers/sweep.ts';
 
 // `trace` prints a client's profile above its steps, so the two must never contradict each other. Both are compared as a person reads them.
@@ -35,7 +36,7 @@ function recordsInSteps(steps: readonly StepRow[], apiNames: readonly string[], 
 for (const path of sweep(recordings)) {
   test(`trace and the profiles agree on ${path}`, async (t) => {
     const allSteps = await trace(path);
-    const profiles = (await summary(path)).filter((row) => row.type === 'profile');
+    const profiles = (await strictSummary(path)).filter((row) => row.type === 'profile');
     t.is(
       profiles.length > 0,
       allSteps.some(({ apiName }) => apiName !== null),

@@ -1,8 +1,9 @@
 import test from 'ava';
 import { hostOf, portOf } from '../../src/contract/address.ts';
-import { summary, traffic } from '../../src/index.ts';
+import { traffic } from '../../src/index.ts';
 import { captureOf, metadata, type Raw, type ScriptedConnection, type ScriptedExchange } from '../analysis/lab.ts';
 import { scenes } from '../analysis/rules/scenes.ts';
+import { strictSummary } from '../helpers/strict-summary.ts';
 import { sweep } from '../helpers/sweep.ts';
 
 // Two busy clusters in one capture stay apart, however alike they are. Each scene is read beside its twin: a copy with other addresses,
@@ -48,7 +49,7 @@ function twinOf({ client = CLIENT, server = SERVER, closedAt, script, ...rest }:
 /** What must add up over clusters: the count of each kind of finding, and the rows of topics, lags and rebalances. */
 async function totalsOf(connections: readonly ScriptedConnection[]): Promise<Record<string, number>> {
   const capture = captureOf(...connections);
-  const rows = [...(await summary(capture)), ...(await traffic(capture))];
+  const rows = [...(await strictSummary(capture)), ...(await traffic(capture))];
   // This finding is about the capture as a whole.
   const findings = rows.filter((row) => row.type === 'finding').filter(({ code }) => code !== 'capture-incomplete');
   const totals: Record<string, number> = {};

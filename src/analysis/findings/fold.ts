@@ -6,6 +6,7 @@ import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../request/timings.ts';
 import { interval } from '../inference/intervals.ts';
 import type { Model } from '../model/model.ts';
 import type { Evidence } from './evidence.ts';
+import { tryRule } from './failed-checks.ts';
 import type { Linked } from './link.ts';
 import { routineOf, sentencesOf } from './render.ts';
 import type { About, Finding, OwnFields } from './rule.ts';
@@ -136,7 +137,7 @@ function merged(model: Model, members: NonEmpty<Linked>): Finding {
     last: findings.map(({ last }) => last).reduce((one, other) => (elapsed(one, other) > 0 ? other : one)),
     proof: findings.every(({ proof }) => proof) ? earliest(findings.map(({ proof = null }) => proof)) : null,
     evidence: evidence && mergedEvidence([evidence, ...others.flatMap(({ finding }) => finding.evidence ?? [])]),
-    ...(leading.rule.sumUp?.(findings, model) ?? firstAndOthers(leading, findings.slice(1))),
+    ...(tryRule(model, leading.rule, () => leading.rule.sumUp?.(findings, model)) ?? firstAndOthers(leading, findings.slice(1))),
   };
 }
 

@@ -6,10 +6,11 @@ import { withPatternsAmong } from '../../contract/service-name.ts';
 import { isoTime } from '../../contract/time.ts';
 import type { PacketNames } from '../../request/instants.ts';
 import { withCluster } from '../findings/clusters.ts';
+import { tryRule } from '../findings/failed-checks.ts';
 import { fold, isFolded } from '../findings/fold.ts';
 import { type Linked, link } from '../findings/link.ts';
 import { render, type Wording } from '../findings/render.ts';
-import type { Finding } from '../findings/rule.ts';
+import type { Finding, Rule } from '../findings/rule.ts';
 import { knownIds } from '../findings/services.ts';
 import { withConfigValues } from '../findings/wording/config-values.ts';
 import { memoized } from '../model/model.ts';
@@ -28,7 +29,8 @@ export interface Found {
 /** Runs the rules on the whole capture. The worst finding is first, and each symptom follows its cause. */
 export const linkedFindings = memoized((model) => {
   const completed = (finding: Finding) => withCluster(model, withConfigValues(model, finding));
-  return link(rules.flatMap((rule) => Array.from(rule.find(model), (finding) => ({ rule, finding: completed(finding) }))));
+  const findingsOf = (rule: Rule) => Array.from(rule.find(model), (finding) => ({ rule, finding: completed(finding) }));
+  return link(rules.flatMap((rule) => tryRule(model, rule, () => findingsOf(rule)) ?? []));
 });
 
 /** How many problems the filter leaves out. */

@@ -1,13 +1,13 @@
 import type { NotableTopicsRow } from '../../contract/notable-topics-row.ts';
 import type { Model } from '../model/model.ts';
-import { rules } from '../rules/index.ts';
+import { linkedFindings } from './findings.ts';
 
 /** A finding about more topics than this, such as a change to all topics, makes none of them notable. */
 const MAX_TOPICS = 50;
 
 /** The topics named by any finding in the capture, regardless of the filter. The model must have been built with all handlers. */
 export function notableTopicsRow(model: Model): NotableTopicsRow {
-  const lists = rules.flatMap((rule) => Array.from(rule.find(model), ({ about }) => [...new Set(about?.topics)]));
+  const lists = linkedFindings(model).map(({ finding }) => [...new Set(finding.about.topics)]);
   const topics = lists.filter(({ length }) => length <= MAX_TOPICS).flat();
   return { type: 'notable-topics', topics: [...new Set(topics.map(({ name }) => name))] };
 }

@@ -63,6 +63,7 @@ import { clientsFenced } from './groups/clients-fenced.ts';
 import { groupStartedOver } from './groups/group-started-over.ts';
 import { groupUnsettled } from './groups/group-unsettled.ts';
 import { rebalanceSlow } from './groups/rebalance-slow.ts';
+import { checkFailed } from './internal/check-failed.ts';
 import { captureIncomplete } from './network/capture-incomplete.ts';
 import { clockOffset } from './network/clock-offset.ts';
 import { nagleDelay } from './network/nagle-delay.ts';
@@ -199,4 +200,6 @@ export const rules: readonly Rule[] = [
   // The capture
   captureIncomplete,
   clockOffset,
+  // Last, because it reports on the rules before it
+  checkFailed,
 ];

@@ -28,6 +28,7 @@ export function chosenFindings(all: readonly Linked[], scope: Scope): ReadonlySe
   const [asked, kept] = [new Set<Linked | null>(), new Set<Linked>()];
   for (const linked of all) {
     const { finding, cause } = linked;
+    if (linked.rule.code === 'check-failed') kept.add(linked);
     if (!scope.overlaps(finding.first, endOf(finding))) continue;
     const [stated, related] = [statedNames(finding), withAliases(relatedNames(finding), finding.about.brokers ?? [], scope)];
     const verdicts = verdictsOn(finding, stated, related, matched, scope, filter);

@@ -1,4 +1,5 @@
 import type { Scope } from '../../analysis/scope/scope.ts';
+import { isCaveat } from '../../contract/findings.ts';
 import { isoTime } from '../../contract/time.ts';
 import { type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
 import type { Answer } from '../../library/answer.ts';
@@ -172,8 +173,8 @@ export class RowPrinter<Row extends object> {
  * Whether a row shows that the filter matched. Rows about the capture or its connections don't: they are kept under any filter that doesn't
  * apply to them.
  */
-function isMatch({ type = '', code }: { readonly type?: string; readonly code?: string }): boolean {
-  return code !== 'capture-incomplete' && !['capture', 'unseen', 'tls', 'notKafka', 'exposure', 'path', 'openConnections'].includes(type);
+function isMatch({ type = '', code = '' }: { readonly type?: string; readonly code?: string }): boolean {
+  return !isCaveat({ code }) && !['capture', 'unseen', 'tls', 'notKafka', 'exposure', 'path', 'openConnections'].includes(type);
 }
 
 /** Whether the row already lists everything that was lost or not decrypted. */

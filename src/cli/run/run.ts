@@ -11,7 +11,7 @@ import type { Redactor } from '../../redact/redactor.ts';
 import type { Arguments } from '../arguments/command.ts';
 import type { captureOptions } from '../arguments/options.ts';
 import { ExitCode } from '../exit-code.ts';
-import { reportFailure } from '../failure.ts';
+import { reportFailedChecks, reportFailure } from '../failure.ts';
 import { StdoutWriter } from '../io/stdout-writer.ts';
 import type { Streams } from '../io/streams.ts';
 import { OutputError } from '../io/write-all.ts';
@@ -39,6 +39,8 @@ export interface RunPass extends Pass {
   readonly showsSummary?: boolean;
   /** An earlier pass has already reported the diagnostics of these captures. */
   readonly isRepeat?: boolean;
+  /** What rules have thrown by the end of the run, by their codes. */
+  readonly failedChecks?: ReadonlyMap<string, unknown>;
 }
 
 /** One execution of a command on its inputs. Adds signals, progress, stderr and the exit code to the library's {@link Reading}. */
@@ -54,6 +56,7 @@ export class Run {
   readonly #reporters: Reporter[] = [];
   /** Set only if stderr is a terminal, and neither `--verbose` nor `--quiet` is given. */
   readonly #closingNote: ClosingNote | null;
+  #failedChecks: ReadonlyMap<string, unknown> = new Map();
   #hasNotes = false;
   #conclusion = '';
   /** A key log beside a capture whose TLS connections were not decrypted. */
@@ -80,6 +83,7 @@ export class Run {
     if (run.#keyLogHint !== undefined)
       run.note([`there is a key log in the same folder; to use it, add ${unwrapped(commandText(['--keylog', run.#keyLogHint]))}`]);
     streams.stderr(run.#conclusion);
+    if (run.#failedChecks.size > 0) return reportFailedChecks(run.#failedChecks, streams, run.redactor !== null);
     return run.#signalCode ?? run.#exitCode;
   }
 
@@ -120,6 +124,7 @@ export class Run {
     const { quiet = false, verbose = false, showSecrets = false, maxFrame: maxFrameBytes = MAX_FRAME_BYTES } = this.#parsed;
     const { display, observer, printsAtEnd = observer !== undefined, showsSummary = false } = pass;
     const { names, keyLogs } = inputs;
+    this.#failedChecks = pass.failedChecks ?? this.#failedChecks;
     // The reporter outlives the pass, and a closure made here would keep the pass's model alive.
     const write = pass.isRepeat ? discard : this.#writeStderr.bind(this);
     const reporter = new Reporter({ captures: names, quiet, verbose, isLive: inputs.isLive && !printsAtEnd, showsSummary, write });

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { many } from '../../base/text/quantities.ts';
 import { OTHER_FAILURES } from '../../contract/description.ts';
-import { isSecurityRisk } from '../../contract/findings.ts';
+import { isCaveat, isSecurityRisk } from '../../contract/findings.ts';
 import { literal, messageText } from '../../contract/message.ts';
 import { type OverviewFailure, type OverviewFinding, unlinked } from '../../contract/overview.ts';
 import { routineLine } from '../../contract/routine.ts';
@@ -17,9 +17,8 @@ const SHOWN_CAUSES = 3;
 const NONE = 'none';
 
 const isProblem = ({ severity }: OverviewFinding) => severity === 'problem';
-const isCaptureIncomplete = ({ code }: OverviewFinding) => code === 'capture-incomplete';
 
-/** The root causes, worst first, and at the end the security risks. These and `capture-incomplete` are never collapsed. */
+/** The root causes, worst first, and at the end the security risks. These and the caveats are never collapsed. */
 export function Findings() {
   const { report, view } = usePage();
   const risks = report.findings.filter(isSecurityRisk);
@@ -29,13 +28,14 @@ export function Findings() {
   );
   const problems = causes.filter(isProblem).length;
   const room = Math.min(SHOWN_CAUSES, problems || SHOWN_CAUSES);
-  const shown = causes.filter((cause, index) => index < room || isCaptureIncomplete(cause));
+  const shown = causes.filter((cause, index) => index < room || isCaveat(cause));
   const folded = causes.filter((cause) => !shown.includes(cause));
   const routineText = messageText(routineLine(routine.map((finding) => literal(finding.routine ?? ''))) ?? []);
-  const isComplete = report.caveats.length === 0 && !report.record.unread.some(hidesTraffic) && !report.findings.some(isCaptureIncomplete);
+  const isComplete = report.caveats.length === 0 && !report.record.unread.some(hidesTraffic) && !report.findings.some(isCaveat);
+  const hasFailedCheck = report.findings.some(({ code }) => code === 'check-failed');
   return (
     <section id="findings" aria-label="Findings">
-      {problems + risks.length === 0 && !(isComplete && report.failures.length > 0) && (
+      {problems + risks.length === 0 && !hasFailedCheck && !(isComplete && report.failures.length > 0) && (
         <p class={isComplete ? 'verdict complete' : 'verdict'}>
           {isComplete
             ? 'No fault check found a problem. That does not mean that all is well: look at the topic, group or client that you care about.'

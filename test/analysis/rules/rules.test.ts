@@ -56,7 +56,8 @@ test('the scenes of each rule, and no others, lie at the path that mirrors the r
     paths.map((path) => path.replaceAll(sep, '/')).find((path) => path.match(/^\w+\/([\w-]+)\.js$/)?.[1] === code);
   t.deepEqual(
     Object.fromEntries(sceneFiles.map((file) => [`${file.rule}.js`, [...new Set(file.scenes.map(({ code }) => code))]])),
-    Object.fromEntries(rules.map(({ code }) => [pathOf(code), [code]])),
+    // No capture triggers check-failed, so it has a test of its own instead of scenes.
+    Object.fromEntries(rules.filter(({ code }) => code !== 'check-failed').map(({ code }) => [pathOf(code), [code]])),
   );
 });
 

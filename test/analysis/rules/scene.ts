@@ -2,10 +2,10 @@ import { findingsIn as foundIn } from '../../../src/analysis/queries/findings.ts
 import { captureInputs } from '../../../src/base/platform/given-capture.ts';
 import type { FindingCode } from '../../../src/contract/findings.ts';
 import type { FindingRow } from '../../../src/contract/rows.ts';
-import { summary } from '../../../src/index.ts';
 import { answerRows } from '../../../src/library/answer.ts';
 import { summaryAnswer } from '../../../src/library/summary.ts';
 import { PacketNames } from '../../../src/request/instants.ts';
+import { strictSummary } from '../../helpers/strict-summary.ts';
 import { captureOf, type ScriptedConnection } from '../lab.ts';
 
 /** Scripted connections (see lab.ts), the bytes of a capture file, or the path of a capture file. */
@@ -30,13 +30,14 @@ export function inputOf(capture: Captures): readonly (string | Uint8Array)[] {
 }
 
 export async function findingsIn(capture: Captures): Promise<FindingRow[]> {
-  const rows = await summary(inputOf(capture));
+  const rows = await strictSummary(inputOf(capture));
   return rows.filter((row) => row.type === 'finding');
 }
 
 export async function modelOf(capture: Captures) {
   const answer = summaryAnswer(['-'], {});
   await answerRows(captureInputs(inputOf(capture)), {}, answer);
+  for (const error of answer.failedChecks.values()) throw error;
   return answer.scope;
 }
 

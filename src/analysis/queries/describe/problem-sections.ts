@@ -1,6 +1,6 @@
 import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { OTHER_FAILURES, type Section } from '../../../contract/description.ts';
-import { isSecurityRisk } from '../../../contract/findings.ts';
+import { isCaveat, isSecurityRisk } from '../../../contract/findings.ts';
 import { literal, type Message, message, typed } from '../../../contract/message.ts';
 import { routineLine } from '../../../contract/routine.ts';
 import { spanOf } from '../../../request/instants.ts';
@@ -42,7 +42,7 @@ const idKey = (id: string | null) => `id ${JSON.stringify(id)}`;
 const findingsNaming = lookup(
   ({ findings }) => findings,
   ({ linked: { rule, finding } }) => {
-    if (rule.code === 'capture-incomplete') return [ANY_SUBJECT];
+    if (isCaveat(rule)) return [ANY_SUBJECT];
     const { servers = [], clientIds = [], clients, hosts } = finding.about;
     // A host may run many clients, so it counts only where the finding can't name one.
     return [...keysOf({ ...finding.about, hosts: clients?.length ? [] : hosts }), ...servers, ...clientIds.map(idKey)];

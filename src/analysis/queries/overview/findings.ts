@@ -1,4 +1,5 @@
 import { hostOf } from '../../../contract/address.ts';
+import { isCaveat } from '../../../contract/findings.ts';
 import type { OverviewFinding, SubjectKey } from '../../../contract/overview.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { MAX_PAGE_ROWS } from '../../../limits.ts';
@@ -11,7 +12,7 @@ import type { OverviewContext } from './context.ts';
 
 /** The findings of `summary`, in the same order. If there are too many, symptoms are dropped before causes. */
 export function findingsOf(context: OverviewContext, all: readonly Found[]): OverviewFinding[] {
-  const rank = ({ rule, cause }: Linked) => (rule.code === 'capture-incomplete' ? 0 : cause ? 2 : 1);
+  const rank = ({ rule, cause }: Linked) => (isCaveat(rule) ? 0 : cause ? 2 : 1);
   const ranked = all.toSorted((one, other) => rank(one.linked) - rank(other.linked));
   const kept = new Set(context.take(ranked, MAX_PAGE_ROWS, 'finding'));
   return all.filter((each) => kept.has(each)).map((each) => findingOf(context, each));
