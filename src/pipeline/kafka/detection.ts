@@ -17,6 +17,8 @@ export class Detection {
   resembles: ForeignProtocol | null = null;
   /** The packet with that segment, or else the last one with data. */
   readonly position = noPosition();
+  /** Both endpoints as text; null until they are needed. */
+  endpoints: readonly string[] | null = null;
   #sender: Direction = 0;
   #runBytes = 0;
   #bytesBefore = 0;

@@ -183,18 +183,21 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     }
     if (this.#detection === null) return;
     if (this.#sides === null || direction === this.#sides.client) detection.hasClientData = true;
-    if (detection.add(direction, end - start) && !this.#isPromising()) this.#giveUp(detection, null);
+    if (detection.add(direction, end - start) && !this.#isPromising(detection)) this.#giveUp(detection, null);
   }
 
   #isExamined(direction: Direction): boolean {
-    return this.#undecided === null || !this.#detection?.isExceededBy(direction) || this.#isPromising();
+    return this.#undecided === null || !this.#detection?.isExceededBy(direction) || this.#isPromising(this.#detection);
   }
 
   /** Whether the search for a first request should go on beyond its usual limit. */
-  #isPromising(): boolean {
-    const { unread } = this.#context;
-    if (this.#undecided?.isInRequest && this.#undecided.likelyClient !== null) return true;
-    return unread.isBroker(this.#tcp.endpoint(0)) || unread.isBroker(this.#tcp.endpoint(1));
+  #isPromising(detection: Detection): boolean {
+    return this.#undecided?.isPromising || this.#leadsToBroker(detection);
+  }
+
+  #leadsToBroker(detection: Detection): boolean {
+    detection.endpoints ??= [this.#tcp.endpoint(0), this.#tcp.endpoint(1)];
+    return this.#context.unread.brokerAmong(detection.endpoints) !== undefined;
   }
 
   gap(direction: Direction, length: number, cause: GapCause, position: PacketPosition): void {
@@ -239,11 +242,9 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
 
   close(cause: CloseCause): void {
     if (this.ignoring) return;
-    const undecided = this.#undecided;
-    if (undecided !== null) {
-      undecided.interrupt(0);
-      undecided.interrupt(1);
-      this.#assignRoles(undecided.client ?? (this.#detection?.resembles ? null : undecided.likelyClient));
+    if (this.#undecided !== null && this.#detection !== null) {
+      const likelyClient = this.#undecided.end(this.#onlySender() !== null && !this.#leadsToBroker(this.#detection));
+      this.#assignRoles(this.#detection.resembles === null ? likelyClient : this.#undecided.client);
     }
     if (this.#sides !== null) this.#closeSides(this.#sides, cause);
     if (this.#detection !== null) this.#closeWithoutRequest(this.#detection);

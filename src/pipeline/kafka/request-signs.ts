@@ -3,7 +3,7 @@ import { MAX_FRAME_BYTES } from '../../limits.ts';
 import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import type { FrameValidator } from './frame-finder.ts';
 import { EVIDENCE_BYTES, isConvincingRequest, mayBeResponse, RESPONSE_TEST_BYTES } from './request-evidence.ts';
-import { FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead, nextNamedHead, RESPONSE_HEAD_BYTES } from './request-head.ts';
+import { expectsNoResponse, FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead, nextNamedHead, RESPONSE_HEAD_BYTES } from './request-head.ts';
 import type { SeekBuffer } from './seek-buffer.ts';
 
 /** A shorter chain fits into one IP packet, so it may be part of a capture file that is being copied. */
@@ -19,6 +19,7 @@ interface Chain {
   end: number;
   requests: number;
   readonly clientId: Uint8Array;
+  readonly expectsResponse: boolean;
   readonly firstId: number;
   lastId: number;
 }
@@ -85,6 +86,11 @@ export class RequestSigns {
   acceptShortChain(): void {
     const chain = this.#chains.find(({ requests }) => requests > 1);
     if (chain !== undefined && !this.#hasEmbeddedRequests) this.#proveBy(chain);
+  }
+
+  /** The other side never sent data. Forgets the chains that a broker would have answered, unless one ends exactly with the stream. */
+  dismissUnanswered(): void {
+    this.#chains = this.#chains.filter(({ end, expectsResponse }) => !expectsResponse || end === this.#buffer.streamEnd);
   }
 
   /** Bytes were discarded or are missing. A chain whose next header was among them can't be followed. */
@@ -176,6 +182,7 @@ export class RequestSigns {
       end: buffer.streamOffsetOf(end),
       requests: 1,
       clientId,
+      expectsResponse: !expectsNoResponse(bytes, at, buffer.end - at),
       firstId: id,
       lastId: id,
     });

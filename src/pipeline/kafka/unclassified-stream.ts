@@ -30,10 +30,9 @@ export class UnclassifiedStream implements BufferOwner {
     return this.#signs[1].isProven ? 1 : null;
   }
 
-  /** The only direction that is likely to hold requests; null if both are, or neither. */
-  get likelyClient(): Direction | null {
-    if (this.#signs[0].isLikely === this.#signs[1].isLikely) return null;
-    return this.#signs[0].isLikely ? 0 : 1;
+  /** One side is sending an apparent request, and there is no reason to doubt it. */
+  get isPromising(): boolean {
+    return this.#signs.some((signs) => signs.isInRequest && signs.isLikely);
   }
 
   /** One side is sending an apparent request. */
@@ -68,10 +67,22 @@ export class UnclassifiedStream implements BufferOwner {
     return isOneFrame && !this.#signs[0].awaitsResponse && !this.#signs[1].awaitsResponse;
   }
 
-  /** The next bytes of a direction are missing, or it ends. This may prove the {@link client}, so call it before {@link gap}. */
+  /** The next bytes of a direction are missing. This may prove the {@link client}, so call it before {@link gap}. */
   interrupt(direction: Direction): void {
     if (this.client === null) this.#signs[direction].examine(true);
     for (const signs of this.#signs) if (this.client === null) signs.acceptShortChain();
+  }
+
+  /**
+   * No more bytes will arrive. Returns the {@link client}, or else the only direction that is likely to hold requests, or null.
+   * `mayBeFileCopy`: one side only acknowledged the other's data, and is no known broker.
+   */
+  end(mayBeFileCopy: boolean): Direction | null {
+    if (mayBeFileCopy) for (const signs of this.#signs) signs.dismissUnanswered();
+    this.interrupt(0);
+    this.interrupt(1);
+    if (this.client !== null || this.#signs[0].isLikely === this.#signs[1].isLikely) return this.client;
+    return this.#signs[0].isLikely ? 0 : 1;
   }
 
   gap(direction: Direction, length: number): void {

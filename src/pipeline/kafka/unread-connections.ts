@@ -46,8 +46,8 @@ export class UnreadConnections {
     if (this.#brokers.size < MAX_KNOWN_BROKERS) this.#brokers.add(endpoint);
   }
 
-  isBroker(endpoint: string): boolean {
-    return this.#brokers.has(endpoint);
+  brokerAmong(endpoints: readonly string[]): string | undefined {
+    return endpoints.find((endpoint) => this.#brokers.has(endpoint));
   }
 
   add(unread: UnreadConnection): void {
@@ -76,7 +76,7 @@ export class UnreadConnections {
   }
 
   #brokerOf({ connection }: UnreadConnection): string | undefined {
-    return [connection.server, connection.client].find((endpoint) => this.isBroker(endpoint));
+    return this.brokerAmong([connection.server, connection.client]);
   }
 
   #report(unread: UnreadConnection): void {

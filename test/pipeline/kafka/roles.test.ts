@@ -78,6 +78,7 @@ const scenes: readonly Scene[] = [
     isClient: true,
   },
   { title: 'a request followed by other bytes', one: [concat(describe(7, 'a'), rubbish)], other: [], isFinal: true, isClient: null },
+  { title: 'a short piece of a stream of requests, and no answer', one: [concat(rubbish, twoRequests, [0, 0])], other: [], isFinal: true, isClient: null },
   { title: 'two requests inside of a segment', one: [concat(rubbish, twoRequests)], other: [], isClient: null },
   {
     title: 'two requests and an answer, all inside of segments',
@@ -111,10 +112,7 @@ function clientOf({ one, other, isFinal }: Omit<Scene, 'title' | 'isClient'>, fi
   for (const [i, bytes] of [...one, ...other].entries()) {
     if (stream.client === null) stream.data(i < one.length ? first : opposite(first), bytes, 0, bytes.length, position);
   }
-  if (!isFinal) return stream.client;
-  stream.interrupt(0);
-  stream.interrupt(1);
-  return stream.client ?? stream.likelyClient;
+  return isFinal ? stream.end(other.length === 0) : stream.client;
 }
 
 for (const { title, isClient, ...scene } of scenes) {
