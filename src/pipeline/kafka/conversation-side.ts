@@ -62,9 +62,9 @@ export abstract class ConversationSide implements FramedDirectionConsumer {
     this.framed?.beginResync(bytes, start, end, frame.first);
   }
 
-  skipped(length: number, from: number, position: PacketPosition): void {
+  skipped(length: number, from: number, position: PacketPosition, holdsFrames: boolean): void {
     const { connection, lastGapCause } = this.conversation;
-    const isAtEdge = from === 0 && length <= this.maxPlausibleBytes && !connection.fromStart;
+    const isAtEdge = from === 0 && !holdsFrames && length <= this.maxPlausibleBytes && !connection.fromStart;
     this.conversation.report(this.#side, position, {
       code: 'frames-skipped',
       message: `${pluralize(length, 'byte')} skipped to find the next frame`,

@@ -78,6 +78,11 @@ export abstract class FrameFinder {
     }
   }
 
+  /** Whether the skipped bytes are likely to hold many frames like the one that was found at the start of the buffer. */
+  hasMissedFrames(_buffer: SeekBuffer): boolean {
+    return false;
+  }
+
   /** The start of a segment is evidence of a frame only if the segment can hold a header: some clients send each byte by itself. */
   #holdsHead(buffer: SeekBuffer, mark: number): boolean {
     return (buffer.marks[buffer.marksTried + 1]?.offset ?? buffer.end) - mark >= FIXED_HEAD_BYTES;
@@ -141,6 +146,11 @@ export class RequestFinder extends FrameFinder {
     const available = buffer.end - offset;
     if (this.#clientId !== null && this.#hasClientId(bytes, offset, available)) return Verdict.yes;
     return isConvincingRequest(bytes, offset, available, isFinal, this.#validator) ? Verdict.yes : Verdict.no;
+  }
+
+  /** A request without a client id is found only once it happens to begin a segment. */
+  override hasMissedFrames({ bytes, start, skippedBytes }: SeekBuffer): boolean {
+    return int16(bytes, start + 12) <= 0 && skippedBytes > Math.max(MAX_AWAITED_BYTES, 2 * int32(bytes, start));
   }
 
   #framingVerdict(buffer: SeekBuffer, offset: number, atSegment: boolean, isFinal: boolean): Verdict {

@@ -10,8 +10,8 @@ import { SeekBuffer } from './seek-buffer.ts';
 
 /** Receives the frames of a {@link FramedDirection}, and notice of the bytes that belong to none. */
 export interface FramedDirectionConsumer extends FrameConsumer {
-  /** `length` bytes from stream offset `from` on were skipped in the search for the next frame. */
-  skipped(length: number, from: number, position: PacketPosition): void;
+  /** `length` bytes from stream offset `from` on were skipped in the search for the next frame. `holdsFrames`: whole ones, probably. */
+  skipped(length: number, from: number, position: PacketPosition, holdsFrames: boolean): void;
 }
 
 /** A consumer that also knows how to recognise its frames. */
@@ -99,7 +99,7 @@ export class FramedDirection implements BufferOwner {
     if (this.#unframed === null) this.splitter.cut(cause);
     else {
       this.#unframed.skipAll();
-      this.#reportSkipped(this.#unframed, this.#unframed.skippedAt);
+      this.#reportSkipped(this.#unframed, this.#unframed.skippedAt, false);
     }
     this.#updateBudget();
   }
@@ -134,9 +134,11 @@ export class FramedDirection implements BufferOwner {
   /** `isFinal`: no more bytes will follow those in the buffer. */
   #search(isFinal: boolean): void {
     while (this.#unframed !== null && this.#unframed.length > 0) {
-      const found = this.#consumer.createFinder().find(this.#unframed, isFinal);
+      const finder = this.#consumer.createFinder();
+      const found = finder.find(this.#unframed, isFinal);
       if (found < 0) return;
       this.#unframed.skip(found - this.#unframed.start);
+      this.#reportSkipped(this.#unframed, this.#unframed.packetAt(found), finder.hasMissedFrames(this.#unframed));
       this.#split(this.#unframed);
     }
   }
@@ -145,7 +147,6 @@ export class FramedDirection implements BufferOwner {
   #split(buffer: SeekBuffer): void {
     const { splitter } = this;
     const { bytes, start, end, marks } = buffer;
-    this.#reportSkipped(buffer, buffer.packetAt(start));
     splitter.streamOffset = buffer.streamOffset;
     this.#isSplitting = true;
     for (let i = 0; i < marks.length; i++) {
@@ -162,8 +163,8 @@ export class FramedDirection implements BufferOwner {
     buffer.release();
   }
 
-  #reportSkipped(buffer: SeekBuffer, position: PacketPosition | null): void {
-    if (buffer.skippedBytes > 0 && position !== null) this.#consumer.skipped(buffer.skippedBytes, buffer.skippedFrom, position);
+  #reportSkipped(buffer: SeekBuffer, position: PacketPosition | null, holdsFrames: boolean): void {
+    if (buffer.skippedBytes > 0 && position !== null) this.#consumer.skipped(buffer.skippedBytes, buffer.skippedFrom, position, holdsFrames);
     buffer.skippedBytes = 0;
   }
 }

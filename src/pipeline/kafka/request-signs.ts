@@ -160,9 +160,11 @@ export class RequestSigns {
 
   #examineDoubtful(at: number, available: number): void {
     const { bytes } = this.#buffer;
+    const resemblesResponse = mayBeResponse(bytes, at, available);
+    if (resemblesResponse && this.#validator.fitsSchema(bytes, at, at + available) !== true) return;
     if (!isConvincingRequest(bytes, at, available, true, this.#validator)) return;
     if (this.#doubtfulIds.push(int32(bytes, at + 8)) > MAX_DOUBTFUL_IDS) this.#doubtfulIds.shift();
-    if (mayBeResponse(bytes, at, available)) return;
+    if (resemblesResponse) return;
     const namesSubject = this.#namesSubject(at, available);
     if (namesSubject || int16(bytes, at + 12) !== 0) this.#hasLikelyRequest = true;
     const end = at + 4 + int32(bytes, at);

@@ -52,7 +52,7 @@ const scenes: readonly Scene[] = [
     isFinal: true,
     isClient: null,
   },
-  { title: 'a Produce with correlation id 0, and its answer', one: [request(0, 3, 0)], other: [response(0)], isClient: true },
+  { title: 'a Produce with correlation id 0, and its answer', one: [request(0, 3, 0, [255, 255, 0, 1, 0, 0, 0, 9, 0, 0, 0, 0])], other: [response(0)], isClient: true },
   { title: 'a request without a client id, and its answer', one: [anonymous], other: [response(7)], isClient: true },
   { title: 'a request without a client id, and another answer', one: [anonymous], other: [response(8)], isClient: null },
   { title: 'an answer that begins a later segment', one: [anonymous], other: [rubbish, response(7)], isClient: true },
@@ -127,7 +127,7 @@ test('a Produce v7 response is no request, whichever API and version its correla
   for (const partition of [0, 1, 2000]) {
     const offsets = [...bigEndian(0, 4), ...bigEndian(partition * 70_000, 4), ...Array(8).fill(255), ...Array(8).fill(0)];
     const body = [0, 0, 0, 1, ...string('orders'), 0, 0, 0, 1, ...bigEndian(partition, 4), 0, 0, ...offsets, 0, 0, 0, 0];
-    const mistaken = ids.filter((id) => clientOf({ one: [response(id, body)], other: [], isFinal: true }, 0) !== null);
+    const mistaken = ids.filter((id) => clientOf({ one: [response(id, body)], other: [response(1)], isFinal: true }, 0) !== null);
     t.deepEqual(mistaken, []);
   }
 });

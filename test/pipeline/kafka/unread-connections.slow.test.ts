@@ -57,6 +57,12 @@ test('a connection to a known broker is searched beyond UNDECIDED_BYTES_IN_ALL',
   t.like(unread, [{ diagnostic: 'frames-skipped', bytes: UNDECIDED_BYTES_IN_ALL + 9 }]);
 });
 
+test('many bytes before a first request without a client id are not put down to the start of the capture', async (t) => {
+  const unread = (clientId: string) => unreadOf(longCapture((capture) => capture.link().send(0, noise(100_000)).send(0, describe(1, 'a', clientId))));
+  t.like(await unread(''), [{ reason: 'undecodable', bytes: 100_000 }]);
+  t.like(await unread('app'), [{ reason: 'capture-edge', bytes: 100_000 }]);
+});
+
 test('every command says that a connection to a broker could not be read', async (t) => {
   const file = scratchFile(t, 'unreadable-connection.pcapng', captureOf([kafka, unreadable]));
   for (const command of [
