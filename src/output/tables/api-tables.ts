@@ -2,6 +2,7 @@ import { bytesText, countText, many, millisText } from '../../base/text/quantiti
 import { capturePointText } from '../../contract/capture-point.ts';
 import type { ApiRow, CaptureRow, ClientRow, Percentiles } from '../../contract/rows.ts';
 import type { ServiceClientRow } from '../../contract/service-rows.ts';
+import { totalOf } from '../../contract/unread.ts';
 import { skippedText, unreadTexts } from '../../contract/unread-words.ts';
 import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
 import { safeText } from '../safe-text.ts';
@@ -24,7 +25,8 @@ const DELAYED_APIS = apiKeysOf('Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup');
 export function captureTexts(row: CaptureRow, cells: Cells, width: number | null): Cell[] {
   const { packets, bytes, connections, clusters, capturedAt } = row;
   const kafka = many(connections.kafka, 'Kafka connection');
-  const others = connections.other === 0 ? '' : `, ${countText(connections.other)} more without Kafka data`;
+  const withoutKafka = connections.other - totalOf(row.unread.filter(({ diagnostic }) => diagnostic === 'connection-unreadable')).count;
+  const others = withoutKafka > 0 ? `, ${countText(withoutKafka)} more without Kafka data` : '';
   const cluster = clusters.length === 0 ? '' : `; cluster ${clusters.map(safeText).join(', ')}`;
   const read = `${cells.times.span()}  ${cells.times.isPart ? 'whole capture: ' : ''}${many(packets, 'packet')}, ${bytesText(bytes)}`;
   const unseen = unreadTexts(row.unread).map((text) => cells.plain(text));

@@ -164,7 +164,8 @@ export class FramedDirection implements BufferOwner {
   }
 
   #reportSkipped(buffer: SeekBuffer, position: PacketPosition | null, holdsFrames: boolean): void {
-    if (buffer.skippedBytes > 0 && position !== null) this.#consumer.skipped(buffer.skippedBytes, buffer.skippedFrom, position, holdsFrames);
+    if (buffer.skippedBytes > 0 && position !== null)
+      this.#consumer.skipped(buffer.skippedBytes, buffer.skippedFrom, position, holdsFrames);
     buffer.skippedBytes = 0;
   }
 }

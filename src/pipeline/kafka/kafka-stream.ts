@@ -243,7 +243,8 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   close(cause: CloseCause): void {
     if (this.ignoring) return;
     if (this.#undecided !== null && this.#detection !== null) {
-      const likelyClient = this.#undecided.end(this.#onlySender() !== null && !this.#leadsToBroker(this.#detection));
+      const isOneSided = this.#streamOffset(0) === 0 || this.#streamOffset(1) === 0;
+      const likelyClient = this.#undecided.end(isOneSided && !this.#leadsToBroker(this.#detection));
       this.#assignRoles(this.#detection.resembles === null ? likelyClient : this.#undecided.client);
     }
     if (this.#sides !== null) this.#closeSides(this.#sides, cause);

@@ -75,7 +75,7 @@ export class UnclassifiedStream implements BufferOwner {
 
   /**
    * No more bytes will arrive. Returns the {@link client}, or else the only direction that is likely to hold requests, or null.
-   * `mayBeFileCopy`: one side only acknowledged the other's data, and is no known broker.
+   * `mayBeFileCopy`: one side sent no data, and is no known broker.
    */
   end(mayBeFileCopy: boolean): Direction | null {
     if (mayBeFileCopy) for (const signs of this.#signs) signs.dismissUnanswered();

@@ -52,7 +52,12 @@ const scenes: readonly Scene[] = [
     isFinal: true,
     isClient: null,
   },
-  { title: 'a Produce with correlation id 0, and its answer', one: [request(0, 3, 0, [255, 255, 0, 1, 0, 0, 0, 9, 0, 0, 0, 0])], other: [response(0)], isClient: true },
+  {
+    title: 'a Produce with correlation id 0, and its answer',
+    one: [request(0, 3, 0, [255, 255, 0, 1, 0, 0, 0, 9, 0, 0, 0, 0])],
+    other: [response(0)],
+    isClient: true,
+  },
   { title: 'a request without a client id, and its answer', one: [anonymous], other: [response(7)], isClient: true },
   { title: 'a request without a client id, and another answer', one: [anonymous], other: [response(8)], isClient: null },
   { title: 'an answer that begins a later segment', one: [anonymous], other: [rubbish, response(7)], isClient: true },
@@ -78,7 +83,13 @@ const scenes: readonly Scene[] = [
     isClient: true,
   },
   { title: 'a request followed by other bytes', one: [concat(describe(7, 'a'), rubbish)], other: [], isFinal: true, isClient: null },
-  { title: 'a short piece of a stream of requests, and no answer', one: [concat(rubbish, twoRequests, [0, 0])], other: [], isFinal: true, isClient: null },
+  {
+    title: 'a short piece of a stream of requests, and no answer',
+    one: [concat(rubbish, twoRequests, [0, 0])],
+    other: [],
+    isFinal: true,
+    isClient: null,
+  },
   { title: 'two requests inside of a segment', one: [concat(rubbish, twoRequests)], other: [], isClient: null },
   {
     title: 'two requests and an answer, all inside of segments',

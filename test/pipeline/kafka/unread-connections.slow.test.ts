@@ -58,25 +58,25 @@ test('a connection to a known broker is searched beyond UNDECIDED_BYTES_IN_ALL',
 });
 
 test('many bytes before a first request without a client id are not put down to the start of the capture', async (t) => {
-  const unread = (clientId: string) => unreadOf(longCapture((capture) => capture.link().send(0, noise(100_000)).send(0, describe(1, 'a', clientId))));
+  const unread = (clientId: string) =>
+    unreadOf(
+      longCapture((capture) =>
+        capture
+          .link()
+          .send(0, noise(100_000))
+          .send(0, describe(1, 'a', clientId)),
+      ),
+    );
   t.like(await unread(''), [{ reason: 'undecodable', bytes: 100_000 }]);
   t.like(await unread('app'), [{ reason: 'capture-edge', bytes: 100_000 }]);
 });
 
-test('every command says that a connection to a broker could not be read', async (t) => {
+test('every command that reads a whole capture says that a connection to a broker could not be read', async (t) => {
   const file = scratchFile(t, 'unreadable-connection.pcapng', captureOf([kafka, unreadable]));
-  for (const command of [
-    [],
-    ['summary'],
-    ['traffic'],
-    ['trace'],
-    ['timeline'],
-    ['describe', 'topic', 'orders'],
-    ['diff', file],
-    ['show', '1'],
-  ]) {
+  for (const command of [[], ['summary'], ['traffic'], ['trace'], ['timeline'], ['describe', 'topic', 'orders'], ['diff', file]]) {
     const { stdout, stderr } = await runCli([...command, file]);
     t.regex(stdout + stderr, /no request was found/, command[0] ?? 'dissect');
+    t.notRegex(stdout, /without Kafka data/);
   }
 });
 
