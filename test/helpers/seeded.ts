@@ -5,6 +5,7 @@ import fc from 'fast-check';
 export const SEED = Number(process.env['TEST_SEED'] || 1);
 if (!Number.isSafeInteger(SEED)) throw new Error('TEST_SEED must be an integer');
 
-fc.configureGlobal({ ...fc.readConfigureGlobal(), seed: SEED });
+// AVA does not print the `cause` of an error, where fast-check would otherwise put the reason for a failure.
+fc.configureGlobal({ ...fc.readConfigureGlobal(), seed: SEED, includeErrorInReport: true });
 
 export { fc };
