@@ -23,6 +23,7 @@ const facts: Readonly<Record<string, readonly string[]>> = {
   belowKafka4: ['clientId', 'apiName', 'apiVersion'],
   path: ['client', 'server', 'clientIds', 'rttMs'],
   load: ['type'],
+  openConnections: ['type'],
   topic: ['topic', 'topicId'],
   flow: ['role', 'clientId', 'client', 'group', 'topic', 'topicId'],
   partition: ['topic', 'topicId', 'partition', 'leader', 'highWatermark', 'lastStableOffset'],
