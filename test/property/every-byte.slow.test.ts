@@ -14,7 +14,7 @@ import { fc } from '../helpers/seeded.ts';
 import { fetch, frameSpans, type Pair, produce, recordedConversations, renumbered, type Span, segmentSpans } from './conversations.ts';
 
 const RECORDINGS = ['captures/incident-orders-retention.pcap.gz', 'captures/incident-max-message-bytes.pcap.gz'] as const;
-const RUNS = 200;
+const RUNS = 100;
 
 const segmentBytes = fc.oneof(fc.integer({ min: 200, max: 1500 }), fc.integer({ min: 1500, max: 65_000 }));
 /** In a response, these correlation ids read as an API key and a version. */

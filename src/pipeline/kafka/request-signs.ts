@@ -142,8 +142,8 @@ export class RequestSigns {
   #hasRequestBody(at: number, available: number, fillsSegments: boolean): boolean {
     const { bytes } = this.#buffer;
     if (!mayBeResponse(bytes, at, available)) return fillsSegments || this.#validator.fitsSchema(bytes, at, at + available) !== false;
-    // A client's first request has correlation id 0. It is seldom a Produce, which is what the first responses look like.
-    const mayBeFirst = int32(bytes, at + 8) === 0 && int16(bytes, at + 4) !== PRODUCE;
+    // A client's first request is small, and has correlation id 0. It is seldom a Produce, which is what the first responses look like.
+    const mayBeFirst = int32(bytes, at) <= EVIDENCE_BYTES && int32(bytes, at + 8) === 0 && int16(bytes, at + 4) !== PRODUCE;
     return mayBeFirst ? this.#validator.fitsSchema(bytes, at, at + available) === true : this.#namesSubject(at, available);
   }
 
@@ -160,14 +160,13 @@ export class RequestSigns {
 
   #examineDoubtful(at: number, available: number): void {
     const { bytes } = this.#buffer;
-    const resemblesResponse = mayBeResponse(bytes, at, available);
-    if (resemblesResponse && this.#validator.fitsSchema(bytes, at, at + available) !== true) return;
+    const end = at + 4 + int32(bytes, at);
+    if (!this.#hasRequestBody(at, available, this.#buffer.isMark(end))) return;
     if (!isConvincingRequest(bytes, at, available, true, this.#validator)) return;
     if (this.#doubtfulIds.push(int32(bytes, at + 8)) > MAX_DOUBTFUL_IDS) this.#doubtfulIds.shift();
-    if (resemblesResponse) return;
+    if (mayBeResponse(bytes, at, available)) return;
     const namesSubject = this.#namesSubject(at, available);
     if (namesSubject || int16(bytes, at + 12) !== 0) this.#hasLikelyRequest = true;
-    const end = at + 4 + int32(bytes, at);
     if (namesSubject && end <= this.#buffer.end && !this.#hasEmbeddedRequests && this.#mayBeginRequest(end)) this.isProven = true;
   }
 

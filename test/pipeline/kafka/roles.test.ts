@@ -54,7 +54,7 @@ const scenes: readonly Scene[] = [
   },
   {
     title: 'a Produce with correlation id 0, and its answer',
-    one: [request(0, 3, 0, [255, 255, 0, 1, 0, 0, 0, 9, 0, 0, 0, 0])],
+    one: [request(0, 3, 0, [255, 255, 0, 1, 0, 0, 0, 9, 0, 0, 0, 1, ...string('a'), 0, 0, 0, 0])],
     other: [response(0)],
     isClient: true,
   },
@@ -86,6 +86,13 @@ const scenes: readonly Scene[] = [
   {
     title: 'a short piece of a stream of requests, and no answer',
     one: [concat(rubbish, twoRequests, [0, 0])],
+    other: [],
+    isFinal: true,
+    isClient: null,
+  },
+  {
+    title: 'a topic of a Metadata response that looks like the client id of a large Fetch',
+    one: [concat([0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0], string('orders'), [0, 0, 0, 0, 1, 0, 0, 0, 0, 0])],
     other: [],
     isFinal: true,
     isClient: null,
