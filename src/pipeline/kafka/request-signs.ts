@@ -18,6 +18,8 @@ interface Chain {
   readonly start: number;
   end: number;
   requests: number;
+  /** Its first request is whole or names a subject, or a second one follows. A topic in a response may pass for less than that. */
+  isCredible: boolean;
   readonly clientId: Uint8Array;
   readonly expectsResponse: boolean;
   readonly firstId: number;
@@ -65,7 +67,7 @@ export class RequestSigns {
 
   /** There is an apparent request, and no reason to doubt it. That is enough if the connection has no more to offer. */
   get isLikely(): boolean {
-    return !this.#hasEmbeddedRequests && (this.isInRequest || this.#hasLikelyRequest);
+    return !this.#hasEmbeddedRequests && (this.#hasLikelyRequest || this.#chains.some(({ isCredible }) => isCredible));
   }
 
   /** Examines the new bytes of the buffer. `isFinal`: the next bytes are missing, so a truncated header is judged as it is. */
@@ -103,6 +105,7 @@ export class RequestSigns {
     if (end - start < RESPONSE_HEAD_BYTES) return;
     if (hasResponseSize(bytes, start) && this.#doubtfulIds.includes(int32(bytes, start + 4))) this.isProven = true;
     for (const chain of this.#chains) {
+      if (!chain.isCredible) continue;
       // A small correlation id occurs in any binary data, so inside a segment it only confirms what is already likely.
       const last = chain.requests > 1 && !this.#hasEmbeddedRequests ? end - RESPONSE_HEAD_BYTES : start;
       for (let at = start; at <= last && !this.isProven; at++) {
@@ -161,7 +164,9 @@ export class RequestSigns {
   #examineDoubtful(at: number, available: number): void {
     const { bytes } = this.#buffer;
     const end = at + 4 + int32(bytes, at);
-    if (!this.#hasRequestBody(at, available, this.#buffer.isMark(end))) return;
+    const fillsSegments = this.#buffer.isMark(end);
+    if (fillsSegments && this.#validator.isRequest(bytes, at, end)) this.isProven = true;
+    if (!this.#hasRequestBody(at, available, fillsSegments)) return;
     if (!isConvincingRequest(bytes, at, available, true, this.#validator)) return;
     if (this.#doubtfulIds.push(int32(bytes, at + 8)) > MAX_DOUBTFUL_IDS) this.#doubtfulIds.shift();
     if (mayBeResponse(bytes, at, available)) return;
@@ -182,6 +187,7 @@ export class RequestSigns {
       start: buffer.streamOffsetOf(at),
       end: buffer.streamOffsetOf(end),
       requests: 1,
+      isCredible: end <= buffer.end || this.#namesSubject(at, buffer.end - at),
       clientId,
       expectsResponse: !expectsNoResponse(bytes, at, buffer.end - at),
       firstId: id,
@@ -198,6 +204,7 @@ export class RequestSigns {
     if (chain === undefined) return false;
     chain.end = buffer.streamOffsetOf(end);
     chain.requests++;
+    chain.isCredible = true;
     chain.lastId = int32(buffer.bytes, at + 8);
     if (start - chain.start >= CONCLUSIVE_CHAIN_BYTES) this.#proveBy(chain);
     return true;
