@@ -116,7 +116,8 @@ export class ConfigClient extends RequestCounts {
   resources = 0;
   allKeys = 0;
   readonly versions: Record<string, number> = {};
-  addresses: readonly string[] = [];
+  /** A default client id can be in use on thousands of hosts. */
+  readonly addresses = new Set<string>();
   principals: readonly (string | null)[] = [];
   /** The first servers that it asked, which show its clusters. */
   servers: readonly Server[] = [];
@@ -189,7 +190,7 @@ export class Requests extends PerClusterStore {
   /** Adds an address, a principal and a software version to the lists of a client id. */
   identify(client: ConfigClient, server: Server, address: string, principal: string | null, software: Software | null): void {
     if (client.servers.length < MAX_LISTED_PER_CLIENT && !client.servers.includes(server)) client.servers = client.servers.concat(server);
-    if (!client.addresses.includes(address)) client.addresses = this.#with(client.addresses, address, address.length);
+    if (!client.addresses.has(address) && this.#listedText.take(address.length)) client.addresses.add(address);
     if (!client.principals.includes(principal)) client.principals = this.#with(client.principals, principal, textLength(principal));
     if (software !== null && !client.software.some(({ name, version }) => name === software.name && version === software.version))
       client.software = this.#with(client.software, software, textLength(software.name, software.version));

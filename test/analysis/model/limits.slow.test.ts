@@ -71,7 +71,7 @@ const stores: readonly (readonly [what: string, limit: number, add: (model: Mode
   [
     'addresses, principals and software of clients',
     MAX_LISTED_PER_CLIENT,
-    ({ requests }, n) => requests.identify(requests.ofConfigClient('a'), new Server('10.0.0.1:9092'), `${n}`, null, null),
+    ({ requests }, n) => requests.identify(requests.ofConfigClient('a'), new Server('10.0.0.1:9092'), 'h', `${n}`, null),
   ],
 ];
 

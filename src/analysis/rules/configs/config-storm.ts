@@ -1,5 +1,4 @@
-import { literal, message } from '../../../contract/message.ts';
-import { MAX_LISTED_PER_CLIENT } from '../../../limits.ts';
+import { message } from '../../../contract/message.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { hasSeveralClusters } from '../../entities/brokers.ts';
@@ -23,7 +22,8 @@ export const configStorm: Rule = {
     const { requests, capture } = model;
     const minutes = elapsed(capture.start, capture.end) / 60_000;
     for (const [clientId, client] of requests.configClients) {
-      const { addresses: hosts, principals } = client;
+      const { principals } = client;
+      const hosts = [...client.addresses];
       if (!client.isStorm || client.requests < MIN_REQUESTS_PER_HOST * hosts.length) continue;
       const clients = hosts.map((host) => ({ id: clientId, host }));
       const average = minutes >= 1 ? Math.round(client.requests / minutes) : 0;
@@ -38,7 +38,6 @@ export const configStorm: Rule = {
           client.allKeys < client.resources
             ? message`for ${Math.floor((100 * client.allKeys) / client.resources)} % of the resources, the requests asked for all configs instead of naming keys`
             : message`every request ${client.decoded < client.requests ? 'that could be decoded ' : ''}asked for all configs instead of naming keys`,
-          hosts.length >= MAX_LISTED_PER_CLIENT && literal('further hosts were not counted'),
         ],
         about: { clients, ...(hasSeveralClusters(model) && { servers: client.servers }) },
         count: client.requests,
