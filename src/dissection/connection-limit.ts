@@ -1,4 +1,4 @@
-import { MAX_CONNECTIONS } from '../limits.ts';
+import { BUFFER_BYTES_PER_CONNECTION, KEPT_BYTES_PER_CONNECTION, MAX_CONNECTIONS } from '../limits.ts';
 
 /** The heap that an open connection with a request in flight takes, with a margin. docs/limits.md has the measured figures. */
 const CONNECTION_BYTES = { reading: 7000, decrypting: 7000, analysing: 15_000 };
@@ -21,4 +21,9 @@ export function connectionLimit(heapBytes: number, { isDecrypting, isAnalysing, 
   if (isAnalysing) bytes += CONNECTION_BYTES.analysing;
   const fitting = Math.floor((heapShare * (heapBytes - RESERVED_BYTES)) / bytes);
   return Math.min(MAX_CONNECTIONS, Math.max(MIN_CONNECTIONS, fitting));
+}
+
+/** What the open connections add to the Kafka stage's memory budget. Like `maxConnections`, it is lower with a small heap. */
+export function extraBudgetBytes(openConnections: number, maxConnections: number): number {
+  return Math.min(KEPT_BYTES_PER_CONNECTION * openConnections, BUFFER_BYTES_PER_CONNECTION * maxConnections);
 }

@@ -1,7 +1,9 @@
 import test from 'ava';
+import { range } from '../analysis/group-lab.ts';
 import { type CrowdStep, crowd, keyLogOf, readCrowd, tlsSteps } from '../helpers/crowd.ts';
 import { describe, described } from '../helpers/kafka-script.ts';
 import type { Link } from '../helpers/long-capture.ts';
+import { Flag } from '../helpers/packets.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { recordTls } from '../helpers/tls-recording.ts';
 
@@ -44,6 +46,32 @@ test.serial('beyond the limit, the TLS connections that are kept stay decrypted'
   const keyLog = scratchFile(t, 'a.keys', keyLogOf(recording, LIMIT + EXCESS));
   const rows = await readCrowd(t, ['--events', '--keylog', keyLog], crowd(LIMIT + EXCESS, [open, ...tlsSteps(recording)]), SMALL_HEAP_MIB);
   t.like(rows.at(-1), { exchanges: { complete: LIMIT }, unread: [{ reason: 'limit', count: EXCESS }] });
+});
+
+test.serial('summary lists all hosts of a client id', async (t) => {
+  const [client] = await readCrowd(t, ['summary', '--strict', '--rows', 'client'], crowd(1500, [exchange(1)], 1500), SMALL_HEAP_MIB);
+  t.is(client.addresses.length, 1500);
+});
+
+const CONGESTED = 1500;
+/** Each connection is joined inside a request. Two more follow in full segments, and then the responses. */
+function congested() {
+  const sent = Buffer.concat([1, 2, 3].map((id) => describe(id, 'x'.repeat(16_000)))).subarray(700);
+  const segments = range(Math.ceil(sent.length / 8948)).map((index) => sent.subarray(8948 * index, 8948 * (index + 1)));
+  return crowd(CONGESTED, [
+    ...segments.map((bytes) => (link: Link) => link.send(0, bytes).packet(1, Flag.ack)),
+    ...[1, 2, 3].map(response),
+  ]);
+}
+
+test.serial('congested connections that are all searched for a frame at once lose no whole request', async (t) => {
+  const rows = await readCrowd(t, ['summary', '--rows', 'api'], congested(), 2048);
+  t.like(rows, [{ requests: 2 * CONGESTED, answered: 2 * CONGESTED }]);
+});
+
+test.serial('if there is no memory to search all congested connections, the limit is given as the reason', async (t) => {
+  const rows = await readCrowd(t, ['--events', '--api', 'Metadata'], congested(), SMALL_HEAP_MIB);
+  t.true(rows.at(-1).unread.some(({ reason }: { reason: string }) => reason === 'limit'));
 });
 
 test.serial('summary of far more connections than its heap can hold counts those that fit, and says so', async (t) => {

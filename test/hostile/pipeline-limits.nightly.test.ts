@@ -3,7 +3,16 @@ import test from 'ava';
 import { type DissectSettings, summary } from '../../src/index.ts';
 import * as limits from '../../src/limits.ts';
 import { changed, heartbeat, range } from '../analysis/group-lab.ts';
-import { apiVersions, captureOf, frame, metadata, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../analysis/lab.ts';
+import {
+  apiVersions,
+  captureOf,
+  describeAll,
+  frame,
+  metadata,
+  type ScriptedExchange,
+  saslAuthenticate,
+  saslHandshake,
+} from '../analysis/lab.ts';
 import { ACCEPT, RENEW, shareAcknowledge, shareFetch, worker } from '../analysis/share-lab.ts';
 import { batch, commit, fetch, idOf, produce, topicNames, topicsOf } from '../analysis/traffic-lab.ts';
 import { describe, described, request, response } from '../helpers/kafka-script.ts';
@@ -123,6 +132,10 @@ const ofDissect: Excesses = {
   MAX_PENDING_REQUESTS: [(limit) => pending(1, limit + 1, 'a'), /^pending-dropped/],
   MAX_PENDING_BYTES: [(limit) => pending(1, Math.ceil(limit / 32_000) + 1, 'a'.repeat(32_000)), /^pending-dropped/],
   MAX_KEPT_BYTES: [(limit) => pending(4, Math.ceil(limit / 4 / 32_000) + 1, 'a'.repeat(32_000)), /^pending-dropped/],
+  KEPT_BYTES_PER_CONNECTION: [
+    (limit) => pending(64, Math.ceil((limit + limits.MAX_KEPT_BYTES / 64) / 32_000), 'a'.repeat(32_000)),
+    /^pending-dropped/,
+  ],
   UNDECIDED_BYTES_IN_ALL: [
     (limit) =>
       longCapture((capture) => {
@@ -241,7 +254,7 @@ const ofSummary: Excesses = {
     /listeners/,
   ],
   MAX_LISTED_PER_CLIENT: [
-    (limit) => longCapture((capture) => range(limit + 1).map((host) => exchange(capture.link(host).open()))),
+    (limit) => conversation(range(limit + 1).flatMap((version) => [apiVersions(0, 'a', `${version}`), describeAll(0, 'topic:orders')])),
     /addresses, principals and software/,
   ],
   MAX_CLIENTS: [(limit) => many(limit + 1, (clientId) => ({ ...apiVersions(0, 'a', '1'), clientId })), /\d clients were/],

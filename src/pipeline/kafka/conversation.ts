@@ -46,8 +46,8 @@ export interface KafkaOptions {
   readonly hasOmissions?: () => boolean;
   /** Whether an extract omitted requests before the one that begins in the packet `first`. */
   readonly followsOmission?: (connection: KafkaConnection, first: PacketPosition) => boolean;
-  /** The number of open TCP connections, with which the memory budget grows. */
-  readonly openConnections?: () => number;
+  /** What the open connections add to the memory budget at the moment. */
+  readonly extraBudgetBytes?: () => number;
   readonly maxFrameBytes: number;
   readonly validator: FrameValidator;
   readonly exchanges: ExchangeSink;

@@ -28,7 +28,7 @@ export class KafkaStage implements StreamSinkFactory {
   readonly #context: StageContext;
 
   constructor(options: KafkaOptions) {
-    const budget = new MemoryBudget(MAX_KEPT_BYTES, options.openConnections);
+    const budget = new MemoryBudget(MAX_KEPT_BYTES, options.extraBudgetBytes);
     this.#context = { options, counts: this.counts, budget, unread: new UnreadConnections(options) };
   }
 

@@ -1,4 +1,3 @@
-import { BUFFER_BYTES_PER_CONNECTION } from '../../limits.ts';
 import { BufferPool } from './buffer-pool.ts';
 import { SmallFramePool } from './small-frame-pool.ts';
 
@@ -23,7 +22,7 @@ export class MemoryBudget {
   readonly pool = new BufferPool();
   readonly smallFrames = new SmallFramePool();
   readonly #limit: number;
-  readonly #openConnections: () => number;
+  readonly #extraBytes: () => number;
   /** The memory of each owner, the least recently updated first. */
   readonly #taken = new Map<BufferOwner, number>();
   #latest: BufferOwner | null = null;
@@ -31,9 +30,9 @@ export class MemoryBudget {
   /** The latest owner to take more than half of the limit. It isn't counted, or one large response would evict its own request. */
   #large: BufferOwner | null = null;
 
-  /** Each open connection raises `limit` by {@link BUFFER_BYTES_PER_CONNECTION}. */
-  constructor(limit: number, openConnections = () => 0) {
-    this.#openConnections = openConnections;
+  /** `extraBytes` returns what the open connections add to `limit` at the moment. */
+  constructor(limit: number, extraBytes = () => 0) {
+    this.#extraBytes = extraBytes;
     this.#limit = limit;
   }
 
@@ -44,7 +43,7 @@ export class MemoryBudget {
     this.#count(owner);
     if (this.#bytes <= this.#limit) return;
     const largeBytes = this.#large === null ? 0 : (this.#taken.get(this.#large) ?? 0);
-    const room = this.#limit + largeBytes + BUFFER_BYTES_PER_CONNECTION * this.#openConnections();
+    const room = this.#limit + largeBytes + this.#extraBytes();
     if (this.#bytes <= room) return;
     for (const oldest of this.#taken.keys()) {
       if (this.#bytes <= room - FREED_SHARE * this.#limit || oldest === owner) return;

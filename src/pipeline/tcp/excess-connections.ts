@@ -65,10 +65,10 @@ export class ExcessConnections {
     const count = this.#count + Number(this.#hasUncounted);
     if (count === 0) return;
     const lost = `${this.#hasUncounted ? 'at least ' : ''}${many(count, 'connection')}`;
-    const remedy = limit < MAX_CONNECTIONS ? ". Node's heap has room for no more: set NODE_OPTIONS=--max-old-space-size=12000" : '';
+    const remedy = limit < MAX_CONNECTIONS ? ' (to raise this limit, set NODE_OPTIONS=--max-old-space-size=12000)' : '';
     diagnostics.report({
       code: 'connection-evicted',
-      message: `more than ${many(limit, 'connection')} were open at once, so ${lost} could not be read in full${remedy}`,
+      message: `could not read ${lost} in full, because only ${many(limit, 'open connection')} can be tracked${remedy}`,
       ...(first && { stream: first.stream, connection: `${first.key.endpoint(0)} → ${first.key.endpoint(1)}` }),
       count,
       bytes: this.#bytes,

@@ -35,7 +35,7 @@ export const captureIncomplete: Rule = {
     const missing = missingPackets(model, record);
     // A file that is damaged at its beginning has no packets. The finding about the damage already explains that.
     const unread = record.connections.kafka > 0 || (record.packets === 0 && missing !== null) ? null : nothingRead(record);
-    for (const gap of [missing, limitReached(model), unread]) {
+    for (const gap of [missing, skippedConnections(model), limitReached(model), unread]) {
       if (gap === null) continue;
       const harm = { kind: 'unseen', count: gap.count } as const;
       yield { first: start, last: end, about: {}, evidence: { view: 'summary', rows: 'capture' }, harm, ...gap };
@@ -63,6 +63,16 @@ function missingPackets(model: Model, { connections, frames }: SummaryRecord): G
     ],
     count: totalOf(missing).count,
     ...(isOfOtherProtocols && { harm: null }),
+  };
+}
+
+function skippedConnections(model: Model): Gap | null {
+  const skipped = unreadData(model).find(({ diagnostic }) => diagnostic === 'connection-evicted');
+  if (skipped === undefined) return null;
+  return {
+    title: message`more connections were open at once than kafka-dissect can track`,
+    text: [message`at least ${say.pluralize(skipped.count, 'connection')} could not be read in full, so findings may be missing`],
+    count: skipped.count,
   };
 }
 
