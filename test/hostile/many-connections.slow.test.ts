@@ -56,11 +56,12 @@ test.serial('summary lists all hosts of a client id', async (t) => {
 const CONGESTED = 1500;
 /** Each connection is joined inside a request. Two more follow in full segments, and then the responses. */
 function congested() {
-  const sent = Buffer.concat([1, 2, 3].map((id) => describe(id, 'x'.repeat(16_000)))).subarray(700);
+  const topic = 'x'.repeat(16_000);
+  const sent = Buffer.concat([1, 2, 3].map((id) => describe(id, topic))).subarray(700);
   const segments = range(Math.ceil(sent.length / 8948)).map((index) => sent.subarray(8948 * index, 8948 * (index + 1)));
   return crowd(CONGESTED, [
     ...segments.map((bytes) => (link: Link) => link.send(0, bytes).packet(1, Flag.ack)),
-    ...[1, 2, 3].map(response),
+    ...[1, 2, 3].map((id) => (link: Link) => link.send(1, described(id, topic))),
   ]);
 }
 

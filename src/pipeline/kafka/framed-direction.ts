@@ -8,10 +8,12 @@ import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
 import { BUDGET_STEP_BYTES } from './memory-budget.ts';
 import { SeekBuffer } from './seek-buffer.ts';
 
+export type SkippedBytes = Pick<SeekBuffer, 'skippedBytes' | 'skippedFrom' | 'wasEvicted'>;
+
 /** Receives the frames of a {@link FramedDirection}, and notice of the bytes that belong to none. */
 export interface FramedDirectionConsumer extends FrameConsumer {
-  /** `length` bytes from stream offset `from` on were skipped in the search for the next frame. `holdsFrames`: whole ones, probably. */
-  skipped(length: number, from: number, position: PacketPosition, holdsFrames: boolean): void;
+  /** Bytes were skipped in the search for the next frame. */
+  skipped(bytes: SkippedBytes, position: PacketPosition): void;
 }
 
 /** A consumer that also knows how to recognise its frames. */
@@ -115,7 +117,7 @@ export class FramedDirection implements BufferOwner {
   /** Frees the current frame, whose remaining bytes will be skipped, and the bytes that are being searched. */
   evict(): void {
     if (this.#isSplitting) return;
-    this.#unframed?.skipAll();
+    this.#unframed?.evict();
     this.splitter.evict();
   }
 
@@ -164,8 +166,8 @@ export class FramedDirection implements BufferOwner {
   }
 
   #reportSkipped(buffer: SeekBuffer, position: PacketPosition | null, holdsFrames: boolean): void {
-    if (buffer.skippedBytes > 0 && position !== null)
-      this.#consumer.skipped(buffer.skippedBytes, buffer.skippedFrom, position, holdsFrames);
+    if (buffer.skippedBytes > 0 && position !== null) this.#consumer.skipped(buffer, position, holdsFrames);
     buffer.skippedBytes = 0;
+    buffer.wasEvicted = false;
   }
 }

@@ -41,6 +41,8 @@ export class SeekBuffer {
   skippedBytes = 0;
   skippedFrom = 0;
   skippedAt: PacketPosition | null = null;
+  /** Some of them were skipped to free memory, and may have held whole frames. */
+  wasEvicted = false;
   readonly #pool: BufferPool;
 
   constructor(pool: BufferPool, streamOffset: number) {
@@ -117,6 +119,11 @@ export class SeekBuffer {
   skipAll(): void {
     this.skip(this.length);
     this.release();
+  }
+
+  evict(): void {
+    this.wasEvicted ||= this.length > 0;
+    this.skipAll();
   }
 
   /** The next `length` bytes are missing, so the buffered ones are skipped. */

@@ -107,13 +107,13 @@ export class UnclassifiedStream implements BufferOwner {
   }
 
   evict(): void {
-    for (const buffer of this.buffers) buffer.skipAll();
+    for (const buffer of this.buffers) buffer.evict();
     for (const signs of this.#signs) signs.skipToBuffer();
   }
 
   /** Frees both buffers. */
   discard(): void {
-    this.evict();
+    for (const buffer of this.buffers) buffer.skipAll();
     this.#budget.update(this);
   }
 
