@@ -32,7 +32,7 @@ const facts: Readonly<Record<string, readonly string[]>> = {
   value: ['broker', 'resourceName', 'key', 'value', 'source'],
 };
 /** With `--until`, these row types show the state at that time, so they may differ from the unfiltered rows. */
-const STATES = ['partition', 'group', 'lag'];
+const STATES = ['partition', 'group', 'lag', 'openConnections'];
 
 function factOf(row: Row): string {
   return JSON.stringify({ ...row, see: undefined }, row.type in facts ? ['type', ...(facts[row.type] ?? [])] : null);
