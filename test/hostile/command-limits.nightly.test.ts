@@ -70,16 +70,18 @@ async function correlationIds(capture: Uint8Array) {
   return (await readAll(capture)).exchanges.map(({ correlationId }) => correlationId).sort();
 }
 
-test.serial('dissect() skips a request that takes more than SEEK_BYTES to find', async (t) => {
-  // A search needs 128 bytes of memory for each segment, and these have one byte each. With a new client id, the whole request is needed.
-  const found = (memory: number) =>
-    correlationIds(
+test.serial('dissect() skips a response that takes more than SEEK_BYTES to find', async (t) => {
+  // A search needs 128 bytes of memory for each segment, and these have one byte each.
+  const found = async (memory: number) => {
+    const { exchanges } = await readAll(
       longCapture((capture) => {
-        const link = exchange(capture.link().open(), 1).send(0, noise(100));
-        for (const byte of describe(2, 'a'.repeat(memory / 128), 'new')) link.send(0, Uint8Array.of(byte));
+        const link = exchange(capture.link().open(), 1).send(0, describe(2, 'a')).send(1, noise(100));
+        for (const byte of described(2, 'a', memory / 128)) link.send(1, Uint8Array.of(byte));
         exchange(link, 3);
       }),
     );
+    return exchanges.filter(({ status }) => status === 'complete').map(({ correlationId }) => correlationId);
+  };
   t.deepEqual(await found(SEEK_BYTES * 0.75), [1, 2, 3]);
   t.deepEqual(await found(SEEK_BYTES * 1.25), [1, 3]);
 });
