@@ -1,6 +1,8 @@
 import test from 'ava';
 import { type BufferOwner, MemoryBudget } from '../../../src/pipeline/kafka/memory-budget.ts';
 
+const KIB = 1024;
+
 class Box implements BufferOwner {
   keptBytes = 0;
   givenUp = 0;
@@ -11,12 +13,12 @@ class Box implements BufferOwner {
   }
 }
 
-/** Gives each new box in turn so many bytes; returns which had to give up theirs. */
+/** Gives each new box in turn so many KiB; returns which had to give up theirs. */
 function fill(limit: number, sizes: readonly number[]): number[] {
-  const kept = new MemoryBudget(limit);
+  const kept = new MemoryBudget(limit * KIB);
   const boxes = sizes.map((size) => {
     const box = new Box();
-    box.keptBytes = size;
+    box.keptBytes = size * KIB;
     kept.update(box);
     return box;
   });
@@ -29,7 +31,7 @@ for (const { limit, sizes, givenUp } of [
   { limit: 29, sizes: [10, 10, 10], givenUp: [1, 0, 0] },
   { limit: 30, sizes: [10, 10, 10, 15], givenUp: [1, 1, 0, 0] },
 ]) {
-  test(`room for ${limit} bytes: of ${sizes.join(', ')} those silent for longest give theirs up: ${givenUp.join(', ')}`, (t) => {
+  test(`room for ${limit} KiB: of ${sizes.join(', ')} those silent for longest give theirs up: ${givenUp.join(', ')}`, (t) => {
     t.deepEqual(fill(limit, sizes), givenUp);
   });
 }
@@ -40,30 +42,34 @@ test('one that takes more than the limit alone is left its bytes: a frame of any
 
 test('one large frame neither evicts small ones nor is evicted by them, but a second large one takes its place', (t) => {
   t.deepEqual(fill(10, [5, 100, 5]), [0, 0, 0]);
-  t.deepEqual(fill(10, [100, 5, 5, 5]), [0, 1, 0, 0]);
+  t.deepEqual(fill(11, [100, 5, 5, 5]), [0, 1, 0, 0]);
   t.deepEqual(fill(10, [100, 100]), [1, 0]);
 });
 
 test('whoever moved last is the last to go', (t) => {
-  const kept = new MemoryBudget(20);
+  const kept = new MemoryBudget(21 * KIB);
   const [one, two, three] = [new Box(), new Box(), new Box()];
   for (const box of [one, two, one, three]) {
-    box.keptBytes = 10;
+    box.keptBytes = 10 * KIB;
     kept.update(box);
   }
   t.deepEqual([one.givenUp, two.givenUp, three.givenUp], [0, 1, 0]);
 });
 
 test('what was freed counts no more', (t) => {
-  const kept = new MemoryBudget(20);
+  const kept = new MemoryBudget(20 * KIB);
   const [one, two, oldest] = [new Box(), new Box(), new Box()];
-  oldest.keptBytes = 10;
+  oldest.keptBytes = 10 * KIB;
   kept.update(oldest);
-  one.keptBytes = 10;
+  one.keptBytes = 10 * KIB;
   kept.update(one);
   one.keptBytes = 0;
   kept.update(one);
-  two.keptBytes = 10;
+  two.keptBytes = 10 * KIB;
   kept.update(two);
   t.deepEqual([oldest.givenUp, one.givenUp, two.givenUp], [0, 0, 0]);
+});
+
+test('owners of less than a KiB neither count nor are evicted', (t) => {
+  t.deepEqual(fill(5, [0.5, 0.5, 2, 2, 2]), [0, 0, 1, 0, 0]);
 });
