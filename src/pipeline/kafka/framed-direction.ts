@@ -12,8 +12,8 @@ export type SkippedBytes = Pick<SeekBuffer, 'skippedBytes' | 'skippedFrom' | 'wa
 
 /** Receives the frames of a {@link FramedDirection}, and notice of the bytes that belong to none. */
 export interface FramedDirectionConsumer extends FrameConsumer {
-  /** Bytes were skipped in the search for the next frame. */
-  skipped(bytes: SkippedBytes, position: PacketPosition): void;
+  /** Bytes were skipped in the search for the next frame. `holdsFrames`: they probably include whole frames. */
+  skipped(bytes: SkippedBytes, position: PacketPosition, holdsFrames: boolean): void;
 }
 
 /** A consumer that also knows how to recognise its frames. */
