@@ -1,7 +1,7 @@
 // The words for the account of unread data. They avoid "lost" and "message", which readers take for lost Kafka records.
 
 import { groupBy } from '../base/collections.ts';
-import { bytesText, many } from '../base/text/quantities.ts';
+import { bytesText, countText, many } from '../base/text/quantities.ts';
 import type { UnreadReason } from '../diagnostics.ts';
 import { tlsRemedyText } from './tls-words.ts';
 import { type HarmlessReason, hidesTraffic, totalOf, type Unread, undecryptedConnections } from './unread.ts';
@@ -40,8 +40,8 @@ const PHRASES: Readonly<Record<Unread['diagnostic'], (count: number, reason: Unr
   'tcp-gap': (count) => `${many(count, 'gap')} where TCP data was never captured`,
   'tcp-snaplen': () => 'packets cut by the snapshot length',
   'tcp-dropped': () => 'TCP data that could not be reassembled',
-  'connection-evicted': (count) => `at least ${many(count, 'connection')}`,
-  'connection-unreadable': (count) => `${many(count, 'broker connection')} in which no request was found`,
+  'connection-evicted': (count) => `too many open connections, of which at least ${countText(count)} could not be read in full`,
+  'connection-unreadable': (count) => `${many(count, 'other connection')} to a broker, in which no request was found`,
   'not-kafka': (count) => many(count, 'TLS connection'),
   'tls-not-decrypted': () => 'parts of TLS connections',
   'frame-size-invalid': (count, reason) => `${frames(count)} ${reason === 'limit' ? 'too large to decode' : 'with an invalid size'}`,

@@ -30,6 +30,12 @@ export function undecryptedConnections(unread: readonly Unread[]): Unread[] {
   return unread.filter(({ reason, diagnostic }) => reason === 'not-decrypted' && diagnostic === 'not-kafka');
 }
 
+/** The whole connections that may hold Kafka requests, but were not read. With any of them, "there is no such request" is unproven. */
+export function unreadConnections(unread: readonly Unread[]): Unread[] {
+  const others = unread.filter(({ diagnostic }) => diagnostic === 'connection-unreadable' || diagnostic === 'connection-evicted');
+  return [...undecryptedConnections(unread), ...others];
+}
+
 export function totalOf(unread: readonly Unread[]): Pick<Unread, 'count' | 'bytes'> {
   return { count: sumOf(unread, ({ count }) => count), bytes: sumOf(unread, ({ bytes }) => bytes) };
 }

@@ -2,6 +2,7 @@ import { withOptions } from '../../base/text/filter-words.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
 import { countText } from '../../base/text/quantities.ts';
 import { isoTime } from '../../contract/time.ts';
+import { unreadConnections } from '../../contract/unread.ts';
 import { inReadPart } from '../../contract/unread-words.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { commandText } from '../../output/shell.ts';
@@ -37,7 +38,7 @@ export async function explainEmptyResult(run: Run, filter: Filter | null, apis: 
       ['Without secrets, summary still diagnoses the network and the handshakes. Try:'],
       ['summary'],
     );
-  const where = inReadPart(undecrypted.length > 0);
+  const where = inReadPart(unreadConnections(run.unread).length > 0);
   if (filter === null) {
     const result = `No ${what}${where || ' in this capture'}.`;
     if (others.length > 0) note(result, [`It has ${otherNames}. Try:`], ['summary'], everyApi);

@@ -73,11 +73,21 @@ test('many bytes before a first request without a client id are not put down to 
 
 test('every command that reads a whole capture says that a connection to a broker could not be read', async (t) => {
   const file = scratchFile(t, 'unreadable-connection.pcapng', captureOf([kafka, unreadable]));
-  for (const command of [[], ['summary'], ['traffic'], ['trace'], ['timeline'], ['describe', 'topic', 'orders'], ['diff', file]]) {
+  for (const command of [
+    [],
+    ['summary'],
+    ['traffic'],
+    ['trace'],
+    ['timeline'],
+    ['describe', 'topic', 'orders'],
+    ['diff', file],
+    ['show', '9'],
+  ]) {
     const { stdout, stderr } = await runCli([...command, file]);
     t.regex(stdout + stderr, /no request was found/, command[0] ?? 'dissect');
     t.notRegex(stdout, /without Kafka data/);
   }
+  t.regex((await runCli(['--api', 'Vote', file])).stderr, /No Vote in what could be read/);
 });
 
 const recordData = {

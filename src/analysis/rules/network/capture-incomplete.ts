@@ -2,6 +2,7 @@ import { literal, message } from '../../../contract/message.ts';
 import type { SummaryRecord } from '../../../contract/records.ts';
 import { hidesTraffic, totalOf, undecryptedConnections } from '../../../contract/unread.ts';
 import { unreadPhrases, unreadTexts } from '../../../contract/unread-words.ts';
+import { MAX_CONNECTIONS } from '../../../limits.ts';
 import { unreadData } from '../../entities/connections.ts';
 import type { Finding, OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -71,7 +72,10 @@ function skippedConnections(model: Model): Gap | null {
   if (skipped === undefined) return null;
   return {
     title: message`more connections were open at once than kafka-dissect can track`,
-    text: [message`at least ${say.pluralize(skipped.count, 'connection')} could not be read in full, so findings may be missing`],
+    text: [
+      message`at least ${say.pluralize(skipped.count, 'connection')} could not be read in full, so findings may be missing`,
+      message`a larger heap raises the limit to at most ${say.number(MAX_CONNECTIONS)}: set NODE_OPTIONS=--max-old-space-size=12000`,
+    ],
     count: skipped.count,
   };
 }
