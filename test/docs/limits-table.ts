@@ -26,6 +26,7 @@ const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] 
     'Memory for described configs',
     'Further configs are not analysed. 50,000 topics take about 14 MiB.',
   ],
+  [count(limits.MAX_API_USAGES), 'Combinations of client, broker and API on pages', 'The least busy ones are dropped. Totals stay exact.'],
   [count(limits.MAX_CLIENTS), 'Clients', 'The oldest are dropped from the analysis.'],
   [count(limits.MAX_PARTITION_STATES), 'Partitions with a known leader and ISR', 'The oldest are dropped from the analysis.'],
   [

@@ -58,5 +58,5 @@ test.serial('with too many clients for MAX_API_USAGES, the totals of a broker st
     { API: 'ApiVersions v4', count: clients.toLocaleString('en-US') },
   ]);
   t.regex(textOf(page, 'Clients'), /still open busiest 10.0.0.9 50 /);
-  t.regex(stderr, /a limit was reached, and 12,?500 request counts of single clients were dropped/);
+  t.regex(stderr, /a limit was reached, and 50,?000 request counts of single clients were dropped/);
 });

@@ -19,8 +19,14 @@ function fail(): never {
   throw new TypeError('no such topic:\npayroll');
 }
 
-test.beforeEach(() => void mock.method(loginWanted, 'find', fail));
-test.afterEach.always(() => mock.restoreAll());
+/** AVA's hooks would also apply to the other files that share this process. */
+function testWithFailingRule(title: string, body: (t: ExecutionContext) => Promise<unknown>): void {
+  test.serial(title, async (t) => {
+    mock.method(loginWanted, 'find', fail);
+    t.teardown(() => mock.restoreAll());
+    await body(t);
+  });
+}
 
 /** Runs a command on a terminal, and checks that it reports the internal error. */
 async function failedRun(t: ExecutionContext, line: string, capture = incident()) {
@@ -41,7 +47,7 @@ for (const line of [
   'describe -f ndjson',
   'report',
 ]) {
-  test.serial(`if a rule throws, "${line}" names it beside the other findings`, async (t) => {
+  testWithFailingRule(`if a rule throws, "${line}" names it beside the other findings`, async (t) => {
     const { stdout } = await failedRun(t, line);
     const text = line === 'report' ? JSON.stringify(unpackPage(stdout).report.findings) : stdout;
     t.true(text.includes(TITLE), text);
@@ -50,11 +56,11 @@ for (const line of [
 }
 
 for (const [line, row] of Object.entries({ 'summary --rows api': /Produce/, 'timeline --key max.message.bytes': /max\.message\.bytes/ })) {
-  test.serial(`if a rule throws, "${line}" prints its rows`, async (t) => t.regex((await failedRun(t, line)).stdout, row));
+  testWithFailingRule(`if a rule throws, "${line}" prints its rows`, async (t) => t.regex((await failedRun(t, line)).stdout, row));
 }
 
 for (const line of ['summary', 'describe', 'describe topic t0', 'report']) {
-  test.serial(`if a rule throws, "${line}" does not say that the checks found nothing`, async (t) => {
+  testWithFailingRule(`if a rule throws, "${line}" does not say that the checks found nothing`, async (t) => {
     const { stdout } = await failedRun(t, line, manyTopics(2));
     const text = /<main id="app">.*<\/main>/s.exec(stdout)?.[0] ?? stdout;
     t.true(text.includes(TITLE), text);
@@ -62,14 +68,14 @@ for (const line of ['summary', 'describe', 'describe topic t0', 'report']) {
   });
 }
 
-test.serial("--redact hides the message of a rule's error", async (t) => {
+testWithFailingRule("--redact hides the message of a rule's error", async (t) => {
   t.regex((await failedRun(t, 'summary')).stderr, /payroll/);
   const { stdout, stderr } = await failedRun(t, 'summary --redact');
   t.true(stdout.includes(TITLE));
   t.notRegex(stdout + stderr, /payroll/);
 });
 
-test.serial('if a rule cannot sum up its findings, they are still printed', async (t) => {
+testWithFailingRule('if a rule cannot sum up its findings, they are still printed', async (t) => {
   const findingOn = (host: string) => ({
     title: literal('a login is needed'),
     text: [],
@@ -86,7 +92,7 @@ test.serial('if a rule cannot sum up its findings, they are still printed', asyn
 });
 
 for (const [name, read] of Object.entries({ summary, describe })) {
-  test.serial(`if a rule throws, ${name}() returns all other rows and a finding that names it`, async (t) => {
+  testWithFailingRule(`if a rule throws, ${name}() returns all other rows and a finding that names it`, async (t) => {
     const rows = await read(incident());
     const failed = rows.flatMap((row) => (row.type === 'finding' && row.code === 'check-failed' ? row : []));
     t.like(failed, [{ title: TITLE }]);
@@ -96,7 +102,7 @@ for (const [name, read] of Object.entries({ summary, describe })) {
   });
 }
 
-test.serial('the live view of traffic lists a failed check before the newest findings', async (t) => {
+testWithFailingRule('the live view of traffic lists a failed check before the newest findings', async (t) => {
   const answer = summaryAnswer(['-'], {});
   await answerRows(captureInputs(incident()), {}, answer);
   t.is(newestFindingRows(answer.scope)[0]?.title, TITLE);
