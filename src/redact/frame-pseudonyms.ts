@@ -2,7 +2,7 @@ import { textAt } from '../protocol/decode/content.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import { auxAt, memberEntry, NO_ENTRY, nodeAt } from '../protocol/decode/walk.ts';
 import { Kind, type PlanNode } from '../protocol/schema/plan.ts';
-import { keptFields, memberKinds, resourceKind } from './kinds.ts';
+import { groupStates, keptFields, memberKinds, resourceKind } from './kinds.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 
 /** The struct or array that directly contains a tape entry. */
@@ -16,6 +16,7 @@ export function pseudonymAt(decoded: Decoded, index: number, parent: ParentEntry
   const { jsonName } = parent.node.kind === Kind.array ? parent.node : nodeAt(decoded, index);
   const text = textAt(decoded, index) ?? '';
   if (keptFields.has(jsonName) || isConfigKey(jsonName, parent.node)) return null;
+  if (jsonName === 'groupState' && groupStates.has(text)) return null;
   if (jsonName === 'host' || jsonName === 'clientHost') return pseudonyms.host(text);
   const { role } = nodeAt(decoded, index);
   if (role === 'topicName') return pseudonyms.of('topic', text);

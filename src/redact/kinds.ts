@@ -2,7 +2,13 @@ import { GROUP, TOPIC } from '../protocol/schema/enums.ts';
 /** Message fields that are not redacted, since their texts don't identify a cluster. Config keys are also kept (`frame-pseudonyms.ts`). */
 export const keptFields: ReadonlySet<string> = new Set([
   ...['configurationKeys', 'documentation', 'mechanism', 'mechanisms', 'protocolType', 'protocolName'],
-  ...['clientSoftwareName', 'clientSoftwareVersion', 'groupState'],
+  ...['clientSoftwareName', 'clientSoftwareVersion'],
+]);
+
+/** The values of `org.apache.kafka.common.GroupState`. Any other text in that field is redacted. */
+export const groupStates: ReadonlySet<string> = new Set([
+  ...['Unknown', 'Empty', 'Stable', 'Dead'],
+  ...['PreparingRebalance', 'CompletingRebalance', 'Assigning', 'Reconciling', 'NotReady'],
 ]);
 
 /** Row members that are not redacted: names of codes, config keys, times, and positions in captures. */

@@ -96,7 +96,7 @@ export function plantedInEveryApi(): Uint8Array {
 }
 
 /** The text fields that SECURITY.md lists as readable, apart from the keys of configs and quotas. */
-const READABLE = /^(configurationKeys|documentation|mechanisms?|protocol(Type|Name)|groupState|entityType|clientSoftware(Name|Version))$/;
+const READABLE = /^(configurationKeys|documentation|mechanisms?|protocol(Type|Name)|entityType|clientSoftware(Name|Version))$/;
 
 function plantedStruct({ fields }: PlanNode): EncodableStruct {
   const members = fields.flatMap((field) => (field.kind === Kind.tags ? [...field.known.values()] : [field]));
