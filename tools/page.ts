@@ -36,7 +36,8 @@ async function bundled(input: string, format: NonNullable<OutputOptions['format'
     transform: { inject: { Buffer: [join(platform, 'browser', 'buffer.ts'), 'Buffer'] }, target: 'es2022' },
     logLevel: 'warn',
   });
-  const { output } = await bundle.generate({ format, codeSplitting: false, minify: true, comments: false });
+  // Names are kept. Short ones would match by chance when someone searches a redacted report for text such as `CN=`.
+  const { output } = await bundle.generate({ format, codeSplitting: false, minify: { mangle: false }, comments: false });
   return output[0].code.trim();
 }
 
