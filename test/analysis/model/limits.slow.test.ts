@@ -47,7 +47,7 @@ const state = { leader: 1, leaderEpoch: 0, isr: [1], replicas: [1], since: at, s
 const stores: readonly (readonly [what: string, limit: number, add: (model: Model, n: number) => unknown])[] = [
   ['clients', MAX_CLIENTS, ({ clients }, n) => clients.of(`${n}`, 'h')],
   ['clients', MAX_STORE_TEXT / 10_000, ({ clients }, n) => clients.of(`${n}`.padEnd(9998), 'h')],
-  ['request counts of single clients', MAX_PROFILES, ({ clients, requests }, n) => requests.ofClient(clients.of(`${n}`, 'h'))],
+  ['request counts of single clients', MAX_PROFILES, ({ requests }, n) => requests.ofClient({ ...request.client, id: `${n}` })],
   ['listeners', MAX_BROKER_ADDRESSES, ({ brokers }, port) => brokers.advertised([{ clusterId: 'a', nodeId: 1, host: '10.0.0.1', port }])],
   ['clusters', MAX_BROKER_ADDRESSES, ({ brokers }, n) => brokers.advertised([{ clusterId: `${n}`, nodeId: 1, host: '10.0.0.1', port: 1 }])],
   ['states of partitions', MAX_PARTITION_STATES, ({ topics }, n) => topics.noteState('t', n, state, 'broker')],
