@@ -265,7 +265,7 @@ export class Reassembler implements SegmentSink {
     const before = this.#redirects.openedBy(segment);
     entry.natCandidate = before?.natCandidate ?? before;
     this.#table.add(entry);
-    this.#redirects.add(entry, segment.seq);
+    this.#redirects.add(entry, segment);
     this.#direction = 0;
     return entry;
   }

@@ -1,3 +1,4 @@
+import { HeaderDetails } from '../net/header-details.ts';
 import { type Segment, TcpFlag } from '../net/segment.ts';
 import type { FlowEntry } from './flow-entry.ts';
 import { seqDiff, seqGe, seqLe } from './seq.ts';
@@ -7,6 +8,8 @@ import type { Redirected } from './stream-sink.ts';
 const REMEMBERED = 64;
 /** When the second direction is first seen, its sequence number may differ by this much from what the first direction acknowledged. */
 const MAX_BYTES_BETWEEN_HALVES = 0xffff;
+/** A host that translates a packet without routing it, and so without changing its TTL, passes it on sooner than this. */
+const MAX_UNROUTED_MILLIS = 2;
 
 /**
  * Finds connections that a capture shows with more than one pair of addresses.
@@ -20,28 +23,48 @@ export class Redirects {
   readonly #recent: (FlowEntry | null)[] = new Array(REMEMBERED).fill(null);
   /** The sequence number of each one's first segment, in a typed array for a fast search (`npm run bench -- --only many`). */
   readonly #numbers = new Int32Array(REMEMBERED);
+  /** The time and the TTL of that segment. */
+  readonly #millis = new Float64Array(REMEMBERED);
+  readonly #ttls = new Uint8Array(REMEMBERED);
+  readonly #details = new HeaderDetails();
   #count = 0;
 
-  /** `seq` is the sequence number of the connection's first segment. */
-  add(entry: FlowEntry, seq: number): void {
+  add(entry: FlowEntry, first: Segment): void {
     const at = this.#count++ % REMEMBERED;
     this.#recent[at] = entry;
-    this.#numbers[at] = seq;
+    this.#numbers[at] = first.seq;
+    this.#millis[at] = millisOf(first);
+    this.#ttls[at] = this.#ttlOf(first);
   }
 
   /** The recent connection between other endpoints that began with this same segment; null if there is none. */
   openedBy(segment: Segment): FlowEntry | null {
     for (let at = this.#numbers.indexOf(segment.seq); at >= 0; at = this.#numbers.indexOf(segment.seq, at + 1)) {
       const entry = this.#recent[at];
-      if (entry && repeatsFirstSegment(segment, entry)) return entry;
+      if (entry && repeatsFirstSegment(segment, entry) && !this.#isReplay(segment, at)) return entry;
     }
     return null;
+  }
+
+  /** Traffic that is replayed from many addresses repeats its sequence numbers too, but later, and with the same TTL. */
+  #isReplay(segment: Segment, at: number): boolean {
+    const isLater = millisOf(segment) - (this.#millis[at] as number) > MAX_UNROUTED_MILLIS;
+    return isLater && !segment.packet.hasOtherTap && this.#ttlOf(segment) === this.#ttls[at];
+  }
+
+  #ttlOf(segment: Segment): number {
+    segment.readDetails(this.#details);
+    return this.#details.ttl;
   }
 
   /** The recent connection whose second direction begins with this segment; null if there is none. */
   otherHalfOf(segment: Segment): FlowEntry | null {
     return this.#recent.find((entry) => entry !== null && isOtherHalf(segment, entry)) ?? null;
   }
+}
+
+function millisOf({ packet }: Segment): number {
+  return packet.seconds * 1e3 + packet.nanos / 1e6;
 }
 
 /** Whether a segment with other addresses begins a connection's second direction: that has no packets yet, and `seq` and `ack` match. */
