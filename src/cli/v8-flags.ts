@@ -3,6 +3,7 @@
  * another effect. There the program runs with V8's defaults.
  */
 const TESTED_NODES = [20, 22, 24, 26];
+const nodeVersion = Number.parseInt(process.versions.node, 10);
 
 const FLAGS = [
   // Reading a capture runs some 600 hot functions, and compiling them takes up to a quarter of the CPU time. Inlined code is compiled again
@@ -16,10 +17,12 @@ const FLAGS = [
   '--no-parallel-scavenge',
   // The heap may double between two full collections. By default it may grow to four times its size.
   '--heap-growing-percent=100',
+  // From Node 24 on, the young generation would grow to 128 MiB for no gain. On Node 20, a small one is slow beside a large heap.
+  ...(nodeVersion >= 24 ? ['--semi-space-growth-factor=1'] : []),
 ];
 
 /** To be called once, before the command runs: Node warns against changing flags later. */
 export function setV8Flags(): void {
-  if (!TESTED_NODES.includes(Number.parseInt(process.versions.node, 10))) return;
+  if (!TESTED_NODES.includes(nodeVersion)) return;
   process.getBuiltinModule('node:v8').setFlagsFromString(FLAGS.join(' '));
 }

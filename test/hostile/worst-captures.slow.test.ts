@@ -8,7 +8,7 @@ import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
 import { manyPartitions } from './many-partitions.ts';
 import { worstCaptures, worstForAnswers } from './worst-captures.ts';
 
-/** The limits of this file catch a leak. Each is about half above the highest peak, which here is 196 MiB on Node 20 and 224 on Node 26. */
+/** The limits of this file catch a leak. Each is about half above the highest peak, which here is about 200 MiB. */
 const MAX_RESIDENT_KIB = 320 * 1024;
 /** So that garbage doesn't count as need. */
 const HEAP_MIB = 96;
