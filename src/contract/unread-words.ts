@@ -41,7 +41,7 @@ const PHRASES: Readonly<Record<Unread['diagnostic'], (count: number, reason: Unr
   'tcp-snaplen': () => 'packets cut by the snapshot length',
   'tcp-dropped': () => 'TCP data that could not be reassembled',
   'connection-evicted': (count) => `too many open connections, of which at least ${countText(count)} could not be read in full`,
-  'connection-unreadable': (count) => `${many(count, 'other connection')} to a broker, in which no request was found`,
+  'connection-unreadable': (count) => `${many(count, 'other connection')} to a broker: no request was found`,
   'not-kafka': (count) => many(count, 'TLS connection'),
   'tls-not-decrypted': () => 'parts of TLS connections',
   'frame-size-invalid': (count, reason) => `${frames(count)} ${reason === 'limit' ? 'too large to decode' : 'with an invalid size'}`,

@@ -1,6 +1,6 @@
 import { durationText, many } from '../base/text/quantities.ts';
 import { type Bodies, entryOf, viewOf } from '../protocol/decode/views.ts';
-import { codeName, streamsStatuses } from '../protocol/schema/enums.ts';
+import { codeName, groupStates, streamsStatuses } from '../protocol/schema/enums.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
 import { clauses, joined, partitionsText, shortList, term } from './words.ts';
 
@@ -118,7 +118,8 @@ function ownedText(topics: readonly { topicId: string; partitions: number[] }[],
 }
 
 function statesText({ groups }: { groups: { groupId: string; groupState: string; members: unknown[] }[] }, { say }: Context): string {
+  const nameOf = (state: string) => (groupStates.has(state) ? state : say.value('text', state));
   const stateText = ({ groupId, groupState, members }: (typeof groups)[number]) =>
-    joined(': ', groups.length > 1 && say.value('group', groupId), `${term(groupState)}, ${many(members.length, 'member')}`);
+    joined(': ', groups.length > 1 && say.value('group', groupId), `${nameOf(groupState)}, ${many(members.length, 'member')}`);
   return shortList(groups.map(stateText).sort(), String, '; ') || 'no groups';
 }

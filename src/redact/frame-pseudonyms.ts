@@ -1,8 +1,9 @@
 import { textAt } from '../protocol/decode/content.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import { auxAt, memberEntry, NO_ENTRY, nodeAt } from '../protocol/decode/walk.ts';
+import { groupStates } from '../protocol/schema/enums.ts';
 import { Kind, type PlanNode } from '../protocol/schema/plan.ts';
-import { groupStates, keptFields, memberKinds, resourceKind } from './kinds.ts';
+import { keptFields, memberKinds, resourceKind } from './kinds.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 
 /** The struct or array that directly contains a tape entry. */

@@ -5,12 +5,6 @@ export const keptFields: ReadonlySet<string> = new Set([
   ...['clientSoftwareName', 'clientSoftwareVersion'],
 ]);
 
-/** The values of `org.apache.kafka.common.GroupState`. Any other text in that field is redacted. */
-export const groupStates: ReadonlySet<string> = new Set([
-  ...['Unknown', 'Empty', 'Stable', 'Dead'],
-  ...['PreparingRebalance', 'CompletingRebalance', 'Assigning', 'Reconciling', 'NotReady'],
-]);
-
 /** Row members that are not redacted: names of codes, config keys, times, and positions in captures. */
 export const keptMembers: ReadonlySet<string> = new Set([
   ...[

@@ -165,3 +165,9 @@ export const streamsStatuses: ReadonlyMap<number, string> = new Map([
   [5, 'ASSIGNMENT_DELAYED'],
   [6, 'MISSING_CLIENT_TAGS'],
 ]);
+
+/** The values of `org.apache.kafka.common.GroupState`. `--redact` keeps these, but no other text in their place. */
+export const groupStates: ReadonlySet<string> = new Set([
+  ...['Unknown', 'Empty', 'Stable', 'Dead'],
+  ...['PreparingRebalance', 'CompletingRebalance', 'Assigning', 'Reconciling', 'NotReady'],
+]);
