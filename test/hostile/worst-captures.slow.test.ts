@@ -8,10 +8,10 @@ import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
 import { manyPartitions } from './many-partitions.ts';
 import { worstCaptures, worstForAnswers } from './worst-captures.ts';
 
-/** The limits of this file catch a leak. Each is about half above the highest peak, which here is about 200 MiB. */
-const MAX_RESIDENT_KIB = 320 * 1024;
-/** So that garbage doesn't count as need. */
-const HEAP_MIB = 96;
+/** The limits of this file catch a leak. Each is about half above the highest peak, which here is about 250 MiB. */
+const MAX_RESIDENT_KIB = 375 * 1024;
+/** So that garbage doesn't count as need. The most that stays in use is about 98 MiB, for the profiles of clients with long ids. */
+const HEAP_MIB = 144;
 /** Seconds that a slow machine may take. */
 const MAX_SECONDS = 100;
 
