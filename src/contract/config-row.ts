@@ -27,4 +27,9 @@ export interface ConfigRecord {
    */
   readonly isDefault: boolean;
   readonly isSensitive: boolean;
+  /**
+   * The `duplicateOf` of the exchange; null unless it is the copy that a proxy or NAT forwarded.
+   * @added
+   */
+  readonly duplicateOf: Count | null;
 }

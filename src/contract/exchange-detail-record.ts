@@ -23,7 +23,7 @@ export function exchangeDetailRecord(detail: ExchangeDetail): ExchangeDetailReco
     wireshark: {
       displayFilter: displayFilter(detail),
       frameFilter: frameFilter(detail),
-      decodeAs: `tcp.port==${portOf(detail.exchange.redirected?.[0] ?? detail.exchange.connection.server)},kafka`,
+      decodeAs: `tcp.port==${portOf(detail.exchange.connection.redirected?.[0] ?? detail.exchange.connection.server)},kafka`,
     },
     ...detail.roundTrip,
   };

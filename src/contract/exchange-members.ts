@@ -46,6 +46,7 @@ export function recordHead(
     client: connection.client,
     server: connection.server,
     proxiedFor: connection.proxiedFor,
+    duplicateOf: connection.duplicateOf?.stream,
     tls: connection.tls,
     apiKey: exchange.apiKey,
     apiName: codeName(apiNames, exchange.apiKey),

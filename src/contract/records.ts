@@ -125,6 +125,11 @@ export interface ExchangeRecord {
   readonly server: string;
   /** The original client, from the PROXY protocol header of a load balancer. */
   readonly proxiedFor?: string;
+  /**
+   * Present if the capture has the exchange twice, and this is the copy that a proxy or NAT forwarded: the `stream` of the original. Leave
+   * these out to count each exchange once.
+   */
+  readonly duplicateOf?: Count;
   /** Present if the connection was decrypted. */
   readonly tls?: Encryption;
   readonly apiKey: Integer;

@@ -1,30 +1,37 @@
+import { interned } from '../base/collections.ts';
+import { isLoopback } from '../contract/address.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';
 import { copyPosition, type PacketPosition, packetDiagnosticFields } from '../pipeline/capture/packet.ts';
-import type { Exchange, KafkaConnection, TrafficSink } from '../pipeline/kafka/exchange.ts';
+import type { Call, Exchange, KafkaConnection, RequestHead, TrafficSink } from '../pipeline/kafka/exchange.ts';
 import { API_VERSIONS } from '../protocol/schema/api-keys.ts';
 import type { DissectOptions } from './interfaces.ts';
-import { ProxyLegs } from './proxy-legs.ts';
+import { COMPARED_REQUESTS, ProxyLegs } from './proxy-legs.ts';
+
+type Options = Pick<DissectOptions, 'filter' | 'observer' | 'skipsDuplicates'>;
 
 /**
- * Handles connections that a capture has twice: before and after NAT, or on both sides of a proxy. Without an observer, both copies are
- * printed. An observer gets only one: the first, or the second if the filter rejects the first.
+ * Handles connections that a capture has twice: before and after NAT, or on both sides of a proxy. An observer, and a printer that skips
+ * duplicates, get only one copy: the first, or the second if the filter rejects the first.
  */
 export class DuplicateConnections {
-  readonly #options: Pick<DissectOptions, 'filter' | 'observer'>;
-  readonly #legs = new ProxyLegs();
+  readonly legs = new ProxyLegs();
+  readonly #options: Options;
+  readonly #skipsDuplicates: boolean;
+  /** The ordinals of the requests of which the observer is told only when they end, because their connection's role was still open. */
+  readonly #postponed = new WeakMap<KafkaConnection, Set<number>>();
   #exchanges = 0;
   #first: PacketPosition | null = null;
   /** Why the first duplicate exchange is in the capture twice, for the diagnostic. */
   #reason = '';
 
-  constructor(options: Pick<DissectOptions, 'filter' | 'observer'>) {
+  constructor(options: Options) {
     this.#options = options;
+    this.#skipsDuplicates = options.observer === undefined ? options.skipsDuplicates === true : !options.observer.wantsDuplicates;
   }
 
-  /** Whether the connection is a duplicate that the observer must not see, because it sees the original. */
+  /** Whether the connection is a duplicate that must not be passed on, because its original is. */
   isSuppressed(connection: KafkaConnection): boolean {
-    const { observer } = this.#options;
-    return observer !== undefined && !observer.wantsDuplicates && this.isCopy(connection);
+    return this.#skipsDuplicates && this.isCopy(connection);
   }
 
   /** Whether the connection is a duplicate of one that the filter admits. */
@@ -40,13 +47,14 @@ export class DuplicateConnections {
     const isNew = (connection: KafkaConnection) => !this.isSuppressed(connection);
     return {
       request: (connection, head, first) => {
-        if (!observer.wantsDuplicates) this.#legs.began(connection, head);
-        if (isNew(connection)) observer.request(connection, head, first);
-        else if (this.#legs.isForwarded(connection)) observer.forwarded?.(connection);
+        if (!this.#postpones(connection, head) && isNew(connection)) observer.request(connection, head, first);
       },
       call: (call) => {
-        this.#legs.ended(call);
-        if (isNew(call.connection)) observer.call(call);
+        const { connection } = call;
+        if (isNew(connection)) {
+          if (this.#wasPostponed(call)) observer.request(connection, { ...call, bytes: call.requestBytes }, call.first);
+          observer.call(call);
+        } else if (this.legs.isForwarded(connection)) observer.forwarded?.(connection);
       },
       gap: (connection) => isNew(connection) && observer.gap(connection),
       token: (connection, ...token) => isNew(connection) && observer.token(connection, ...token),
@@ -55,9 +63,21 @@ export class DuplicateConnections {
     };
   }
 
+  /** The response may show that a request was not forwarded after all, or which server a redirected connection is meant for. */
+  #postpones(connection: KafkaConnection, { ordinal = 0 }: RequestHead): boolean {
+    if (ordinal >= COMPARED_REQUESTS) return false;
+    if (!this.legs.isForwarded(connection) && !lacksServerAddress(connection)) return false;
+    interned(this.#postponed, connection, () => new Set()).add(ordinal);
+    return true;
+  }
+
+  #wasPostponed({ connection, ordinal = 0 }: Call): boolean {
+    return ordinal < COMPARED_REQUESTS && this.#postponed.get(connection)?.has(ordinal) === true;
+  }
+
   /** Whether an exchange has the API versions that a broker offered to a proxy. */
   isForwardedVersions({ connection, apiKey }: Exchange): boolean {
-    return apiKey === API_VERSIONS && this.#legs.isForwarded(connection);
+    return apiKey === API_VERSIONS && this.legs.isForwarded(connection);
   }
 
   /** Counts an exchange that passed the filter, if it is a duplicate. */
@@ -66,8 +86,9 @@ export class DuplicateConnections {
     const original = connection.duplicateOf;
     if (original === undefined || this.#exchanges++ > 0) return;
     this.#first = copyPosition(request.first);
-    if (this.#legs.isForwarded(connection)) {
-      this.#reason = `on both sides of a proxy: ${original.server} forwards to ${server}`;
+    if (this.legs.isForwarded(connection)) {
+      const proxy = original.server === server ? 'a sidecar' : original.server;
+      this.#reason = `on both sides of a proxy: ${proxy} forwards to ${server}`;
       return;
     }
     const addresses = [
@@ -87,4 +108,9 @@ export class DuplicateConnections {
       ...packetDiagnosticFields(this.#first),
     });
   }
+}
+
+/** Only a redirected connection leads from another address to a loopback address. Its replies come from the address that it is meant for. */
+function lacksServerAddress({ client, server, fromStart }: KafkaConnection): boolean {
+  return !fromStart && isLoopback(server) && !isLoopback(client);
 }

@@ -1,105 +1,199 @@
-import { utf8Text } from '../base/wire/text.ts';
-import { type Call, isClosed, type KafkaConnection, type RequestHead } from '../pipeline/kafka/exchange.ts';
+import { interned } from '../base/collections.ts';
+import { isLoopback } from '../contract/address.ts';
+import { isClosed, type KafkaConnection, type LegSink, type Reason, type RequestHead } from '../pipeline/kafka/exchange.ts';
 import { RequestsInFlight } from './requests-in-flight.ts';
 
-/** This many of a connection's first requests are compared. If all match, the rest are assumed to match too. */
-const COMPARED = 8;
-/** Twice as many are remembered, since a capture that begins late may lack the forwarded copies of the first ones. */
-const REMEMBERED = 2 * COMPARED;
+/** Only this many of a connection's first requests are compared. Its later ones count as forwarded if the last of these did. */
+export const COMPARED_REQUESTS = 16;
+/** After this many forwarded requests, a connection is a proxy's leg whatever follows. */
+const CONCLUSIVE_MATCHES = 8;
+/**
+ * How many originals a late or lossy capture may lack. A client has up to five requests in flight by default
+ * (`max.in.flight.requests.per.connection`).
+ */
+const MAX_MISSES = 5;
 
-interface InFlight extends Pick<RequestHead, 'apiKey' | 'correlationId' | 'bytes'> {
-  readonly clientId: string | null;
+interface InFlight extends Pick<RequestHead, 'apiKey' | 'correlationId' | 'bytes' | 'clientId'> {
   /** Its place in the order of all connections' requests. */
   readonly serial: number;
   readonly connection: KafkaConnection;
-  /** It seems to repeat another request under a new correlation id. Its response must confirm that. */
-  isRenumbered: boolean;
+  readonly endsOnCapturedHost: boolean;
+  /** The request that this one seems to forward. */
+  original: InFlight | null;
+  /** Another request seems to forward this one. */
+  hasCopy: boolean;
+  isAnswered: boolean;
+}
+
+/** A connection that has repeated a request of another one. */
+interface Leg {
+  /** The client's leg; null if the latest request was not forwarded. */
+  original: KafkaConnection | null;
+  matches: number;
+  misses: number;
 }
 
 /**
  * A proxy has two connections, or legs, for each client: one from the client, and one to the broker. This finds the legs to a broker whose
- * client's leg is in the capture too. Such a leg repeats requests that are still pending on the client's leg.
+ * client's leg is in the capture too. Such a leg repeats requests that are still pending on the client's leg. `requests-in-flight.ts` says
+ * which addresses the two may have.
  *
- * A TCP proxy keeps the correlation ids. A Kafka proxy such as Kroxylicious assigns its own, so that its requests look like those of a
- * second process with the same client id. They count as copies only if they go to another server, each repeats a different request of the client,
- * and each is answered before that request is.
+ * Identical processes that start together send the same requests at the same time too. So a request has at most one copy. Where the
+ * addresses prove little, the copy must also be answered before its original:
+ *
+ * - A proxy on the captured host, such as Docker's or a sidecar, may send from any address. It must keep the correlation ids.
+ * - A Kafka proxy such as Kroxylicious assigns its own correlation ids. Its requests must go to another server than the client's.
  */
-export class ProxyLegs {
-  /** For each leg to a broker, the client's request that it forwarded last, among those compared. */
-  readonly #originals = new WeakMap<KafkaConnection, InFlight>();
+export class ProxyLegs implements LegSink {
+  readonly #legs = new WeakMap<KafkaConnection, Leg>();
+  readonly #withGap = new WeakSet<KafkaConnection>();
   readonly #inFlight = new RequestsInFlight<InFlight>();
   #requests = 0;
 
   isForwarded(connection: KafkaConnection): boolean {
-    return this.#originals.has(connection);
+    return connection.duplicateOf !== undefined && this.#legs.has(connection);
   }
 
-  /** Sets `duplicateOf` to the client's leg if the request repeats one of that leg, and clears it again at a request that doesn't. */
   began(connection: KafkaConnection, head: RequestHead): void {
-    if ((head.ordinal ?? 0) < REMEMBERED) this.#track(connection, head);
+    const { ordinal = 0, apiKey, correlationId, bytes, clientId } = head;
+    if (ordinal >= COMPARED_REQUESTS) return;
+    const leg = this.#legs.get(connection);
+    const isNatCopy = connection.duplicateOf !== undefined && leg === undefined;
+    if (isNatCopy) return;
+    const request: InFlight = {
+      connection,
+      endsOnCapturedHost: isLoopback(connection.redirected?.[0] ?? connection.server),
+      apiKey,
+      correlationId,
+      bytes,
+      clientId,
+      serial: this.#requests++,
+      original: null,
+      hasCopy: false,
+      isAnswered: false,
+    };
+    this.#compare(request, leg?.misses ?? ordinal);
+    this.#inFlight.add(request);
   }
 
-  /**
-   * Clears `duplicateOf` if the response to a renumbered request comes too late to be passed on. It does so too if the broker closes the
-   * connection instead, since only this leg can show why.
-   */
-  ended(call: Call): void {
-    if ((call.ordinal ?? 0) < REMEMBERED) this.#forget(call);
-  }
-
-  #forget(call: Call): void {
-    const isAnswered = call.response !== null;
+  ended(connection: KafkaConnection, head: RequestHead, isAnswered: boolean, reason: Reason | null): void {
     // Keep other requests without a response: a Produce with acks=0 ends before the proxy has forwarded it.
-    if (!isAnswered && !isClosed(call.reason)) return;
-    const { connection, correlationId } = call;
+    if ((head.ordinal ?? 0) >= COMPARED_REQUESTS || (!isAnswered && !isClosed(reason))) return;
     const sent = this.#inFlight.sentFrom(connection.client);
-    const request = sent.findLast((each) => each.connection === connection && each.correlationId === correlationId);
+    const request = sent.findLast((each) => each.connection === connection && each.correlationId === head.correlationId);
     if (request === undefined) return;
     this.#inFlight.delete(request);
-    if (!request.isRenumbered) return;
-    const isOriginalPending = this.#possibleOriginals(request).length > 0;
-    if (isAnswered ? !isOriginalPending : isOriginalPending) this.#setOriginal(connection, undefined);
+    request.isAnswered = isAnswered;
+    if (request.original === null) this.#releaseTwin(request);
+    else if (this.#isRefuted(request, request.original)) this.#missed(connection);
   }
 
-  #track(connection: KafkaConnection, head: RequestHead): void {
-    const { ordinal = 0, apiKey, correlationId, bytes } = head;
-    const wasForwarded = this.isForwarded(connection);
-    if (connection.duplicateOf !== undefined && !wasForwarded) return;
-    const clientId = head.clientId && utf8Text(head.clientId);
-    const request = { connection, apiKey, correlationId, bytes, clientId, serial: this.#requests++, isRenumbered: false };
-    // If the capture missed the connection's start, try the second request too: the first one's original may be older than the capture.
-    const tried = connection.fromStart ? 1 : 2;
-    if (ordinal < (wasForwarded ? COMPARED : tried)) {
-      const original = this.#originalOf(request);
-      this.#setOriginal(connection, original);
-      request.isRenumbered = original !== undefined && original.correlationId !== correlationId;
+  gap(connection: KafkaConnection): void {
+    this.#withGap.add(connection);
+  }
+
+  /** `misses`: how many earlier requests of the connection had no original. */
+  #compare(request: InFlight, misses: number): void {
+    if (misses > MAX_MISSES) return;
+    const { connection } = request;
+    const alike = this.#possibleOriginals(request).filter((other) => misses === 0 || this.#excusesMisses(request, other, misses));
+    const original = likeliestOriginal(request, alike, connection.duplicateOf?.stream);
+    if (original === undefined && alike.every((other) => isRenumbered(request, other))) {
+      this.#missed(connection);
+      return;
     }
-    if (request.isRenumbered || !this.isForwarded(connection)) this.#inFlight.add(request);
+    const leg = interned(this.#legs, connection, () => ({ original: null, matches: 0, misses }));
+    if (original === undefined) {
+      // This is no miss: an identical process may have been taken for the proxy, which the next requests will show.
+      unpair(connection, leg);
+      return;
+    }
+    request.original = original;
+    original.hasCopy = true;
+    leg.matches++;
+    pair(connection, leg, original.connection);
   }
 
   #possibleOriginals(request: InFlight): InFlight[] {
-    return this.#inFlight.forwardableOn(request.connection).filter((other) => mayRepeat(request, other));
+    return this.#inFlight.forwardableAs(request).filter((other) => mayRepeat(request, other));
   }
 
-  #originalOf(request: InFlight): InFlight | undefined {
-    const { connection } = request;
-    const previous = this.#originals.get(connection);
-    const alike = this.#possibleOriginals(request);
-    const exact = alike.find(({ correlationId }) => correlationId === request.correlationId);
-    return exact ?? alike.find((other) => other !== previous && other.connection.server !== connection.server);
+  /** Whether the capture may lack the originals of the requests that came before `request`. */
+  #excusesMisses(request: InFlight, other: InFlight, misses: number): boolean {
+    if (isRenumbered(request, other)) return misses === 1 && !request.connection.fromStart;
+    return !other.connection.fromStart || this.#withGap.has(other.connection);
   }
 
-  #setOriginal(connection: KafkaConnection, original: InFlight | undefined): void {
-    if (original !== undefined) {
-      const { stream, client, server } = original.connection;
-      connection.duplicateOf = { stream, client, server };
-      this.#originals.set(connection, original);
-    } else if (this.#originals.delete(connection)) delete connection.duplicateOf;
+  #isRefuted(copy: InFlight, original: InFlight): boolean {
+    // If the broker closed the connection, only its own leg can show why.
+    if (!copy.isAnswered) return isRenumbered(copy, original) && this.#possibleOriginals(copy).length > 0;
+    if (!isRenumbered(copy, original) && !leavesCapturedHost(copy, original)) return false;
+    // A response after a gap is delivered late.
+    return original.isAnswered && !this.#withGap.has(copy.connection) && this.#possibleOriginals(copy).length === 0;
+  }
+
+  /** Of two identical requests to one proxy, the wrong one may have been given the copy. The response to the other one shows that. */
+  #releaseTwin(request: InFlight): void {
+    if (request.hasCopy || !request.endsOnCapturedHost) return;
+    for (const other of this.#inFlight.toCapturedHost) {
+      if (!other.hasCopy || isRenumbered(request, other) || !hasSameContent(request, other)) continue;
+      other.hasCopy = false;
+      return;
+    }
+  }
+
+  #missed(connection: KafkaConnection): void {
+    const leg = this.#legs.get(connection);
+    if (leg === undefined) return;
+    leg.misses++;
+    unpair(connection, leg);
   }
 }
 
-/** Whether a request can be a proxy's copy of `other`, whatever their addresses and correlation ids. */
-function mayRepeat(one: InFlight, other: InFlight): boolean {
-  if (other.isRenumbered || other.serial > one.serial) return false;
-  return one.apiKey === other.apiKey && one.bytes === other.bytes && one.clientId === other.clientId;
+function pair(connection: KafkaConnection, leg: Leg, original: KafkaConnection): void {
+  const { stream, client, server } = original;
+  connection.duplicateOf = { stream, client, server };
+  original.forwardedTo = connection.server;
+  leg.original = original;
+}
+
+function unpair(connection: KafkaConnection, leg: Leg): void {
+  if (leg.original === null || leg.matches >= CONCLUSIVE_MATCHES) return;
+  if (leg.original.forwardedTo === connection.server) delete leg.original.forwardedTo;
+  delete connection.duplicateOf;
+  leg.original = null;
+}
+
+/** Of the requests that have no copy yet, prefers the same correlation id, then the same connection as before, then the same server. */
+function likeliestOriginal(request: InFlight, alike: readonly InFlight[], previousStream: number | undefined): InFlight | undefined {
+  const free = alike.filter(({ hasCopy }) => !hasCopy);
+  const exact = free.filter((other) => !isRenumbered(request, other));
+  const candidates = exact.length > 0 ? exact : free;
+  return (
+    candidates.find(({ connection }) => connection.stream === previousStream) ??
+    candidates.find(({ connection }) => connection.server === request.connection.server) ??
+    candidates[0]
+  );
+}
+
+/** Whether a request can be a proxy's copy of `other`, given that their addresses allow it. */
+function mayRepeat(request: InFlight, other: InFlight): boolean {
+  if (other.serial > request.serial || other.original !== null || !hasSameContent(request, other)) return false;
+  if (!leavesCapturedHost(request, other)) return !isRenumbered(request, other) || other.connection.server !== request.connection.server;
+  const isOpenedEarlier = other.connection.fromStart && request.connection.stream < other.connection.stream;
+  return !isRenumbered(request, other) && !isOpenedEarlier;
+}
+
+function leavesCapturedHost(copy: InFlight, original: InFlight): boolean {
+  return original.endsOnCapturedHost && !copy.endsOnCapturedHost;
+}
+
+function isRenumbered(copy: InFlight, original: InFlight): boolean {
+  return copy.correlationId !== original.correlationId;
+}
+
+function hasSameContent(one: InFlight, other: InFlight): boolean {
+  if (one.apiKey !== other.apiKey || one.bytes !== other.bytes) return false;
+  if (one.clientId === null || other.clientId === null) return one.clientId === other.clientId;
+  return Buffer.compare(one.clientId, other.clientId) === 0;
 }

@@ -55,8 +55,8 @@ export class ExtractedPackets {
   }
 
   /** Chooses an exchange. */
-  add({ connection, redirected, request, response }: Exchange): void {
-    const extracted = this.#connectionOf(connection, redirected ?? [connection.server], request.first);
+  add({ connection, request, response }: Exchange): void {
+    const extracted = this.#connectionOf(connection, connection.redirected ?? [connection.server], request.first);
     const last = response?.last ?? response?.first ?? request.last ?? request.first;
     if (isLater(extracted.first, request.first)) extracted.first = request.first;
     if (isLater(last, extracted.last)) extracted.last = last;

@@ -15,7 +15,7 @@ import { shownResources, sourceNameOf } from './shown-configs.ts';
 // biome-ignore format: the members of the exchange, then those of the config
 const COLUMNS: readonly (keyof ConfigRecord)[] = [
   'type', 'time', 'number', 'id', 'server', 'client', 'clientId', 'principal', 'apiVersion',
-  'resourceTypeName', 'resourceName', 'key', 'value', 'sourceName', 'isDefault', 'isSensitive',
+  'resourceTypeName', 'resourceName', 'key', 'value', 'sourceName', 'isDefault', 'isSensitive', 'duplicateOf',
 ];
 
 /** `--rows config`: prints a row for each config that matches the filter, as NDJSON or CSV. Appends to `out`; the caller flushes it. */
@@ -40,6 +40,7 @@ export class ConfigRecordPrinter {
     if (response?.error !== null) this.missing.incomplete++;
     const { server, client } = connection;
     const [time, id, clientId] = [isoTime(exchange.request.first), exchangeId(exchange), exchange.clientId && utf8Text(exchange.clientId)];
+    const duplicateOf = connection.duplicateOf?.stream ?? null;
     const principal = principalOf(connection, apiKey);
     for (const { type, name: resourceName, error, configs } of shownResources(decoded, this.#showSecrets)) {
       if (error !== null) this.missing.errors++;
@@ -51,7 +52,7 @@ export class ConfigRecordPrinter {
         // biome-ignore format: one member a line would hide the loop
         this.#row({
           type: 'config', time, number, id, server, client, clientId, principal, apiVersion,
-          resourceTypeName, resourceName, key, value, sourceName, isDefault, isSensitive,
+          resourceTypeName, resourceName, key, value, sourceName, isDefault, isSensitive, duplicateOf,
         });
       }
       this.#out.spill();

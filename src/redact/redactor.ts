@@ -36,7 +36,6 @@ export class Redactor {
   exchange(decoded: DecodedExchange, { isForExtract = false } = {}): DecodedExchange {
     const nameAt = isForExtract ? linkedPseudonymAt : pseudonymAt;
     const { exchange, sasl, forwarded } = decoded;
-    const { redirected } = exchange;
     const request = decoded.request && redactDecoded(decoded.request, this.#pseudonyms, decoded.context, nameAt);
     const response = decoded.response && redactDecoded(decoded.response, this.#pseudonyms, decoded.context, nameAt);
     return {
@@ -44,9 +43,6 @@ export class Redactor {
       exchange: {
         ...exchange,
         connection: this.connection(exchange.connection),
-        ...(redirected === undefined
-          ? {}
-          : { redirected: [this.#pseudonyms.endpoint(redirected[0]), this.#pseudonyms.endpoint(redirected[1])] }),
         clientId: this.#clientId(exchange.clientId),
         request: redactFrame(exchange.request, request),
         response: exchange.response && redactFrame(exchange.response, response),
@@ -78,7 +74,7 @@ export class Redactor {
   }
 
   connection(connection: KafkaConnection): KafkaConnection {
-    const { client, server, proxiedFor, duplicateOf, serverName, principal = null } = connection;
+    const { client, server, redirected, proxiedFor, duplicateOf, forwardedTo, serverName, principal = null } = connection;
     return {
       ...connection,
       client: this.#pseudonyms.endpoint(client),
@@ -88,11 +84,15 @@ export class Redactor {
         ? {}
         : {
             duplicateOf: {
-              ...duplicateOf,
+              stream: duplicateOf.stream,
               client: this.#pseudonyms.endpoint(duplicateOf.client),
               server: this.#pseudonyms.endpoint(duplicateOf.server),
             },
           }),
+      ...(redirected === undefined
+        ? {}
+        : { redirected: [this.#pseudonyms.endpoint(redirected[0]), this.#pseudonyms.endpoint(redirected[1])] }),
+      ...(forwardedTo === undefined ? {} : { forwardedTo: this.#pseudonyms.endpoint(forwardedTo) }),
       ...(serverName === undefined ? {} : { serverName: this.#pseudonyms.host(serverName) }),
       ...(proxiedFor === undefined ? {} : { proxiedFor: this.#pseudonyms.endpoint(proxiedFor) }),
     };

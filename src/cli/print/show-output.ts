@@ -132,8 +132,9 @@ async function printerOf(parsed: PrintArguments, run: Run): Promise<Printer> {
   return { exchange, packets: (detail) => writer.buffer.utf8(`${safeJson(exchangeDetailRecord(detail))}\n`) };
 }
 
-function framesOf({ connection, redirected, request, response }: Exchange): WantedFrame[] {
-  const [clients, servers] = [[connection.client], redirected ?? [connection.server]];
+function framesOf({ connection, request, response }: Exchange): WantedFrame[] {
+  const clients = [connection.client];
+  const servers = connection.redirected ?? [connection.server];
   const frames = [{ sources: clients, destinations: servers, frame: request }];
   return response === null ? frames : [...frames, { sources: servers, destinations: clients, frame: response }];
 }

@@ -24,8 +24,10 @@ export function headingLines(decoded: DecodedExchange, view: View): string[] {
     `correlation ${exchange.correlationId}`,
   ];
   const client = clientId === null ? 'client without an id' : `client ${clientIdText(clientId, full)}`;
+  const isForwardedElsewhere = (connection.forwardedTo ?? connection.server) !== connection.server;
   const parties = [
     `${nonBreaking(client)} ${nonBreaking(`at ${connection.client}`)} ${nonBreaking(`→ ${connection.server}`)}`,
+    isForwardedElsewhere && nonBreaking(`forwarded to ${connection.forwardedTo}`),
     connection.proxiedFor && nonBreaking(`proxied for ${connection.proxiedFor}`),
     nonBreaking(loginText(exchange, sasl) ?? ''),
   ];

@@ -20,6 +20,7 @@ import {
   type Frame,
   isClosed,
   type KafkaConnection,
+  type LegSink,
   type LoginSink,
   type Reason,
   type ResponseState,
@@ -53,6 +54,7 @@ export interface KafkaOptions {
   readonly exchanges: ExchangeSink;
   /** Receives header-level facts of all requests, wanted or not; null if nothing observes the traffic. */
   readonly traffic: TrafficSink | null;
+  readonly legs?: LegSink;
   readonly logins?: LoginSink;
   readonly clusterIds?: ClusterIdSink | null;
   readonly diagnostics: DiagnosticSink;
@@ -143,6 +145,7 @@ export class Conversation implements BufferOwner {
   bytesMissing(): void {
     this.#lacksBytes = true;
     if (!this.connection.isServed) this.options.logins?.gap(this.connection);
+    this.options.legs?.gap(this.connection);
     this.options.traffic?.gap(this.connection);
   }
 
@@ -160,6 +163,25 @@ export class Conversation implements BufferOwner {
     if (side !== null) place.side = side;
     // Several spreads into a new object would be much slower, and a capture may have a diagnostic for each connection.
     this.#diagnostics.report(Object.assign(place, diagnostic));
+  }
+
+  /** Passes on the header of a request. */
+  began(request: PendingRequest): void {
+    this.#followRedirect();
+    this.options.legs?.began(this.connection, request);
+    this.options.traffic?.request(this.connection, request, request.first);
+  }
+
+  #ended(request: PendingRequest, isAnswered: boolean, reason: Reason | null): void {
+    this.#followRedirect();
+    this.options.legs?.ended(this.connection, request, isAnswered, reason);
+  }
+
+  #followRedirect(): void {
+    const redirected = this.connection.redirected === undefined ? this.#tcp.redirected : null;
+    if (!redirected) return;
+    this.connection.redirected = redirected;
+    this.connection.server = redirected[1];
   }
 
   /** Adds a request that expects a response. */
@@ -194,6 +216,7 @@ export class Conversation implements BufferOwner {
   answered(request: PendingRequest, response: FrameFacts, last: PacketPosition | null, frame: Frame | null, damage: Reason | null): void {
     this.pending.answered(request);
     if (this.#firstAnswered < 0) this.#firstAnswered = request.ordinal;
+    this.#ended(request, true, damage);
     const state = stateWithResponse(damage);
     if (!this.connection.isServed && !preLoginApis.has(request.apiKey)) {
       this.connection.isServed = true;
@@ -252,6 +275,7 @@ export class Conversation implements BufferOwner {
   /** Ends a request without a response: none will arrive, or none was expected (acks=0). */
   unanswered(request: PendingRequest, reason: Reason, oldestPendingApi?: number): void {
     const state = this.#stateWithoutResponse(request, reason);
+    this.#ended(request, false, reason);
     this.#call(request, null, state, reason);
     if (request.frame !== null) this.#emit(request, request.frame, null, state, request.frame.damage ?? reason, null, oldestPendingApi);
   }
@@ -275,8 +299,7 @@ export class Conversation implements BufferOwner {
     oldestPendingApi?: number,
   ): void {
     const { apiKey, apiVersion, correlationId, clientId } = request;
-    const { redirected } = this.#tcp;
-    const exchange = {
+    this.options.exchanges.exchange({
       connection: this.connection,
       apiKey,
       apiVersion,
@@ -288,8 +311,7 @@ export class Conversation implements BufferOwner {
       waited,
       oldestPendingApi,
       reason: reason ?? response?.damage ?? frame.damage,
-    };
-    this.options.exchanges.exchange(redirected ? { ...exchange, redirected } : exchange);
+    });
   }
 
   #call(

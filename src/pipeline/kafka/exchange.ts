@@ -13,12 +13,18 @@ export interface ConnectionName {
 
 /** A TCP connection that speaks Kafka. */
 export interface KafkaConnection extends ConnectionName {
+  /** The address that the client connected to. On a redirected connection without a handshake, it is known once the server has replied. */
+  server: string;
+  /** Set once the host is seen to redirect the connection. */
+  redirected?: Redirected;
   /** The client address in a PROXY protocol header, if the connection began with one. `client` is then a load balancer. */
   readonly proxiedFor?: string;
   /** The length of that PROXY protocol header. */
   readonly headerBytes?: number;
   /** If the capture has this connection twice, on both sides of a NAT or a TCP proxy: the first copy. Set only on the second. */
   duplicateOf?: ConnectionName;
+  /** If `server` is a proxy whose own connection is in the capture too: the address that it forwards the requests to. */
+  forwardedTo?: string;
   /** The capture holds the connection's beginning (SYN). */
   readonly fromStart: boolean;
   /** The first packet of that handshake. */
@@ -147,8 +153,6 @@ export interface Waited {
 /** A request and its response, undecoded. There is one for each request of a wanted API. */
 export interface Exchange {
   readonly connection: KafkaConnection;
-  /** Set if the host redirects the connection. `connection.server` is one of the two addresses. */
-  readonly redirected?: Redirected;
   readonly apiKey: number;
   readonly apiVersion: number;
   readonly correlationId: number;
@@ -214,6 +218,15 @@ export interface RequestHead {
   readonly clientId: Uint8Array | null;
   /** The length of the whole frame, with its size prefix. */
   readonly bytes: number;
+}
+
+/** Finds the connections on which a proxy forwards the requests of another connection. It is told of each event before the other sinks. */
+export interface LegSink {
+  /** `head` is valid only during the call, but its `clientId` may be kept. */
+  began(connection: KafkaConnection, head: RequestHead): void;
+  /** `reason`: why the response is missing or incomplete. */
+  ended(connection: KafkaConnection, head: RequestHead, isAnswered: boolean, reason: Reason | null): void;
+  gap(connection: KafkaConnection): void;
 }
 
 /** Receives header-level facts of the requests of all APIs, and notice of connections that aren't Kafka. */

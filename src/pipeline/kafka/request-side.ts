@@ -168,7 +168,7 @@ export class RequestSide extends ConversationSide {
     };
     this.#request = request;
     if (conversation.options.followsOmission?.(conversation.connection, frame.first)) conversation.bytesMissing();
-    conversation.options.traffic?.request(conversation.connection, request, frame.first);
+    conversation.began(request);
     if (!request.expectsNoResponse) conversation.sent(request);
     if (apiKey === SASL_HANDSHAKE && apiVersion === 0) conversation.expectTokens();
     return request;
