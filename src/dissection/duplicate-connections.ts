@@ -4,7 +4,7 @@ import type { DiagnosticSink } from '../diagnostics.ts';
 import { copyPosition, type PacketPosition, packetDiagnosticFields } from '../pipeline/capture/packet.ts';
 import type { Call, Exchange, KafkaConnection, RequestHead, TrafficSink } from '../pipeline/kafka/exchange.ts';
 import { API_VERSIONS } from '../protocol/schema/api-keys.ts';
-import type { DissectOptions } from './interfaces.ts';
+import { type DissectOptions, skipsDuplicates } from './interfaces.ts';
 import { COMPARED_REQUESTS, ProxyLegs } from './proxy-legs.ts';
 
 type Options = Pick<DissectOptions, 'filter' | 'observer' | 'skipsDuplicates'>;
@@ -26,7 +26,7 @@ export class DuplicateConnections {
 
   constructor(options: Options) {
     this.#options = options;
-    this.#skipsDuplicates = options.observer === undefined ? options.skipsDuplicates === true : !options.observer.wantsDuplicates;
+    this.#skipsDuplicates = skipsDuplicates(options);
   }
 
   /** Whether the connection is a duplicate that must not be passed on, because its original is. */
@@ -102,9 +102,11 @@ export class DuplicateConnections {
   /** Reports how many exchanges are in the capture twice. */
   report(diagnostics: DiagnosticSink): void {
     if (this.#first === null) return;
+    const exchanges = this.#exchanges === 1 ? '1 exchange is' : `${this.#exchanges} exchanges are`;
+    const result = this.#skipsDuplicates ? 'each counts once' : 'in NDJSON and CSV, duplicateOf marks the copies';
     diagnostics.report({
       code: 'exchanges-translated',
-      message: `${this.#exchanges} exchanges are there twice, ${this.#reason}`,
+      message: `${exchanges} there twice, ${this.#reason}; ${result}`,
       ...packetDiagnosticFields(this.#first),
     });
   }

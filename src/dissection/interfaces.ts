@@ -47,6 +47,11 @@ export interface DissectOptions {
   readonly observer?: TrafficObserver;
 }
 
+/** Whether a run leaves out the copies that a proxy or NAT forwarded. */
+export function skipsDuplicates(options: Pick<DissectOptions, 'observer' | 'skipsDuplicates'>): boolean {
+  return options.observer === undefined ? options.skipsDuplicates === true : !options.observer.wantsDuplicates;
+}
+
 /** A requested time range. `start` is the capture's first packet that has a time. Positions are valid only during the call. */
 export interface RequestedTimeRange {
   has(at: PacketTime, start: PacketPosition | null): boolean;

@@ -1,22 +1,21 @@
 import { interned } from '../base/collections.ts';
 import { isLoopback } from '../contract/address.ts';
 import { isClosed, type KafkaConnection, type LegSink, type Reason, type RequestHead } from '../pipeline/kafka/exchange.ts';
+import type { TcpConnection } from '../pipeline/tcp/stream-sink.ts';
 import { RequestsInFlight } from './requests-in-flight.ts';
 
 /** Only this many of a connection's first requests are compared. Its later ones count as forwarded if the last of these did. */
 export const COMPARED_REQUESTS = 16;
 /** After this many forwarded requests, a connection is a proxy's leg whatever follows. */
 const CONCLUSIVE_MATCHES = 8;
-/**
- * How many originals a late or lossy capture may lack. A client has up to five requests in flight by default
- * (`max.in.flight.requests.per.connection`).
- */
-const MAX_MISSES = 5;
+/** A late or lossy capture may lack this many originals. With more, too few requests would be left for a conclusion. */
+const MAX_MISSES = COMPARED_REQUESTS - CONCLUSIVE_MATCHES;
 
 interface InFlight extends Pick<RequestHead, 'apiKey' | 'correlationId' | 'bytes' | 'clientId'> {
   /** Its place in the order of all connections' requests. */
   readonly serial: number;
   readonly connection: KafkaConnection;
+  readonly tcp: Pick<TcpConnection, 'isWaiting'>;
   readonly endsOnCapturedHost: boolean;
   /** The request that this one seems to forward. */
   original: InFlight | null;
@@ -27,10 +26,13 @@ interface InFlight extends Pick<RequestHead, 'apiKey' | 'correlationId' | 'bytes
 
 /** A connection that has repeated a request of another one. */
 interface Leg {
-  /** The client's leg; null if the latest request was not forwarded. */
-  original: KafkaConnection | null;
+  /** The request that it repeated last. */
+  latest: InFlight;
+  /** How many of its requests had an original, and how many had none. */
   matches: number;
   misses: number;
+  /** How many requests have had none since `latest`. */
+  recentMisses: number;
 }
 
 /**
@@ -54,7 +56,7 @@ export class ProxyLegs implements LegSink {
     return connection.duplicateOf !== undefined && this.#legs.has(connection);
   }
 
-  began(connection: KafkaConnection, head: RequestHead): void {
+  began(connection: KafkaConnection, head: RequestHead, tcp: InFlight['tcp']): void {
     const { ordinal = 0, apiKey, correlationId, bytes, clientId } = head;
     if (ordinal >= COMPARED_REQUESTS) return;
     const leg = this.#legs.get(connection);
@@ -62,6 +64,7 @@ export class ProxyLegs implements LegSink {
     if (isNatCopy) return;
     const request: InFlight = {
       connection,
+      tcp,
       endsOnCapturedHost: isLoopback(connection.redirected?.[0] ?? connection.server),
       apiKey,
       correlationId,
@@ -98,11 +101,13 @@ export class ProxyLegs implements LegSink {
     const { connection } = request;
     const alike = this.#possibleOriginals(request).filter((other) => misses === 0 || this.#excusesMisses(request, other, misses));
     const original = likeliestOriginal(request, alike, connection.duplicateOf?.stream);
-    if (original === undefined && alike.every((other) => isRenumbered(request, other))) {
+    const taken = alike.find((other) => !isRenumbered(request, other));
+    const latest = original ?? taken;
+    if (latest === undefined) {
       this.#missed(connection);
       return;
     }
-    const leg = interned(this.#legs, connection, () => ({ original: null, matches: 0, misses }));
+    const leg = interned(this.#legs, connection, () => ({ latest, matches: 0, misses, recentMisses: 0 }));
     if (original === undefined) {
       // This is no miss: an identical process may have been taken for the proxy, which the next requests will show.
       unpair(connection, leg);
@@ -110,8 +115,10 @@ export class ProxyLegs implements LegSink {
     }
     request.original = original;
     original.hasCopy = true;
+    leg.latest = original;
     leg.matches++;
-    pair(connection, leg, original.connection);
+    leg.recentMisses = 0;
+    pair(connection, original.connection);
   }
 
   #possibleOriginals(request: InFlight): InFlight[] {
@@ -121,15 +128,19 @@ export class ProxyLegs implements LegSink {
   /** Whether the capture may lack the originals of the requests that came before `request`. */
   #excusesMisses(request: InFlight, other: InFlight, misses: number): boolean {
     if (isRenumbered(request, other)) return misses === 1 && !request.connection.fromStart;
-    return !other.connection.fromStart || this.#withGap.has(other.connection);
+    return !other.connection.fromStart || this.#isLossy(request.connection, other);
+  }
+
+  /** After a lost packet, the requests of one leg are delivered much later than those of the other, so they can't be compared. */
+  #isLossy(connection: KafkaConnection, original: InFlight): boolean {
+    return this.#withGap.has(connection) || this.#withGap.has(original.connection) || original.tcp.isWaiting === true;
   }
 
   #isRefuted(copy: InFlight, original: InFlight): boolean {
     // If the broker closed the connection, only its own leg can show why.
     if (!copy.isAnswered) return isRenumbered(copy, original) && this.#possibleOriginals(copy).length > 0;
     if (!isRenumbered(copy, original) && !leavesCapturedHost(copy, original)) return false;
-    // A response after a gap is delivered late.
-    return original.isAnswered && !this.#withGap.has(copy.connection) && this.#possibleOriginals(copy).length === 0;
+    return original.isAnswered && this.#possibleOriginals(copy).length === 0;
   }
 
   /** Of two identical requests to one proxy, the wrong one may have been given the copy. The response to the other one shows that. */
@@ -145,23 +156,27 @@ export class ProxyLegs implements LegSink {
   #missed(connection: KafkaConnection): void {
     const leg = this.#legs.get(connection);
     if (leg === undefined) return;
+    // The first miss may be the lost request itself, of which nothing is known yet.
+    if (leg.matches > 0 && leg.recentMisses <= 1 && this.#isLossy(connection, leg.latest)) {
+      pair(connection, leg.latest.connection);
+      return;
+    }
     leg.misses++;
+    leg.recentMisses++;
     unpair(connection, leg);
   }
 }
 
-function pair(connection: KafkaConnection, leg: Leg, original: KafkaConnection): void {
+function pair(connection: KafkaConnection, original: KafkaConnection): void {
   const { stream, client, server } = original;
   connection.duplicateOf = { stream, client, server };
   original.forwardedTo = connection.server;
-  leg.original = original;
 }
 
-function unpair(connection: KafkaConnection, leg: Leg): void {
-  if (leg.original === null || leg.matches >= CONCLUSIVE_MATCHES) return;
-  if (leg.original.forwardedTo === connection.server) delete leg.original.forwardedTo;
+function unpair(connection: KafkaConnection, { latest, matches }: Leg): void {
+  if (connection.duplicateOf === undefined || matches >= CONCLUSIVE_MATCHES) return;
+  if (latest.connection.forwardedTo === connection.server) delete latest.connection.forwardedTo;
   delete connection.duplicateOf;
-  leg.original = null;
 }
 
 /** Of the requests that have no copy yet, prefers the same correlation id, then the same connection as before, then the same server. */

@@ -8,6 +8,7 @@ import type { DiagnosticCode } from '../../diagnostics.ts';
 const WARNING_WORDS: Partial<Record<DiagnosticCode, string>> = {
   'not-kafka': 'some connections could not be read as Kafka',
   'version-unsupported': "some requests have a version that this tool can't decode",
+  'exchanges-translated': 'some exchanges are there twice, because of a proxy or NAT',
   'sensitive-value-exposed': 'a secret was sent in plain text',
 };
 
@@ -21,9 +22,11 @@ export class ClosingNote {
   readonly #warnings = new Set<DiagnosticCode>();
   readonly #reported = new Set<DiagnosticCode>();
   #totals: string | null = null;
+  #skipsDuplicates = false;
 
   /** `listsExchanges`: the pass printed exchanges, as opposed to the result of an analysis such as `summary`. */
-  addPass(record: SummaryRecord, listsExchanges: boolean): void {
+  addPass(record: SummaryRecord, listsExchanges: boolean, skipsDuplicates = false): void {
+    this.#skipsDuplicates = skipsDuplicates;
     this.#records.push(record);
     this.#totals = listsExchanges && record.lost['capture-unreadable'] === undefined ? totalsText(record) : null;
   }
@@ -48,9 +51,11 @@ export class ClosingNote {
 
   /** The totals that were read, and the unprinted warnings. Null if there are neither. */
   statusLine(): string | null {
-    const codes = [...this.#warnings].filter((code) => !this.#reported.has(code));
+    const unreported = [...this.#warnings].filter((code) => !this.#reported.has(code));
+    const codes = unreported.filter((code) => !(code === 'exchanges-translated' && this.#skipsDuplicates));
+    const duplicates = codes.length < unreported.length ? 'left out the copies that a proxy or NAT forwarded' : null;
     const warnings = codes.length === 0 ? null : `warning: ${codes.map(warningText).join('; ')} (see --verbose)`;
-    return [this.#totals, warnings].filter((part) => part !== null).join('; ') || null;
+    return [this.#totals, duplicates, warnings].filter((part) => part !== null).join('; ') || null;
   }
 }
 

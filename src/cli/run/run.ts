@@ -2,7 +2,7 @@ import { unwrapped } from '../../base/text/no-break.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { undecryptedConnections } from '../../contract/unread.ts';
 import { type Diagnostic, type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
-import type { Totals } from '../../dissection/interfaces.ts';
+import { skipsDuplicates, type Totals } from '../../dissection/interfaces.ts';
 import { type Pass, Reading } from '../../library/reading.ts';
 import { MAX_FRAME_BYTES } from '../../limits.ts';
 import { summaryLines } from '../../output/closing-lines.ts';
@@ -169,7 +169,7 @@ export class Run {
       await live?.report(reading.log);
     }).finally(() => {
       // Also after a failure, such as the user quitting the pager: losses may affect the output already shown.
-      if (!pass.isRepeat) this.#closingNote?.addPass(reading.record, !printsAtEnd);
+      if (!pass.isRepeat) this.#closingNote?.addPass(reading.record, !printsAtEnd, skipsDuplicates(pass));
     });
 
     const { record, log } = reading;

@@ -89,9 +89,9 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: 'Nothing.',
   },
   'exchanges-translated': {
-    what: 'The capture has the same exchanges before and after NAT, or on both sides of a TCP proxy.',
-    routineWhen: 'It was taken with -i any on a Docker or Kubernetes host, or on a load balancer.',
-    action: 'Choose one address with --server. summary, timeline and diff count them once.',
+    what: 'The capture has the same exchanges before and after NAT, or on both sides of a proxy.',
+    routineWhen: 'It was taken with -i any on a Docker or Kubernetes host, in a pod with a sidecar, or on a load balancer.',
+    action: 'In NDJSON and CSV, leave out the lines with duplicateOf. All other output counts each exchange once.',
   },
   'connection-evicted': {
     what: 'More connections were open at once than are tracked, so some were skipped or evicted.',

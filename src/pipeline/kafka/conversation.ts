@@ -168,7 +168,7 @@ export class Conversation implements BufferOwner {
   /** Passes on the header of a request. */
   began(request: PendingRequest): void {
     this.#followRedirect();
-    this.options.legs?.began(this.connection, request);
+    this.options.legs?.began(this.connection, request, this.#tcp);
     this.options.traffic?.request(this.connection, request, request.first);
   }
 

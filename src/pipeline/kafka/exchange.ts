@@ -1,6 +1,6 @@
 import { API_VERSIONS } from '../../protocol/schema/api-keys.ts';
 import type { PacketPosition } from '../capture/packet.ts';
-import type { Encryption, Redirected } from '../tcp/stream-sink.ts';
+import type { Encryption, Redirected, TcpConnection } from '../tcp/stream-sink.ts';
 
 /** What identifies a connection in the output. */
 export interface ConnectionName {
@@ -222,8 +222,8 @@ export interface RequestHead {
 
 /** Finds the connections on which a proxy forwards the requests of another connection. It is told of each event before the other sinks. */
 export interface LegSink {
-  /** `head` is valid only during the call, but its `clientId` may be kept. */
-  began(connection: KafkaConnection, head: RequestHead): void;
+  /** `head` is valid only during the call. Its `clientId` and `tcp` may be kept. */
+  began(connection: KafkaConnection, head: RequestHead, tcp: Pick<TcpConnection, 'isWaiting'>): void;
   /** `reason`: why the response is missing or incomplete. */
   ended(connection: KafkaConnection, head: RequestHead, isAnswered: boolean, reason: Reason | null): void;
   gap(connection: KafkaConnection): void;

@@ -28,6 +28,10 @@ class ConnectionView implements TcpConnection {
     return this.#entry.analysis?.clientDirection ?? this.#entry.key.likelyClient;
   }
 
+  get isWaiting(): boolean {
+    return this.#entry.connection.delivery.isWaiting;
+  }
+
   get redirected(): Redirected | null {
     return redirectionOf(this.#entry);
   }

@@ -63,6 +63,8 @@ export interface TcpConnection {
   /** The capture holds a packet that this endpoint sent. */
   hasPackets(direction: Direction): boolean;
   readonly lifetime?: LifetimeFacts | undefined;
+  /** Segments are being held back, because they wait for bytes that the capture may lack. */
+  readonly isWaiting?: boolean;
   /** Set if the delivered bytes were decrypted. */
   readonly tls?: Encryption;
   /** The name in the client's certificate (RFC 2253); null if the client presented none, absent if that isn't known. */
