@@ -4,7 +4,7 @@
 // - `idle-connections.ts`, `evicted-connections.ts` and `excess-connections.ts` handle more connections than the limit allows.
 // - `identity.ts`, `rivals.ts`, `redirects.ts` and `syn-cookies.ts` decide which connection a segment belongs to.
 // - `connection.ts` applies a segment to the two `HalfStream`s: it delivers the segment at once, or buffers it.
-// - `delivery.ts` delivers buffered segments in order, and declares gaps.
+// - `delivery.ts` delivers buffered segments in order, and declares gaps. `loopback-starts.ts` ends its first wait for a local proxy.
 // - `lifetime.ts` decides how a connection ended.
 // - `stream-sink.ts` and `connection-view.ts` define what the next stage receives, and what it can ask.
 // - `analyzer/` measures loss, stalls and round trips. `connection-facts.ts` has the types of its results.
@@ -36,6 +36,7 @@ import { FlowEntry, type SinkOpener } from './flow-entry.ts';
 import { FlowKey, FlowTable } from './flow-table.ts';
 import { acceptsSyn, differsFromCopy, isPortReuse } from './identity.ts';
 import { isAbandoned, isIdle } from './idle-connections.ts';
+import { LoopbackStarts } from './loopback-starts.ts';
 import { Redirects } from './redirects.ts';
 import { hasNewData, isReplaced, ownerOf } from './rivals.ts';
 import { type Direction, opposite, type PositionTest, type StreamSinkFactory } from './stream-sink.ts';
@@ -90,6 +91,7 @@ export class Reassembler implements SegmentSink {
   readonly #waiting = new Set<FlowEntry>();
   readonly #duplicates = new DuplicatePackets();
   readonly #redirects = new Redirects();
+  readonly #loopbackStarts = new LoopbackStarts();
   /** The number of table entries that only hold the second address of a redirected connection. */
   #otherHalves = 0;
   /** The direction of the current segment, in the entry that was found or opened for it. */
@@ -266,8 +268,17 @@ export class Reassembler implements SegmentSink {
     entry.natCandidate = before?.natCandidate ?? before;
     this.#table.add(entry);
     this.#redirects.add(entry, segment);
+    for (const waiting of this.#loopbackStarts.opened(entry, segment)) this.#startNow(waiting, segment.packet);
     this.#direction = 0;
     return entry;
+  }
+
+  #startNow(entry: FlowEntry, now: PacketPosition): void {
+    const { connection } = entry;
+    if (connection.closed || connection.delivery.isInTimeOrder) return;
+    connection.delivery.isInTimeOrder = true;
+    connection.deliverReady(now);
+    this.#updateCounts(entry, now, 0);
   }
 
   /** If the segment begins the second direction of a redirected connection (see `redirects.ts`), returns that connection. */
