@@ -1,8 +1,8 @@
 import { interned } from '../base/collections.ts';
-import { isLoopback } from '../contract/address.ts';
-import { isClosed, type KafkaConnection, type LegSink, type Reason, type RequestHead } from '../pipeline/kafka/exchange.ts';
+import { nanosBetween } from '../pipeline/capture/packet.ts';
+import { isClosed, type KafkaConnection, type LegRequest, type LegSink, type Reason } from '../pipeline/kafka/exchange.ts';
 import type { TcpConnection } from '../pipeline/tcp/stream-sink.ts';
-import { RequestsInFlight } from './requests-in-flight.ts';
+import { RequestsInFlight, type Route, routeOf } from './requests-in-flight.ts';
 
 /** Only this many of a connection's first requests are compared. Its later ones count as forwarded if the last of these did. */
 export const COMPARED_REQUESTS = 16;
@@ -10,13 +10,15 @@ export const COMPARED_REQUESTS = 16;
 const CONCLUSIVE_MATCHES = 8;
 /** A late or lossy capture may lack this many originals. With more, too few requests would be left for a conclusion. */
 const MAX_MISSES = COMPARED_REQUESTS - CONCLUSIVE_MATCHES;
+/** No response ends a Produce with acks=0, so only this limit keeps a much later request from passing for its copy. */
+const MAX_FORWARDING_NANOS = 1e9;
 
-interface InFlight extends Pick<RequestHead, 'apiKey' | 'correlationId' | 'bytes' | 'clientId'> {
+interface InFlight extends Omit<LegRequest, 'ordinal'> {
   /** Its place in the order of all connections' requests. */
   readonly serial: number;
   readonly connection: KafkaConnection;
   readonly tcp: Pick<TcpConnection, 'isWaiting'>;
-  readonly endsOnCapturedHost: boolean;
+  readonly route: Route;
   /** The request that this one seems to forward. */
   original: InFlight | null;
   /** Another request seems to forward this one. */
@@ -51,13 +53,14 @@ export class ProxyLegs implements LegSink {
   readonly #withGap = new WeakSet<KafkaConnection>();
   readonly #inFlight = new RequestsInFlight<InFlight>();
   #requests = 0;
+  #hasLegs = false;
 
   isForwarded(connection: KafkaConnection): boolean {
     return connection.duplicateOf !== undefined && this.#legs.has(connection);
   }
 
-  began(connection: KafkaConnection, head: RequestHead, tcp: InFlight['tcp']): void {
-    const { ordinal = 0, apiKey, correlationId, bytes, clientId } = head;
+  began(connection: KafkaConnection, head: LegRequest, tcp: InFlight['tcp']): void {
+    const { ordinal, apiKey, correlationId, bytes, clientId, first, expectsNoResponse } = head;
     if (ordinal >= COMPARED_REQUESTS) return;
     const leg = this.#legs.get(connection);
     const isNatCopy = connection.duplicateOf !== undefined && leg === undefined;
@@ -65,11 +68,13 @@ export class ProxyLegs implements LegSink {
     const request: InFlight = {
       connection,
       tcp,
-      endsOnCapturedHost: isLoopback(connection.redirected?.[0] ?? connection.server),
+      route: routeOf(connection),
       apiKey,
       correlationId,
       bytes,
       clientId,
+      first,
+      expectsNoResponse,
       serial: this.#requests++,
       original: null,
       hasCopy: false,
@@ -79,13 +84,11 @@ export class ProxyLegs implements LegSink {
     this.#inFlight.add(request);
   }
 
-  ended(connection: KafkaConnection, head: RequestHead, isAnswered: boolean, reason: Reason | null): void {
+  ended(connection: KafkaConnection, head: LegRequest, isAnswered: boolean, reason: Reason | null): void {
     // Keep other requests without a response: a Produce with acks=0 ends before the proxy has forwarded it.
-    if ((head.ordinal ?? 0) >= COMPARED_REQUESTS || (!isAnswered && !isClosed(reason))) return;
-    const sent = this.#inFlight.sentFrom(connection.client);
-    const request = sent.findLast((each) => each.connection === connection && each.correlationId === head.correlationId);
-    if (request === undefined) return;
-    this.#inFlight.delete(request);
+    if (head.ordinal >= COMPARED_REQUESTS || (!isAnswered && !isClosed(reason))) return;
+    const request = this.#inFlight.take(connection, head.correlationId);
+    if (request === null) return;
     request.isAnswered = isAnswered;
     if (request.original === null) this.#releaseTwin(request);
     else if (this.#isRefuted(request, request.original)) this.#missed(connection);
@@ -100,19 +103,19 @@ export class ProxyLegs implements LegSink {
     if (misses > MAX_MISSES) return;
     const { connection } = request;
     const alike = this.#possibleOriginals(request).filter((other) => misses === 0 || this.#excusesMisses(request, other, misses));
-    const original = likeliestOriginal(request, alike, connection.duplicateOf?.stream);
-    const taken = alike.find((other) => !isRenumbered(request, other));
-    const latest = original ?? taken;
+    const original = alike.length === 0 ? undefined : likeliestOriginal(request, alike, connection.duplicateOf?.stream);
+    const latest = original ?? alike.find((other) => !isRenumbered(request, other));
     if (latest === undefined) {
       this.#missed(connection);
       return;
     }
     const leg = interned(this.#legs, connection, () => ({ latest, matches: 0, misses, recentMisses: 0 }));
     if (original === undefined) {
-      // This is no miss: an identical process may have been taken for the proxy, which the next requests will show.
+      // The original already has a copy. That may be from an identical process, so the next requests are still compared.
       unpair(connection, leg);
       return;
     }
+    this.#hasLegs = true;
     request.original = original;
     original.hasCopy = true;
     leg.latest = original;
@@ -145,12 +148,9 @@ export class ProxyLegs implements LegSink {
 
   /** Of two identical requests to one proxy, the wrong one may have been given the copy. The response to the other one shows that. */
   #releaseTwin(request: InFlight): void {
-    if (request.hasCopy || !request.endsOnCapturedHost) return;
-    for (const other of this.#inFlight.toCapturedHost) {
-      if (!other.hasCopy || isRenumbered(request, other) || !hasSameContent(request, other)) continue;
-      other.hasCopy = false;
-      return;
-    }
+    if (request.hasCopy || !request.route.endsOnCapturedHost || !this.#hasLegs) return;
+    const [twin] = this.#inFlight.filter((other) => other.hasCopy && !isRenumbered(request, other) && hasSameContent(request, other));
+    if (twin !== undefined) twin.hasCopy = false;
   }
 
   #missed(connection: KafkaConnection): void {
@@ -196,11 +196,12 @@ function mayRepeat(request: InFlight, other: InFlight): boolean {
   if (other.serial > request.serial || other.original !== null || !hasSameContent(request, other)) return false;
   if (!leavesCapturedHost(request, other)) return !isRenumbered(request, other) || other.connection.server !== request.connection.server;
   const isOpenedEarlier = other.connection.fromStart && request.connection.stream < other.connection.stream;
-  return !isRenumbered(request, other) && !isOpenedEarlier;
+  const isTooLate = other.expectsNoResponse && nanosBetween(other.first, request.first) > MAX_FORWARDING_NANOS;
+  return !isRenumbered(request, other) && !isOpenedEarlier && !isTooLate;
 }
 
 function leavesCapturedHost(copy: InFlight, original: InFlight): boolean {
-  return original.endsOnCapturedHost && !copy.endsOnCapturedHost;
+  return original.route.endsOnCapturedHost && !copy.route.endsOnCapturedHost;
 }
 
 function isRenumbered(copy: InFlight, original: InFlight): boolean {

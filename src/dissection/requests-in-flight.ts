@@ -1,68 +1,104 @@
-import { interned } from '../base/collections.ts';
-import { hostOf } from '../contract/address.ts';
 import type { KafkaConnection } from '../pipeline/kafka/exchange.ts';
 
 /** The most requests that are remembered. Few are enough, since a proxy forwards a request within milliseconds. */
 const MAX_IN_FLIGHT = 256;
 
 /** Istio's sidecar sends from these addresses when it forwards a connection to its own pod (`InboundPassthroughBindIpv4` and `Ipv6`). */
-const INBOUND_SIDECAR_HOSTS = ['127.0.0.6', '::6'];
+const INBOUND_SIDECAR_HOSTS = ['127.0.0.6', '[::6]'];
 
-interface SentRequest {
-  readonly connection: KafkaConnection;
-  /** It went to a loopback address, or was redirected to one. Docker's proxy and sidecars listen there. */
+const NONE = [] as const;
+
+/** Where a connection's requests come from and go to. An IPv6 host keeps its brackets. */
+export interface Route {
+  /** The host of the proxy, if these requests are a proxy's copies. */
+  readonly sender: string;
+  /** The host of the proxy, if these requests go to one on another host than their client's. */
+  readonly receiver: string | null;
+  /** They go to a loopback address, or are redirected to one. Docker's proxy and sidecars listen there. */
   readonly endsOnCapturedHost: boolean;
 }
 
-/** The latest requests without a response, indexed by the addresses from which a proxy could forward them. */
+/** This runs for the first requests of every connection, so it uses no regular expression (`npm run bench -- --only crowd`). */
+export function routeOf({ client, server, redirected }: KafkaConnection): Route {
+  const clientHost = client.slice(0, client.lastIndexOf(':'));
+  const serverHost = server.slice(0, server.lastIndexOf(':'));
+  const destination = redirected?.[0] ?? server;
+  return {
+    sender: INBOUND_SIDECAR_HOSTS.includes(clientHost) ? serverHost : clientHost,
+    receiver: serverHost === clientHost ? null : serverHost,
+    endsOnCapturedHost: destination.startsWith('127.') || destination.startsWith('[::1]'),
+  };
+}
+
+interface SentRequest {
+  readonly connection: KafkaConnection;
+  readonly correlationId: number;
+  readonly route: Route;
+}
+
+/** The latest requests without a response. They are searched only if the addresses allow a proxy, which is seldom. */
 export class RequestsInFlight<Request extends SentRequest> {
-  /** The requests that end on the captured host, oldest first. */
-  readonly toCapturedHost = new Set<Request>();
-  /** The requests, oldest first, each with the host that a proxy for it would send from; null if that is its own client's host. */
-  readonly #proxyHosts = new Map<Request, string | null>();
-  readonly #byProxyHost = new Map<string, Request[]>();
-  /** By the client's address and port. */
-  readonly #byClient = new Map<string, Request[]>();
+  /** A ring buffer. */
+  readonly #requests: (Request | null)[] = new Array(MAX_IN_FLIGHT).fill(null);
+  /** The connection of each request, for a search with `indexOf`. */
+  readonly #connections: (KafkaConnection | null)[] = new Array(MAX_IN_FLIGHT).fill(null);
+  #next = 0;
+  readonly #countsByReceiver = new Map<string, number>();
+  #toCapturedHost = 0;
 
   add(request: Request): void {
-    const { client, server } = request.connection;
-    const serverHost = hostOf(server);
-    const proxyHost = serverHost === hostOf(client) ? null : serverHost;
-    this.#proxyHosts.set(request, proxyHost);
-    interned(this.#byClient, client, () => []).push(request);
-    if (proxyHost !== null) interned(this.#byProxyHost, proxyHost, () => []).push(request);
-    if (request.endsOnCapturedHost) this.toCapturedHost.add(request);
-    if (this.#proxyHosts.size > MAX_IN_FLIGHT) this.delete(this.#proxyHosts.keys().next().value as Request);
+    const at = this.#next;
+    this.#next = (at + 1) % MAX_IN_FLIGHT;
+    this.#clear(at);
+    this.#requests[at] = request;
+    this.#connections[at] = request.connection;
+    this.#count(request.route, 1);
   }
 
-  delete(request: Request): void {
-    const proxyHost = this.#proxyHosts.get(request);
-    this.#proxyHosts.delete(request);
-    removeFrom(this.#byClient, request.connection.client, request);
-    if (proxyHost) removeFrom(this.#byProxyHost, proxyHost, request);
-    this.toCapturedHost.delete(request);
-  }
-
-  /** The requests from an address and port, oldest first. */
-  sentFrom(client: string): readonly Request[] {
-    return this.#byClient.get(client) ?? [];
+  /** Removes and returns a request; null if it is not remembered. */
+  take(connection: KafkaConnection, correlationId: number): Request | null {
+    for (let at = this.#connections.indexOf(connection); at >= 0; at = this.#connections.indexOf(connection, at + 1)) {
+      if (this.#requests[at]?.correlationId === correlationId) return this.#clear(at);
+    }
+    return null;
   }
 
   /**
-   * The requests of which `request` may be a proxy's copy. A PROXY protocol header names their client. Without one, they went to the
-   * address that the copy comes from, or they end on the captured host while the copy leaves it.
+   * The requests of which `copy` may be a proxy's copy, oldest first. A PROXY protocol header names their client. Without one, they went to
+   * the address that the copy comes from, or they end on the captured host while the copy leaves it.
    */
-  forwardableAs({ connection, endsOnCapturedHost }: SentRequest): readonly Request[] {
-    const { client, server, proxiedFor } = connection;
-    if (proxiedFor !== undefined) return this.sentFrom(proxiedFor);
-    const host = hostOf(client);
-    const toSender = this.#byProxyHost.get(INBOUND_SIDECAR_HOSTS.includes(host) ? hostOf(server) : host) ?? [];
-    return endsOnCapturedHost || this.toCapturedHost.size === 0 ? toSender : [...toSender, ...this.toCapturedHost];
+  forwardableAs(copy: SentRequest): readonly Request[] {
+    const { proxiedFor } = copy.connection;
+    if (proxiedFor !== undefined) return this.filter(({ connection }) => connection.client === proxiedFor);
+    const { sender, endsOnCapturedHost } = copy.route;
+    const mayLeaveCapturedHost = !endsOnCapturedHost && this.#toCapturedHost > 0;
+    if (!mayLeaveCapturedHost && !this.#countsByReceiver.has(sender)) return NONE;
+    return this.filter(({ route }) => route.receiver === sender || (mayLeaveCapturedHost && route.endsOnCapturedHost));
   }
-}
 
-function removeFrom<Item>(index: Map<string, Item[]>, key: string, item: Item): void {
-  const items = index.get(key) ?? [];
-  items.splice(items.indexOf(item), 1);
-  if (items.length === 0) index.delete(key);
+  /** Oldest first. */
+  filter(matches: (request: Request) => boolean): Request[] {
+    const found: Request[] = [];
+    for (let i = 0; i < MAX_IN_FLIGHT; i++) {
+      const request = this.#requests[(this.#next + i) % MAX_IN_FLIGHT];
+      if (request && matches(request)) found.push(request);
+    }
+    return found;
+  }
+
+  #clear(at: number): Request | null {
+    const request = this.#requests[at] ?? null;
+    if (request !== null) this.#count(request.route, -1);
+    this.#requests[at] = null;
+    this.#connections[at] = null;
+    return request;
+  }
+
+  #count({ receiver, endsOnCapturedHost }: Route, change: 1 | -1): void {
+    if (endsOnCapturedHost) this.#toCapturedHost += change;
+    if (receiver === null) return;
+    const count = (this.#countsByReceiver.get(receiver) ?? 0) + change;
+    if (count === 0) this.#countsByReceiver.delete(receiver);
+    else this.#countsByReceiver.set(receiver, count);
+  }
 }

@@ -46,6 +46,15 @@ async function countedByClient(connections: readonly ScriptedConnection[]) {
   return counts;
 }
 
+/** The same requests with acks=0, some seconds later. */
+function withoutAcks(leg: ScriptedConnection, delay = 0): ScriptedConnection {
+  const script = leg.script as readonly ScriptedExchange[];
+  return {
+    ...leg,
+    script: script.map((each) => ({ ...each, at: each.at + delay, request: { ...each.request, acks: 0 }, response: null })),
+  };
+}
+
 const onHost = connection('127.0.0.1:40000', '127.0.0.1:9092', [0, 50]);
 const proxy = connection('172.18.0.1:50000', BROKER, [1, 49]);
 const late = (leg: ScriptedConnection) => ({ ...leg, handshake: false });
@@ -91,6 +100,11 @@ const cases: Readonly<Record<string, { connections: readonly ScriptedConnection[
   },
   'an identical client is no proxy if its first request came too early, whatever follows': {
     connections: [{ ...onHost, script: onHost.script.with(0, write(0, [2, 50])) }, proxy],
+    counted: { '127.0.0.1:40000': REQUESTS, '172.18.0.1:50000': REQUESTS },
+  },
+  'requests with acks=0 are paired': { connections: [withoutAcks(onHost), withoutAcks(proxy)], counted: { '127.0.0.1:40000': REQUESTS } },
+  'the same requests with acks=0 a minute later are no copies': {
+    connections: [withoutAcks(onHost), withoutAcks(proxy, 60)],
     counted: { '127.0.0.1:40000': REQUESTS, '172.18.0.1:50000': REQUESTS },
   },
   'a connection with other correlation ids is no copy': {
@@ -153,7 +167,11 @@ function throughProxy(script: readonly ScriptedExchange[], listener = '127.0.0.1
   const client = listener.replace(/\d+$/, String(port));
   return [
     { client, server: listener, script: script.map((each) => ({ ...each, takes: 0.01 })) },
-    { client: `172.18.0.1:${port + 10000}`, server: BROKER, script: script.map((each) => ({ ...each, at: each.at + 0.001 })) },
+    {
+      client: `172.18.0.1:${port + 10000}`,
+      server: BROKER,
+      script: script.map((each) => ({ ...each, at: each.at + 0.001, takes: 0.005 })),
+    },
   ];
 }
 

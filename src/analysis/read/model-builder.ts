@@ -112,8 +112,13 @@ export class ModelBuilder implements TrafficObserver {
     this.#matcher?.countExchange(exchange, isChosen);
   }
 
-  forwarded({ stream }: KafkaConnection): void {
-    this.#model.network.forwarded.set(stream, true);
+  forwarded(connection: KafkaConnection): void {
+    const { network, bootstraps, clients } = this.#model;
+    if (network.forwarded.has(connection.stream)) return;
+    network.forwarded.set(connection.stream, true);
+    // A request whose original the capture lacks was counted on this leg. The proxy is no client that stopped after it.
+    const connectionState = this.#connectionStates.of(connection);
+    if (connectionState.hasRequest) bootstraps.unfinished.delete(connectionState.client(clients, connectionState.clientId));
   }
 
   forwardedVersions(decoded: DecodedExchange): void {

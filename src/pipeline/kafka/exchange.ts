@@ -220,12 +220,19 @@ export interface RequestHead {
   readonly bytes: number;
 }
 
+/** What a {@link LegSink} compares of a request. */
+export interface LegRequest extends Required<RequestHead> {
+  readonly first: PacketPosition;
+  /** A Produce with acks=0. */
+  readonly expectsNoResponse: boolean;
+}
+
 /** Finds the connections on which a proxy forwards the requests of another connection. It is told of each event before the other sinks. */
 export interface LegSink {
-  /** `head` is valid only during the call. Its `clientId` and `tcp` may be kept. */
-  began(connection: KafkaConnection, head: RequestHead, tcp: Pick<TcpConnection, 'isWaiting'>): void;
+  /** The members of `head` may be kept, and so may `tcp`. */
+  began(connection: KafkaConnection, head: LegRequest, tcp: Pick<TcpConnection, 'isWaiting'>): void;
   /** `reason`: why the response is missing or incomplete. */
-  ended(connection: KafkaConnection, head: RequestHead, isAnswered: boolean, reason: Reason | null): void;
+  ended(connection: KafkaConnection, head: LegRequest, isAnswered: boolean, reason: Reason | null): void;
   gap(connection: KafkaConnection): void;
 }
 
