@@ -23,6 +23,8 @@ export class FlowEntry implements DeliveryOwner {
   partOf: FlowEntry | null = null;
   /** The reverse of {@link partOf}. */
   otherHalf: FlowEntry | null = null;
+  /** The replies also appear with this entry's own addresses, so {@link otherHalf} only has copies from before their translation. */
+  hasOwnReplies = false;
   /** An earlier connection between other endpoints that began with the same segment: probably this connection before NAT. */
   natCandidate: FlowEntry | null = null;
   /** Another connection between the same endpoints at the same time, with other sequence numbers: see `rivals.ts`. */
@@ -55,7 +57,9 @@ export class FlowEntry implements DeliveryOwner {
 
   /** The endpoint that sends a direction: `192.0.2.1:51234`. */
   endpoint(direction: Direction): string {
-    return direction === 1 && this.otherHalf !== null ? this.otherHalf.key.endpoint(0) : this.key.endpoint(direction);
+    return direction === 1 && this.otherHalf !== null && !this.hasOwnReplies
+      ? this.otherHalf.key.endpoint(0)
+      : this.key.endpoint(direction);
   }
 
   createSink(): StreamSink {

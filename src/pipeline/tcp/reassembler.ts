@@ -222,6 +222,7 @@ export class Reassembler implements SegmentSink {
     }
     if (!acceptsSyn(connection, segment, direction)) return this.#displace(entry, segment, true);
     if ((segment.flags & TcpFlag.ack) === 0 && connection.closed) entry.repeatedAs = this.#nextStream++;
+    if (entry === found && direction === 1 && entry.otherHalf !== null) this.#useOwnAddresses(entry, segment);
     return entry;
   }
 
@@ -295,6 +296,14 @@ export class Reassembler implements SegmentSink {
     this.analyzer?.redirected(entry, segment);
     this.#direction = 1;
     return entry;
+  }
+
+  /** The SYN-ACK of a connection that seemed redirected has come from the address that the client connected to. */
+  #useOwnAddresses(entry: FlowEntry, segment: Segment): void {
+    // A sink may have read the addresses already.
+    if (entry.hasOwnReplies || entry.connection.delivery.sink !== null) return;
+    entry.hasOwnReplies = true;
+    this.analyzer?.redirected(entry, segment);
   }
 
   /** In no particular order. */

@@ -17,6 +17,9 @@ const MAX_UNROUTED_MILLIS = 2;
  * Where a service mesh (Istio, Linkerd) or another rule of the host rewrites a server's address, a capture on loopback has the requests
  * with the new address, and the responses with the address that the client connected to. The client's address and the sequence numbers
  * still match, so the two halves can be joined. A capture on a NAT host has the whole connection twice.
+ *
+ * On a bridge, the reply of a NodePort appears half translated before it appears as the client gets it. Such a connection keeps the
+ * addresses that the client sees.
  */
 export class Redirects {
   /** A ring buffer of the last connections that were opened. */
@@ -102,8 +105,8 @@ export function natOriginalOf({ natCandidate, connection }: FlowEntry): FlowEntr
 }
 
 /** The server's two addresses, once both halves of a redirected connection were seen. */
-export function redirectionOf({ key, otherHalf }: FlowEntry): Redirected | null {
-  if (otherHalf === null) return null;
+export function redirectionOf({ key, otherHalf, hasOwnReplies }: FlowEntry): Redirected | null {
+  if (otherHalf === null || hasOwnReplies) return null;
   // The client is the endpoint that both halves have in common.
   const isFromClient = key.endpoint(0) === otherHalf.key.endpoint(1);
   return isFromClient ? [key.endpoint(1), otherHalf.key.endpoint(0)] : [otherHalf.key.endpoint(1), key.endpoint(0)];
