@@ -36,14 +36,23 @@ export class Brokers extends Store implements Topology {
   readonly #hosts = this.map<string, BrokerIdentity>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
   /** By host, the only node that is advertised on it; null if there are several. */
   readonly #soleNodes = this.map<string, BrokerIdentity | null>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
-  /** Servers that accepted or served records, which controllers don't. */
-  readonly recordServers = this.map<Server, true>('listeners', MAX_BROKER_ADDRESSES);
+  /** By a node's identity and a port, the IP address that it advertised last. */
+  readonly #latestAddresses = this.map<string, string>('listeners', MAX_BROKER_ADDRESSES);
+  /** Servers that accepted or served records, which controllers don't, each with the first node that advertised its address meanwhile. */
+  readonly #recordServers = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES, textOf);
+  /** The leader of the partitions that each server served, whatever that node advertises; null if there were several. */
+  readonly #servedAs = this.map<Server, number | null>('listeners', MAX_BROKER_ADDRESSES);
+  /** Hosts of the servers that were identified as leaders, by `node host`. */
+  readonly #leaderHosts = this.map<string, Server>('hosts of brokers', MAX_BROKER_ADDRESSES);
   /** The node whose partitions each server served as their leader; null if it served the partitions of several leaders. */
   readonly #leaders = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES);
   /** By address, the nodes that Metadata responses have listed together with it, and that therefore have a listener of the same name. */
   readonly #listedWith = this.map<string, Set<number>>('listeners', MAX_BROKER_ADDRESSES);
   readonly #listedBudget = this.budget('listeners', MAX_BROKER_ADDRESSES);
   #lastAdvertised: readonly Listener[] = [];
+  #firstNodeId: number | undefined;
+  /** Whether more than one node id was advertised. */
+  hasSeveralNodes = false;
 
   /** Records the listeners of one message. Most messages repeat those of the one before. */
   advertised(listeners: readonly Listener[]): void {
@@ -55,6 +64,9 @@ export class Brokers extends Store implements Topology {
 
   #add({ clusterId, nodeId, host, port }: Listener): void {
     if (clusterId !== null) this.clusterIds.set(clusterId, true);
+    this.#firstNodeId ??= nodeId;
+    this.hasSeveralNodes ||= nodeId !== this.#firstNodeId;
+    if (isIP(host) !== 0) this.#latestAddresses.set(`${nodeOf(clusterId, nodeId).id}:${port}`, endpointOf(host, port));
     const note = (brokers: Map<string, BrokerIdentity>, key: string) => {
       if (clusterId !== null || !brokers.has(key)) brokers.set(key, nodeOf(clusterId, nodeId));
     };
@@ -126,9 +138,30 @@ export class Brokers extends Store implements Topology {
   /** The broker at an address. Later messages may change the answer, so call this in queries, not while reading. */
   of(server: Server): BrokerIdentity {
     const node = this.#stated(server);
-    if (node === undefined) return { id: String(server), name: server.address, nodeId: null, clusterId: null };
+    if (node === undefined) return unidentified(server);
     // UpdateMetadata has no cluster id, but another listener of the node may.
     return node.clusterId === null ? (this.#hosts.get(`${node.nodeId} ${server.host}`) ?? node) : node;
+  }
+
+  noteServedRecords(server: Server): void {
+    const known = this.#recordServers.get(server);
+    const node = known ?? this.#byAddress.get(server.address) ?? null;
+    if (node !== known) this.#recordServers.set(server, node);
+  }
+
+  /** The address that has replaced an advertised IP address, or else that address itself. Null if it was never advertised. */
+  latestAddressOf({ address, port }: Server): string | null {
+    const node = this.#byAddress.get(address);
+    if (node === undefined) return null;
+    const latest = this.#latestAddresses.get(`${node.id}:${port}`) ?? address;
+    // An internal and an external listener may have the same port, but their addresses are never listed with the same other brokers.
+    const listed = this.#listedWith.get(address);
+    return listed !== undefined && listed === this.#listedWith.get(latest) ? latest : address;
+  }
+
+  /** Whether a server served records for several nodes, as a proxy does, or an address that passed from one broker to another. */
+  isOfSeveralNodes(server: Server): boolean {
+    return this.#servedAs.get(server) === null || this.#wasTakenOver(server);
   }
 
   /**
@@ -142,10 +175,13 @@ export class Brokers extends Store implements Topology {
     // Several clusters may advertise the same node id and port.
     const own = node && nodeOf(this.#clusterIdByServer.get(server) ?? node.clusterId, nodeId);
     this.#leaders.set(server, known === undefined || known?.nodeId === nodeId ? own : null);
+    if (own !== null) this.#leaderHosts.set(`${nodeId} ${server.host}`, server);
+    if (this.#servedAs.ensure(server, () => nodeId) !== nodeId) this.#servedAs.set(server, null);
   }
 
   /** Like {@link of}, but also infers the broker from the Produce and Fetch requests that the server handled. */
   identify(server: Server): BrokerIdentity {
+    if (this.#wasTakenOver(server)) return unidentified(server);
     return (this.#stated(server) === undefined && this.#inferred(server)) || this.of(server);
   }
 
@@ -187,15 +223,36 @@ export class Brokers extends Store implements Topology {
     return this.#byAddress.get(server.address) ?? byName ?? this.#controllers.get(server.address) ?? this.#byDescribedConfigs.get(server);
   }
 
+  /** Whether a server served records for one node, which then moved and left the address to another node of its cluster. */
+  #wasTakenOver(server: Server): boolean {
+    const former = this.#recordServers.get(server);
+    const latest = former && this.#byAddress.get(server.address);
+    if (!former || !latest || latest.nodeId === former.nodeId || latest.clusterId !== former.clusterId) return false;
+    const formerAddress = this.#latestAddresses.get(`${former.id}:${server.port}`) ?? server.address;
+    return formerAddress !== server.address;
+  }
+
   /**
    * Infers the node of a server: it is an additional listener of the only broker on its host, or else the leader of the partitions it
    * served.
    */
   #inferred(server: Server): BrokerIdentity | null | undefined {
     // A port of localhost may be forwarded to any host.
-    const node = !this.recordServers.has(server) || LOCALHOST.includes(server.host) ? null : this.#soleNodes.get(server.host);
-    return node && mayBeSame(node.clusterId, this.#clusterIdByServer.get(server) ?? null) ? node : this.#leaders.get(server);
+    if (!this.#recordServers.has(server) || LOCALHOST.includes(server.host)) return this.#leaders.get(server);
+    const isInCluster = (node: BrokerIdentity) => mayBeSame(node.clusterId, this.#clusterIdByServer.get(server) ?? null);
+    const sole = this.#soleNodes.get(server.host);
+    if (sole && isInCluster(sole)) return sole;
+    const leader = this.#leaders.get(server);
+    if (leader !== null) return leader;
+    // No node advertises the port behind a NodePort, but another listener of the host may have been identified as the same leader.
+    const other = this.#leaderHosts.get(`${this.#servedAs.get(server)} ${server.host}`);
+    const node = other && this.#leaders.get(other);
+    return node && isInCluster(node) ? node : null;
   }
+}
+
+function unidentified(server: Server): BrokerIdentity {
+  return { id: String(server), name: server.address, nodeId: null, clusterId: null };
 }
 
 function textOf(node: BrokerIdentity | null): number {

@@ -2,7 +2,7 @@ import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { controllerApis, PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../request/instants.ts';
-import type { RequestInfo } from '../../request/request-info.ts';
+import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { senderTextLength } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
@@ -30,6 +30,8 @@ export interface ServerState {
   lastRedirect: PacketPosition | null;
   /** How many of the partitions that it served have been compared with their known leaders, to infer its node id. */
   leaderChecks: number;
+  /** That count at the end of its last silence, during which another broker may have taken over its address. */
+  leaderChecksAtSilence: number;
   /** The API versions in its ApiVersions response, with the size and the packet of that response. */
   offer: {
     readonly versions: ReadonlyMap<number, { readonly min: number; readonly max: number }>;
@@ -93,6 +95,8 @@ export class Servers extends PerClusterStore {
     MAX_BROKER_ADDRESSES,
     ({ request, path }) => senderTextLength(request) + path.length,
   );
+  /** The latest response that told each client the leader of a partition. */
+  readonly leaderUpdates = new WeakMap<Client, Pick<RequestInfo, 'server' | 'answeredAt'>>();
   readonly #silences = this.list<Silence>('pauses of servers', MAX_SUMMARY_ROWS);
   /** By node id, the silence since each follower's latest Fetch. */
   readonly #sinceLastFetch = this.perCluster<number, FollowerSilence>('followers', MAX_BROKER_ADDRESSES);
@@ -110,7 +114,10 @@ export class Servers extends PerClusterStore {
   responded(server: Server, apiKey: number, at: PacketPosition): ServerState {
     const state = this.ensure(server);
     const pause = state.lastResponse === null ? SILENCE_MILLIS : elapsed(state.lastResponse, at);
-    if (pause >= SILENCE_MILLIS) this.#silences.push(silenceOf(state, at));
+    if (pause >= SILENCE_MILLIS) {
+      this.#silences.push(silenceOf(state, at));
+      state.leaderChecksAtSilence = state.leaderChecks;
+    }
     if (pause > 0) state.lastResponse = at;
     if (apiKey === PRODUCE) state.lastProduce = at;
     if (controllerApis.has(apiKey)) state.isController = true;
@@ -178,6 +185,7 @@ function newState(server: Server): ServerState {
     lastProduce: null,
     lastRedirect: null,
     leaderChecks: 0,
+    leaderChecksAtSilence: 0,
     offer: null,
   };
 }

@@ -1,17 +1,25 @@
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Outline, PartitionOutline, TopicOutline } from '../../protocol/decode/outline.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { KAFKA_STORAGE_ERROR } from '../../protocol/schema/error-codes.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import type { Service } from '../model/leader-signs.ts';
+import type { LeaderSign, Service } from '../model/leader-signs.ts';
 import type { Model } from '../model/model.ts';
 import type { AnnouncementKind } from '../model/servers.ts';
+import type { PartitionState } from '../model/topics.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 
-/** How many served partitions are checked for each server: enough to notice a server that serves the partitions of several leaders. */
+/** How many served partitions of a server are checked, at first and after each silence: enough to notice that it serves several leaders'. */
 const LEADER_CHECKS = 32;
+/** How long a leader that a client was told is trusted. The client may learn of a newer one from a broker that isn't in the capture. */
+const TRUSTED_LEADER_MILLIS = 30_000;
 
 /** What brokers say to each other and to the controller, what Produce and Fetch show of leaders, and which disks have failed. */
 export const replication: Handler = {
+  Metadata({ request, responseBody }, model) {
+    if (responseBody?.topics.length) noteLeaderUpdate(request, model);
+  },
   Fetch(exchange, model) {
     const { request, decoded, responseOutline } = exchange;
     if (decoded.response?.hasErrorCode && !decoded.isOfMetadataLog) readNamedLeaders(request, exchange.responseBody, model);
@@ -92,13 +100,12 @@ function readServed(request: RequestInfo, responseOutline: Outline | null, kind:
 }
 
 /** An error may name the current leader and its address (KIP-951). A leader of -1 is unknown (`KafkaApis.getCurrentLeader`). */
-function readNamedLeaders(
-  request: RequestInfo,
-  responseBody: Bodies['ProduceResponse' | 'FetchResponse'] | null,
-  { topics, brokers }: Model,
-): void {
+function readNamedLeaders(request: RequestInfo, responseBody: Bodies['ProduceResponse' | 'FetchResponse'] | null, model: Model): void {
+  const { topics, brokers } = model;
   const note = (topic = '', partition = -1, { leaderId, leaderEpoch } = { leaderId: -1, leaderEpoch: -1 }) => {
-    if (leaderId >= 0 && leaderEpoch >= 0) topics.noteLeader(topic, partition, request, leaderId, leaderEpoch);
+    if (leaderId < 0 || leaderEpoch < 0) return;
+    topics.noteLeader(topic, partition, request, leaderId, leaderEpoch);
+    noteLeaderUpdate(request, model);
   };
   for (const topic of responseBody?.responses ?? []) {
     if ('partitions' in topic)
@@ -110,25 +117,55 @@ function readNamedLeaders(
     if (host !== request.server.host) brokers.advertised([{ clusterId: brokers.clusterOf(request.server), nodeId, host, port }]);
 }
 
+function noteLeaderUpdate({ client, server, answeredAt }: RequestInfo, { servers }: Model): void {
+  servers.leaderUpdates.set(client, { server, answeredAt });
+}
+
 /**
- * Infers a server's node id from the partitions that it serves: in Apache Kafka only a leader accepts records and serves followers. The
- * known leaders are trusted only as long as no partition has changed and no server has redirected a client.
+ * Infers a server's node id from the partitions that it serves: in Apache Kafka only a leader accepts records and serves followers. All
+ * known leaders are trusted in the first checks, as long as no partition has changed and no server has redirected a client. After that,
+ * only a leader that the same client was just told is trusted.
  */
-function checkLeader({ server }: RequestInfo, responseOutline: Outline | null, { brokers, topics, servers }: Model): void {
+function checkLeader(request: RequestInfo, responseOutline: Outline | null, model: Model): void {
+  const { brokers, topics, servers } = model;
+  const { server } = request;
   const checked = servers.ensure(server);
-  if (responseOutline === null || checked.leaderChecks >= LEADER_CHECKS) return;
-  if (!brokers.recordServers.has(server)) brokers.recordServers.set(server, true);
-  const isClusterKnown = brokers.clusterIds.size === 1 || brokers.clusterOf(server) !== null;
-  if (topics.changes.size + servers.redirects.size > 0 || !isClusterKnown) return;
-  if (brokers.of(server).nodeId !== null) checked.leaderChecks = LEADER_CHECKS;
+  if (responseOutline === null || checked.leaderChecks - checked.leaderChecksAtSilence >= LEADER_CHECKS) return;
+  brokers.noteServedRecords(server);
+  if (brokers.clusterIds.size !== 1 && brokers.clusterOf(server) === null) return;
+  const isStated = brokers.of(server).nodeId !== null;
+  const mayHaveMoved = topics.changes.size + servers.redirects.size > 0 || checked.leaderChecks >= LEADER_CHECKS;
+  const toldAt = mayHaveMoved && !isStated ? recentLeaderUpdate(request, model) : null;
+  if (isStated) checked.leaderChecks += LEADER_CHECKS;
+  if (mayHaveMoved && toldAt === null) return;
   for (const { topic, partitions } of responseOutline.topics) {
     for (const { partition, errorCode } of partitions) {
       const state = errorCode === 0 ? topics.partition(topic, partition, server) : undefined;
       if (state === undefined) return;
       checked.leaderChecks++;
-      brokers.noteServedAsLeader(server, state.leader);
+      const leader = toldAt === null ? state.leader : leaderAsOf(toldAt, state, topics.signsOf(topics.name(topic), partition, server));
+      if (leader !== null) brokers.noteServedAsLeader(server, leader);
     }
   }
+}
+
+/**
+ * When the sender of a request was last told leaders, if that was shortly before. A response from the server's own host counts only in a
+ * cluster of one broker: a capture on that host lacks what other brokers told the client afterwards.
+ */
+function recentLeaderUpdate({ client, server, sentAt }: RequestInfo, { servers, brokers }: Model): PacketPosition | null {
+  const update = servers.leaderUpdates.get(client);
+  if (update === undefined || (update.server.host === server.host && brokers.hasSeveralNodes)) return null;
+  const millis = elapsed(update.answeredAt, sentAt);
+  return millis >= 0 && millis < TRUSTED_LEADER_MILLIS ? update.answeredAt : null;
+}
+
+/** A partition's latest known leader; null if it has none, or if that leader was first seen after `at`. */
+function leaderAsOf(at: PacketPosition, state: PartitionState, signs: readonly LeaderSign[]): number | null {
+  const named = signs.findLast((sign) => sign.kind === 'named');
+  const isNewer = named !== undefined && named.leaderEpoch > state.leaderEpoch;
+  const leader = isNewer ? named.leader : state.leader;
+  return leader < 0 || isAfter(isNewer ? named.firstRequest.answeredAt : state.since, at) ? null : leader;
 }
 
 function announce(kind: AnnouncementKind, nodeId: number, { server, sentAt }: RequestInfo, { servers }: Model): void {

@@ -15,7 +15,8 @@ export function withInferredNodeIds(model: Model): Model {
   const nodeIds = new Map<Server, number>();
   // A server that failed with several nodes is a proxy.
   for (const [server, [{ nodeId }, ...others]] of groupBy(revealing, ({ seenAt }) => seenAt))
-    if (nodeId !== null && others.every((other) => other.nodeId === nodeId)) nodeIds.set(server, nodeId);
+    if (nodeId !== null && others.every((other) => other.nodeId === nodeId) && !model.brokers.isOfSeveralNodes(server))
+      nodeIds.set(server, nodeId);
   if (nodeIds.size > 0) identifyServers(model, nodeIds);
   return model;
 }
