@@ -90,6 +90,11 @@ export function isAdvertised({ brokers }: Model, server: Server): boolean {
   return brokers.of(server).nodeId !== null;
 }
 
+/** The address that a broker advertised last in place of a server's, which is usually the same. Null if that was never advertised. */
+export function latestAdvertisedAddress({ brokers }: Model, server: Server): string | null {
+  return brokers.latestAddressOf(server);
+}
+
 /** Whether a broker advertises this server's port. It may then advertise the server under a name that the capture doesn't resolve. */
 export function isAdvertisedPort({ brokers }: Model, { port }: Server): boolean {
   return [...brokers.ports()].includes(port);

@@ -3,9 +3,9 @@ import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, inOrder, isAfter, leastElapsed, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
-import { EARLY_MILLIS, PROPAGATION_MILLIS } from '../../../request/timings.ts';
+import { EARLY_MILLIS, PROPAGATION_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt, brokerWithId, clusterIdOf, isController, mayBeOneCluster } from '../../entities/brokers.ts';
-import { connectionOf } from '../../entities/connections.ts';
+import { type Connection, connectionOf } from '../../entities/connections.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
@@ -16,6 +16,7 @@ import { Intervals, interval } from '../intervals.ts';
 import { stalls } from '../network/paths.ts';
 import { coveredWaits, freezes } from './freezes.ts';
 import { exitFromMostIsrs, hasFollowers, outOfSyncPeriodsWithin } from './isr.ts';
+import { laterServersOf } from './new-addresses.ts';
 import { isNotAccepted, isSilent, SHUTDOWN_MILLIS, type Stop, stops } from './stops.ts';
 import { type Wait, waits } from './waits.ts';
 
@@ -83,10 +84,23 @@ export const outages = memoized((model): Outage[] => {
   for (const outage of all) outage.nodeId ??= inferNodeId(model, outage, ofListeners);
   addShutdowns(all, model);
   for (const outage of all.filter(({ stops }) => stops.length > 0)) outage.back = firstSignOfReturn(model, outage);
+  for (const outage of all) outage.back = earliest(outage.back, newAddressOf(model, outage)?.first ?? null);
   const withFollowers = inOrder([...all, ...silentFollowers(model, all)]);
   for (const outage of withFollowers) if (outage.kind !== 'unresponsive') outage.back = earlierReturn(outage, returnToIsr(model, outage));
   return withFollowers;
 });
+
+/** The first connection that the broker of an outage served at another address, if the old address never served one again. */
+export function newAddressOf(model: Model, outage: Outage): Connection | undefined {
+  const broker = brokerOf(model, outage);
+  const isNew = (each: Connection) => isAfter(each.first, outage.first);
+  const isLastOutageOf = (server: Server) => !(elapsed(outage.back, model.servers.of(server).lastResponse) >= 0);
+  return inOrder(outage.servers.filter(isLastOutageOf).flatMap((server) => laterServersOf(model, server, broker).find(isNew) ?? []))[0];
+}
+
+function earliest(one: PacketPosition | null, other: PacketPosition | null): PacketPosition | null {
+  return one === null || (other !== null && isAfter(one, other)) ? other : one;
+}
 
 /** A restarted broker fetches as a follower long before it leads a partition and clients connect to it. */
 function firstSignOfReturn(model: Model, outage: Outage): PacketPosition | null {
@@ -214,7 +228,9 @@ function inferNodeId(model: Model, outage: Outage, all: Intervals<Outage>): numb
   const suspects = silent.length > 0 ? silent : outOfSyncPeriodsWithin(model, seenAt, interval(first, back, EARLY_MILLIS));
   const [nodeId, ...others] = new Set(suspects.map((each) => each.nodeId));
   if (nodeId === undefined || others.length > 0) return null;
-  const [known] = brokerWithId(model, nodeId, seenAt).servers;
+  const broker = brokerWithId(model, nodeId, seenAt);
+  const newHosts = new Set(laterServersOf(model, seenAt, broker).map(({ server }) => server.host));
+  const known = broker.servers.find(({ host }) => !newHosts.has(host));
   // A controller has no replicas, unless it is a broker too.
   return (known === undefined ? !isController(model, outage) : known.host === seenAt.host) ? nodeId : null;
 }
@@ -400,11 +416,29 @@ export const waitsByCause = memoized((model) => {
   return groupBy(proven, (wait) => outageOf(wait) ?? wait.request.server);
 });
 
+/**
+ * The attempts that failed at a stopped listener after its broker was back, each with that outage. Those of a host count only if they went
+ * on for longer than a broker needs to open its listeners, and a client to notice a change.
+ */
+export const attemptsAfterReturn = memoized((model) => {
+  const attempts = new Map<Connection, Outage>();
+  for (const outage of outages(model)) {
+    for (const { failed } of outage.stops.filter(({ back }) => back === null)) {
+      const late = failed.filter((each) => isNotAccepted(each) && elapsed(outage.back, each.first) >= 0);
+      for (const ofHost of groupBy(late, ({ host }) => host).values()) {
+        const { first, last } = spanOf(ofHost);
+        if (elapsed(first, last) > RECOVERY_MILLIS) for (const attempt of ofHost) attempts.set(attempt, outage);
+      }
+    }
+  }
+  return attempts;
+});
+
 /** The connections that outages closed or refused. */
-export const outageConnections = memoized(
-  (model) =>
-    new Set(outages(model).flatMap(({ stops }) => stops.flatMap(({ closed, backlog, failed }) => [...closed, ...backlog, ...failed]))),
-);
+export const outageConnections = memoized((model) => {
+  const all = outages(model).flatMap(({ stops }) => stops.flatMap(({ closed, backlog, failed }) => [...closed, ...backlog, ...failed]));
+  return new Set(all.filter((each) => !attemptsAfterReturn(model).has(each)));
+});
 
 /** The outage of a node that was in progress when a partition changed to this state. */
 export function outageBehind(model: Model, nodeId: number, { server, since }: PartitionState): Outage | undefined {

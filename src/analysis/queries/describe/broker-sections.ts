@@ -5,7 +5,7 @@ import { elapsed, spanOf } from '../../../request/instants.ts';
 import { type Broker, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import * as say from '../../findings/say.ts';
 import { outOfSyncPeriods } from '../../inference/brokers/isr.ts';
-import { brokerOf, outages } from '../../inference/brokers/outages.ts';
+import { brokerOf, newAddressOf, outages } from '../../inference/brokers/outages.ts';
 import { offerSentences } from './connection-section.ts';
 import { type Event, eventSection } from './events.ts';
 import type { PageFacts } from './page-facts.ts';
@@ -31,11 +31,18 @@ export function availabilitySection(facts: PageFacts, broker: Broker): Section {
   const unavailable = message`the ${broker.isController ? 'controller' : 'broker'} became unavailable`;
   const events = outages(model)
     .filter((outage) => brokerOf(model, outage) === broker && scope.overlaps(outage.first, outage.back))
-    .map(({ first, back }): Event => {
+    .map((outage): Event => {
+      const { first, back } = outage;
+      const moved = newAddressOf(model, outage)?.server;
       const text = back
         ? message`${unavailable}, and was seen back ${say.duration(elapsed(first, back))} later`
         : message`${unavailable}, and was not seen to come back`;
-      return { first, last: back ?? first, weight: 1, text: () => [text] };
+      return {
+        first,
+        last: back ?? first,
+        weight: 1,
+        text: () => [text, moved !== undefined && message`it came back at another address, ${say.server(moved)}`],
+      };
     });
   const periods = outOfSyncPeriods(model).filter((each) => each.broker === broker && scope.overlaps(each.state.since, each.back));
   if (periods.length > 0) {

@@ -7,7 +7,15 @@ import { brokerCount, isController, mayBeOneCluster } from '../../entities/broke
 import { lossesOf } from '../../entities/losses.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { brokerOf, ISR_MILLIS, keptResponding, type Outage, outages, waitsByCause } from '../../inference/brokers/outages.ts';
+import {
+  brokerOf,
+  ISR_MILLIS,
+  keptResponding,
+  type Outage,
+  outageConnections,
+  outages,
+  waitsByCause,
+} from '../../inference/brokers/outages.ts';
 import { HANDOVER_MILLIS, type Stop } from '../../inference/brokers/stops.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -30,9 +38,9 @@ export const brokerStopped: Rule = {
   },
   *find(model) {
     for (const outage of outages(model).filter(({ kind }) => kind !== 'unresponsive')) {
-      const { broker, listener, theNode, succession, clientCount, millis, delay, fields } = describeOutage(model, outage);
+      const { broker, listener, theNode, succession, newAddress, clientCount, millis, delay, fields } = describeOutage(model, outage);
       const closed = outage.stops.flatMap((stop) => stop.closed);
-      const failed = new Set(outage.stops.flatMap((stop) => stop.failed)).size;
+      const failed = new Set(outage.stops.flatMap((stop) => stop.failed).filter((each) => outageConnections(model).has(each))).size;
       const isHarmless = mayHaveFailedOver(model, outage, failed);
       const { text, ...account } = describeStop(model, outage, broker, listener);
       const lost = recordsLostIn(model, outage);
@@ -47,6 +55,7 @@ export const brokerStopped: Rule = {
           outage.back === null
             ? isGone && message`the capture does not show ${theNode} coming back`
             : message`${theNode} was back within ${say.duration(millis)}`,
+          newAddress,
           lost > 0 && message`the cluster lost ${say.pluralize(lost, 'record')} that this broker had acknowledged`,
         ],
         count: closed.length || 1,

@@ -37,7 +37,7 @@ export const brokerUnresponsive: Rule = {
 };
 
 function unresponsiveBroker(model: Model, outage: Outage): Finding {
-  const { broker, listener, theNode, succession, clientCount, millis, delay, fields } = describeOutage(model, outage);
+  const { broker, listener, theNode, succession, newAddress, clientCount, millis, delay, fields } = describeOutage(model, outage);
   const { seenAt, back } = outage;
   const time = back === null ? message`for the last ${say.duration(millis)} of the capture` : message`for ${say.duration(millis)}`;
   const common = { ...fields, count: 1, harm: { kind: 'blocked', clients: clientCount, millis } } as const;
@@ -63,10 +63,10 @@ function unresponsiveBroker(model: Model, outage: Outage): Finding {
       isUnclear && NO_TCP_EVIDENCE,
       delay?.effect,
       succession,
-      back && message`then ${theNode} recovered`,
+      newAddress ?? (back && message`then ${theNode} recovered`),
     ],
     // A shared address is that of a proxy, whose connection to the broker the capture doesn't show.
-    probableCause: isWhole && !isUnclear && !seenAt.isShared && message`${theNode} was frozen`,
+    probableCause: isWhole && !isUnclear && !newAddress && !seenAt.isShared && message`${theNode} was frozen`,
     evidence: { view: 'trace', server: seenAt },
   };
 }

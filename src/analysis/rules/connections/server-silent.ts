@@ -1,5 +1,5 @@
 import { sumOf } from '../../../base/collections.ts';
-import { message } from '../../../contract/message.ts';
+import { type Message, message } from '../../../contract/message.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { isAdvertised } from '../../entities/brokers.ts';
 import { isForKafka, tcpConnections } from '../../entities/connections.ts';
@@ -7,6 +7,7 @@ import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
 import { pathKey, paths } from '../../inference/network/paths.ts';
+import { describeOldAddress } from '../brokers/shared/old-address.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
 
@@ -19,6 +20,7 @@ export const serverSilent: Rule = {
       "The broker advertises an address that is reachable only inside its own network, such as a container's address.",
       'A firewall drops the packets.',
       "The server's host is down, or no longer has that address.",
+      'The broker came back at another address, and the client has cached the old one.',
     ],
     routineWhen: 'The address is an old entry in bootstrap.servers, and clients reach another one.',
     action: 'Check routes and firewalls. If a broker advertises the address, also check its advertised.listeners.',
@@ -38,17 +40,22 @@ export const serverSilent: Rule = {
       const advertises = isAdvertised(model, silent);
       const bootstrap = stranded.find(({ advertised }) => advertised.some(({ address }) => address === silent.address));
       const syns = sumOf(group, ({ attempts }) => attempts);
+      const title = message`${briefHosts} got no reply when connecting to ${briefServer}`;
+      const sentTo = (to: Message) => message`${clients} sent ${say.pluralize(syns, 'SYN')} for ${connections} to ${to}, and got no reply`;
+      const subjects = [...group.flatMap((connection) => paths(model).get(pathKey(connection)) ?? []), ...group];
+      const atOldAddress = describeOldAddress(model, group, { title, sentence: sentTo(say.server(silent)) });
+      if (atOldAddress !== null) return { ...atOldAddress, subjects };
       return {
-        title: message`${briefHosts} got no reply when connecting to ${briefServer}`,
+        title,
         text: [
-          message`${clients} sent ${say.pluralize(syns, 'SYN')} for ${connections} to ${server}, and got no reply`,
+          sentTo(server),
           advertises && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
           bootstrap && message`the bootstrap server ${say.server(bootstrap.request.server)} did respond, but no advertised address did`,
           ...comparedConnections(model, group),
         ],
         probableCause: bootstrap && message`the advertised address is unreachable from ${briefHosts}`,
         showValuesOf: advertises ? decidingConfigs.addressUnreachable : [],
-        subjects: [...group.flatMap((connection) => paths(model).get(pathKey(connection)) ?? []), ...group],
+        subjects,
       };
     });
   },

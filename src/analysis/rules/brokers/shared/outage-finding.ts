@@ -7,7 +7,7 @@ import { countClients } from '../../../findings/harm.ts';
 import { lastRequestAt } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { successorOf } from '../../../inference/brokers/controllers.ts';
-import { brokerOf, ISR_MILLIS, mayHost, type Outage, waitsByCause } from '../../../inference/brokers/outages.ts';
+import { brokerOf, ISR_MILLIS, mayHost, newAddressOf, type Outage, waitsByCause } from '../../../inference/brokers/outages.ts';
 import { capturedUntil } from '../../../inference/coverage.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';
@@ -31,6 +31,7 @@ export function describeOutage(model: Model, outage: Outage) {
       ? []
       : consumedTopics(model).filter((topic) => topic.clusterId === broker.clusterId && mayHost(outage, topic));
   const successor = successorOf(model, outage);
+  const moved = newAddressOf(model, outage)?.server;
   return {
     broker: say.broker(broker),
     /** `the broker` or `the controller`. */
@@ -38,6 +39,7 @@ export function describeOutage(model: Model, outage: Outage) {
     succession:
       successor &&
       message`it was the active controller, and ${say.broker(successor.node)} had taken over that role ${say.duration(elapsed(first, successor.at))} later`,
+    newAddress: moved && message`it came back at another address, ${say.server(moved)}`,
     /** The broker with its address. */
     listener: server && broker.nodeId !== null ? message`${say.broker(broker)} (${say.server(server)})` : say.broker(broker),
     clientCount: countClients([...waits.map(({ request }) => request), ...cutOff]),

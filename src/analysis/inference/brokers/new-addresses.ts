@@ -1,0 +1,43 @@
+import { groupBy } from '../../../base/collections.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import type { Broker } from '../../entities/brokers.ts';
+import { type Connection, tcpConnections } from '../../entities/connections.ts';
+import { type Model, memoized } from '../../model/model.ts';
+
+// A broker may come back at another address, as a Kubernetes pod does whenever it is replaced.
+
+/** By server, the connections on which it sent data, in the order in which they began. */
+const servedConnections = memoized((model) =>
+  groupBy(
+    tcpConnections(model).filter(({ serverBytes }) => serverBytes > 0),
+    ({ server }) => server,
+  ),
+);
+
+const firstServedByBroker = memoized((model) =>
+  groupBy(
+    Array.from(servedConnections(model).values(), ([first]) => first),
+    ({ broker }) => broker,
+  ),
+);
+
+/** Whether a server may be the same listener as another at a new address: it began to serve only after the other's last response. */
+export function mayReplace(model: Model, server: Server, old: Server): boolean {
+  if (server.host === old.host || server.port !== old.port || server.isIpv6 !== old.isIpv6) return false;
+  const began = servedConnections(model).get(server)?.[0].first ?? null;
+  return elapsed(lastServedAt(model).get(old) ?? null, began) > 0;
+}
+
+/** Without decoded responses, as under TLS, the start of the last connection is the latest certain sign that a server worked. */
+const lastServedAt = memoized((model) => {
+  const all = Array.from(servedConnections(model), ([server, own]) => {
+    return [server, model.servers.of(server).lastResponse ?? spanOf(own.map(({ first }) => first)).last] as const;
+  });
+  return new Map(all);
+});
+
+/** The first connection to each server of a broker that may have replaced `old`, in order of time. */
+export function laterServersOf(model: Model, old: Server, broker: Broker): Connection[] {
+  return (firstServedByBroker(model).get(broker) ?? []).filter(({ server }) => mayReplace(model, server, old));
+}
