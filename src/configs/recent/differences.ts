@@ -23,7 +23,8 @@ export interface ResponseRef {
 /** A config, or a synonym that it overrides, that is not as an earlier response had it. */
 export interface ConfigDifference {
   /**
-   * - `change`: the same server reported the old value before this request was sent;
+   * - `change`: the same server reported the old value before this request was sent, or another server did, and an accepted write of
+   *   the new value lies between the two responses;
    * - `overlap`: the same server reported it while this request was waiting, so either value may be the newer one;
    * - `other-server`: another server, which isn't known to be of another cluster, reported it. The config changed, or the servers disagree.
    */
@@ -39,7 +40,9 @@ export interface ConfigDifference {
   /** Null if that response didn't list the key or the synonym. */
   readonly before: ShownValue | null;
   readonly after: ShownValue | null;
+  /** The responses with the old and the new value. */
   readonly since: ResponseRef;
+  readonly seen: ResponseRef;
 }
 
 export function differ(before: ShownValue | null, after: ShownValue | null): boolean {

@@ -1,10 +1,11 @@
-// The configs that responses showed most recently, for the terminal view. Unlike `history.ts`, it sees no writes, judges each response as
-// it arrives, and stays within a memory limit.
+// The configs that responses showed most recently, for the terminal view. Unlike `history.ts`, it knows only the last write of each
+// config, judges each response as it arrives, and stays within a memory limit.
 
 import { sha256 } from '../../base/platform/digest.ts';
 import { nanosBetween } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { type ConfigDifference, differ, type ResponseRef, synonymDifferences } from './differences.ts';
+import type { KnownWrites } from './known-writes.ts';
 import type { MemoryLimit } from './memory-limit.ts';
 import { actualValue, type ShownConfig, type ShownValue } from './shown-config.ts';
 
@@ -63,14 +64,16 @@ export class KnownConfigs {
   readonly #configs = new Map<string, { readonly id: number; readonly config: ShownConfig }>();
   readonly #lists = new Map<string, ReadonlyMap<string, ShownConfig>>();
   readonly #limit: MemoryLimit;
+  readonly #writes: KnownWrites;
 
-  constructor(limit: MemoryLimit) {
+  constructor(limit: MemoryLimit, writes: KnownWrites) {
+    this.#writes = writes;
     this.#limit = limit;
   }
 
   /**
    * Compares each config with the same server's last value and, if that is equal or unknown, with the last value from any server.
-   * A difference counts if the old or the new config matches the filter.
+   * That last value comes first if it is newer, and a write led from it to the new one. A difference counts if the old or the new config matches the filter.
    */
   compare(description: ResourceResult): Compared {
     const { resource, seen } = description;
@@ -86,26 +89,37 @@ export class KnownConfigs {
         if (known.every(({ config }) => config !== null && hasMoreOfValue(after, config))) unknown = 'values';
         else unknown ??= 'synonyms';
       }
-      const other = known.find(({ config }) => isDifferent(resource, config, after));
+      const differing = known.filter(({ config }) => isDifferent(resource, config, after));
+      const isWritten = (isSynonym: boolean, old: ShownValue | null, now: ShownValue | null, since: ResponseRef) =>
+        this.#writes.explains(resource, { isSynonym, before: old, after: now, since, seen });
+      const isNewerAndWritten = ({ config, last }: KnownConfig) =>
+        ofServer !== null &&
+        last.serverId !== seen.serverId &&
+        differ(ofServer.config, config) &&
+        differ(config, after) &&
+        isWritten(false, config, after, last);
+      const other = differing.find(isNewerAndWritten) ?? differing[0];
       if (other === undefined || !(other.config?.isChosen || after?.isChosen)) continue;
       const { config: before, first, last } = other;
       const isOwn = other === ofServer;
-      const kind = !isOwn ? 'other-server' : overlaps(first, seen) ? 'overlap' : 'change';
+      const isOverlap = isOwn && overlaps(first, seen);
       const add = (isSynonym: boolean, old: ShownValue | null, now: ShownValue | null, since: ResponseRef) => {
-        if (isOwn || since.serverId !== seen.serverId)
-          differences.push({
-            kind,
-            resource: resource.title,
-            resourceType: resource.type,
-            key,
-            isSynonym,
-            config: after,
-            before: old,
-            after: now,
-            since,
-          });
+        if (!isOwn && since.serverId === seen.serverId) return;
+        const kind = isOwn || isWritten(isSynonym, old, now, since) ? 'change' : 'other-server';
+        differences.push({
+          kind: isOverlap ? 'overlap' : kind,
+          resource: resource.title,
+          resourceType: resource.type,
+          key,
+          isSynonym,
+          config: after,
+          before: old,
+          after: now,
+          since,
+          seen,
+        });
       };
-      if (differ(before, after)) add(false, before, after, kind === 'overlap' ? first : last);
+      if (differ(before, after)) add(false, before, after, isOverlap ? first : last);
       // Later responses may have had no synonyms, so only the first one is known to have had these.
       for (const [old, now] of synonymDifferences(resource, before, after)) add(true, old, now, first);
     }

@@ -18,6 +18,12 @@ export interface ShownConfig extends ShownValue {
   readonly isChosen: boolean;
 }
 
+/** What a request does to one key. A secret is replaced by its length and checksum. */
+export interface ShownEdit extends ShownValue {
+  /** `set`, `delete`, `append` or `subtract` */
+  readonly operation: string;
+}
+
 /** The value that is really set; undefined if the response doesn't show it. */
 export function actualValue({ value, masked }: ShownValue): string | null | undefined {
   return masked === undefined ? value : (masked.value ?? undefined);

@@ -1,5 +1,5 @@
 import { crc32c } from '../../base/wire/crc32c.ts';
-import type { ShownValue } from '../../configs/recent/shown-config.ts';
+import type { ShownEdit } from '../../configs/recent/shown-config.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { configEntries } from '../../protocol/decode/configs.ts';
 import { redactedText, textAt } from '../../protocol/decode/content.ts';
@@ -10,12 +10,6 @@ import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../../protocol/decode/w
 import { CREATE_TOPICS } from '../../protocol/schema/api-keys.ts';
 import { codeName, configOperations } from '../../protocol/schema/enums.ts';
 import { titleOf } from '../shown-configs.ts';
-
-/** What a request does to one key. A secret is replaced by its length and checksum. */
-export interface ShownEdit extends ShownValue {
-  /** `set`, `delete`, `append` or `subtract` */
-  readonly operation: string;
-}
 
 /** The part of a request that writes the configs of one resource. */
 export interface AcceptedWrite extends Resource {

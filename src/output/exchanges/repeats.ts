@@ -2,6 +2,7 @@ import { sha256 } from '../../base/platform/digest.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import type { ConfigDifference } from '../../configs/recent/differences.ts';
 import { KnownConfigs, type ResourceResult } from '../../configs/recent/known-configs.ts';
+import { KnownWrites } from '../../configs/recent/known-writes.ts';
 import type { MemoryLimit } from '../../configs/recent/memory-limit.ts';
 import { hostOf } from '../../contract/address.ts';
 import { exchangeTiming } from '../../contract/exchange-timing.ts';
@@ -11,9 +12,10 @@ import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { resourceEntries } from '../../protocol/decode/resources.ts';
 import { bodyEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
-import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import { ALTER_CONFIGS, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { askedKeys, hasAllAskedConfigs, isWhole, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
 import { configCount, hasManyConfigs } from '../tree/folded-configs.ts';
+import type { AcceptedWrite } from './accepted-writes.ts';
 import { MANY_RESOURCES } from './name-lists.ts';
 
 /** APIs that read or poll, whose repeats can be folded. A repeated write is always shown, because it may undo another write in between. */
@@ -84,6 +86,7 @@ export class PrintedExchanges {
   /** By server, client and resource. */
   readonly #errors = new Map<string, ResourceError>();
   readonly #configs: KnownConfigs;
+  readonly #writes: KnownWrites;
   readonly #limit: MemoryLimit;
   readonly #showSecrets: boolean;
   readonly #listsAll: boolean;
@@ -93,7 +96,24 @@ export class PrintedExchanges {
     this.#showSecrets = showSecrets;
     this.#listsAll = listsAll;
     this.#limit = limit;
-    this.#configs = new KnownConfigs(limit);
+    this.#writes = new KnownWrites(limit);
+    this.#configs = new KnownConfigs(limit, this.#writes);
+  }
+
+  /** Remembers a write, so that its result counts as a change whichever server reports it. */
+  addWrite({ type, name, edits }: AcceptedWrite, { exchange: { apiKey, request, response }, cluster, leftOut }: DecodedExchange): void {
+    if (response === null) return;
+    // With a filter, `edits` may lack keys that the request sets.
+    const replacesAll = apiKey === ALTER_CONFIGS && !leftOut?.request?.size;
+    this.#writes.add({
+      type,
+      name,
+      edits,
+      replacesAll,
+      cluster: cluster?.number ?? null,
+      sentAt: request.first,
+      answeredAt: response.first,
+    });
   }
 
   /** Whether the exchange has a config that differs from earlier ones, a new error, or the end of one. It isn't remembered. */

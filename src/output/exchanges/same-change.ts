@@ -10,7 +10,7 @@ import { INDENT, textLines, type View } from './view.ts';
 // A change of a broker default affects every topic, so a client that polls topics one by one sees it once per topic. This file detects such
 // identical changes, so that each after the first takes one line.
 
-/** The configs of one resource that changed since the same server last described it. */
+/** The configs of one resource that changed since it was last described. */
 export interface Change {
   readonly number: number;
   readonly resource: string;

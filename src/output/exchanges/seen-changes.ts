@@ -20,9 +20,9 @@ const NAMED_RESOURCES = 2;
 /** Of a longer value, only the part that changed is listed. */
 const MAX_VALUE_CHARACTERS = 48;
 
-/** The values that one server reported for one config, in order. */
+/** The values of one config in order, as one server reported them, or several servers between writes. */
 interface History {
-  readonly server: string;
+  readonly servers: Set<string>;
   readonly cluster: number | null;
   readonly resource: string;
   readonly isLogger: boolean;
@@ -47,7 +47,9 @@ type Entry = readonly [heading: string, values: string];
 
 /** Collects the changes and the differences between servers that a run shows, for the lists at its end. */
 export class SeenChanges {
-  readonly #histories = new Map<string, History>();
+  readonly #histories = new Set<History>();
+  /** The history that the next change continues: by the server that reported its last value, and the latest of each cluster. */
+  readonly #continued = new Map<string, History>();
   readonly #disagreements = new Map<string, Disagreement>();
   readonly #servers = new Set<string>();
   readonly #limit: MemoryLimit;
@@ -68,25 +70,25 @@ export class SeenChanges {
   }
 
   #addChange(difference: ConfigDifference, number: number, cluster: number | null): void {
-    const { resource, resourceType, since } = difference;
-    const isLogger = resourceType === BROKER_LOGGER;
+    const { resource, resourceType, since, seen } = difference;
     const [initial, value] = stepTexts(difference);
     const key = keyText(difference);
-    const id = JSON.stringify([since.serverId, resource, key]);
-    if (!this.#histories.has(id) && this.#limit.reserve(id, id.length))
-      this.#histories.set(id, {
-        server: since.server,
-        cluster,
-        resource,
-        isLogger,
-        key,
-        initial,
-        steps: [],
-        count: 0,
-        isOfOneBroker: false,
-      });
-    const history = this.#histories.get(id);
-    if (history === undefined) return;
+    const idAt = (serverOrCluster: string | number) => JSON.stringify([serverOrCluster, resource, key]);
+    const id = idAt(seen.serverId);
+    const latest = this.#continued.get(idAt(cluster ?? 0));
+    const continuesLatest = since.serverId !== seen.serverId && latest !== undefined && lastValueOf(latest) === initial;
+    let history = continuesLatest ? latest : this.#continued.get(id);
+    // Other servers may have continued this server's history since.
+    if (history !== undefined && history.servers.size > 1 && lastValueOf(history) !== initial) history = undefined;
+    if (history === undefined) {
+      if (!this.#limit.reserve(id, 3 * id.length)) return;
+      const isLogger = resourceType === BROKER_LOGGER;
+      history = { servers: new Set(), cluster, resource, isLogger, key, initial, steps: [], count: 0, isOfOneBroker: false };
+      this.#histories.add(history);
+    }
+    if (this.#continued.has(id) || !continuesLatest || this.#limit.reserve(id)) this.#continued.set(id, history);
+    this.#continued.set(idAt(cluster ?? 0), history);
+    history.servers.add(since.server).add(seen.server);
     history.steps[Math.min(history.count++, LISTED_STEPS - 1)] = { value, number };
     history.isOfOneBroker ||= isOfOneBroker(difference);
   }
@@ -121,9 +123,9 @@ export class SeenChanges {
       const variants = groupByFields(onePerServer, (history) => [history.cluster ?? 0, valuesOf(history)]);
       return variants.map((variant) => {
         const mayBeSeveralClusters = this.#hasSeveralClusters || (variant.length > 1 && variant.some(({ cluster }) => cluster === null));
-        const mayDiffer = variant[0].isOfOneBroker && variant.length < this.#servers.size;
-        const where =
-          variants.length > 1 || mayBeSeveralClusters || mayDiffer ? ` at ${variant.map(({ server }) => server).join(', ')}` : '';
+        const servers = [...new Set(variant.flatMap((history) => [...history.servers]))];
+        const mayDiffer = variant[0].isOfOneBroker && servers.length < this.#servers.size;
+        const where = variants.length > 1 || mayBeSeveralClusters || mayDiffer ? ` at ${servers.join(', ')}` : '';
         return { ...variant[0], where, hasOthers: where !== '' && variant.length > 1 };
       });
     });
@@ -175,6 +177,10 @@ function listLines(title: string, entries: readonly Entry[], searchWord: string,
       ]),
     ...(more > 0 ? textLines(`and ${countText(more)} more; search above for "${searchWord}"`, theme.about, view, INDENT) : []),
   ];
+}
+
+function lastValueOf({ steps }: History): string | undefined {
+  return steps.at(-1)?.value;
 }
 
 function valuesOf({ initial, steps, count }: History): unknown[] {
