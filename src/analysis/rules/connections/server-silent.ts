@@ -7,8 +7,8 @@ import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
 import { pathKey, paths } from '../../inference/network/paths.ts';
-import { describeOldAddress } from '../brokers/shared/old-address.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
+import { describeOldAddress } from './shared/old-address.ts';
 import { perServer } from './shared/per-server.ts';
 
 export const serverSilent: Rule = {
