@@ -30,6 +30,8 @@ interface History {
   readonly initial: string;
   readonly steps: { readonly value: string; readonly number: number }[];
   count: number;
+  /** The value before the last step. */
+  previous: string;
   /** One of the changes is of a level that each broker has for itself. */
   isOfOneBroker: boolean;
 }
@@ -76,20 +78,35 @@ export class SeenChanges {
     const idAt = (serverOrCluster: string | number) => JSON.stringify([serverOrCluster, resource, key]);
     const id = idAt(seen.serverId);
     const latest = this.#continued.get(idAt(cluster ?? 0));
-    const continuesLatest = since.serverId !== seen.serverId && latest !== undefined && lastValueOf(latest) === initial;
+    // A change that was seen across servers shows again when one of them is asked a second time.
+    const isInLatest = latest !== undefined && latest.servers.size > 1 && latest.servers.has(seen.server);
+    if (isInLatest && latest.previous === initial && lastValueOf(latest) === value) return;
+    const continuesLatest = (isInLatest || since.serverId !== seen.serverId) && latest !== undefined && lastValueOf(latest) === initial;
     let history = continuesLatest ? latest : this.#continued.get(id);
     // Other servers may have continued this server's history since.
     if (history !== undefined && history.servers.size > 1 && lastValueOf(history) !== initial) history = undefined;
     if (history === undefined) {
       if (!this.#limit.reserve(id, 3 * id.length)) return;
       const isLogger = resourceType === BROKER_LOGGER;
-      history = { servers: new Set(), cluster, resource, isLogger, key, initial, steps: [], count: 0, isOfOneBroker: false };
+      history = {
+        servers: new Set(),
+        cluster,
+        resource,
+        isLogger,
+        key,
+        initial,
+        steps: [],
+        count: 0,
+        previous: initial,
+        isOfOneBroker: false,
+      };
       this.#histories.add(history);
     }
     if (this.#continued.has(id) || !continuesLatest || this.#limit.reserve(id)) this.#continued.set(id, history);
     this.#continued.set(idAt(cluster ?? 0), history);
     history.servers.add(since.server).add(seen.server);
     history.steps[Math.min(history.count++, LISTED_STEPS - 1)] = { value, number };
+    history.previous = initial;
     history.isOfOneBroker ||= isOfOneBroker(difference);
   }
 
