@@ -1,4 +1,7 @@
 import test from 'ava';
+import { dissect } from '../../../src/index.ts';
+import { frame } from '../../analysis/lab.ts';
+import { pcapFile, tcpConversation } from '../../helpers/packets.ts';
 import { reassemble } from '../../helpers/segment-table.ts';
 
 /** A server whose answers come from another address than requests go to, as on loopback where a service mesh redirects them. */
@@ -34,4 +37,19 @@ test('a redirected connection may be followed by the next one on the same port',
     reassemble(['> 0 SYN', '> 1 abc', '< 0 SYN ack=1 host=9', '> 0 SYN isn=90000', '< 0 SYN isn=70000 ack=1 host=9', '> 1 def']),
     ['>abc', 'closed', '#2 >def', '#2 capture-ended'],
   );
+});
+
+test('a connection whose replies also appear half translated keeps the address that the client connected to', async (t) => {
+  const messages = [
+    { from: 'client', bytes: frame(18, 0, 'request', { correlationId: 1, clientId: 'a' }, {}) },
+    { from: 'server', bytes: frame(18, 0, 'response', { correlationId: 1 }, { errorCode: 0, apiKeys: [] }) },
+  ] as const;
+  const atNode = tcpConversation({ server: { address: '10.0.5.11', port: 31090 }, messages, close: false });
+  const atPod = tcpConversation({ server: { address: '10.244.1.10', port: 9094 }, messages, close: false });
+  const [SYN_ACK, RESPONSE] = [1, 4];
+  const packets = atNode.flatMap((bytes, index) => (index === SYN_ACK || index === RESPONSE ? [atPod[index] as Uint8Array, bytes] : bytes));
+  const servers: string[] = [];
+  for await (const record of dissect(pcapFile(packets.map((bytes) => ({ bytes }))), { apis: ['ApiVersions'] }))
+    servers.push(`${record.server} ${record.status}`);
+  t.deepEqual(servers, ['10.0.5.11:31090 complete']);
 });
