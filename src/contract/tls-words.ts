@@ -9,7 +9,7 @@ const words: Readonly<Record<TlsReason, string>> = {
   'version-unsupported': 'only TLS 1.2 and 1.3 can be decrypted',
   'cipher-unsupported': 'its cipher suite is not supported',
   'plain-text-client': 'the client uses plain text, but the listener uses TLS',
-  'not-answered': 'the server did not respond with TLS: the listener may use plain text',
+  'not-answered': 'the server did not respond with TLS: it may use plain text, or be a proxy without a route',
   'handshake-failed': 'it ended before anything was sent',
   damaged: 'its records do not fit the secret in the key log',
   'not-kafka': 'it was decrypted, and is not Kafka',

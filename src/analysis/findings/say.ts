@@ -25,8 +25,11 @@ export const quoted = (text: string) => typed('text', text);
 export const endpoint = (address: string) => typed('endpoint', address, address);
 /** `10.0.0.3:9092`; `b2.example.com at 10.0.0.3:9092` where the address has several TLS server names. */
 export function server({ address, name, isShared }: Server): Message {
-  return isShared && name !== null ? message`${typed('host', name, safeName(name))} at ${endpoint(address)}` : endpoint(address);
+  return isShared && name !== null ? message`${serverName(name)} at ${endpoint(address)}` : endpoint(address);
 }
+
+/** The name in a TLS ClientHello. */
+export const serverName = (name: string) => typed('host', name, safeName(name));
 
 /** Quotes a name, unless it has only characters that can't make it look like part of our sentence. */
 function safeName(name: string): string {

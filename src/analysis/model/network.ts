@@ -72,6 +72,8 @@ export interface ConnectionUse {
 export class Network extends Store {
   readonly resolution = new Resolution();
   readonly byStream = this.map<number, ConnectionUse>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS, ({ client }) => textLength(client.id));
+  /** Streams whose ClientHello has no server name. */
+  readonly withoutServerName = this.map<number, true>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
   /** Streams with a TLS alert that could be read. */
   readonly alerted = this.map<number, true>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
   /** Streams on which a proxy forwards the requests of another stream. */

@@ -41,6 +41,11 @@ export class ServerDirectory extends Store {
     return first && this.#withoutName(first);
   }
 
+  /** The server name in a connection's own ClientHello; null if none is known. */
+  nameOf(stream: number): string | null {
+    return this.#byStream.get(stream)?.name ?? null;
+  }
+
   all(): Iterable<Server> {
     return this.#servers.values();
   }

@@ -21,7 +21,8 @@ export const pathUses: Handler = {
       use.path.addSlowProduce(connectionState.requestInfo(clients, call, first), millis);
   },
 
-  tls({ stream, alert }, { network }) {
+  tls({ stream, alert, lacksServerName }, { network }) {
     if (alert !== null) network.alerted.set(stream, true);
+    if (lacksServerName) network.withoutServerName.set(stream, true);
   },
 };

@@ -32,7 +32,7 @@ export interface ConnectionFacts {
   readonly ended: PacketPosition | null;
   /** The connection ended with an RST. A socket also sends one when it is closed with unread data (RFC 2525, section 2.17). */
   readonly isReset: boolean;
-  /** If the connection's last data segments are as small as a TLS alert: the side that sent the first of them. */
+  /** If the connection's last data segments are as small as a TLS alert: the side that sent the first, before its peer closed. */
   readonly firstToAlert: Side | null;
   /**
    * Bytes of the connection's gaps that the network dropped, as opposed to the capture: the receiver lacked them too, or never acknowledged

@@ -64,6 +64,8 @@ export interface TlsFacts {
   readonly first: PacketPosition;
   /** From the wire: escape it before printing. */
   readonly serverName: string | null;
+  /** The ClientHello was read, and has no server name. `serverName` is also null if the capture lacks the ClientHello. */
+  readonly lacksServerName?: boolean;
   /** `TLSv1.3`; null if unknown. */
   readonly version: string | null;
   /** `TLS_AES_256_GCM_SHA384` */

@@ -496,6 +496,7 @@ export class TlsStream implements StreamSink {
       ...this.identity,
       first: this.#first ?? this.#sides[0].skippedAt,
       serverName: client?.serverName ?? null,
+      ...(client?.serverName === null && { lacksServerName: true }),
       version: version === null ? null : (versionNames.get(version) ?? `0x${version.toString(16)}`),
       cipher: server === null ? (suite?.name ?? null) : cipherSuiteName(server.suite),
       certificate: this.#certificate,

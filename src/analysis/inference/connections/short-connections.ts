@@ -6,6 +6,7 @@ import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Connection, carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { lacksOneDirection } from '../coverage.ts';
+import { lacksUsualServerName } from './server-names.ts';
 
 /** Fewer connections may have ended in the same way by coincidence. */
 const MIN_REPEATS = 3;
@@ -114,9 +115,10 @@ function isRejected({ first, ended, outcome }: Connection, older: Connection): b
 }
 
 /** Whether the client gave the server no reason to close. */
-function beginsValidly(model: Model, { clientFirstBytes, clientBytes, server }: Connection, older: Connection): boolean {
+function beginsValidly(model: Model, connection: Connection, older: Connection): boolean {
+  const { clientFirstBytes, clientBytes, server } = connection;
   if (clientBytes === 0) return true;
-  if (!speaksPlaintextKafka(model, server)) return isTls(clientFirstBytes);
+  if (!speaksPlaintextKafka(model, server)) return isTls(clientFirstBytes) && !lacksUsualServerName(model, connection);
   // A broker before Kafka 0.10 closes the connection when it receives ApiVersions.
   const acceptsApiVersions = older.attempts === 0 || model.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
   return acceptsApiVersions && uint16(clientFirstBytes, 0) === 0 && uint16(clientFirstBytes, 4) === API_VERSIONS;

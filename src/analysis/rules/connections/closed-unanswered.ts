@@ -3,11 +3,12 @@ import { type Message, message } from '../../../contract/message.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
-import { connectionOf } from '../../entities/connections.ts';
+import type { Server } from '../../../request/server.ts';
+import { connectionOf, isProxyHeader, peerHost, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { usesTls } from '../../inference/connections/unanswered-hellos.ts';
-import type { Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { type Closing, closedFor } from './shared/closings.ts';
 
 /** More than a default batch (`batch.size`). */
@@ -46,13 +47,21 @@ export const closedUnanswered: Rule = {
       probableCause: message`the request of ${sizeOf(group)} is too large for the broker (socket.request.max.bytes)`,
       showValuesOf,
     }));
-    const silent = closedFor(model, 'not-kafka', ([{ request }]) => ({
-      occasion: message`without sending any data`,
-      cause: [message`the capture has no Kafka response from that address`],
-      probableCause: usesTls(model, request.server)
+    const silent = closedFor(model, 'not-kafka', (group) => {
+      const { server } = group[0].request;
+      const probableCause = usesTls(model, server)
         ? message`the listener requires TLS, which other connections to it use`
-        : request.server.port === ZOOKEEPER_PORT && message`the server is ZooKeeper, which uses this port by default`,
-    }));
+        : server.port === ZOOKEEPER_PORT && message`the server is ZooKeeper, which uses this port by default`;
+      const mayRequireTls = !probableCause && group.every(({ afterMillis }) => afterMillis < PROMPT_MILLIS) && isUnknown(model, server);
+      return {
+        occasion: message`without sending any data`,
+        cause: [
+          message`the capture has no Kafka response from that address`,
+          mayRequireTls && message`the client sent plaintext: the listener may require TLS, or be a proxy that cannot reach a broker`,
+        ],
+        probableCause,
+      };
+    });
     // If the server is a proxy, the finding about its own connections to a broker explains these.
     for (const finding of silent) yield { ...finding, subjects: finding.about.servers ?? [] };
     yield* closedFor(model, 'idle', (group) => {
@@ -75,6 +84,18 @@ export const closedUnanswered: Rule = {
     yield* closedFor(model, 'unknown', (group) => ({ occasion: message`without a response`, ...commonTrait(model, group) }));
   },
 };
+
+const sendingServers = memoized(
+  (model) => new Set(tcpConnections(model).flatMap(({ serverBytes, server }) => (serverBytes > 0 ? server : []))),
+);
+const rejectedProxyHosts = memoized(
+  (model) => new Set(tcpConnections(model).flatMap((each) => (serverClosedAfter(isProxyHeader, each) ? peerHost(each) : []))),
+);
+
+/** Whether nothing shows what a server is: it never sent data, and is not a proxy whose PROXY header a broker rejects. */
+function isUnknown(model: Model, server: Server): boolean {
+  return !sendingServers(model).has(server) && !rejectedProxyHosts(model).has(server.host);
+}
 
 function sizeOf(group: readonly Closing[]): Message {
   return say.atLeast(

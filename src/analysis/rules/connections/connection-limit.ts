@@ -4,6 +4,7 @@ import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { shortConnections } from '../../inference/connections/short-connections.ts';
 import { perServer } from './shared/per-server.ts';
+import { serverNameSentence } from './shared/server-names.ts';
 
 export const connectionLimit: Rule = {
   code: 'connection-limit',
@@ -18,11 +19,12 @@ export const connectionLimit: Rule = {
     action: "The broker's log names the limit. Before you raise it, look for a client that leaks connections.",
   },
   find: (model) =>
-    perServer(model, shortConnections(model, 'rejected').flat(), ({ server, briefServer, clients, briefHosts }, { length }) => ({
-      title: message`${briefServer} immediately closed ${say.pluralize(length, 'new connection')} from ${briefHosts}`,
+    perServer(model, shortConnections(model, 'rejected').flat(), ({ server, briefServer, clients, briefHosts }, group) => ({
+      title: message`${briefServer} immediately closed ${say.pluralize(group.length, 'new connection')} from ${briefHosts}`,
       text: [
-        message`${server} closed ${say.pluralize(length, 'new connection')} from ${clients} without sending any data`,
+        message`${server} closed ${say.pluralize(group.length, 'new connection')} from ${clients} without sending any data`,
         message`it kept older connections from the same address open`,
+        serverNameSentence(model, group),
       ],
       probableCause: message`that address reached a connection limit (max.connections.per.ip)`,
       showValuesOf: decidingConfigs.connectionLimit,

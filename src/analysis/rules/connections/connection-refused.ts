@@ -1,4 +1,4 @@
-import type { NonEmpty } from '../../../base/collections.ts';
+import { groupBy, type NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../contract/message.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
@@ -12,10 +12,12 @@ import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { isrExits } from '../../inference/brokers/isr.ts';
 import { isDuring, type Outage, outageAt, outageConnections } from '../../inference/brokers/outages.ts';
+import { lacksUsualServerName } from '../../inference/connections/server-names.ts';
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { type ConnectionWords, perServer } from './shared/per-server.ts';
+import { serverNameSentence } from './shared/server-names.ts';
 
 export const connectionRefused: Rule = {
   code: 'connection-refused',
@@ -26,15 +28,17 @@ export const connectionRefused: Rule = {
       'The broker is down, or is still starting.',
       'Nothing listens on that port, because the address in bootstrap.servers or advertised.listeners is wrong.',
       'A firewall or a connection limit rejects the connections.',
+      'A proxy that routes by the TLS server name (SNI) has no route for the name, or the client sent none.',
     ],
     routineWhen: 'The broker was starting, and other brokers served the clients meanwhile.',
     action: 'Check that the broker is running. Then check its listeners and advertised.listeners, and any proxy in front of it.',
   },
   causedBy: ['broker-stopped', 'advertised-unreachable'],
-  find: (model) => [
-    ...perServer(model, refusedConnections(model), (words, group) => describeRefused(model, words, group)),
-    ...perServer(model, unansweredHellos(model).atTlsListeners, (words, group) => describeClosed(model, words, group)),
-  ],
+  *find(model) {
+    yield* perServer(model, refusedConnections(model), (words, group) => describeRefused(model, words, group));
+    for (const [isUnnamed, closed] of groupBy(unansweredHellos(model).atTlsListeners, (each) => lacksUsualServerName(model, each)))
+      yield* perServer(model, closed, (words, group) => (isUnnamed ? describeUnnamed : describeClosed)(model, words, group));
+  },
 };
 
 const hasServerData = ({ serverBytes }: Connection) => serverBytes > 0;
@@ -130,6 +134,7 @@ function describeClosed(model: Model, words: ConnectionWords, group: NonEmpty<Co
     title: message`${words.briefServer} closed ${say.pluralize(group.length, 'new connection')} before the TLS handshake`,
     text: [
       message`${words.server} closed ${words.connections} from ${words.clients} without replying to the ClientHello`,
+      serverNameSentence(model, group),
       message`other connections to that address did use TLS`,
       outage && message`the broker was down at the time`,
       isServedLater && message`later connections succeeded`,
@@ -137,5 +142,20 @@ function describeClosed(model: Model, words: ConnectionWords, group: NonEmpty<Co
     ],
     ...(isHarmless && { harm: null }),
     ...(outage && { explainedBy: [outage] }),
+  };
+}
+
+/** Describes connections that were closed after a ClientHello without a server name, at an address that accepts those with one. */
+function describeUnnamed(model: Model, words: ConnectionWords, group: NonEmpty<Connection>): OwnFields {
+  return {
+    title: message`${words.briefServer} closed ${words.connections} whose ClientHello had no server name`,
+    text: [
+      message`${words.server} closed ${words.connections} from ${words.clients} without replying to the ClientHello`,
+      serverNameSentence(model, group),
+      message`every ClientHello that this address accepted had one`,
+    ],
+    probableCause: message`the server is a proxy that routes by server name`,
+    action: 'Give the client a host name instead of an IP address in bootstrap.servers, and check that its TLS library sends SNI.',
+    variant: 'no-server-name',
   };
 }

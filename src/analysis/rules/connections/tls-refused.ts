@@ -1,5 +1,13 @@
 import { literal, message } from '../../../contract/message.ts';
-import { carriesKafka, hasForeignPort, isTls, resolved, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
+import {
+  type Connection,
+  carriesKafka,
+  hasForeignPort,
+  isTls,
+  resolved,
+  serverClosedAfter,
+  tcpConnections,
+} from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { atServers } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -7,6 +15,7 @@ import { unexplainedTls } from '../../inference/connections/short-connections.ts
 import type { Model } from '../../model/model.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
+import { serverNameSentence } from './shared/server-names.ts';
 
 export const tlsRefused: Rule = {
   code: 'tls-refused',
@@ -24,6 +33,11 @@ export const tlsRefused: Rule = {
   find: (model) => [...readableAlerts(model), ...encryptedAlerts(model)],
 };
 
+/** A proxy that routes by server name may answer a ClientHello without one with a certificate of its own. */
+function mayGetDefaultCertificate({ network }: Model, { stream, server }: Pick<Connection, 'stream' | 'server'>): boolean {
+  return network.withoutServerName.has(stream) && (server.isShared || server.name !== null);
+}
+
 function* readableAlerts(model: Model): Generator<Finding> {
   // A client also sends an alert when a server closes the connection at its ClientHello.
   const closing = new Set(tcpConnections(model).flatMap((each) => (serverClosedAfter(isTls, each) ? each.server : [])));
@@ -39,6 +53,7 @@ function* readableAlerts(model: Model): Generator<Finding> {
       text: [
         message`TLS failed on ${connections} from ${clients} to ${say.listener(model, server)}`,
         message`the ${alert.from} ${literal(alert.words)} (alert ${literal(alert.name)})`,
+        (version === null || mayGetDefaultCertificate(model, { stream, server })) && serverNameSentence(model, [{ stream }]),
         // The model doesn't record which other hosts failed, so no host can be presented as a working peer.
         ...(hasOtherHosts ? [] : comparedConnections(model, [{ host, server, stream, first, last }])),
       ],
@@ -60,6 +75,7 @@ function encryptedAlerts(model: Model): Finding[] {
       text: [
         message`TLS failed on ${connections} from ${clients} to ${server}`,
         message`the client ended each handshake with an encrypted message that has the size of an alert`,
+        group.some((each) => mayGetDefaultCertificate(model, each)) && serverNameSentence(model, group),
         ...comparedConnections(model, group),
       ],
       probableCause: message`the client rejected the server's certificate`,

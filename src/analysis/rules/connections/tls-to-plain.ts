@@ -3,6 +3,7 @@ import { speaksPlaintextKafka } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
 import { perServer } from './shared/per-server.ts';
+import { serverNameSentence } from './shared/server-names.ts';
 
 export const tlsToPlain: Rule = {
   code: 'tls-to-plain',
@@ -11,21 +12,24 @@ export const tlsToPlain: Rule = {
     what: 'A client began a TLS handshake, and the server closed the connection without a reply.',
     causes: [
       'The listener has no TLS. The broker reads the ClientHello as a request of 369 MB, and logs an InvalidReceiveException.',
-      'A proxy has no backend for the server name.',
+      'A proxy has no backend for the server name (SNI), or the client sent none.',
     ],
     routineWhen: 'The client is a port scanner.',
-    action: "Use the TLS listener's port, or correct the client's security.protocol.",
+    action: "Use the TLS listener's port, or correct the client's security.protocol. Behind a proxy, check the server name.",
   },
   find: (model) =>
     perServer(model, unansweredHellos(model).others, ({ server, briefServer, clients, connections }, group) => {
       const isPlaintext = speaksPlaintextKafka(model, group[0].server);
+      const isUnnamed = group.every(({ stream }) => model.network.withoutServerName.has(stream));
+      const proxy = isUnnamed ? message`a proxy that needs a server name` : message`a proxy without a route to the broker`;
       return {
         title: message`${briefServer} closed ${connections} on receiving a TLS ClientHello`,
         text: [
           message`${clients} began a TLS handshake with ${server}, which closed ${connections} without a reply`,
+          serverNameSentence(model, group),
           isPlaintext && message`other clients use that listener in plaintext, so it has no TLS`,
         ],
-        probableCause: !isPlaintext && message`the listener has no TLS`,
+        probableCause: !isPlaintext && message`the listener has no TLS, or is ${proxy}`,
         harm: { kind: 'failed', count: group.length },
       };
     }),

@@ -197,8 +197,10 @@ export class TcpAnalysis implements StallSink {
     }
     if (bytes <= 0) return;
     this.#add(sent, side, bytes, packet);
+    const sender = side === CLIENT ? 'client' : 'server';
+    // A proxy may send its last data, its alert and its FIN in one segment. An alert that answers a FIN is therefore never the first.
     if (bytes > MAX_ALERT_BYTES) this.#firstToAlert = null;
-    else this.#firstToAlert ??= side === CLIENT ? 'client' : 'server';
+    else if ((this.#endedBy() ?? sender) === sender) this.#firstToAlert ??= sender;
     if (side === SERVER) {
       const stall = this.serverWait.responded(this.path.listener, packet, tap.now);
       if (stall !== null && this.#endedBy() === null) this.stalled(stall, 'client', null);
