@@ -2,6 +2,7 @@ import test from 'ava';
 import { summary } from '../../../src/index.ts';
 import { bigEndian, concat, ethernet, ipv4, pcapFile, udp } from '../../helpers/packets.ts';
 import { fc } from '../../helpers/seeded.ts';
+import { connectionFrom, ordersMetadata } from '../cluster-lab.ts';
 import { captureOf, metadata, type ScriptedExchange } from '../lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { fetch } from '../traffic-lab.ts';
@@ -15,9 +16,9 @@ function response(name: string, rcode: number, type = A): Uint8Array {
   return concat([0, 1, 0x81, 0x80 + rcode, 0, 1, 0, Number(rcode === NOERROR), 0, 0, 0, 0], labels, [0, ...bigEndian(type, 2), 0, 1]);
 }
 
-function packet(message: Uint8Array, second: number) {
+function packet(message: Uint8Array, second: number, destination = '10.0.0.9') {
   return {
-    bytes: ethernet(ipv4(udp(message, 53, 50_000), { protocol: 17, source: '10.0.0.53', destination: '10.0.0.9' })),
+    bytes: ethernet(ipv4(udp(message, 53, 50_000), { protocol: 17, source: '10.0.0.53', destination })),
     seconds: 1_700_000_000 + second,
   };
 }
@@ -77,5 +78,24 @@ for (const [title, resolvedAt, failedAt, expected] of [
       findings.map(({ code }) => code),
       [...expected],
     );
+  });
+}
+
+const retrying = [1, 2, 3, 4, 5, 6].map((at) => ordersMetadata(at, { host: 'kafka-N.example' }));
+const onLoopback = connectionFrom('app', retrying, { client: '[::1]:40000', server: '[::1]:9092' });
+const remote = connectionFrom('app', retrying);
+const neighbour = connectionFrom('other', [metadata(1, [[1, NAME, 9092]])], { client: '10.0.0.8:40000' });
+
+for (const [title, connections, askers, expected] of [
+  ['a client on loopback', [onLoopback], ['192.168.1.23'], [/^Host 192.168.1.23 cannot resolve .*NXDOMAIN once.*"app"/]],
+  ['a client whose host has a second address', [remote], ['192.168.1.23'], [/^Host 192.168.1.23 cannot resolve .*"app"/]],
+  ['a caching resolver that asks its own server', [onLoopback], ['192.168.1.23', '127.0.0.1'], [/^Host 127.0.0.1 cannot .* once.*"app"/]],
+  ["another client's host", [remote, neighbour], ['10.0.0.8'], [/^Client "app" reached/, /^Host 10.0.0.8 cannot resolve (?!.*"app")/]],
+] as const) {
+  test(`a DNS error is assigned to the right client: ${title}`, async (t) => {
+    const errors = pcapFile(askers.map((host) => packet(failure, 10, host))).subarray(FILE_HEADER_BYTES);
+    const findings = await findingsIn(concat(captureOf(...connections), errors));
+    t.is(findings.length, expected.length);
+    for (const [index, pattern] of expected.entries()) t.regex(`${findings[index]?.title} | ${findings[index]?.text}`, pattern);
   });
 }

@@ -12,8 +12,9 @@ import { flowsOf } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { isNotAccepted } from '../../inference/brokers/stops.ts';
+import { failedLookups, lookupOf } from '../../inference/connections/failed-lookups.ts';
 import type { Bootstrap } from '../../model/bootstraps.ts';
-import { dnsName, type FailedLookup } from '../../model/lookups.ts';
+import type { FailedLookup } from '../../model/lookups.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
@@ -39,12 +40,8 @@ export const advertisedUnreachable: Rule = {
       'advertised.listeners to an address that they can resolve and reach.',
   },
   *find(model) {
-    const { unfinished, lookups } = model.bootstraps;
-    // A local caching resolver responds to a loopback address.
-    const lookupOf = ({ request, advertised: [first] }: Bootstrap) =>
-      [request.client.host, '127.0.0.1'].map((host) => lookups.failures.get(`${host} ${dnsName(first?.host ?? '')}`)).find(Boolean);
-    const byLookup = groupBy(unfinished.values(), lookupOf);
-    for (const group of groupByFields(lookups.failures.values(), ({ request }) => request.server)) {
+    const byLookup = groupBy(model.bootstraps.unfinished.values(), (each) => lookupOf(model, each, neverLeftBootstrap(model, each)));
+    for (const group of groupByFields(failedLookups(model), ({ request }) => request.server)) {
       const waiting = group.flatMap((lookup) => byLookup.get(lookup) ?? []);
       yield unresolved(model, group, waiting);
     }
@@ -148,7 +145,7 @@ function unresolved(model: Model, group: NonEmpty<FailedLookup>, waiting: readon
   const [names, hosts] = [unique(group, ({ name }) => name), unique(group, ({ host }) => host)];
   const errors = say.list(group.map(({ error }) => literal(error)));
   // A consumer may reach its coordinator, so its bootstrap counts as finished even if it is stuck.
-  const idle = hosts
+  const idle = [...hosts, ...(request.server.isLoopback ? [request.client.host] : [])]
     .filter((host) => serversUsedBy(model, host, request.server).length === 0)
     .flatMap((host) => model.network.useOf(host, request.server)?.clients ?? []);
   const stuck = [...new Set([...waiting.map((each) => each.request.client), ...idle])];
