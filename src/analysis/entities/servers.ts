@@ -9,3 +9,8 @@ const otherServers = memoized(() => new Map<string, Server>());
 export function serverAt(model: Model, address: string, stream?: number): Server {
   return model.directory.find(address, stream) ?? interned(otherServers(model), address, () => new Server(address));
 }
+
+/** The server name in a connection's own ClientHello; null if none is known. */
+export function serverNameOf({ directory }: Model, stream: number): string | null {
+  return directory.nameOf(stream);
+}

@@ -3,6 +3,12 @@ import { oneEachSecond } from './connection-lab.ts';
 import { tlsTalk } from './tls-lab.ts';
 
 const login = [200, 200, 58, 90, 70, 90, 70, 90];
+/** The client's alert follows the last response after 10 ms, and the server's FIN after `finSeconds`. */
+const withAlert = (finSeconds: number) => (at: number) => ({
+  ...tlsTalk('server', [...login, 24])(at),
+  closedAt: at + (login.length - 1) / 100 + finSeconds,
+  isHalfClosed: true,
+});
 
 export const scenes: readonly Scene[] = [
   {
@@ -28,5 +34,13 @@ export const scenes: readonly Scene[] = [
     script: /^problem: Host 10.0.0.9 lost 15 connections/,
     also: ['capture-incomplete'],
     nearMiss: oneEachSecond(16, (at) => tlsTalk(at <= 3 ? 'server' : 'client', login)(at)),
+  },
+  {
+    code: 'closed-after-handshake',
+    about: "where the client's alert follows the server's FIN, not where it precedes it",
+    trigger: oneEachSecond(3, withAlert(0.005)),
+    script: /Probably the SASL login failed/,
+    also: ['capture-incomplete'],
+    nearMiss: oneEachSecond(3, withAlert(0.015)),
   },
 ];

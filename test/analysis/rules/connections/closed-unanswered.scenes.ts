@@ -58,8 +58,15 @@ export const scenes: readonly Scene[] = [
     code: 'closed-unanswered',
     about: 'at the first request',
     trigger: [closedAfter(unanswered(hello))],
-    script: /The capture has no Kafka response from that address\.$/,
+    script: /no Kafka response from that address\. The client sent plaintext: the listener may require TLS, or be a proxy [^.]*\.$/,
     nearMiss: [closedAfter(hello)],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'long after the first request, which a TLS listener would refuse at once',
+    trigger: [{ ...closedAfter(unanswered(hello)), closedAt: 4 }],
+    script: /The capture has no Kafka response from that address\.$/,
+    nearMiss: [{ ...closedAfter(hello), closedAt: 4 }],
   },
   {
     code: 'closed-unanswered',

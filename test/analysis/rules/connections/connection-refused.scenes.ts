@@ -33,7 +33,8 @@ export const scenes: readonly Scene[] = [
     code: 'connection-refused',
     about: 'by a proxy that closes the connections for one server name',
     trigger: [tlsTo('b1.example', 1, true), ...closedHellos('b2.example')],
-    script: /^problem: Server b2.example at 10.0.0.1:9092 closed 3 new connections before the TLS handshake .* did use TLS\.$/,
+    script:
+      /^problem: Server b2.example at 10.0.0.1:9092 closed 3 new connections before the TLS handshake .* \(SNI\) b2.example\. .* did use TLS\.$/,
     also: ['capture-incomplete'],
     nearMiss: closedHellos('b2.example'),
   },
@@ -44,5 +45,21 @@ export const scenes: readonly Scene[] = [
     script: /^notice: .* Later connections succeeded/,
     also: ['capture-incomplete'],
     nearMiss: [tlsTo('b2.example', 1, true), tlsTo('b2.example', 3, true)],
+  },
+  {
+    code: 'connection-refused',
+    about: 'ClientHellos without a server name, although others succeed before and after',
+    trigger: [tlsTo('b1.example', 1, true), ...[2, 3, 4].map((at) => tlsTo(null, at, false)), tlsTo('b1.example', 5, true)],
+    script: /^problem: .* closed 3 connections whose ClientHello had no server name \| .* Probably .* routes by server name\.$/,
+    also: ['capture-incomplete'],
+    nearMiss: [tlsTo('b1.example', 1, true), tlsTo(null, 2, true)],
+  },
+  {
+    code: 'connection-refused',
+    about: 'a missing server name is not suspected where the address accepts that',
+    trigger: [tlsTo(null, 1, true), tlsTo(null, 10, false)],
+    script: /had no server name \(SNI\)\. Other connections to that address did use TLS\.$/,
+    also: ['capture-incomplete'],
+    nearMiss: [tlsTo(null, 1, true)],
   },
 ];

@@ -1,6 +1,6 @@
 import type { Scene } from '../scene.ts';
 import { alert, clientHello, closedAfter, oneEachSecond } from './connection-lab.ts';
-import { tlsTalk } from './tls-lab.ts';
+import { tlsTalk, tlsTo } from './tls-lab.ts';
 
 export const scenes: readonly Scene[] = [
   {
@@ -19,5 +19,13 @@ export const scenes: readonly Scene[] = [
     script: /^problem: Host 10.0.0.9 aborted 3 TLS handshakes with server 10.0.0.1:9092 .* size of an alert\. Probably .* certificate\.$/,
     also: ['capture-incomplete'],
     nearMiss: oneEachSecond(3, tlsTalk('client', [200, 200, 58])),
+  },
+  {
+    code: 'tls-refused',
+    about: 'an alert in reply to the ClientHello gives its server name',
+    trigger: [closedAfter(...tlsTo('b2.example', 1, false).script, alert('server'))],
+    script: /\(alert handshake_failure\)\. The ClientHello had the server name \(SNI\) b2.example\.$/,
+    also: ['capture-incomplete'],
+    nearMiss: [tlsTo('b2.example', 1, true)],
   },
 ];

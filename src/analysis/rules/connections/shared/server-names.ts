@@ -1,12 +1,13 @@
 import { type Message, message } from '../../../../contract/message.ts';
 import type { Connection } from '../../../entities/connections.ts';
+import { serverNameOf } from '../../../entities/servers.ts';
 import * as say from '../../../findings/say.ts';
 import type { Model } from '../../../model/model.ts';
 
 /** Says which server names the ClientHellos of these connections had. False if the capture has none of them in full. */
-export function serverNameSentence({ directory, network }: Model, group: readonly Pick<Connection, 'stream'>[]): Message | false {
-  const names = group.flatMap(({ stream }) => directory.nameOf(stream) ?? []);
-  const hasUnnamed = group.some(({ stream }) => network.withoutServerName.has(stream));
+export function serverNameSentence(model: Model, group: readonly Pick<Connection, 'stream'>[]): Message | false {
+  const names = group.flatMap(({ stream }) => serverNameOf(model, stream) ?? []);
+  const hasUnnamed = group.some(({ stream }) => model.network.withoutServerName.has(stream));
   if (names.length === 0) return hasUnnamed && message`the ClientHello had no server name (SNI)`;
   const distinct = [...new Set(names)];
   const named = message`the ${say.plural(distinct.length, 'server name')} (SNI) ${say.list(distinct.map(say.serverName))}`;
