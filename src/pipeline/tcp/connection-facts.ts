@@ -32,6 +32,8 @@ export interface ConnectionFacts {
   readonly ended: PacketPosition | null;
   /** The connection ended with an RST. A socket also sends one when it is closed with unread data (RFC 2525, section 2.17). */
   readonly isReset: boolean;
+  /** The captured host redirects the connection, so another process than `server` may have accepted it: see `redirects.ts`. */
+  readonly isRedirected: boolean;
   /** If the connection's last data segments are as small as a TLS alert: the side that sent the first, before its peer closed. */
   readonly firstToAlert: Side | null;
   /**

@@ -2,6 +2,7 @@ import { type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { hasKafkaPort } from '../../../contract/address.ts';
 import { literal, type Message, message } from '../../../contract/message.ts';
 import { brokersOnHost, type Connection, isProxyHeader, isTls } from '../../entities/connections.ts';
+import { proxyFailures } from '../../inference/connections/proxy-failures.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../say.ts';
 
@@ -9,7 +10,7 @@ import * as say from '../say.ts';
 export function attemptsSentence(model: Model, alike: NonEmpty<Connection>): Message {
   const hosts = unique(alike, ({ host }) => host).map(say.host);
   const connections = say.pluralize(alike.length, wasIdle(alike[0]) && alike[0].outcome !== 'refused' ? 'idle connection' : 'connection');
-  return message`${connections} from ${say.list(hosts, undefined, 'more hosts')} to ${say.listener(model, alike[0].server)}: ${outcomeText(alike)}`;
+  return message`${connections} from ${say.list(hosts, undefined, 'more hosts')} to ${say.listener(model, alike[0].server)}: ${outcomeText(model, alike)}`;
 }
 
 /** Metadata doesn't list controllers, so only the source of the connections suggests that an unknown server is one. */
@@ -35,7 +36,7 @@ export function beginningOf(connection: Connection): string {
       : 'without a readable Kafka request';
 }
 
-function outcomeText(alike: NonEmpty<Connection>): Message {
+function outcomeText(model: Model, alike: NonEmpty<Connection>): Message {
   const [{ outcome }] = alike;
   if (outcome === 'refused') return literal('refused by the destination');
   if (outcome === 'unanswered')
@@ -43,6 +44,7 @@ function outcomeText(alike: NonEmpty<Connection>): Message {
       sumOf(alike, ({ attempts }) => attempts),
       'SYN',
     )}`;
+  if (alike.every((each) => proxyFailures(model).has(each))) return literal('closed by a local proxy that could not reach the broker');
   const [verb, , closer] = outcome.split('-');
   return literal(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`.trimEnd());
 }

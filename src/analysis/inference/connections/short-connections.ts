@@ -6,6 +6,7 @@ import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Connection, carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { lacksOneDirection } from '../coverage.ts';
+import { proxyFailures } from './proxy-failures.ts';
 import { lacksUsualServerName } from './server-names.ts';
 
 /** Fewer connections may have ended in the same way by coincidence. */
@@ -82,7 +83,7 @@ function endingOf(model: Model, connection: Connection, older: Connection | null
   const { attempts, answer, first, ended, outcome, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
   const millis = elapsed(first, ended);
   const isShort = attempts > 0 && answer === 'accepted' && millis < TIMEOUT_MILLIS;
-  if (!isShort || lacksOneDirection(model, connection)) return null;
+  if (!isShort || proxyFailures(model).has(connection) || lacksOneDirection(model, connection)) return null;
   if (serverBytes === 0)
     return older !== null && isRejected(connection, older) && beginsValidly(model, connection, older) ? 'rejected' : null;
   if (model.network.byStream.has(connection.stream)) return outcome === 'closed-by-client' ? 'done' : null;

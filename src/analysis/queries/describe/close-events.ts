@@ -6,6 +6,7 @@ import { brokerAt } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { proxyFailures } from '../../inference/connections/proxy-failures.ts';
 import type { Close } from '../../model/details/request-log.ts';
 import type { Model } from '../../model/model.ts';
 import type { Event } from './events.ts';
@@ -40,11 +41,13 @@ const STAGES: Readonly<Record<ResponseState, ClosedConnection['stage']>> = {
 
 /** A client's orderly closes are left out. The closes by a server also have the client itself as a key. */
 const closesAbout = lookup(
-  ({ connections, details }) => {
-    const resetByNetwork = new Set(connections.filter(({ outcome }) => outcome === 'reset-by-network').map(({ stream }) => stream));
+  ({ model, connections, details }) => {
+    const endedOnPath = new Set(
+      connections.filter((each) => each.outcome === 'reset-by-network' || proxyFailures(model).has(each)).map(({ stream }) => stream),
+    );
     return details.requests.closes
       .all()
-      .map((close) => closedConnection(close, resetByNetwork))
+      .map((close) => closedConnection(close, endedOnPath))
       .filter((close) => !isOrderly(close));
   },
   ({ by, request: { client, server }, sentRequest }, { model }) => [
@@ -77,13 +80,13 @@ export function closeEvents(facts: PageFacts, subjects: Subjects): Event[] {
   }));
 }
 
-function closedConnection(close: Close, resetByNetwork: ReadonlySet<number>): ClosedConnection {
+function closedConnection(close: Close, endedOnPath: ReadonlySet<number>): ClosedConnection {
   const { call } = close.sentRequest;
   const response = call.response && !isAfter(call.response.first, close.at) ? call.response : null;
   const stage = STAGES[call.responseState];
   return {
     ...close,
-    closer: resetByNetwork.has(call.connection.stream) ? 'network' : close.by,
+    closer: endedOnPath.has(call.connection.stream) ? 'network' : close.by,
     // A broker may still respond after the client's FIN.
     stage: call.response !== null && response === null ? 'waiting' : stage,
     delayMillis: Math.max(0, elapsed(response?.last ?? response?.first ?? call.last ?? call.first, close.at)),

@@ -10,6 +10,7 @@ import * as say from '../../findings/say.ts';
 import { usesTls } from '../../inference/connections/unanswered-hellos.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { type Closing, closedFor } from './shared/closings.ts';
+import { closedByProxies } from './shared/proxy-closings.ts';
 
 /** More than a default batch (`batch.size`). */
 const NOTABLE_BYTES = 32 << 10;
@@ -33,14 +34,15 @@ export const closedUnanswered: Rule = {
       'The request was larger than socket.request.max.bytes, or malformed.',
       "The connection's SASL session had expired (connections.max.reauth.ms), and the client is too old to be told its lifetime.",
       'The client does not negotiate versions, and the broker does not know the version of the request.',
-      'The server is a proxy that lost its connection to the broker.',
+      'The server is a proxy that cannot reach the broker, or lost its connection to it.',
       'The listener requires TLS, or belongs to another service, such as ZooKeeper.',
     ],
     routineWhen: 'The connection had been idle or the broker was shutting down, and the client retried.',
     action: "Read the server's log at that time. Only the log gives the reason for certain.",
   },
-  causedBy: ['proxy-header'],
+  causedBy: ['proxy-header', 'connection-refused', 'server-silent', 'broker-stopped'],
   *find(model) {
+    yield* closedByProxies(model);
     yield* closedFor(model, 'too-large', (group) => ({
       occasion: message`on receiving a request of ${sizeOf(group)}`,
       cause: [],

@@ -12,6 +12,7 @@ import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { isrExits } from '../../inference/brokers/isr.ts';
 import { isDuring, type Outage, outageAt, outageConnections } from '../../inference/brokers/outages.ts';
+import { proxyFailures } from '../../inference/connections/proxy-failures.ts';
 import { lacksUsualServerName } from '../../inference/connections/server-names.ts';
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -35,7 +36,11 @@ export const connectionRefused: Rule = {
   },
   causedBy: ['broker-stopped', 'advertised-unreachable'],
   *find(model) {
-    yield* perServer(model, refusedConnections(model), (words, group) => describeRefused(model, words, group));
+    const ofProxies = new Set(proxyFailures(model).values());
+    yield* perServer(model, refusedConnections(model), (words, group) => {
+      const { subjects = [], ...fields } = describeRefused(model, words, group);
+      return { ...fields, subjects: [...subjects, ...group.filter((each) => ofProxies.has(each))] };
+    });
     for (const [isUnnamed, closed] of groupBy(unansweredHellos(model).atTlsListeners, (each) => lacksUsualServerName(model, each)))
       yield* perServer(model, closed, (words, group) => (isUnnamed ? describeUnnamed : describeClosed)(model, words, group));
   },

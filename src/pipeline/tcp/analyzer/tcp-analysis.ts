@@ -62,6 +62,7 @@ export class TcpAnalysis implements StallSink {
   path: Path;
   /** False once the analyzer has dropped this analysis at its limit. It still adds to the statistics of its path. */
   isKept = true;
+  isRedirected = false;
   readonly serverWait = new ServerWait();
   readonly #analyzer: AnalysisOwner;
   readonly #first: PacketPosition;
@@ -363,6 +364,7 @@ export class TcpAnalysis implements StallSink {
       endedBy: this.#endedBy(),
       ended: this.#end()?.at ?? null,
       isReset: this.#end()?.isReset ?? false,
+      isRedirected: this.isRedirected,
       firstToAlert: this.#firstToAlert,
       hasBareSegment: this.#hasBareSegment,
       droppedBytes: this.#droppedBytes + (wasCut ? this.#doubtfulBytes : 0),

@@ -159,6 +159,7 @@ export class TcpAnalyzer implements WatchedConnections, AnalysisOwner, IcmpSink 
     if (analysis === null) return;
     const { path, clientDirection } = analysis;
     path.connections--;
+    analysis.isRedirected = true;
     analysis.client = entry.endpoint(clientDirection);
     analysis.path = this.#addToPath(analysis.client, entry.endpoint((1 - clientDirection) as Direction));
     analysis.path.listener.isCertain ||= path.listener.isCertain;

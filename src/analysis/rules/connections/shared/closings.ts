@@ -11,6 +11,7 @@ import { atServers, type Finding, findingFrom, type Sentences } from '../../../f
 import * as say from '../../../findings/say.ts';
 import { outageConnections } from '../../../inference/brokers/outages.ts';
 import { mayBeEndedByStop } from '../../../inference/brokers/stops.ts';
+import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
 import { shortConnections } from '../../../inference/connections/short-connections.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE, wouldShowResponse } from '../../../inference/coverage.ts';
 import { faultBehind } from '../../../inference/network/path-faults.ts';
@@ -51,7 +52,7 @@ const COMPARED_WITH_PEER: readonly Closing['why'][] = ['unknown', 'login-missing
 
 const closedRequests = memoized(({ connections }) => connections.unanswered.all().filter(({ isEndedByClose }) => isEndedByClose));
 
-/** The closings that are not explained by an outage, a network fault, a connection limit or a protocol mismatch. */
+/** The closings that are not explained by an outage, a local proxy, a network fault, a connection limit or a protocol mismatch. */
 export const closings = memoized((model): Closing[] => {
   const requests = closedRequests(model);
   const expired = new Set(requests.filter(({ login }) => login === 'expired').map(({ request }) => request.endpoint));
@@ -60,7 +61,7 @@ export const closings = memoized((model): Closing[] => {
     const { request } = unanswered;
     const connection = connectionOf(model, request);
     const afterMillis = elapsed(request.sentAt, connection?.ended ?? null);
-    if (connection && outageConnections(model).has(connection)) return [];
+    if (connection && (outageConnections(model).has(connection) || proxyFailures(model).has(connection))) return [];
     if (unanswered.isUnsupported && !answeredVersions(model).has(serverVersionKey(request, unanswered.apiVersion)))
       return [{ ...unanswered, why: 'version', afterMillis }];
     if (connection?.outcome !== 'closed-by-server' || isPassedOnByProxy(model, request, connection)) return [];
