@@ -23,7 +23,9 @@ export const proxyFailures = memoized((model): ReadonlyMap<Connection, Connectio
   const mayBeKafka = ({ stream, server }: Connection) => model.network.byStream.has(stream) || isForKafka(model, server);
   const closed = tcpConnections(model).filter((each) => endsLocally(each) && isClosedWithoutData(each) && mayBeKafka(each));
   if (closed.length === 0) return new Map();
-  const failed = tcpConnections(model).filter((each) => !endsLocally(each) && hasFailed(each) && mayBeKafka(each));
+  const failed = tcpConnections(model).filter(
+    (each) => !endsLocally(each) && hasFailed(each) && (isLikelyBroker(model, each.server) || isForKafka(model, each.server)),
+  );
   const byPath = groupBy(failed, pathKey);
   const fits = (connection: Connection, attempt: Connection) =>
     mayBeAttemptFor(model, connection, attempt) && endsWith(connection, attempt, byPath.get(pathKey(attempt)) ?? []);
@@ -81,9 +83,13 @@ const servingAddresses = memoized(
 );
 const servedPaths = memoized((model) => new Set(tcpConnections(model).flatMap((each) => (each.serverBytes > 0 ? pathKey(each) : []))));
 
-/** Stricter than `isForKafka`, which accepts any address if no broker responded in the capture. */
+const forwardedTo = memoized(
+  (model) => new Set(tcpConnections(model).flatMap(({ stream, server }) => (model.network.forwarded.has(stream) ? server : []))),
+);
+
+/** `isForKafka` is no proof, since it accepts any address if no broker responded in the capture. */
 function isLikelyBroker(model: Model, server: Server): boolean {
-  return hasKafkaPort(server.address) || model.servers.of(server).lastResponse !== null;
+  return hasKafkaPort(server.address) || model.servers.of(server).lastResponse !== null || forwardedTo(model).has(server);
 }
 
 function mayBeAttemptFor(model: Model, connection: Connection, attempt: Connection): boolean {

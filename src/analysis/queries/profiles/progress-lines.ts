@@ -14,6 +14,7 @@ import { connectionsOf } from '../../entities/connections.ts';
 import { countResponses } from '../../entities/failures.ts';
 import * as say from '../../findings/say.ts';
 import { onlyBrokerOf, wouldShowAllBrokers } from '../../inference/capture-point.ts';
+import { proxyFailures } from '../../inference/connections/proxy-failures.ts';
 import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import { reportedFailures } from '../../inference/requests/triage.ts';
@@ -133,8 +134,10 @@ function endingOf(model: Model, { profile, members }: ClientFacts, isWithoutLeav
   const rest = elapsed(end.at, until);
   const when: Message = rest >= 1000 ? message` ${say.duration(rest)} before the capture ended` : [];
   const last = lifeCycle.connections === 1 ? 'its connection' : 'its last connection';
-  if (connectionsOf(model, client).some(({ outcome, ended }) => outcome === 'reset-by-network' && ended && !isAfter(end.at, ended)))
+  const endedLast = connectionsOf(model, client).filter(({ ended }) => ended && !isAfter(end.at, ended));
+  if (endedLast.some(({ outcome }) => outcome === 'reset-by-network'))
     return line(message`a firewall or proxy reset ${last}${when}`, 'ended');
+  if (endedLast.some((each) => proxyFailures(model).has(each))) return line(message`a local proxy closed ${last}${when}`, 'ended');
   if (end.by === 'server') return line(message`the broker closed ${last}${when}`, 'ended');
   const all = lifeCycle.connections === 1 ? 'its connection' : 'its connections';
   if (members.at(-1)?.end?.how === 'left') return line(message`left its group and closed ${all}${when}`, 'ended');

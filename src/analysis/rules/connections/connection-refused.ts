@@ -36,10 +36,9 @@ export const connectionRefused: Rule = {
   },
   causedBy: ['broker-stopped', 'advertised-unreachable'],
   *find(model) {
-    const ofProxies = new Set(proxyFailures(model).values());
     yield* perServer(model, refusedConnections(model), (words, group) => {
       const { subjects = [], ...fields } = describeRefused(model, words, group);
-      return { ...fields, subjects: [...subjects, ...group.filter((each) => ofProxies.has(each))] };
+      return { ...fields, subjects: [...subjects, ...group.filter((each) => proxyAttempts(model).has(each))] };
     });
     for (const [isUnnamed, closed] of groupBy(unansweredHellos(model).atTlsListeners, (each) => lacksUsualServerName(model, each)))
       yield* perServer(model, closed, (words, group) => (isUnnamed ? describeUnnamed : describeClosed)(model, words, group));
@@ -56,13 +55,14 @@ function lastByServer(connections: readonly Connection[]) {
 const lastAccepted = memoized((model) => lastByServer(tcpConnections(model).filter(({ answer }) => answer === 'accepted')));
 const firstServed = memoized((model) => lastByServer(tcpConnections(model).filter(hasServerData).reverse()));
 const lastServed = memoized((model) => lastByServer(tcpConnections(model).filter(hasServerData)));
+const proxyAttempts = memoized((model) => new Set(proxyFailures(model).values()));
 const workingHosts = memoized((model) => new Set(flowsOf(model).map(({ request }) => request.client.host)));
 
 function refusedConnections(model: Model): Connection[] {
   return tcpConnections(model).filter(
     (each) =>
       each.outcome === 'refused' &&
-      isForKafka(model, each.server) &&
+      (isForKafka(model, each.server) || proxyAttempts(model).has(each)) &&
       !acceptsAtOtherLocalhost(model, each.server) &&
       !outageConnections(model).has(each),
   );

@@ -26,8 +26,8 @@ export const tlsToPlain: Rule = {
         title: message`${briefServer} closed ${connections} on receiving a TLS ClientHello`,
         text: [
           message`${clients} began a TLS handshake with ${server}, which closed ${connections} without a reply`,
-          serverNameSentence(model, group),
           isPlaintext && message`other clients use that listener in plaintext, so it has no TLS`,
+          serverNameSentence(model, group),
         ],
         probableCause: !isPlaintext && message`the listener has no TLS, or is ${proxy}`,
         harm: { kind: 'failed', count: group.length },

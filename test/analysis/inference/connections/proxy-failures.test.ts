@@ -1,5 +1,7 @@
 import test from 'ava';
-import { describe, summary } from '../../../../src/index.ts';
+import { summary } from '../../../../src/index.ts';
+import { runCli } from '../../../helpers/run-cli.ts';
+import { scratchFile } from '../../../helpers/scratch.ts';
 import { connectionFrom, unanswered } from '../../cluster-lab.ts';
 import { captureOf, type ScriptedConnection } from '../../lab.ts';
 import { helloAt } from '../../rules/connections/connection-lab.ts';
@@ -47,6 +49,14 @@ test("a local proxy's close is a symptom of its unanswered SYNs", async (t) => {
     'Host 172.18.0.1 got no reply when connecting to server 172.18.0.2:9092',
     '└ A local proxy could not reach server 172.18.0.2:9092, and closed 1 connection',
   ]);
+});
+
+test("a local proxy may listen on another port than the broker's", async (t) => {
+  const server = '127.0.0.1:19092';
+  const working = connectionFrom('app', [helloAt(9)], { client: '127.0.0.1:40003', server });
+  const forwarded = connectionFrom('app', [{ ...helloAt(9.0002), takes: 0.0002 }], { client: '172.18.0.1:40004', server: BROKER });
+  const found = await outline([...TIMES.map((at) => local(at, { server })), ...refused, working, forwarded]);
+  t.regex(found.join('\n'), /^.* refused 3 connections.*\n└ A local proxy .* closed 3 connections$/);
 });
 
 test('a local proxy may retry before it closes', async (t) => {
@@ -114,9 +124,11 @@ for (const [title, connections] of [
 }
 
 test("a client's page does not say that the server closed what a local proxy closed", async (t) => {
-  const page = JSON.stringify(await describe(captureOf(...closed, ...refused), { filter: { clientId: 'app' } }));
+  const file = scratchFile(t, 'proxy.pcap', captureOf(...closed, ...refused));
+  const { stdout: page } = await runCli(['describe', 'client:app', '-f', 'table', file]);
   t.regex(page, /a firewall or proxy closed 3 connections/i);
-  t.notRegex(page, /9092 closed/);
+  t.regex(page, /a local proxy closed its last connection/i);
+  t.notRegex(page, /(9092|broker) closed/i);
 });
 
 test("redaction hides the addresses of a local proxy's attempts", async (t) => {
