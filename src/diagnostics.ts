@@ -57,6 +57,10 @@ export const diagnosticCodes = {
   'connection-evicted': lostWarning,
   /** No request was found in a connection that began before the capture, although it leads to a broker and has much data. */
   'connection-unreadable': lostWarning,
+  /** The capture has only one direction of a connection, and no request is in it. */
+  'requests-not-captured': lostWarning,
+  /** The capture has the client's packets of a connection, but none of the server's. */
+  'responses-not-captured': lostWarning,
   /** A connection is not plaintext Kafka. */
   'not-kafka': warning,
   /** Part of a TLS connection could not be decrypted, although other parts were. */
@@ -169,7 +173,7 @@ export interface Diagnostic {
   path?: string;
   /** The number of bytes lost or affected. */
   bytes?: number;
-  /** Number of occurrences, 1 if absent. */
+  /** Number of occurrences, 1 if absent. 0 if it only adds bytes to an earlier occurrence. */
   count?: number;
   /** Why the data was not read, if the code doesn't imply it. See {@link UnreadCode}. */
   unreadReason?: UnreadReason;

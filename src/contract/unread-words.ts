@@ -1,10 +1,12 @@
 // The words for the account of unread data. They avoid "lost" and "message", which readers take for lost Kafka records.
 
 import { groupBy } from '../base/collections.ts';
+import { nonBreaking } from '../base/text/no-break.ts';
 import { bytesText, countText, many } from '../base/text/quantities.ts';
 import type { UnreadReason } from '../diagnostics.ts';
+import type { SummaryRecord } from './records.ts';
 import { tlsRemedyText } from './tls-words.ts';
-import { type HarmlessReason, hidesTraffic, totalOf, type Unread, undecryptedConnections } from './unread.ts';
+import { type HarmlessReason, hidesTraffic, isOneWay, totalOf, type Unread, undecryptedConnections } from './unread.ts';
 
 const LABELS: Readonly<Record<Exclude<UnreadReason, HarmlessReason>, string>> = {
   'not-captured': 'Incomplete capture',
@@ -42,6 +44,8 @@ const PHRASES: Readonly<Record<Unread['diagnostic'], (count: number, reason: Unr
   'tcp-dropped': () => 'TCP data that could not be reassembled',
   'connection-evicted': (count) => `too many open connections, of which at least ${countText(count)} could not be read in full`,
   'connection-unreadable': (count) => `${many(count, 'other connection')} to a broker: no request was found`,
+  'requests-not-captured': (count) => `${many(count, 'connection')} in one direction only, without requests`,
+  'responses-not-captured': (count) => `${many(count, 'connection')} in one direction only, without responses`,
   'not-kafka': (count) => many(count, 'TLS connection'),
   'tls-not-decrypted': () => 'parts of TLS connections',
   'frame-size-invalid': (count, reason) => `${frames(count)} ${reason === 'limit' ? 'too large to decode' : 'with an invalid size'}`,
@@ -93,6 +97,18 @@ export function undecryptedLines(unread: readonly Unread[]): string[] {
 /** What to do about the TLS connections among the totals; empty if there are none. */
 export function undecryptedRemedy(unread: readonly Unread[]): string {
   return tlsRemedyText(unread.flatMap(({ tlsReason }) => tlsReason ?? []));
+}
+
+/** Why a capture may have only one direction of some connections, and what to do, as sentences without full stops. Empty if it has none. */
+export function oneWayAdvice({ unread, connections, frames }: SummaryRecord): string[] {
+  if (!unread.some(isOneWay)) return [];
+  // With no request read, any response was found in plain text on a connection that lacks its requests.
+  const needsNoKeyLog = undecryptedConnections(unread).length > 0 && connections.kafka === 0 && frames.responses > 0;
+  return [
+    'The capture filter may be why a direction is missing: "port" misses one if a sidecar or NAT changes the port, and "src" or "dst" always does',
+    `To record both directions, capture with ${nonBreaking('-i any')} and the filter "tcp"`,
+    ...(needsNoKeyLog ? ['The responses are in plain text, so these connections need no key log'] : []),
+  ];
 }
 
 /** The unread bytes that leave a result complete: `2 kB in flight when the capture began or ended`. Null if there are none. */

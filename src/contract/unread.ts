@@ -8,7 +8,10 @@ import type { Count } from './scalars.ts';
 /** The total of the data that was not read for one reason, and was reported under one diagnostic code. */
 export interface Unread {
   readonly reason: UnreadReason;
-  /** `not-kafka` and `connection-unreadable` stand for whole connections, and every other code for parts of a connection or file. */
+  /**
+   * `not-kafka`, `connection-unreadable`, `requests-not-captured` and `responses-not-captured` count connections. Every other code stands
+   * for parts of a connection or file.
+   */
   readonly diagnostic: UnreadCode;
   /** Why these TLS connections were not decrypted. */
   readonly tlsReason?: UndecryptedReason;
@@ -28,6 +31,11 @@ export function hidesTraffic(unread: Unread): unread is Unread & { readonly reas
 /** The TLS connections of which nothing was decrypted, with one total for each `tlsReason`. */
 export function undecryptedConnections(unread: readonly Unread[]): Unread[] {
   return unread.filter(({ reason, diagnostic }) => reason === 'not-decrypted' && diagnostic === 'not-kafka');
+}
+
+/** Whether the total counts connections of which the capture has only one direction. */
+export function isOneWay({ diagnostic }: Unread): boolean {
+  return diagnostic === 'requests-not-captured' || diagnostic === 'responses-not-captured';
 }
 
 /** The whole connections that may hold Kafka requests, but were not read. With any of them, "there is no such request" is unproven. */

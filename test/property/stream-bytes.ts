@@ -62,6 +62,8 @@ export class StreamBytes {
     const shown = own.filter((segment) => !isRst(segment)).map((segment) => offsetOf(segment, this.#isn));
     const first = Math.min(...shown, this.length);
     if (others.some(isSyn)) return [Math.min(first, ...acks), Math.min(first, ...acks)];
+    // Of a direction without any packet, only the acknowledgments show bytes.
+    if (own.length === 0) return [this.length, Math.min(this.length, ...acks)];
     const data = own.filter(hasData).map((segment) => offsetOf(segment, this.#isn));
     return [Math.min(...data, this.length), first];
   }

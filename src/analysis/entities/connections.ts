@@ -26,10 +26,11 @@ export type Resolved<Facts extends Endpoints> = AtServer<Facts> & {
  * - `refused`: the server answered the SYN with a reset.
  * - `unanswered`: the SYN was retransmitted and got no reply.
  * - `closed-by-client`, `closed-by-server`: that side sent the first FIN or reset.
+ * - `closed`: the capture has only one direction, so it doesn't show which side closed first.
  * - `reset-by-network`: a firewall or proxy on the path sent a reset.
  * - `open`: the capture shows no end. That proves nothing unless `wouldShowClosing` (inference/coverage.ts) is true.
  */
-export type Outcome = 'refused' | 'unanswered' | `closed-by-${Side}` | 'reset-by-network' | 'open';
+export type Outcome = 'refused' | 'unanswered' | `closed-by-${Side}` | 'closed' | 'reset-by-network' | 'open';
 
 /** A TCP connection, whatever it speaks. */
 export type Connection = Resolved<ConnectionFacts> & { readonly outcome: Outcome; readonly broker: Broker };
@@ -116,11 +117,11 @@ function connectionFrom(model: Model, facts: ConnectionFacts): Connection {
   return { outcome: outcomeOf(facts), broker: brokerAt(model, known.server), ...known };
 }
 
-function outcomeOf({ answer, attempts, clientBytes, endedBy }: ConnectionFacts): Outcome {
+function outcomeOf({ answer, attempts, clientBytes, endedBy, ended }: ConnectionFacts): Outcome {
   if (answer === 'refused') return 'refused';
   // A client that went on to send data did get a reply: that capture has only one direction.
   if (answer === null && attempts > 1 && clientBytes === 0) return 'unanswered';
-  if (endedBy === null) return 'open';
+  if (endedBy === null) return ended === null ? 'open' : 'closed';
   if (endedBy === 'network') return 'reset-by-network';
   return endedBy === 'client' ? 'closed-by-client' : 'closed-by-server';
 }

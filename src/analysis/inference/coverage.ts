@@ -1,11 +1,12 @@
 import { groupBy } from '../../base/collections.ts';
 import { message } from '../../contract/message.ts';
 import type { Instant } from '../../contract/time.ts';
+import type { Unread } from '../../contract/unread.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import { elapsed, spanOf } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { type Connection, oriented, pathFacts, peerHost, tcpConnections, unreadData } from '../entities/connections.ts';
+import { type Connection, carriesKafka, oriented, pathFacts, peerHost, tcpConnections, unreadData } from '../entities/connections.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
@@ -55,16 +56,22 @@ const oneWayPaths = memoized((model) => {
   return new Set(oneWay.map((path) => oriented(model, path)).map((path) => `${peerHost(path)} ${path.server}`));
 });
 
-/** Whether the capture has only one direction of an established connection. It then can't show that a side sent nothing, or closed first. */
+/**
+ * Whether the capture may have only one direction of an established connection. It then can't show that a side sent nothing, or closed
+ * first. Where a connection has too few packets to tell, its path decides.
+ */
 export function lacksOneDirection(model: Model, connection: Connection): boolean {
-  const { outcome, server } = connection;
+  const { isOneWay, outcome, server } = connection;
+  if (isOneWay) return true;
   return outcome !== 'refused' && outcome !== 'unanswered' && oneWayPaths(model).has(`${peerHost(connection)} ${server.address}`);
 }
 
-/** What is left of the exchanges if the whole capture lacks one direction; otherwise null. */
+/** What is left of the exchanges if the whole capture lacks one direction; otherwise null. Encrypted connections count too. */
 export function onlyCapturedSide(model: Model): 'requests' | 'responses' | null {
   const { requests = 0, responses = 0 } = model.capture.record?.frames ?? {};
-  if (requests > 0 === responses > 0 || !tcpConnections(model).some((each) => lacksOneDirection(model, each))) return null;
+  if (requests > 0 === responses > 0) return null;
+  const used = tcpConnections(model).filter((each) => each.clientBytes + each.serverBytes > 0 && carriesKafka(model, each.server));
+  if (!used.some(({ isOneWay }) => isOneWay) || !used.every((each) => lacksOneDirection(model, each))) return null;
   return requests > 0 ? 'requests' : 'responses';
 }
 
@@ -90,14 +97,14 @@ export function ifWithinAnother({ connections }: Model, at: PacketPosition): Pac
   return connections.captureSpans.some(({ first, last }) => elapsed(first, at) > 0 && elapsed(at, last) > 0) ? at : null;
 }
 
+const PACKET_LOSS_CODES: ReadonlySet<Unread['diagnostic']> = new Set(['tcp-gap', 'packets-dropped', 'responses-not-captured']);
+
 /**
  * Whether the capture lost any packets. A gap is only revealed by a later packet, so in such a capture the last packets of a connection may
- * be missing unnoticed.
+ * be missing unnoticed. A connection that lacks all its requests doesn't count: nothing was read from it, and the others are complete.
  */
 export const lacksPackets = memoized((model) =>
-  unreadData(model).some(
-    ({ reason, diagnostic }) => reason === 'not-captured' && (diagnostic === 'tcp-gap' || diagnostic === 'packets-dropped'),
-  ),
+  unreadData(model).some(({ reason, diagnostic }) => reason === 'not-captured' && PACKET_LOSS_CODES.has(diagnostic)),
 );
 
 function hasHole({ connections }: Model, endpoint: string, server: Server, [from, to]: Interval): boolean {

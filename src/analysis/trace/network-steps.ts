@@ -18,7 +18,12 @@ export interface NetworkEntry extends Entry {
   readonly stream: number;
 }
 
-const CLOSERS = { 'closed-by-client': 'client', 'closed-by-server': 'server', 'reset-by-network': 'a firewall or proxy' };
+const CLOSERS = {
+  closed: 'one side',
+  'closed-by-client': 'client',
+  'closed-by-server': 'server',
+  'reset-by-network': 'a firewall or proxy',
+};
 
 /** Long enough for a TLS handshake and a failed login, but too short for real work. */
 const BRIEF_MILLIS = 2000;
@@ -132,7 +137,7 @@ function unreadEntries(facts: Connection): NetworkEntry[] {
   const isEmpty = clientBytes + serverBytes === 0;
   const closer = outcome === 'open' ? '' : `${CLOSERS[outcome]} ${isReset ? 'reset' : 'closed'}`;
   if (isEmpty && attempts > 0 && ended !== null) {
-    const mergeRule = outcome === 'closed-by-client' ? mergeRules.background : mergeRules.fault;
+    const mergeRule = outcome === 'closed-by-client' || outcome === 'closed' ? mergeRules.background : mergeRules.fault;
     return [
       entry(facts, ['empty', outcome, isReset], mergeRule, first, ended, (count) => `${closer} ${connectionsText(count)} before any data`),
     ];

@@ -2,8 +2,8 @@ import { withOptions } from '../../base/text/filter-words.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
 import { countText } from '../../base/text/quantities.ts';
 import { isoTime } from '../../contract/time.ts';
-import { unreadConnections } from '../../contract/unread.ts';
-import { inReadPart } from '../../contract/unread-words.ts';
+import { isOneWay, unreadConnections } from '../../contract/unread.ts';
+import { inReadPart, unreadTexts } from '../../contract/unread-words.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { commandText } from '../../output/shell.ts';
 import { wrapText } from '../../output/wrap.ts';
@@ -24,25 +24,27 @@ export async function explainEmptyResult(run: Run, filter: Filter | null, apis: 
   const what = asked === 'all' ? 'exchange' : Array.from(asked, apiName).join(' or ');
   const others = [...totals.apis].filter((key) => asked !== 'all' && !asked.has(key) && apiNames.has(key));
   const otherNames = others.map(apiName).sort().join(', ');
+  const oneWay = oneWayNote(run);
   const undecrypted = undecryptedNote(run.unread, run);
   const note = (result: string, sentences: readonly string[], ...commands: readonly string[][]) => {
     const columns = run.streams.errorTerminal?.columns || Number.POSITIVE_INFINITY;
-    const [headline = '', ...rest] = [...undecrypted, result, ...sentences];
+    const [headline = '', ...rest] = [...oneWay, ...undecrypted, result, ...sentences];
     const lines = rest.flatMap((sentence) => wrapText(sentence, columns - 2)).map((line) => `  ${line}`);
     run.note([headline, ...lines, ...commands.map((words) => `    ${commandOf(words, filter, run)}`)]);
   };
   const everyApi = ['--api', 'all', '-f', 'line'];
+  if (oneWay.length > 0 && totals.connections.kafka === 0) return note(`No ${what} could be read.`, []);
   if (undecrypted.length > 0 && totals.connections.kafka === 0)
     return note(
       `No ${what} could be read.`,
       ['Without secrets, summary still diagnoses the network and the handshakes. Try:'],
       ['summary'],
     );
-  const where = inReadPart(unreadConnections(run.unread).length > 0);
+  const where = inReadPart(oneWay.length + unreadConnections(run.unread).length > 0);
   if (filter === null) {
     const result = `No ${what}${where || ' in this capture'}.`;
     if (others.length > 0) note(result, [`It has ${otherNames}. Try:`], ['summary'], everyApi);
-    else if (undecrypted.length > 0) note(result, []);
+    else if (oneWay.length + undecrypted.length > 0) note(result, []);
     return;
   }
   const isOutside = totals.window?.packets === 0;
@@ -54,6 +56,13 @@ export async function explainEmptyResult(run: Run, filter: Filter | null, apis: 
   if (found !== '') note(`No ${what} ${matches}`, [`Other APIs do: ${isWhole ? '' : 'at least '}${found}. Try:`], everyApi);
   else if (isWhole) note(`No exchange ${matches}`, hints);
   else note(`No ${what} ${matches}`, [...hints, `The capture also has ${otherNames}. Try:`], everyApi);
+}
+
+/** The lines about the connections that were captured in one direction only. The closing note then doesn't repeat them. */
+function oneWayNote(run: Run): string[] {
+  const oneWay = run.unread.filter(isOneWay);
+  run.markReported(oneWay.map(({ diagnostic }) => diagnostic));
+  return [...unreadTexts(oneWay).map((text) => `${text}.`), ...run.takeFilterAdvice()];
 }
 
 /** Reads the files again for other APIs. Returns the number of matches per API, largest first. */

@@ -7,7 +7,13 @@ import type { ClosingNote } from './closing-note.ts';
 /** Diagnostics about the inputs themselves. They are printed at once, so that the user doesn't learn of them only after a long run. */
 const URGENT: ReadonlySet<DiagnosticCode> = new Set(['capture-unreadable', 'key-log-unreadable', 'key-log-found']);
 /** `summary` has rows for these. */
-const IN_SUMMARY: ReadonlySet<DiagnosticCode> = new Set(['not-kafka', 'sensitive-value-exposed', 'api-versions-fallback']);
+const IN_SUMMARY: ReadonlySet<DiagnosticCode> = new Set([
+  'not-kafka',
+  'requests-not-captured',
+  'responses-not-captured',
+  'sensitive-value-exposed',
+  'api-versions-fallback',
+]);
 
 /** Warnings that say how to correct the command. They are printed in full even on a terminal. */
 const ACTIONABLE: ReadonlySet<DiagnosticCode> = new Set(['topic-id-unnamed', 'key-log-damaged']);
@@ -126,9 +132,11 @@ function isRoutine({ unreadReason }: Diagnostic): boolean {
   return unreadReason === 'capture-edge' || unreadReason === 'connection-closed';
 }
 
+export const NOTE_PREFIX = 'kafka-dissect: ';
+
 /** Formats lines as one block for stderr, with the program name in front. */
 export function noteText(lines: readonly string[]): string {
-  return lines.length === 0 ? '' : `kafka-dissect: ${lines.map(safeText).join('\n')}\n`;
+  return lines.length === 0 ? '' : `${NOTE_PREFIX}${lines.map(safeText).join('\n')}\n`;
 }
 
 function position(diagnostic: Diagnostic, captures: readonly string[]): string {

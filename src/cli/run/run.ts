@@ -1,12 +1,14 @@
 import { unwrapped } from '../../base/text/no-break.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { undecryptedConnections } from '../../contract/unread.ts';
+import { oneWayAdvice } from '../../contract/unread-words.ts';
 import { type Diagnostic, type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
 import { skipsDuplicates, type Totals } from '../../dissection/interfaces.ts';
 import { type Pass, Reading } from '../../library/reading.ts';
 import { MAX_FRAME_BYTES } from '../../limits.ts';
 import { summaryLines } from '../../output/closing-lines.ts';
 import { commandText } from '../../output/shell.ts';
+import { wrapText } from '../../output/wrap.ts';
 import type { Redactor } from '../../redact/redactor.ts';
 import type { Arguments } from '../arguments/command.ts';
 import type { captureOptions } from '../arguments/options.ts';
@@ -19,7 +21,7 @@ import { ClosingNote } from './closing-note.ts';
 import { Inputs } from './inputs.ts';
 import type { InterfaceCapture } from './interface-capture.ts';
 import { Progress } from './progress.ts';
-import { noteText, Reporter } from './reporter.ts';
+import { NOTE_PREFIX, noteText, Reporter } from './reporter.ts';
 import { FLUSH_WAIT_MILLIS, StopSignals } from './stop-signals.ts';
 
 type RunArguments = Arguments<typeof captureOptions> & { readonly showSecrets?: boolean | undefined };
@@ -61,6 +63,8 @@ export class Run {
   #conclusion = '';
   /** A key log beside a capture whose TLS connections were not decrypted. */
   #keyLogHint: string | undefined;
+  /** What to do about connections that were captured in one direction only, until that has been said. */
+  #filterAdvice: string[] = [];
   #current: { readonly reading: Reading; readonly names: readonly string[]; stop(): void } | null = null;
   #progress: Progress | null = null;
   #exitCode: ExitCode = ExitCode.ok;
@@ -80,6 +84,7 @@ export class Run {
     }
     if (run.#closingNote === null) for (const reporter of run.#reporters) reporter.close();
     else run.#closeBriefly(run.#closingNote);
+    run.#adviseOnFilter();
     if (run.#keyLogHint !== undefined)
       run.note([`there is a key log in the same folder; to use it, add ${unwrapped(commandText(['--keylog', run.#keyLogHint]))}`]);
     streams.stderr(run.#conclusion);
@@ -179,10 +184,13 @@ export class Run {
     const isTerminal = this.streams.errorTerminal !== null;
     // If no capture could be opened, print only the errors and no closing summary.
     if (record.packets > 0 || !log.hasErrors) reporter.closingLines = summaryLines(record, { countedApi, isTerminal });
-    // If no Kafka traffic was read, the warnings explain why. TLS without a key log needs no such explanation.
+    const advice = oneWayAdvice(record);
+    const hasOneWay = advice.length > 0;
+    if (hasOneWay && !showsSummary) this.#filterAdvice = advice;
+    // If no Kafka traffic was read, the warnings explain why. TLS without a key log, or a missing direction, needs no such explanation.
     const hasUndecrypted = undecryptedConnections(record.unread).length > 0;
     if (hasUndecrypted && keyLogs.length === 0) this.#keyLogHint = inputs.keyLogBeside;
-    reporter.explainsResult = record.connections.kafka === 0 && (!hasUndecrypted || keyLogs.length > 0);
+    reporter.explainsResult = record.connections.kafka === 0 && !hasOneWay && (!hasUndecrypted || keyLogs.length > 0);
     if (log.hasErrors) this.#exitCode ||= ExitCode.unreadable;
     if (log.hasLosses && this.#parsed.strict) this.#exitCode ||= ExitCode.lossy;
     return record;
@@ -214,6 +222,17 @@ export class Run {
   /** Marks diagnostics that the output or a note has already covered, so that the closing note on a terminal omits them. */
   markReported(codes: Iterable<DiagnosticCode>): void {
     this.#closingNote?.markReported(codes);
+  }
+
+  /** The sentences about a capture with only one direction of some connections. Empty if they don't apply, or were already taken. */
+  takeFilterAdvice(): string[] {
+    return this.#filterAdvice.splice(0).map((sentence) => `${sentence}.`);
+  }
+
+  #adviseOnFilter(): void {
+    const columns = this.streams.errorTerminal?.columns || Number.POSITIVE_INFINITY;
+    const lines = this.takeFilterAdvice().flatMap((sentence) => wrapText(sentence, columns - NOTE_PREFIX.length));
+    this.note(lines.map((line, at) => (at === 0 ? line : `  ${line}`)));
   }
 
   /** Sets the last line on stderr, and the exit code if that line is an error. */

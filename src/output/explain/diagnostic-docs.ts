@@ -103,6 +103,16 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     routineWhen: 'The capture has only the end of one large request or response.',
     action: 'Capture for longer, or start the capture before the client connects.',
   },
+  'requests-not-captured': {
+    what: "Only one direction of a connection was captured, and it has no request. Responses can't be decoded without their requests.",
+    routineWhen: 'A sidecar or NAT forwards the connection, and the capture has both directions of the forwarded one.',
+    action: 'Otherwise capture with -i any and the filter "tcp".',
+  },
+  'responses-not-captured': {
+    what: "The capture has the client's packets of a connection, but none of the server's, although the client acknowledged responses.",
+    routineWhen: null,
+    action: 'Capture with -i any and the filter "tcp".',
+  },
   'not-kafka': {
     what: 'A connection is not plain-text Kafka: it is TLS, HTTP or another protocol.',
     routineWhen: 'The capture has no port filter, or a health check probes the listener.',

@@ -4,6 +4,7 @@ import type { ApiRow, CaptureRow, ClientRow, Percentiles } from '../../contract/
 import type { ServiceClientRow } from '../../contract/service-rows.ts';
 import { totalOf } from '../../contract/unread.ts';
 import { skippedText, unreadTexts } from '../../contract/unread-words.ts';
+import type { DiagnosticCode } from '../../diagnostics.ts';
 import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';
@@ -25,8 +26,11 @@ const DELAYED_APIS = apiKeysOf('Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup');
 export function captureTexts(row: CaptureRow, cells: Cells, width: number | null): Cell[] {
   const { packets, bytes, connections, clusters, capturedAt } = row;
   const kafka = many(connections.kafka, 'Kafka connection');
-  const withoutKafka = connections.other - totalOf(row.unread.filter(({ diagnostic }) => diagnostic === 'connection-unreadable')).count;
-  const others = withoutKafka > 0 ? `, ${countText(withoutKafka)} more without Kafka data` : '';
+  const countOf = (code: DiagnosticCode) => totalOf(row.unread.filter(({ diagnostic }) => diagnostic === code)).count;
+  const more = (count: number, which: string) => (count > 0 ? `, ${countText(count)} more ${which}` : '');
+  const oneWay = countOf('requests-not-captured');
+  const others =
+    more(oneWay, 'in one direction') + more(connections.other - oneWay - countOf('connection-unreadable'), 'without Kafka data');
   const cluster = clusters.length === 0 ? '' : `; cluster ${clusters.map(safeText).join(', ')}`;
   const read = `${cells.times.span()}  ${cells.times.isPart ? 'whole capture: ' : ''}${many(packets, 'packet')}, ${bytesText(bytes)}`;
   const unseen = unreadTexts(row.unread).map((text) => cells.plain(text));
@@ -34,7 +38,7 @@ export function captureTexts(row: CaptureRow, cells: Cells, width: number | null
   const firstThatFits = (texts: readonly string[]) => texts.find((text) => width === null || columnsOf(text) <= width);
   const places = [capturedAt, { ...capturedAt, groups: 0 }].map((point) => `Captured ${capturePointText(point)}`);
   // A capture at one broker has only one cluster, so its id matters least.
-  const totals = [kafka + others + cluster, kafka + others, kafka].map((more) => `${read}, ${more}`);
+  const totals = [kafka + others + cluster, kafka + others, kafka].map((text) => `${read}, ${text}`);
   return [
     cells.heading(firstThatFits(places) ?? `Captured at broker ${capturedAt.broker}`),
     cells.plain(firstThatFits(totals) ?? read),

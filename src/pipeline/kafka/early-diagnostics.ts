@@ -29,10 +29,10 @@ export class EarlyDiagnostics implements DiagnosticSink {
     return true;
   }
 
-  /** The connection is, or may be, Kafka: reports the buffered diagnostics, and later ones immediately. */
-  open(): void {
+  /** The connection is, or may be, Kafka: reports the buffered diagnostics that are wanted, and later ones immediately. */
+  open(isWanted: (diagnostic: Diagnostic) => boolean = () => true): void {
     this.#isOpen = true;
-    for (const diagnostic of this.#kept ?? []) this.#diagnostics.report(diagnostic);
+    for (const diagnostic of this.#kept ?? []) if (isWanted(diagnostic)) this.#diagnostics.report(diagnostic);
     this.#kept = null;
   }
 

@@ -1,6 +1,6 @@
 import { pluralize } from '../../base/text/quantities.ts';
 import type { DiagnosticCode, Side } from '../../diagnostics.ts';
-import { assignPosition, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
+import { assignPosition, copyPosition, type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
 import {
   type CloseCause,
   type Direction,
@@ -77,6 +77,14 @@ interface Resumption {
   readonly isBetweenFrames: readonly [boolean, boolean];
 }
 
+/** Consecutive bytes that the other side acknowledged. `position` is the first packet that did, if that is known. */
+interface UncapturedBytes {
+  readonly direction: Direction;
+  readonly position: PacketPosition | null;
+  readonly streamOffset: number;
+  bytes: number;
+}
+
 function framedOf(sides: Sides, direction: Direction): FramedDirection {
   return direction === 0 ? sides.first : sides.second;
 }
@@ -97,6 +105,9 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
   /** The packet with the first request after a PROXY protocol header; null without such a header. */
   #proxiedAt: PacketPosition | null = null;
   readonly #diagnostics: EarlyDiagnostics;
+  /** The unreported bytes that are missing from a direction without any packet. They become a gap if its packets appear after all. */
+  #uncaptured: UncapturedBytes | null = null;
+  #isReportedOneWay = false;
 
   constructor(tcp: TcpConnection, context: StageContext, resumption?: Resumption) {
     this.#tcp = tcp;
@@ -204,7 +215,8 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     if (this.ignoring) return;
     this.#undecided?.interrupt(direction);
     this.#assignRoles();
-    this.#report(cause, direction, length, position);
+    if (this.#tcp.hasPackets(direction)) this.#report(cause, direction, length, position);
+    else this.#noteUncaptured(direction, length, position);
     if (this.#detection !== null) this.#detection.lastGapCause = cause;
     const sides = this.#sides;
     if (sides === null) {
@@ -220,6 +232,38 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     framedOf(sides, direction).gap(length, reason);
     // This must come last: the call above may still find responses from before the gap.
     if (direction !== sides.client) conversation.queueDelay.forget();
+  }
+
+  #noteUncaptured(direction: Direction, bytes: number, position: PacketPosition): void {
+    this.#uncaptured ??= { direction, position: copyPosition(position), streamOffset: this.#streamOffset(direction), bytes: 0 };
+    this.#uncaptured.bytes += bytes;
+    if (this.#detection === null && !this.#isReportedOneWay) this.#reportUncaptured();
+  }
+
+  /**
+   * Reports a direction without packets, instead of a gap for each request or response in it. A live capture needs that early, so the
+   * bytes that are missed later follow in a second diagnostic, at the close.
+   */
+  #reportUncaptured(): void {
+    if (this.#uncaptured === null) return;
+    const { direction, position, streamOffset, bytes } = this.#uncaptured;
+    this.#uncaptured = null;
+    if (position !== null && this.#tcp.hasPackets(direction)) {
+      this.#report('gap', direction, bytes, position, streamOffset);
+      return;
+    }
+    const lacksResponses = opposite(direction) === this.#sides?.client;
+    // Without a time, the diagnostic applies to every time range, as the lack of a direction does.
+    this.#context.options.diagnostics.report({
+      code: lacksResponses ? 'responses-not-captured' : 'requests-not-captured',
+      message: `only one direction was captured, so ${pluralize(bytes, 'byte')} of ${lacksResponses ? 'responses' : 'requests'} are missing`,
+      ...(position !== null && { capture: position.capture, packet: position.number }),
+      stream: this.#tcp.stream,
+      connection: `${this.#tcp.endpoint(direction)} → ${this.#tcp.endpoint(opposite(direction))}`,
+      bytes,
+      ...(this.#isReportedOneWay && { count: 0 }),
+    });
+    this.#isReportedOneWay = true;
   }
 
   anomaly(direction: Direction, suspicion: SegmentAnomaly, length: number, position: PacketPosition): void {
@@ -248,12 +292,27 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       this.#assignRoles(this.#detection.resembles === null ? likelyClient : this.#undecided.client);
     }
     if (this.#sides !== null) this.#closeSides(this.#sides, cause);
-    if (this.#detection !== null) this.#closeWithoutRequest(this.#detection);
+    if (this.#uncaptured === null && !this.#isReportedOneWay) this.#findUncaptured();
+    if (this.#detection === null) this.#reportUncaptured();
+    else this.#closeWithoutRequest(this.#detection);
+  }
+
+  /** Without a handshake, a direction without packets has no known start, and so no gaps. Only the acknowledgments show its bytes. */
+  #findUncaptured(): void {
+    const direction = this.#tcp.hasPackets(0) ? 1 : 0;
+    const bytes = this.#tcp.hasPackets(direction) ? 0 : (this.#tcp.acknowledgedBytes?.(direction) ?? 0);
+    if (bytes > 1) this.#uncaptured = { direction, position: null, streamOffset: 0, bytes };
   }
 
   #closeWithoutRequest(detection: Detection): void {
     const { hasClientData, lastGapCause, loss, resembles } = detection;
     const mayBeKafka = resembles === null && (!hasClientData || lastGapCause !== null);
+    if (resembles === null) this.#reportUncaptured();
+    if (this.#isReportedOneWay) {
+      // The diagnostics about frames, such as one for each response, would only repeat that a direction is missing.
+      this.#diagnostics.open(({ code }) => code.startsWith('tcp-'));
+      return;
+    }
     if (mayBeKafka) this.#diagnostics.open();
     // The sides report the bytes that they skip, among the diagnostics that were just passed on.
     const isReported = mayBeKafka && this.#sides !== null;
@@ -301,6 +360,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     // The connection was counted as TLS when it was handed over for decryption.
     if (this.#tcp.tls !== undefined) this.#context.counts.tls--;
     else this.#context.unread.addBroker(this.#sides.conversation.connection.server);
+    this.#reportUncaptured();
     this.#diagnostics.open();
   }
 
@@ -386,7 +446,13 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
     return this.#streamOffset(direction) - (direction === this.#tcp.opener ? (this.#tcp.headerBytes ?? 0) : 0);
   }
 
-  #report(what: SegmentAnomaly | GapCause, direction: Direction, bytes: number, position: PacketPosition): void {
+  #report(
+    what: SegmentAnomaly | GapCause,
+    direction: Direction,
+    bytes: number,
+    position: PacketPosition,
+    streamOffset = this.#streamOffset(direction),
+  ): void {
     const { code, message } = reports[what];
     const client = this.#sides?.client ?? null;
     const side: Side | null = client === null ? null : direction === client ? 'client' : 'server';
@@ -397,7 +463,7 @@ export class KafkaStream implements StreamSink, FirstRequestListener {
       stream: this.#tcp.stream,
       connection: `${this.#tcp.endpoint(direction)} → ${this.#tcp.endpoint(opposite(direction))}`,
       ...(side === null ? {} : { side }),
-      streamOffset: this.#streamOffset(direction),
+      streamOffset,
       bytes,
       ...(what === 'earlier-start' || what === 'before-capture' ? { unreadReason: 'capture-edge' } : {}),
     });

@@ -26,7 +26,12 @@ export interface ConnectionFacts {
   readonly serverFirstBytes: Uint8Array;
   /** How often the server sent data after data from the client: an estimate of the number of responses. */
   readonly responses: number;
-  /** Who sent the first FIN or RST, captured or not. `network` means a reset whose TTL differs from that of its alleged sender. */
+  /** The capture has the packets of only one side, and they don't suggest that the other side was unreachable. */
+  readonly isOneWay: boolean;
+  /**
+   * Who sent the first FIN or RST, captured or not. `network` means a reset whose TTL differs from that of its alleged sender. Null if
+   * the connection has not ended, or if it {@link isOneWay}.
+   */
   readonly endedBy: Side | 'network' | null;
   /** The first captured FIN or RST. */
   readonly ended: PacketPosition | null;

@@ -1,7 +1,7 @@
 import type { FlowEntry, SinkOpener } from './flow-entry.ts';
 import { natOriginalOf, redirectionOf } from './redirects.ts';
 import { repeatedRivalOf } from './rivals.ts';
-import { seqAdd } from './seq.ts';
+import { seqAdd, seqDiff } from './seq.ts';
 import type { Direction, LifetimeFacts, Redirected, StreamSink, StreamSinkFactory, TcpConnection } from './stream-sink.ts';
 
 export function sinkOpener(sinks: StreamSinkFactory): SinkOpener {
@@ -54,6 +54,11 @@ class ConnectionView implements TcpConnection {
 
   hasPackets(direction: Direction): boolean {
     return this.#entry.connection.half(direction).hasPackets;
+  }
+
+  acknowledgedBytes(direction: Direction): number {
+    const { acked, lowestAck } = this.#entry.connection.half(direction);
+    return seqDiff(acked, lowestAck);
   }
 
   replaceSink(sink: StreamSink): void {

@@ -62,6 +62,8 @@ export interface TcpConnection {
   seqAt(direction: Direction, streamOffset: number): number | null;
   /** The capture holds a packet that this endpoint sent. */
   hasPackets(direction: Direction): boolean;
+  /** How far the other side's acknowledgments of this direction advanced during the capture. A FIN counts as one byte. */
+  acknowledgedBytes?(direction: Direction): number;
   readonly lifetime?: LifetimeFacts | undefined;
   /** Segments are being held back, because they wait for bytes that the capture may lack. */
   readonly isWaiting?: boolean;

@@ -61,7 +61,9 @@ export const stops = memoized((model): Stop[] => {
     tcpConnections(model).filter((each) => each.server.isShared && isNotAccepted(each)),
     ({ server }) => server.address,
   );
-  return [...groupBy(tcpConnections(model), ({ server }) => server)].flatMap(([server, own]) => {
+  // A sidecar accepts connections even if the broker is down. With one direction only, just a response shows that the broker was up.
+  const conclusive = tcpConnections(model).filter(({ isOneWay, serverBytes }) => !isOneWay || serverBytes > 0);
+  return [...groupBy(conclusive, ({ server }) => server)].flatMap(([server, own]) => {
     if (!isForKafka(model, server)) return [];
     const all = server.isShared && server.name !== null ? inOrder([...own, ...(notAccepted.get(server.address) ?? [])]) : own;
     return Array.from(closuresOf(model, server, all), (closure) => stopOf(model, server, closure));

@@ -30,7 +30,7 @@ function outcomeOf(facts: PageFacts, { outcome, ended }: Connection): Outcome {
   return ended && !facts.hasHappened(ended) ? 'open' : outcome;
 }
 
-const isFailed = (outcome: Outcome) => outcome !== 'open' && outcome !== 'closed-by-client';
+const isFailed = (outcome: Outcome) => outcome !== 'open' && outcome !== 'closed' && outcome !== 'closed-by-client';
 
 export function connectionsLeftOpen(facts: PageFacts, connections: readonly Connection[]): Connection[] {
   return connections.filter((each) => outcomeOf(facts, each) === 'open');
@@ -52,6 +52,7 @@ function connectionColumns<Item>(facts: PageFacts, connectionsOf: (item: Item) =
     counted('no answer', 'unanswered'),
     counted('closed by client', 'closed-by-client'),
     counted('closed by server', 'closed-by-server'),
+    counted('closed (side unknown)', 'closed'),
     counted('reset in transit', 'reset-by-network'),
     counted(wouldShowClosing(facts.model) ? 'still open' : 'no close seen', 'open'),
   ];

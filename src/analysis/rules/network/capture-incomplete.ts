@@ -1,7 +1,7 @@
 import { literal, message } from '../../../contract/message.ts';
 import type { SummaryRecord } from '../../../contract/records.ts';
-import { hidesTraffic, totalOf, undecryptedConnections } from '../../../contract/unread.ts';
-import { unreadPhrases, unreadTexts } from '../../../contract/unread-words.ts';
+import { hidesTraffic, isOneWay, totalOf, undecryptedConnections } from '../../../contract/unread.ts';
+import { oneWayAdvice, unreadPhrases, unreadTexts } from '../../../contract/unread-words.ts';
 import { MAX_CONNECTIONS } from '../../../limits.ts';
 import { unreadData } from '../../entities/connections.ts';
 import type { Finding, OwnFields, Rule } from '../../findings/rule.ts';
@@ -25,7 +25,7 @@ export const captureIncomplete: Rule = {
   docs: {
     title: 'Incomplete or encrypted capture',
     what:
-      'Packets are missing, connections are encrypted, nothing is Kafka, or a limit of kafka-dissect was reached. ' +
+      'Packets or one direction of connections are missing, connections are encrypted, nothing is Kafka, or a limit of kafka-dissect was reached. ' +
       'Other findings may be missing for that reason.',
     routineWhen: 'What is missing does not concern your question.',
     action: 'Capture again with -s 0 and a larger buffer (-B), give the TLS secrets with --keylog, or narrow the question with filters.',
@@ -34,9 +34,11 @@ export const captureIncomplete: Rule = {
     const { record, start, end } = model.capture;
     if (record === null) return;
     const missing = missingPackets(model, record);
+    const oneWay = missingDirection(model, record);
     // A file that is damaged at its beginning has no packets. The finding about the damage already explains that.
-    const unread = record.connections.kafka > 0 || (record.packets === 0 && missing !== null) ? null : nothingRead(record);
-    for (const gap of [missing, skippedConnections(model), limitReached(model), unread]) {
+    const isExplained = record.packets === 0 ? missing !== null : oneWay !== null;
+    const unread = record.connections.kafka > 0 || isExplained ? null : nothingRead(record);
+    for (const gap of [missing, oneWay, skippedConnections(model), limitReached(model), unread]) {
       if (gap === null) continue;
       const harm = { kind: 'unseen', count: gap.count } as const;
       yield { first: start, last: end, about: {}, evidence: { view: 'summary', rows: 'capture' }, harm, ...gap };
@@ -52,19 +54,36 @@ function missingPackets(model: Model, { connections, frames }: SummaryRecord): G
   const parts = unreadPhrases(missing).map(literal);
   // Kafka would have been recognised between the gaps, unlike in packets that were all cut short.
   const isOfOtherProtocols = connections.kafka + frames.responses === 0 && missing.every(({ diagnostic }) => diagnostic === 'tcp-gap');
-  const onlySide = onlyCapturedSide(model);
   return {
-    title: message`the capture is incomplete: ${onlySide === null ? title : message`it has only the ${onlySide}`}`,
+    title: message`the capture is incomplete: ${title}`,
     text: [
       message`the capture is incomplete, so findings may be missing`,
-      onlySide !== null &&
-        message`one direction is missing, as with the filter "${onlySide === 'requests' ? 'dst' : 'src'} port" instead of "port"`,
       message`it has ${say.list(parts.slice(0, 3))}`,
       parts.length > 3 && message`it also has ${say.list(parts.slice(3))}`,
     ],
     count: totalOf(missing).count,
     ...(isOfOtherProtocols && { harm: null }),
   };
+}
+
+/** This is a problem only if no connection is complete. Otherwise these may be the local legs of connections that were read. */
+function missingDirection(model: Model, record: SummaryRecord): Gap | null {
+  const oneWay = record.unread.filter(isOneWay);
+  if (oneWay.length === 0) return null;
+  const { count } = totalOf(oneWay);
+  const onlySide = onlyCapturedSide(model);
+  const lacking = oneWay.map(({ diagnostic, count }) => {
+    const side = diagnostic === 'requests-not-captured' ? 'requests' : 'responses';
+    return message`the ${side} of ${say.pluralize(count, 'connection')}`;
+  });
+  const mayBeForwarded = record.connections.kafka > 0 && onlySide === null;
+  const text = [
+    message`the capture lacks ${say.list(lacking)}`,
+    mayBeForwarded && message`if a sidecar or NAT on the captured host forwards them, they may have been read on the forwarded connections`,
+    ...oneWayAdvice(record).map(literal),
+  ];
+  if (onlySide !== null) return { title: message`the capture is incomplete: it has only the ${onlySide}`, text, count };
+  return { title: message`only one direction of ${say.pluralize(count, 'connection')} was captured`, text, count, harm: null };
 }
 
 function skippedConnections(model: Model): Gap | null {

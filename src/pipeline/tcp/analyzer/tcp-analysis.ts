@@ -5,6 +5,7 @@ import type { FlowKey } from '../flow-table.ts';
 import type { Lifetime } from '../lifetime.ts';
 import { seqAdd, seqDiff } from '../seq.ts';
 import type { ConnectionEnd, Direction } from '../stream-sink.ts';
+import { CapturedDirections } from './captured-directions.ts';
 import { ClockProbes } from './clocks.ts';
 import type { Path } from './path.ts';
 import { OUTAGE_RETRANSMISSIONS } from './recovery.ts';
@@ -69,6 +70,7 @@ export class TcpAnalysis implements StallSink {
   readonly #last: PacketPosition;
   readonly #byClient = new SentBytes();
   readonly #byServer = new SentBytes();
+  readonly #directions = new CapturedDirections();
   #syn: number | null = null;
   #synTap = 0;
   #attempts = 0;
@@ -152,6 +154,7 @@ export class TcpAnalysis implements StallSink {
     const sender = this.#senderAt(tap, side);
     const host = side === CLIENT ? this.path.hosts.client : this.path.hosts.server;
     if (!host.isEmpty) host.receiverHeard(tap);
+    this.#directions.segment(segment, side);
     if ((flags & TcpFlag.rst) === 0) {
       sender?.segment(segment);
       this.#count(segment, side, tap);
@@ -348,6 +351,8 @@ export class TcpAnalysis implements StallSink {
   facts(outages: readonly StallCore[]): ConnectionFacts {
     const overlaps = ({ first, last }: StallCore) => nanosBetween(first, this.#last) >= 0 && nanosBetween(this.#first, last) >= 0;
     const wasCut = this.#doubtfulBytes > 0 && outages.some(overlaps);
+    const { isOneWay } = this.#directions;
+    const endedBy = this.#endedBy();
     return {
       stream: this.stream,
       client: this.client,
@@ -361,7 +366,8 @@ export class TcpAnalysis implements StallSink {
       clientFirstBytes: this.#byClient.begins,
       serverFirstBytes: this.#byServer.begins,
       responses: this.serverWait.responses,
-      endedBy: this.#endedBy(),
+      isOneWay,
+      endedBy: isOneWay && endedBy !== 'network' ? null : endedBy,
       ended: this.#end()?.at ?? null,
       isReset: this.#end()?.isReset ?? false,
       isRedirected: this.isRedirected,
