@@ -10,7 +10,8 @@ import { whyMissing } from '../helpers/maven.ts';
 import { runScript } from '../helpers/run-cli.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
 import { rsa } from '../helpers/tls-recording.ts';
-import { ImitatedHost, printing, whyNoNamespaces } from './imitated-host.ts';
+import { ImitatedHost } from './imitated-host.ts';
+import { printing, whyNoNamespaces } from './namespaces.ts';
 import { Running, until } from './running.ts';
 
 function recipe(title: string, whyNot: string | null, implementation: (t: ExecutionContext) => Promise<void>): void {
