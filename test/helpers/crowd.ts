@@ -53,12 +53,18 @@ export function keyLogOf({ keyLog }: TlsRecording, connections: number): string 
   return Array.from({ length: connections }, (_, index) => linesOf(index)).join('');
 }
 
-/** Runs a command in a process with the given heap, asserts that it succeeds, and returns its NDJSON rows. */
-export async function readCrowd(t: ExecutionContext, words: readonly string[], capture: Iterable<Buffer>, heapMib: number) {
+/** Runs a command in a process with the given heap, asserts that it succeeds, and returns its output. */
+export async function printCrowd(t: ExecutionContext, words: readonly string[], capture: Iterable<Buffer>, heapMib: number) {
   const path = join(scratchFolder(t), 'crowd.pcapng');
   await writeFile(path, capture);
   const { code, stdout, stderr } = await spawnCli([...words, path], { environment: { NODE_OPTIONS: `--max-old-space-size=${heapMib}` } });
   t.is(code, 0, stderr);
+  return stdout;
+}
+
+/** Like {@link printCrowd}, but returns the NDJSON rows. */
+export async function readCrowd(t: ExecutionContext, words: readonly string[], capture: Iterable<Buffer>, heapMib: number) {
+  const stdout = await printCrowd(t, words, capture, heapMib);
   return stdout
     .trimEnd()
     .split('\n')

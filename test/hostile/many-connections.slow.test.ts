@@ -1,6 +1,6 @@
 import test from 'ava';
 import { range } from '../analysis/group-lab.ts';
-import { type CrowdStep, crowd, keyLogOf, readCrowd, tlsSteps } from '../helpers/crowd.ts';
+import { type CrowdStep, crowd, keyLogOf, printCrowd, readCrowd, tlsSteps } from '../helpers/crowd.ts';
 import { describe, described } from '../helpers/kafka-script.ts';
 import type { Link } from '../helpers/long-capture.ts';
 import { Flag } from '../helpers/packets.ts';
@@ -82,4 +82,10 @@ test.serial('summary of far more connections than its heap can hold counts those
     { requests: LIMIT, answered: LIMIT },
   );
   t.true(rows.some(({ code }) => code === 'capture-incomplete'));
+});
+
+test.serial('summary does not say that the connections beyond the limit have no Kafka data', async (t) => {
+  const text = await printCrowd(t, ['summary', '-f', 'table'], crowd(LIMIT + 1000, [open, request(1), response(1)]), SMALL_HEAP_MIB);
+  t.regex(text, /too many open connections/);
+  t.notRegex(text, /without Kafka data/);
 });

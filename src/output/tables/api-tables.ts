@@ -26,11 +26,7 @@ const DELAYED_APIS = apiKeysOf('Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup');
 export function captureTexts(row: CaptureRow, cells: Cells, width: number | null): Cell[] {
   const { packets, bytes, connections, clusters, capturedAt } = row;
   const kafka = many(connections.kafka, 'Kafka connection');
-  const countOf = (code: DiagnosticCode) => totalOf(row.unread.filter(({ diagnostic }) => diagnostic === code)).count;
-  const more = (count: number, which: string) => (count > 0 ? `, ${countText(count)} more ${which}` : '');
-  const oneWay = countOf('requests-not-captured');
-  const others =
-    more(oneWay, 'in one direction') + more(connections.other - oneWay - countOf('connection-unreadable'), 'without Kafka data');
+  const others = otherConnectionsText(row);
   const cluster = clusters.length === 0 ? '' : `; cluster ${clusters.map(safeText).join(', ')}`;
   const read = `${cells.times.span()}  ${cells.times.isPart ? 'whole capture: ' : ''}${many(packets, 'packet')}, ${bytesText(bytes)}`;
   const unseen = unreadTexts(row.unread).map((text) => cells.plain(text));
@@ -44,6 +40,16 @@ export function captureTexts(row: CaptureRow, cells: Cells, width: number | null
     cells.plain(firstThatFits(totals) ?? read),
     ...unseen,
   ];
+}
+
+function otherConnectionsText({ connections, unread }: CaptureRow): string {
+  const countOf = (code: DiagnosticCode) => totalOf(unread.filter(({ diagnostic }) => diagnostic === code)).count;
+  const more = (count: number, which: string) => (count > 0 ? `, ${countText(count)} more ${which}` : '');
+  const oneWay = countOf('requests-not-captured');
+  // At the limit of connections, those that were evicted before their first request count as other too.
+  const isAtLimit = unread.some(({ diagnostic }) => diagnostic === 'connection-evicted');
+  const withoutKafka = isAtLimit ? 0 : connections.other - oneWay - countOf('connection-unreadable');
+  return more(oneWay, 'in one direction') + more(withoutKafka, 'without Kafka data');
 }
 
 /** What the capture's start and end, a connection's end or the network cut off. Without `isWhole`, only what the network did. */
