@@ -97,6 +97,7 @@ export class TerminalPrinter {
     const { writes, hasUnconfirmed } = acceptedWrites(decoded, this.#view.showSecrets);
     this.#hasUnconfirmedWrites ||= hasUnconfirmed;
     for (const write of writes) {
+      this.#repeats.addWrite(write, decoded);
       const kind = this.#writes.add(write, decoded, isForwarded);
       if (kind === 'new') this.#addWrite(decoded, write);
       else if (kind === 'repeat') this.#addRepeatedWrite(decoded, write);

@@ -1,0 +1,56 @@
+import test, { type ExecutionContext } from 'ava';
+import { connectionFrom } from '../analysis/cluster-lab.ts';
+import { alter, captureOf, describe, replaceAll, type ScriptedExchange } from '../analysis/lab.ts';
+import { runInProcess } from '../helpers/run-cli.ts';
+import { scratchFile } from '../helpers/scratch.ts';
+
+// kafka-configs asks any broker, so the responses before and after a write often come from different servers.
+
+const [ON_TOPIC, FOR_BROKERS, DEFAULT] = [1, 3, 5];
+const [SET, DELETE, APPEND] = [0, 1, 2];
+const KEY = 'max.message.bytes';
+const CHANGES = 'Changes seen in these responses';
+const DIFFERENCES = 'Differences seen between servers (a change, or they disagree)';
+
+type Step = readonly [broker: number, exchange: ScriptedExchange];
+const reports = (broker: number, value: string, source = ON_TOPIC): Step => [
+  broker,
+  describe(0, 'topic:orders', [{ key: KEY, value, source }]),
+];
+const sets = (value: string, more: Parameters<typeof alter>[3] = {}): Step => [1, alter(0, 'topic:orders', [[KEY, SET, value]], more)];
+
+/** The lists at the end of the output, in one line. */
+async function closingLists(t: ExecutionContext, steps: readonly Step[]): Promise<string> {
+  const connections = steps.map(([broker, exchange], at) =>
+    connectionFrom('admin', [{ ...exchange, at }], { server: `10.0.0.${broker}:9092` }),
+  );
+  const path = scratchFile(t, 'a.pcap', captureOf(...connections));
+  const { stdout } = await runInProcess(['--no-color', path], { columns: 120, rows: 24 });
+  const lists = stdout.toString().match(/^(Changes|Differences) seen.*(\n.+)*/gm) ?? [];
+  return lists.join(' ').replace(/\s+/g, ' ');
+}
+
+const changed = (values: string) => `${CHANGES} topic orders: ${KEY} ${values}`;
+const differs = `${DIFFERENCES} topic orders: ${KEY} 1 at 10.0.0.1:9092 in #1, 2 at 10.0.0.2:9092 in #2`;
+
+// biome-ignore format: a table
+const cases: readonly (readonly [about: string, steps: readonly Step[], lists: string])[] = [
+  ['a write of the new value', [reports(1, '1'), sets('2'), reports(2, '2')], changed('1 → 2 in #2')],
+  ['a write in another spelling', [reports(1, '1', DEFAULT), sets('+2'), reports(2, '2')], changed('1 → 2 in #2')],
+  ['a deletion', [reports(1, '1'), [1, alter(0, 'topic:orders', [[KEY, DELETE, null]])], reports(2, '2', DEFAULT)], changed('1 → 2 in #2')],
+  ['an AlterConfigs without the key', [reports(1, '1'), [1, replaceAll(0, 'topic:orders', { x: '1' })], reports(2, '2', DEFAULT)], changed('1 → 2 in #2')],
+  ['an appended item', [reports(1, 'a'), [1, alter(0, 'topic:orders', [[KEY, APPEND, 'b']])], reports(2, 'a,b')], changed('a → a,b in #2')],
+  ["a write of all brokers' default", [reports(1, '1', DEFAULT), [1, alter(0, 'broker:', [['message.max.bytes', SET, '2']])], reports(2, '2', FOR_BROKERS)], changed('1 → 2 in #2')],
+  ['two writes, and the first broker again', [reports(1, '1'), sets('2'), reports(2, '2'), sets('3'), reports(1, '3')], changed('1 → 2 in #2 → 3 in #3')],
+  ['a write that is undone', [reports(1, '1'), sets('2'), reports(2, '2'), sets('1'), reports(1, '1')], changed('1 → 2 in #2 → 1 in #3')],
+  ['a write that both brokers then report', [reports(1, '1'), sets('2'), reports(2, '2'), reports(1, '2')], changed('1 → 2 in #2')],
+  ['a write of another value', [reports(1, '1'), sets('3'), reports(2, '2')], differs],
+  ['a write to another topic', [reports(1, '1'), [1, alter(0, 'topic:other', [[KEY, SET, '2']])], reports(2, '2')], differs],
+  ['a refused write', [reports(1, '1'), sets('2', { errorCode: 29 }), reports(2, '2')], differs],
+  ['a validation', [reports(1, '1'), sets('2', { validateOnly: true }), reports(2, '2')], differs],
+  ['a write before both responses', [sets('2'), reports(1, '1'), reports(2, '2')], differs],
+];
+
+for (const [about, steps, lists] of cases) {
+  test.serial(`the closing lists for two brokers' responses with ${about}`, async (t) => t.is(await closingLists(t, steps), lists));
+}
