@@ -54,7 +54,7 @@ export class DuplicateConnections {
         if (isNew(connection)) {
           if (this.#wasPostponed(call)) observer.request(connection, { ...call, bytes: call.requestBytes }, call.first);
           observer.call(call);
-        } else if (this.legs.isForwarded(connection)) observer.forwarded?.(connection);
+        } else if (connection.duplicateOf && this.legs.isForwarded(connection)) observer.forwarded?.(call, connection.duplicateOf);
       },
       gap: (connection) => isNew(connection) && observer.gap(connection),
       token: (connection, ...token) => isNew(connection) && observer.token(connection, ...token),

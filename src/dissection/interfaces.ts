@@ -2,7 +2,7 @@ import type { CaptureInput } from '../base/platform/open-source.ts';
 import type { Diagnostic } from '../diagnostics.ts';
 import type { PacketPosition, PacketTime } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
-import type { ExchangeSink, KafkaConnection, TrafficSink } from '../pipeline/kafka/exchange.ts';
+import type { Call, ConnectionName, ExchangeSink, KafkaConnection, TrafficSink } from '../pipeline/kafka/exchange.ts';
 import type { DnsSink } from '../pipeline/net/packet-decoder.ts';
 import type { WatchedConnections } from '../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts, UndecryptedReason } from '../pipeline/tls/tls-facts.ts';
@@ -99,8 +99,8 @@ export interface TrafficObserver extends TrafficSink, DnsSink, Pick<ExchangeSink
   readonly foldsConfigs?: boolean;
   /** Whether it wants both copies of a connection that the capture has twice, before and after NAT or a proxy. */
   readonly wantsDuplicates?: boolean;
-  /** The connection is a proxy's leg to the broker. The observer gets its requests from the client's leg (`duplicateOf`) instead. */
-  forwarded?(connection: KafkaConnection): void;
+  /** A call on a proxy's leg to the broker. The observer gets its request from the client's leg, `original`, instead. */
+  forwarded?(call: Call, original: ConnectionName): void;
   /** An ApiVersions exchange of such a leg. A proxy may offer its clients other versions than the broker supports. */
   forwardedVersions?(exchange: DecodedExchange): void;
   /** Called with the first packet that has a time, before that packet is processed. `start` may be kept. */

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { dissect, summary } from '../../src/index.ts';
+import { describe as describeRows, dissect, summary } from '../../src/index.ts';
 import { alter, captureOf, describe, frame, metadata, type Raw, type ScriptedConnection, type ScriptedExchange } from '../analysis/lab.ts';
 import { batch, produce } from '../analysis/traffic-lab.ts';
 import { runCli, runInProcess } from '../helpers/run-cli.ts';
@@ -218,3 +218,18 @@ test("proxy legs: the proxy is no client that failed to bootstrap if the capture
     [],
   );
 });
+
+for (const [title, advertised, nodeId] of [
+  ['that it advertises', [[1, 'localhost', 9092]], 1],
+  ['without Metadata', null, null],
+] as const) {
+  test(`proxy legs: a broker and the proxy's listeners ${title} are one broker`, async (t) => {
+    const bootstrap = advertised === null ? [] : [{ ...metadata(0, advertised), correlationId: 999 }];
+    const writes = onHost.script.slice(1) as ScriptedExchange[];
+    const capture = captureOf(...throughProxy([...bootstrap, ...writes]), ...throughProxy([write(30, [0, 50])], '[::1]:9092', 40001));
+    const brokers = (await describeRows(capture)).filter((row) => row.type === 'broker');
+    t.like(brokers, [{ broker: nodeId, recordsProduced: REQUESTS }]);
+    t.is(brokers.length, 1);
+    t.true(JSON.stringify(brokers).includes(BROKER));
+  });
+}

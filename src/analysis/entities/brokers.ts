@@ -57,7 +57,9 @@ const byServer = memoized(() => new Map<Server, Broker>());
 export function brokerAt(model: Model, server: Server): Broker {
   return interned(byServer(model), server, () => {
     const nodeId = nodeIdAt(model, server);
-    return nodeId === null ? newBroker(model, null, clusterIdOf(model, server), [server]) : brokerWithId(model, nodeId, server);
+    if (nodeId !== null) return brokerWithId(model, nodeId, server);
+    const addresses = model.brokers.proxies.addressesOf(server);
+    return addresses[0] === server ? newBroker(model, null, clusterIdOf(model, server), addresses) : brokerAt(model, addresses[0]);
   });
 }
 

@@ -4,6 +4,7 @@ import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
 import { Server } from '../../request/server.ts';
 import type { BrokerIdentity, Topology } from '../../request/topology.ts';
 import { type BoundedMap, Store, textLength } from './bounded.ts';
+import { LocalProxies } from './local-proxies.ts';
 
 const LOCALHOST = ['127.0.0.1', '::1'];
 
@@ -20,6 +21,7 @@ export interface Listener {
 export class Brokers extends Store implements Topology {
   /** In the order in which they appeared. */
   readonly clusterIds = this.map<string, true>('clusters', MAX_BROKER_ADDRESSES);
+  readonly proxies = new LocalProxies(this.limits);
   /** The cluster id that each server reported. */
   readonly #clusterIdByServer = this.map<Server, string>('listeners', MAX_BROKER_ADDRESSES, textLength);
   readonly #formerServers = this.map<string, Server>('listeners', MAX_BROKER_ADDRESSES);
@@ -126,6 +128,13 @@ export class Brokers extends Store implements Topology {
 
   /** The cluster id of a server; null if the capture doesn't show it. */
   clusterOf(server: Server): string | null {
+    const own = this.#ownClusterOf(server);
+    if (own !== null) return own;
+    const clusterIds = this.proxies.addressesOf(server).map((each) => this.#ownClusterOf(each));
+    return clusterIds.find((clusterId) => clusterId !== null) ?? null;
+  }
+
+  #ownClusterOf(server: Server): string | null {
     return this.#clusterIdByServer.get(server) ?? this.#stated(server)?.clusterId ?? this.#inferred(server)?.clusterId ?? null;
   }
 
@@ -179,8 +188,16 @@ export class Brokers extends Store implements Topology {
     if (this.#servedAs.ensure(server, () => nodeId) !== nodeId) this.#servedAs.set(server, null);
   }
 
-  /** Like {@link of}, but also infers the broker from the Produce and Fetch requests that the server handled. */
+  /** Like {@link of}, but also infers the broker from the Produce and Fetch requests that the server handled, and through a local proxy. */
   identify(server: Server): BrokerIdentity {
+    const own = this.#identifyAlone(server);
+    if (own.nodeId !== null) return own;
+    const addresses = this.proxies.addressesOf(server);
+    if (addresses.length === 1) return own;
+    return addresses.map((each) => this.#identifyAlone(each)).find(({ nodeId }) => nodeId !== null) ?? unidentified(addresses[0]);
+  }
+
+  #identifyAlone(server: Server): BrokerIdentity {
     if (this.#wasTakenOver(server)) return unidentified(server);
     return (this.#stated(server) === undefined && this.#inferred(server)) || this.of(server);
   }

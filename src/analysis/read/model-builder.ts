@@ -4,10 +4,11 @@ import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { TrafficObserver } from '../../dissection/interfaces.ts';
 import { copyPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
-import type { Call, Closing, KafkaConnection, RequestHead } from '../../pipeline/kafka/exchange.ts';
+import type { Call, Closing, ConnectionName, KafkaConnection, RequestHead } from '../../pipeline/kafka/exchange.ts';
 import type { ForeignProtocol } from '../../pipeline/kafka/foreign-protocol.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
+import { API_VERSIONS } from '../../protocol/schema/api-keys.ts';
 import { apiSet } from '../../protocol/schema/api-set.ts';
 import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -112,12 +113,15 @@ export class ModelBuilder implements TrafficObserver {
     this.#matcher?.countExchange(exchange, isChosen);
   }
 
-  forwarded(connection: KafkaConnection): void {
-    const { network, bootstraps, clients } = this.#model;
+  forwarded({ connection, apiKey }: Call, original: ConnectionName): void {
+    const { network, brokers, directory, bootstraps, clients } = this.#model;
+    const connectionState = this.#connectionStates.of(connection);
+    const listener = directory.find(original.server, original.stream);
+    // A client sends the same ApiVersions to all its brokers at once, so that request may have been paired with the wrong one.
+    if (listener !== undefined && apiKey !== API_VERSIONS) brokers.proxies.forwarded(listener, connectionState.server);
     if (network.forwarded.has(connection.stream)) return;
     network.forwarded.set(connection.stream, true);
     // A request whose original the capture lacks was counted on this leg. The proxy is no client that stopped after it.
-    const connectionState = this.#connectionStates.of(connection);
     if (connectionState.hasRequest) bootstraps.unfinished.delete(connectionState.client(clients, connectionState.clientId));
   }
 

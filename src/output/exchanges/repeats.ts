@@ -243,7 +243,8 @@ function isSameError(last: ResourceError | null, { error, errorMessage }: ShownR
 }
 
 function serverIdOf({ exchange: { connection }, cluster }: DecodedExchange): string {
-  return cluster?.isFirstAtAddress === false ? `${connection.server} ${cluster.number}` : connection.server;
+  const server = connection.forwardedTo ?? connection.server;
+  return cluster?.isFirstAtAddress === false ? `${server} ${cluster.number}` : server;
 }
 
 /** The server and the client of an exchange. Clients on different hosts, or with different logins, often have the same id. */

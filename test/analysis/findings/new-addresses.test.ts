@@ -72,6 +72,7 @@ for (const [about, connections, finding] of attempts) {
 test("refusals at a broker's old address are a problem once the broker is back", async (t) => {
   const found = await findingsIn([...stuck, ...healthy, ...tries('refused', 15, 32, 42, 52)]);
   t.like(found[0], { code: 'connection-refused', severity: 'problem', count: 3 });
+  t.regex(found[0]?.text ?? '', /^10.0.0.3:9092 refused 3 connections .* Broker 3 has moved to 10.0.0.33:9092\./);
 });
 
 test('a stop ends when the broker responds at its new address, and names that address', async (t) => {

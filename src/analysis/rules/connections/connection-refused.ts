@@ -17,6 +17,7 @@ import { lacksUsualServerName } from '../../inference/connections/server-names.t
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
+import { describeOldAddress } from './shared/old-address.ts';
 import { type ConnectionWords, perServer } from './shared/per-server.ts';
 import { serverNameSentence } from './shared/server-names.ts';
 
@@ -93,6 +94,11 @@ function describeRefused(model: Model, words: ConnectionWords, group: NonEmpty<C
   const { first, last } = spanOf(group);
   const title = message`${words.briefServer} refused ${words.connections} from ${words.briefHosts}`;
   const refused = message`${words.server} refused ${words.connections} from ${words.clients}`;
+  const atOldAddress = describeOldAddress(model, group, {
+    title,
+    sentence: message`${say.server(server)} refused ${words.connections} from ${words.clients}`,
+  });
+  if (atOldAddress !== null) return { ...atOldAddress, explainedBy: group };
   const outage = outageOf(model, group);
   if (outage !== undefined) return { title, text: [refused, message`the broker was down at the time`], harm: null, explainedBy: [outage] };
   if (elapsed(last, lastAccepted(model).get(server) ?? null) > 0) {

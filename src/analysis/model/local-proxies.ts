@@ -1,0 +1,24 @@
+import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
+import type { Server } from '../../request/server.ts';
+import { Store } from './bounded.ts';
+
+/** Which server a proxy on a loopback address, such as Docker's, forwards to. Its listeners and that server are one broker. */
+export class LocalProxies extends Store {
+  /** By the proxy's listener; null if it forwards to several servers. */
+  readonly #targets = this.map<Server, Server | null>('listeners', MAX_BROKER_ADDRESSES);
+  readonly #listeners = this.map<Server, Server[]>('listeners', MAX_BROKER_ADDRESSES);
+
+  forwarded(listener: Server, target: Server): void {
+    const known = this.#targets.get(listener);
+    if (known === null || known === target || !listener.isLoopback || target.isLoopback) return;
+    this.#targets.set(listener, known === undefined ? target : null);
+    if (known === undefined) this.#listeners.ensure(target, () => []).push(listener);
+  }
+
+  /** The addresses that lead to the same server as this one: first the real one, then the proxy's listeners. */
+  addressesOf(server: Server): readonly [Server, ...Server[]] {
+    const target = this.#targets.get(server) ?? server;
+    const listeners = this.#listeners.get(target) ?? [];
+    return [target, ...listeners.filter((listener) => this.#targets.get(listener) === target)];
+  }
+}
