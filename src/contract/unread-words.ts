@@ -105,9 +105,10 @@ export function oneWayAdvice({ unread, connections, frames }: SummaryRecord): st
   // With no request read, any response was found in plain text on a connection that lacks its requests.
   const needsNoKeyLog = undecryptedConnections(unread).length > 0 && connections.kafka === 0 && frames.responses > 0;
   return [
-    'The capture filter may be why a direction is missing: "port" misses one if a sidecar or NAT changes the port, and "src" or "dst" always does',
+    'The capture filter may be why a direction is missing',
+    'A filter by port keeps only one direction if a sidecar or NAT changes the port, and so does a filter with "src" or "dst"',
     `To record both directions, capture with ${nonBreaking('-i any')} and the filter "tcp"`,
-    ...(needsNoKeyLog ? ['The responses are in plain text, so these connections need no key log'] : []),
+    ...(needsNoKeyLog ? ['The connections in one direction are not the TLS ones: they are in plain text, and need no key log'] : []),
   ];
 }
 

@@ -90,7 +90,7 @@ export class ProxyLegs implements LegSink {
     const request = this.#inFlight.take(connection, head.correlationId);
     if (request === null) return;
     request.isAnswered = isAnswered;
-    if (request.original === null) this.#releaseTwin(request);
+    if (request.original === null) this.#freeIdenticalRequest(request);
     else if (this.#isRefuted(request, request.original)) this.#missed(connection);
   }
 
@@ -102,9 +102,11 @@ export class ProxyLegs implements LegSink {
   #compare(request: InFlight, misses: number): void {
     if (misses > MAX_MISSES) return;
     const { connection } = request;
-    const alike = this.#possibleOriginals(request).filter((other) => misses === 0 || this.#excusesMisses(request, other, misses));
-    const original = alike.length === 0 ? undefined : likeliestOriginal(request, alike, connection.duplicateOf?.stream);
-    const latest = original ?? alike.find((other) => !isRenumbered(request, other));
+    const possible = this.#possibleOriginals(request).filter(
+      (other) => misses === 0 || this.#mayLackEarlierOriginals(request, other, misses),
+    );
+    const original = possible.length === 0 ? undefined : likeliestOriginal(request, possible, connection.duplicateOf?.stream);
+    const latest = original ?? possible.find((other) => !isRenumbered(request, other));
     if (latest === undefined) {
       this.#missed(connection);
       return;
@@ -129,7 +131,7 @@ export class ProxyLegs implements LegSink {
   }
 
   /** Whether the capture may lack the originals of the requests that came before `request`. */
-  #excusesMisses(request: InFlight, other: InFlight, misses: number): boolean {
+  #mayLackEarlierOriginals(request: InFlight, other: InFlight, misses: number): boolean {
     if (isRenumbered(request, other)) return misses === 1 && !request.connection.fromStart;
     return !other.connection.fromStart || this.#isLossy(request.connection, other);
   }
@@ -140,23 +142,23 @@ export class ProxyLegs implements LegSink {
   }
 
   #isRefuted(copy: InFlight, original: InFlight): boolean {
-    // If the broker closed the connection, only its own leg can show why.
+    // The broker closed the connection at this request. Count it on this leg, whose API versions may differ from the client's and show why.
     if (!copy.isAnswered) return isRenumbered(copy, original) && this.#possibleOriginals(copy).length > 0;
     if (!isRenumbered(copy, original) && !leavesCapturedHost(copy, original)) return false;
     return original.isAnswered && this.#possibleOriginals(copy).length === 0;
   }
 
   /** Of two identical requests to one proxy, the wrong one may have been given the copy. The response to the other one shows that. */
-  #releaseTwin(request: InFlight): void {
+  #freeIdenticalRequest(request: InFlight): void {
     if (request.hasCopy || !request.route.endsOnCapturedHost || !this.#hasLegs) return;
-    const [twin] = this.#inFlight.filter((other) => other.hasCopy && !isRenumbered(request, other) && hasSameContent(request, other));
-    if (twin !== undefined) twin.hasCopy = false;
+    const [identical] = this.#inFlight.filter((other) => other.hasCopy && !isRenumbered(request, other) && hasSameContent(request, other));
+    if (identical !== undefined) identical.hasCopy = false;
   }
 
   #missed(connection: KafkaConnection): void {
     const leg = this.#legs.get(connection);
     if (leg === undefined) return;
-    // The first miss may be the lost request itself, of which nothing is known yet.
+    // Packet loss explains the miss, so keep or restore the pair. A loss shows only after the lost request, which has counted as one miss.
     if (leg.matches > 0 && leg.recentMisses <= 1 && this.#isLossy(connection, leg.latest)) {
       pair(connection, leg.latest.connection);
       return;
@@ -180,8 +182,8 @@ function unpair(connection: KafkaConnection, { latest, matches }: Leg): void {
 }
 
 /** Of the requests that have no copy yet, prefers the same correlation id, then the same connection as before, then the same server. */
-function likeliestOriginal(request: InFlight, alike: readonly InFlight[], previousStream: number | undefined): InFlight | undefined {
-  const free = alike.filter(({ hasCopy }) => !hasCopy);
+function likeliestOriginal(request: InFlight, possible: readonly InFlight[], previousStream: number | undefined): InFlight | undefined {
+  const free = possible.filter(({ hasCopy }) => !hasCopy);
   const exact = free.filter((other) => !isRenumbered(request, other));
   const candidates = exact.length > 0 ? exact : free;
   return (

@@ -10,9 +10,9 @@ const NONE = [] as const;
 
 /** Where a connection's requests come from and go to. An IPv6 host keeps its brackets. */
 export interface Route {
-  /** The host of the proxy, if these requests are a proxy's copies. */
+  /** The host that they come from. For Istio's inbound sidecar, that is the pod's address. */
   readonly sender: string;
-  /** The host of the proxy, if these requests go to one on another host than their client's. */
+  /** The host that they go to; null if they come from it too. */
   readonly receiver: string | null;
   /** They go to a loopback address, or are redirected to one. Docker's proxy and sidecars listen there. */
   readonly endsOnCapturedHost: boolean;

@@ -23,7 +23,8 @@ function isShortDecimal(value: number): boolean {
 
 /** `topic` for one, else `topics`. */
 export function plural(count: number, noun: string): string {
-  return count === 1 ? noun : `${noun}${noun.endsWith('ch') && !noun.endsWith('epoch') ? 'es' : 's'}`;
+  if (count === 1) return noun;
+  return /(ss|(?<!epo)ch)$/.test(noun) ? `${noun}es` : `${noun}s`;
 }
 
 /** `1 byte`, `7221 bytes`: for diagnostics, which scripts read, and for lengths in a message. */

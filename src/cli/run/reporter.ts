@@ -149,8 +149,8 @@ function position(diagnostic: Diagnostic, captures: readonly string[]): string {
 
 function details(diagnostic: Diagnostic): string[] {
   const { connection, stream, streamOffset, path, count = 1 } = diagnostic;
-  // This message is about many connections, and gives their number itself.
-  if (diagnostic.code === 'connection-evicted') return [];
+  // These messages give their count themselves.
+  if (diagnostic.code === 'connection-evicted' || diagnostic.code === 'answer-limited') return [];
   const parts: string[] = [];
   if (count > 1) parts.push(`${count} times`);
   if (connection !== undefined) parts.push(connection);

@@ -7,9 +7,9 @@ const REMEMBERED = 64;
 const NONE: readonly FlowEntry[] = [];
 
 /**
- * Without a handshake, a connection's first segment is held back until a reply shows that the capture is in order (`delivery.ts`). A proxy
- * on the captured host replies only after the broker has, so its own exchange would be delivered before the request that it forwards. In a
- * capture that has more than loopback traffic, and so may have such a proxy, connections to a loopback address therefore don't wait.
+ * Without a TCP handshake, a connection's first segment is held back until a reply shows that the capture is in order (`delivery.ts`). A
+ * proxy on the captured host replies only after the broker has. The Kafka stage would then see the forwarded request before the client's,
+ * and count both. So connections to a loopback address don't wait once the capture has other connections, which a proxy may have opened.
  */
 export class LoopbackStarts {
   /** Null once a connection to another address was seen. */

@@ -87,7 +87,7 @@ const forwardedTo = memoized(
   (model) => new Set(tcpConnections(model).flatMap(({ stream, server }) => (model.network.forwarded.has(stream) ? server : []))),
 );
 
-/** `isForKafka` is no proof, since it accepts any address if no broker responded in the capture. */
+/** Stricter than `isForKafka`, which accepts any address if no broker responded. An attempt to another port needs this. */
 function isLikelyBroker(model: Model, server: Server): boolean {
   return hasKafkaPort(server.address) || model.servers.of(server).lastResponse !== null || forwardedTo(model).has(server);
 }
@@ -97,7 +97,7 @@ function mayBeAttemptFor(model: Model, connection: Connection, attempt: Connecti
   if (attempt.first.capture !== first.capture || !(elapsed(first, attempt.first) < CONNECT_MILLIS)) return false;
   if (attempt.server.port !== server.port && !isLikelyBroker(model, attempt.server)) return false;
   if (connection.isRedirected) return peerHost(attempt) === peerHost(connection);
-  // A server that responded although nothing came from the attempt's destination is not a proxy for it.
+  // A proxy can only pass on responses. If this server ever responded, the attempt's destination must have responded too.
   return !servingAddresses(model).has(server.address) || servedPaths(model).has(pathKey(attempt));
 }
 

@@ -170,10 +170,16 @@ function brokerSection(facts: PageFacts, brokers: readonly Broker[]): Section {
       clusterColumn(facts),
       {
         heading: 'address',
-        of: ({ servers: [first, ...others] }) => (first ? say.firstAndCount(say.server(first), others.length + 1, 'port') : null),
+        of: ({ servers }) => addressesOf(servers),
       },
       ...volumeColumns((broker: Broker) => usages.get(broker) ?? []),
     ],
     { weightOf: (broker) => sumOf(usages.get(broker) ?? [], ({ requests }) => requests) },
   );
+}
+
+function addressesOf([first, ...others]: Broker['servers']): Message | null {
+  if (first === undefined) return null;
+  const noun = others.every(({ host }) => host === first.host) ? 'port' : 'address';
+  return say.firstAndCount(say.server(first), others.length + 1, noun);
 }

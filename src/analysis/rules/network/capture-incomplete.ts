@@ -79,7 +79,7 @@ function missingDirection(model: Model, record: SummaryRecord): Gap | null {
   const mayBeForwarded = record.connections.kafka > 0 && onlySide === null;
   const text = [
     message`the capture lacks ${say.list(lacking)}`,
-    mayBeForwarded && message`if a sidecar or NAT on the captured host forwards them, they may have been read on the forwarded connections`,
+    mayBeForwarded && message`nothing is missing if a sidecar or NAT forwarded their traffic on the connections that were read`,
     ...oneWayAdvice(record).map(literal),
   ];
   if (onlySide !== null) return { title: message`the capture is incomplete: it has only the ${onlySide}`, text, count };

@@ -31,10 +31,11 @@ function findingOf(model: Model, pairs: NonEmpty<Pair>): Finding {
   const outage = outageAt(model, target, triedAt, (each) => each.servers.includes(target));
   const named = closed.find(clientOf) ?? first;
   const client = clientOf(named);
+  const verb = first.isRedirected ? message`intercepted` : message`accepted`;
   return {
     title: message`a local proxy could not reach ${say.listener(model, target, 'short')}, and closed ${connections}`,
     text: [
-      message`a proxy on the captured host accepted ${connections} to ${say.list(servers.map(say.server))}`,
+      message`a proxy on the captured host ${verb} ${connections} to ${say.list(servers.map(say.server))}`,
       message`it closed ${closed.length === 1 ? 'it' : 'each'} after it had failed to connect from ${sources} to ${say.listener(model, target)}`,
       clients.length > 0 && message`${say.clients(clients)} got no response`,
       serverNameSentence(model, closed),
