@@ -328,7 +328,7 @@ test.serial('the orders incident ends with its changes, and points to timeline',
     end,
     /topic orders: retention\.ms\n +604800000 \(7 d\) → 3600000 \(1 h\) in #250 → 86400000 \(1 d\) in #622 → 604800000 \(7 d\) in #870/,
   );
-  t.regex(end, /topic orders, topic audit-log and 37 more: max\.message\.bytes/);
+  t.regex(end, /topic audit-log, topic clicks and 37 more: max\.message\.bytes/);
   t.true(end.includes(`kafka-dissect timeline ${ORDERS}`));
   t.notRegex(await screenOf(t, [{ script: inTurn(A, B) }]), /requests that write configs/);
 });

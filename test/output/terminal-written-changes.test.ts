@@ -6,8 +6,13 @@ import { scratchFile } from '../helpers/scratch.ts';
 
 // kafka-configs asks any broker, so the responses before and after a write often come from different servers.
 
-const [ON_TOPIC, FOR_BROKERS, DEFAULT] = [1, 3, 5];
-const [SET, DELETE, APPEND] = [0, 1, 2];
+const ON_TOPIC = 1;
+const FOR_BROKERS = 3;
+const STATIC = 4;
+const DEFAULT = 5;
+const SET = 0;
+const DELETE = 1;
+const APPEND = 2;
 const KEY = 'max.message.bytes';
 const CHANGES = 'Changes seen in these responses';
 const DIFFERENCES = 'Differences seen between servers (a change, or they disagree)';
@@ -16,6 +21,17 @@ type Step = readonly [broker: number, exchange: ScriptedExchange];
 const reports = (broker: number, value: string, source = ON_TOPIC): Step => [
   broker,
   describe(0, 'topic:orders', [{ key: KEY, value, source }]),
+];
+const inFile = (value: string) => ({ key: 'message.max.bytes', value, source: STATIC });
+const inherits = (value: string): Step => [
+  1,
+  describe(0, 'topic:orders', [{ key: KEY, value, source: STATIC, synonyms: [inFile(value)] }]),
+];
+const overrides = (fileValue: string): Step => [
+  2,
+  describe(0, 'topic:orders', [
+    { key: KEY, value: '2', source: ON_TOPIC, synonyms: [{ key: KEY, value: '2', source: ON_TOPIC }, inFile(fileValue)] },
+  ]),
 ];
 const sets = (value: string, more: Parameters<typeof alter>[3] = {}): Step => [1, alter(0, 'topic:orders', [[KEY, SET, value]], more)];
 
@@ -40,7 +56,10 @@ const cases: readonly (readonly [about: string, steps: readonly Step[], lists: s
   ['a deletion', [reports(1, '1'), [1, alter(0, 'topic:orders', [[KEY, DELETE, null]])], reports(2, '2', DEFAULT)], changed('1 → 2 in #2')],
   ['an AlterConfigs without the key', [reports(1, '1'), [1, replaceAll(0, 'topic:orders', { x: '1' })], reports(2, '2', DEFAULT)], changed('1 → 2 in #2')],
   ['an appended item', [reports(1, 'a'), [1, alter(0, 'topic:orders', [[KEY, APPEND, 'b']])], reports(2, 'a,b')], changed('a → a,b in #2')],
-  ["a write of all brokers' default", [reports(1, '1', DEFAULT), [1, alter(0, 'broker:', [['message.max.bytes', SET, '2']])], reports(2, '2', FOR_BROKERS)], changed('1 → 2 in #2')],
+  ["a write of all brokers' default", [reports(1, '1', DEFAULT), [1, alter(0, 'broker:', [['message.max.bytes', SET, '2']])], reports(2, '2', FOR_BROKERS)], differs],
+  ["a write over the same value in both brokers' files", [inherits('1'), sets('2'), overrides('1')], changed('1 → 2 in #2')],
+  ["a write over different values in the brokers' files", [inherits('1'), sets('2'), overrides('3')], differs],
+  ["a write over a value in the first broker's file, without synonyms", [reports(1, '1', STATIC), sets('2'), reports(2, '2')], differs],
   ['two writes, and the first broker again', [reports(1, '1'), sets('2'), reports(2, '2'), sets('3'), reports(1, '3')], changed('1 → 2 in #2 → 3 in #3')],
   ['a write that is undone', [reports(1, '1'), sets('2'), reports(2, '2'), sets('1'), reports(1, '1')], changed('1 → 2 in #2 → 1 in #3')],
   ['a write that both brokers then report', [reports(1, '1'), sets('2'), reports(2, '2'), reports(1, '2')], changed('1 → 2 in #2')],

@@ -3,7 +3,7 @@ import { hostOf, portOf } from '../../contract/address.ts';
 import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
 import { Server } from '../../request/server.ts';
 import type { BrokerIdentity, Topology } from '../../request/topology.ts';
-import { type BoundedMap, Store, textLength } from './bounded.ts';
+import { BoundedMap, Limits, Store, textLength } from './bounded.ts';
 import { LocalProxies } from './local-proxies.ts';
 
 const LOCALHOST = ['127.0.0.1', '::1'];
@@ -38,8 +38,8 @@ export class Brokers extends Store implements Topology {
   readonly #hosts = this.map<string, BrokerIdentity>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
   /** By host, the only node that is advertised on it; null if there are several. */
   readonly #soleNodes = this.map<string, BrokerIdentity | null>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
-  /** By a node's identity and a port, the IP address that it advertised last. */
-  readonly #latestAddresses = this.map<string, string>('listeners', MAX_BROKER_ADDRESSES);
+  /** By a node's identity and a port, the IP address that it advertised last. Evictions are reported by {@link #byAddress}. */
+  readonly #latestAddresses = new BoundedMap<string, string>(new Limits(), '', MAX_BROKER_ADDRESSES);
   /** Servers that accepted or served records, which controllers don't, each with the first node that advertised its address meanwhile. */
   readonly #recordServers = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES, textOf);
   /** The leader of the partitions that each server served, whatever that node advertises; null if there were several. */

@@ -90,14 +90,13 @@ export class KnownConfigs {
         else unknown ??= 'synonyms';
       }
       const differing = known.filter(({ config }) => isDifferent(resource, config, after));
-      const isWritten = (isSynonym: boolean, old: ShownValue | null, now: ShownValue | null, since: ResponseRef) =>
-        this.#writes.explains(resource, { isSynonym, before: old, after: now, since, seen });
-      const isNewerAndWritten = ({ config, last }: KnownConfig) =>
+      const isWritten = ({ config, last }: KnownConfig) => this.#writes.explains(resource, { before: config, after, since: last, seen });
+      const isNewerAndWritten = (each: KnownConfig) =>
         ofServer !== null &&
-        last.serverId !== seen.serverId &&
-        differ(ofServer.config, config) &&
-        differ(config, after) &&
-        isWritten(false, config, after, last);
+        each.last.serverId !== seen.serverId &&
+        differ(ofServer.config, each.config) &&
+        differ(each.config, after) &&
+        isWritten(each);
       const other = differing.find(isNewerAndWritten) ?? differing[0];
       if (other === undefined || !(other.config?.isChosen || after?.isChosen)) continue;
       const { config: before, first, last } = other;
@@ -105,7 +104,7 @@ export class KnownConfigs {
       const isOverlap = isOwn && overlaps(first, seen);
       const add = (isSynonym: boolean, old: ShownValue | null, now: ShownValue | null, since: ResponseRef) => {
         if (!isOwn && since.serverId === seen.serverId) return;
-        const kind = isOwn || isWritten(isSynonym, old, now, since) ? 'change' : 'other-server';
+        const kind = isOwn || (!isSynonym && isWritten(other)) ? 'change' : 'other-server';
         differences.push({
           kind: isOverlap ? 'overlap' : kind,
           resource: resource.title,

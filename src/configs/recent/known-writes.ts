@@ -1,15 +1,12 @@
 import { nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { isSameValue, listItems } from '../../protocol/schema/config-verdicts.ts';
-import { BROKER, BROKER_LOGGER } from '../../protocol/schema/enums.ts';
+import { DYNAMIC_BROKER_CONFIG, STATIC_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
 import { rankOf } from '../levels.ts';
-import { fallbackKeys } from '../synonyms.ts';
 import { ownSource } from '../values.ts';
 import type { ConfigDifference } from './differences.ts';
 import type { MemoryLimit } from './memory-limit.ts';
-import { actualValue, type ShownEdit, type ShownValue } from './shown-config.ts';
-
-const ALL_BROKERS: Resource = { type: BROKER, name: '' };
+import { actualValue, type ShownConfig, type ShownEdit, type ShownValue } from './shown-config.ts';
 
 /** A write of one resource that the cluster accepted. */
 export interface ConfirmedWrite extends Resource {
@@ -26,7 +23,10 @@ interface LastEdit extends Pick<ConfirmedWrite, 'sentAt' | 'answeredAt'> {
   readonly edit: ShownEdit | null;
 }
 
-type Difference = Pick<ConfigDifference, 'before' | 'after' | 'since' | 'seen' | 'isSynonym'>;
+interface Difference extends Pick<ConfigDifference, 'since' | 'seen'> {
+  readonly before: ShownConfig | null;
+  readonly after: ShownConfig | null;
+}
 
 /** Remembers the last accepted write of each config, to tell a change from a disagreement of two servers. */
 export class KnownWrites {
@@ -59,28 +59,34 @@ export class KnownWrites {
     }
   }
 
-  /** Whether a write between two responses led from the old value to the new one: a write of the resource, or of all brokers' default. */
-  explains(resource: Resource, difference: Difference): boolean {
-    const key = (difference.after ?? difference.before)?.key ?? '';
-    if (!difference.isSynonym && this.#wasWritten(resource, [key], difference)) return true;
-    const brokerKeys = difference.isSynonym ? [key] : fallbackKeys(resource.type, key);
-    return resource.type !== BROKER_LOGGER && this.#wasWritten(ALL_BROKERS, brokerKeys, difference);
-  }
-
-  #wasWritten(resource: Resource, keys: readonly string[], { before, after, since, seen }: Difference): boolean {
+  /** Whether a write of the resource, between the responses of two servers, led from the old value to the new one on both. */
+  explains(resource: Resource, { before, after, since, seen }: Difference): boolean {
     const byKey = this.#edits.get(idOf(seen.cluster, resource));
+    const last = byKey?.get((after ?? before)?.key ?? '') ?? byKey?.get(null);
     const source = ownSource(resource);
-    if (byKey === undefined || source === null) return false;
-    return keys.some((key) => {
-      const last = byKey.get(key) ?? byKey.get(null);
-      if (last === undefined) return false;
-      const isBetween = nanosBetween(since.askedAt, last.answeredAt) > 0 && nanosBetween(last.sentAt, seen.answeredAt) > 0;
-      if (!isBetween) return false;
-      if (last.edit === null) return before?.source === source && isBelow(after, source);
-      // DescribeConfigs v0 has no sources.
-      return after !== null && (after.source ?? source) === source && !isAbove(before, source) && resultsIn(last.edit, after);
-    });
+    if (last === undefined || source === null) return false;
+    const isBetween = nanosBetween(since.askedAt, last.answeredAt) > 0 && nanosBetween(last.sentAt, seen.answeredAt) > 0;
+    if (!isBetween) return false;
+    if (last.edit === null) return before?.source === source && isBelow(after, source) && inheritAlike(after, before);
+    // DescribeConfigs v0 has no sources.
+    if (after === null || (after.source ?? source) !== source || !resultsIn(last.edit, after)) return false;
+    return !isBelow(before, source) || inheritAlike(before, after);
   }
+}
+
+/**
+ * Whether one broker's inherited value is also what another broker inherits, where the resource overrides it. Brokers can differ in their
+ * files and their own dynamic configs, so such a level must be the same in the synonyms of both.
+ */
+function inheritAlike(inherited: ShownConfig | null, overriding: ShownConfig): boolean {
+  const [, overridden] = overriding.synonyms;
+  const [origin] = inherited?.synonyms ?? [];
+  if (!isOfOneBroker(inherited) && !isOfOneBroker(overridden)) return true;
+  return origin !== undefined && overridden !== undefined && origin.key === overridden.key && origin.value === overridden.value;
+}
+
+function isOfOneBroker(config: ShownValue | null | undefined): boolean {
+  return config?.source === STATIC_BROKER_CONFIG || config?.source === DYNAMIC_BROKER_CONFIG;
 }
 
 function idOf(cluster: number | null, { type, name }: Resource): string {
@@ -90,10 +96,6 @@ function idOf(cluster: number | null, { type, name }: Resource): string {
 /** Whether a config is absent, or has its value from a lower level than `source`. */
 function isBelow(config: ShownValue | null, source: number): boolean {
   return config === null || rankOf(config.source ?? source) > rankOf(source);
-}
-
-function isAbove(config: ShownValue | null, source: number): boolean {
-  return config !== null && rankOf(config.source ?? source) < rankOf(source);
 }
 
 function resultsIn(edit: ShownEdit, config: ShownValue): boolean {
