@@ -108,7 +108,7 @@ export function oneWayAdvice({ unread, connections, frames }: SummaryRecord): st
     'The capture filter may be why a direction is missing',
     'A filter by port keeps only one direction if a sidecar or NAT changes the port, and so does a filter with "src" or "dst"',
     `To record both directions, capture with ${nonBreaking('-i any')} and the filter "tcp"`,
-    ...(needsNoKeyLog ? ['The connections in one direction are not the TLS ones: they are in plain text, and need no key log'] : []),
+    ...(needsNoKeyLog ? ['The capture also has TLS connections, but those with one direction are in plain text, and need no key log'] : []),
   ];
 }
 

@@ -75,8 +75,8 @@ export class KnownWrites {
 }
 
 /**
- * Whether one broker's inherited value is also what another broker inherits, where the resource overrides it. Brokers can differ in their
- * files and their own dynamic configs, so such a level must be the same in the synonyms of both.
+ * Whether two brokers would have the same value without the resource's own. One broker reported `inherited`, and the other `overriding`.
+ * Brokers can differ in their files and their own dynamic configs, so a value from there must be in the synonyms of both.
  */
 function inheritAlike(inherited: ShownConfig | null, overriding: ShownConfig): boolean {
   const [, overridden] = overriding.synonyms;
