@@ -362,6 +362,11 @@ export class Conversation implements BufferOwner {
     return this.requestsLost || this.responseGaps > 0;
   }
 
+  /** A correlation id identifies one request: nothing was lost, and the client has not reused an id that was in flight. */
+  get areIdsReliable(): boolean {
+    return !this.hasLosses && !this.idsAmbiguous;
+  }
+
   /** Whether there was a gap in the response direction since the request was sent. */
   mayBeLost(request: PendingRequest): boolean {
     return this.responseGaps > request.gapsBefore;

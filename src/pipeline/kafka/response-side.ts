@@ -6,18 +6,15 @@ import { copyPosition, nanosBetween, type PacketPosition } from '../capture/pack
 import type { Conversation } from './conversation.ts';
 import { ConversationSide } from './conversation-side.ts';
 import type { Frame, Reason } from './exchange.ts';
-import { ResponseFinder, ResponseMatch } from './frame-finder.ts';
+import { ResponseFinder } from './frame-finder.ts';
 import { type FrameFacts, FrameUse } from './frame-splitter.ts';
 import { NO_REQUESTS, type PendingRequest } from './pending.ts';
 import type { ScanSpec } from './record-scan.ts';
 import { RESPONSE_HEAD_BYTES } from './request-head.ts';
+import { answeredToken, candidatesFor, fittingCandidates, likeliestCandidate } from './uncertain-pairing.ts';
 
 /** Larger ApiVersions responses aren't checked for a version fallback. Real ones have about a kilobyte. */
 const MAX_API_VERSIONS_BYTES = 64 << 10;
-/** Limits how many requests with the same correlation id a response is compared with, since each comparison decodes it. */
-const MAX_CANDIDATES = 64;
-/** The acceptable fits, the better one first. */
-const PLAUSIBLE: readonly ResponseMatch[] = [ResponseMatch.yes, ResponseMatch.unknown];
 
 /** Receives the frames that a broker sends, and finds the request that each one answers. */
 export class ResponseSide extends ConversationSide {
@@ -28,6 +25,52 @@ export class ResponseSide extends ConversationSide {
 
   constructor(conversation: Conversation) {
     super(conversation, 'server');
+  }
+
+  /** Pairs a response with the oldest pending request that has its correlation id. {@link onFrame} then completes the exchange. */
+  onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
+    this.#forgetPairing();
+    if (this.#acceptTokenReply(bytes, start, frame)) return FrameUse.skip;
+    const { conversation } = this;
+    conversation.counts.responses++;
+
+    const correlationId = int32(bytes, start + 4);
+    const request = conversation.areIdsReliable ? conversation.pending.oldestWithId(correlationId) : this.#pairTentatively(correlationId);
+    if (request !== null) return this.#beginResponse(request, bytes, start, available, frame);
+
+    this.reportFrame('response-without-request', frame, `a response with correlation id ${correlationId} has no request`);
+    return FrameUse.skip;
+  }
+
+  #beginResponse(request: PendingRequest, bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
+    this.#answered = request;
+    this.conversation.queueDelay.throttleMs = throttleMillis(bytes, start, available, request);
+    const use = this.#use(request, bytes, start, available, frame);
+    // Without its bytes, the response can't be compared with the other candidates.
+    if (use === FrameUse.skip) this.#candidates = NO_REQUESTS;
+    return use;
+  }
+
+  /** Returns the likeliest request, and keeps the candidates among which the content of the response must decide. */
+  #pairTentatively(correlationId: number): PendingRequest | null {
+    const { conversation } = this;
+    const candidates = candidatesFor(conversation, correlationId);
+    if (candidates.length > 1 || conversation.requestsLost) this.#candidates = candidates;
+    return likeliestCandidate(conversation, candidates);
+  }
+
+  /** False unless the frame is the reply to a SASL token, which has no Kafka header. */
+  #acceptTokenReply(bytes: Uint8Array, start: number, frame: FrameFacts): boolean {
+    const token = answeredToken(this.conversation, bytes, start, frame.size);
+    if (token === null) return false;
+    this.conversation.pending.answered(token);
+    this.conversation.tokenAnswered = true;
+    return true;
+  }
+
+  #forgetPairing(): void {
+    this.#answered = null;
+    this.#candidates = NO_REQUESTS;
   }
 
   createFinder(): ResponseFinder {
@@ -45,59 +88,6 @@ export class ResponseSide extends ConversationSide {
     // A response may exceed the broker's size limit for requests. Accept a huge frame if it has the id of a pending request.
     const isHuge = size > this.maxPlausibleBytes && available >= RESPONSE_HEAD_BYTES && !pending.hasId(int32(bytes, start + 4));
     return isHuge ? -1 : RESPONSE_HEAD_BYTES;
-  }
-
-  onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
-    const { conversation } = this;
-    this.#answered = null;
-    this.#candidates = NO_REQUESTS;
-    const token = this.#answeredToken(bytes, start, frame.size);
-    if (token !== null) {
-      conversation.pending.answered(token);
-      conversation.tokenAnswered = true;
-      return FrameUse.skip;
-    }
-    conversation.counts.responses++;
-    const correlationId = int32(bytes, start + 4);
-    const candidates = conversation.hasLosses || conversation.idsAmbiguous ? this.#candidatesFor(correlationId) : NO_REQUESTS;
-    // Normally there are no candidates, and the oldest request with this id is answered. After a loss it is the newest, since the responses
-    // to the earlier ones were lost, unless the client has had two requests with the same id in flight.
-    const request = candidates.at(conversation.idsAmbiguous ? 0 : -1) ?? conversation.pending.oldestWithId(correlationId);
-    if (request === null) {
-      this.reportFrame('response-without-request', frame, `a response with correlation id ${correlationId} has no request`);
-      return FrameUse.skip;
-    }
-    this.#answered = request;
-    conversation.queueDelay.throttleMs = throttleMillis(bytes, start, available, request);
-    if (candidates.length > 1 || conversation.requestsLost) this.#candidates = candidates;
-    const use = this.#use(request, bytes, start, available, frame);
-    // Without its bytes, the response can't be compared with the other candidates.
-    if (use === FrameUse.skip) this.#candidates = NO_REQUESTS;
-    return use;
-  }
-
-  /** The SASL token that a frame answers: the oldest pending one, unless its reply may be lost and the frame has a pending request's id. */
-  #answeredToken(bytes: Uint8Array, start: number, size: number): PendingRequest | null {
-    const { pending } = this.conversation;
-    if (size < 4) return pending.token;
-    const { next } = pending;
-    if (next?.isToken !== true) return null;
-    return this.conversation.mayBeLost(next) && pending.hasId(int32(bytes, start + 4)) ? null : next;
-  }
-
-  /**
-   * The requests that a response with this id may answer. Brokers respond in order, so requests that were overtaken are listed last, or
-   * left out.
-   */
-  #candidatesFor(correlationId: number): readonly PendingRequest[] {
-    const { conversation } = this;
-    const all = conversation.pending.withId(correlationId);
-    if (all.length < 2) return all.slice(0);
-    const next = all.findIndex((request) => !conversation.pending.isOvertaken(request));
-    if (next < 0) return all.slice(0, MAX_CANDIDATES);
-    if (!conversation.idsAmbiguous) return all.slice(Math.max(next, all.length - MAX_CANDIDATES));
-    const overtaken = all.slice(Math.max(0, next - MAX_CANDIDATES), next).filter((request) => !conversation.mayBeLost(request));
-    return [...all.slice(next, next + MAX_CANDIDATES), ...overtaken];
   }
 
   scanSpec(): ScanSpec | null {
@@ -147,8 +137,7 @@ export class ResponseSide extends ConversationSide {
 
   onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void {
     const request = this.#answered;
-    this.#answered = null;
-    this.#candidates = NO_REQUESTS;
+    this.#forgetPairing();
     if (cause === 'frame-too-large') this.reportTooLarge(frame);
     else this.reportTruncated(frame, cause);
     if (request === null) return;
@@ -173,23 +162,10 @@ export class ResponseSide extends ConversationSide {
   #take(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): PendingRequest | null {
     const likeliest = this.#answered;
     const candidates = this.#candidates;
-    this.#answered = null;
-    this.#candidates = NO_REQUESTS;
-    return likeliest === null || candidates.length === 0
-      ? likeliest
-      : this.#bestFit(likeliest, candidates, bytes.subarray(start, end), frame);
-  }
-
-  #bestFit(likeliest: PendingRequest, candidates: readonly PendingRequest[], bytes: Uint8Array, frame: FrameFacts): PendingRequest | null {
-    const { conversation } = this;
-    const fitOf = (request: PendingRequest) => conversation.options.validator.answers(bytes, 0, bytes.length, request);
-    if (!conversation.requestsLost && !candidates.some((request) => conversation.mayBeLost(request))) {
-      return candidates.find((request) => PLAUSIBLE.includes(fitOf(request))) ?? likeliest;
-    }
-    const fits = candidates.map(fitOf);
-    const best = [...PLAUSIBLE, ResponseMatch.malformed].find((fit) => fits.includes(fit));
-    const fitting = candidates.filter((_, i) => fits[i] === best);
-    if (fitting.length === 1 || (fitting.length > 1 && !conversation.idsAmbiguous)) return fitting.at(-1) ?? null;
+    this.#forgetPairing();
+    if (likeliest === null || candidates.length === 0) return likeliest;
+    const fitting = fittingCandidates(this.conversation, candidates, bytes.subarray(start, end));
+    if (fitting.length === 1) return fitting[0] ?? null;
     const which = fitting.length === 0 ? 'matches no request' : `may match any of ${fitting.length} requests`;
     this.reportFrame(
       'response-without-request',

@@ -1,0 +1,123 @@
+import { pluralizeRaw } from '../base/text/quantities.ts';
+import type { Diagnostic, DiagnosticSink, Side } from '../diagnostics.ts';
+import { packetDiagnosticFields } from '../pipeline/capture/packet.ts';
+import type { DecodedExchange, SaslFacts } from '../pipeline/kafka/decoded-exchange.ts';
+import type { Exchange, Frame } from '../pipeline/kafka/exchange.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
+import type { MessageContext } from '../protocol/decode/message-context.ts';
+import { forEachSecretField, type SecretField } from '../protocol/decode/secret-fields.ts';
+import { API_VERSIONS, apiNames, ENVELOPE, SASL_AUTHENTICATE } from '../protocol/schema/api-keys.ts';
+import type { MessageSide } from '../protocol/schema/schemas.ts';
+
+/** Reports what decoding finds wrong with an exchange, as diagnostics with its packet and offset. */
+export class DecodeReports {
+  readonly #diagnostics: DiagnosticSink;
+  /** Messages about unreadable record batches in the last exchange. The map removes duplicates. */
+  readonly #unreadable = new Map<string, MessageSide>();
+
+  constructor(diagnostics: DiagnosticSink) {
+    this.#diagnostics = diagnostics;
+  }
+
+  /** A frame that lacks bytes was reported by the Kafka stage, so its decoding error is not reported again. */
+  frameFaults(exchange: Exchange, frame: Frame, side: MessageSide, decoded: Decoded): void {
+    if (frame.damage === null) this.#reportMalformed(exchange, frame, side, decoded);
+    const bytes = decoded.trailingBytes;
+    if (bytes > 0) this.#report(exchange, frame, side, 'trailing-bytes', `${pluralizeRaw(bytes, 'byte')} after the body`, { bytes });
+  }
+
+  /** Reports secrets that crossed the wire unencrypted, whether or not they are printed. */
+  exposedSecrets({ exchange, request, response, forwarded, sasl }: DecodedExchange): void {
+    if (exchange.connection.tls !== undefined) return;
+    if (exchange.apiKey === SASL_AUTHENTICATE) this.#reportPassword(exchange, sasl);
+    else this.#reportSecrets(exchange, forwarded?.request ?? request, forwarded?.response ?? response);
+  }
+
+  #reportSecrets(exchange: Exchange, request: Decoded | null, response: Decoded | null): void {
+    const { request: asked, response: answered } = exchange;
+    if (request !== null) this.#reportSecretsIn(exchange, asked, 'request', request);
+    // In a response that didn't decode completely, a value may be masked only because its `isSensitive` flag wasn't reached.
+    if (response?.error === null && answered !== null) this.#reportSecretsIn(exchange, answered, 'response', response);
+  }
+
+  #reportSecretsIn(exchange: Exchange, frame: Frame, side: MessageSide, decoded: Decoded): void {
+    if (decoded.plan.apiKey === ENVELOPE) return;
+    let first: SecretField | undefined;
+    let count = 0;
+    forEachSecretField(decoded, (field) => {
+      first ??= field;
+      count++;
+    });
+    if (first === undefined) return;
+    const what = count === 1 ? 'a sensitive value was sent' : `${count} sensitive values were sent, this is the first`;
+    const message = first.key === null ? what : `${what}: ${first.key}`;
+    this.#report(exchange, frame, side, 'sensitive-value-exposed', message, { path: first.path });
+  }
+
+  #reportPassword(exchange: Exchange, sasl: SaslFacts | null): void {
+    if (sasl?.mechanism !== 'PLAIN') return;
+    const message = 'a password was sent in plain text: SASL PLAIN without TLS';
+    this.#report(exchange, exchange.request, 'request', 'sensitive-value-exposed', message, { path: 'authBytes' });
+  }
+
+  #reportMalformed(exchange: Exchange, frame: Frame, side: MessageSide, { error, plan }: Decoded): void {
+    if (error === null) return;
+    const where = error.path === '' ? '' : ` at ${error.path}`;
+    const message = `${plan.name}${where}, offset ${error.offset + (frame.omittedBytes ?? 0)}: ${error.message}`;
+    this.#report(exchange, frame, side, 'body-malformed', message, { bytes: frame.size + 4 });
+  }
+
+  /** Records are decoded lazily when they are printed or searched, perhaps more than once. This collects their errors. */
+  watchRecords(context: MessageContext): void {
+    context.report ??= ({ plan }, problem, offset) => {
+      this.#unreadable.set(`${plan.name}, ${offset === null ? '' : `batch of records at offset ${offset}: `}${problem}`, plan.side);
+    };
+  }
+
+  /** Reports records that couldn't be read. Call it after the exchange was printed, so that no diagnostic interrupts the output. */
+  unreadableRecords(exchange: Exchange): void {
+    if (this.#unreadable.size === 0) return;
+    for (const [message, side] of this.#unreadable) {
+      const frame = side === 'request' ? exchange.request : exchange.response;
+      if (frame !== null) this.#report(exchange, frame, side, 'records-unreadable', message);
+    }
+    this.#unreadable.clear();
+  }
+
+  unknownVersion(exchange: Exchange): void {
+    const name = apiNames.get(exchange.apiKey) ?? `API ${exchange.apiKey}`;
+    // A client may probe with any version of ApiVersions (KIP-511), and no result depends on the APIs that Apache Kafka lacks.
+    const hidesTraffic = apiNames.has(exchange.apiKey) && exchange.apiKey !== API_VERSIONS;
+    const message = `${name} version ${exchange.apiVersion} has no schema: not decoded`;
+    this.#report(
+      exchange,
+      exchange.request,
+      'request',
+      'version-unsupported',
+      message,
+      hidesTraffic ? { unreadReason: 'undecodable' } : {},
+    );
+  }
+
+  #report(
+    { connection, correlationId }: Exchange,
+    frame: Frame,
+    side: MessageSide,
+    code: 'body-malformed' | 'records-unreadable' | 'trailing-bytes' | 'version-unsupported' | 'sensitive-value-exposed',
+    message: string,
+    details: Pick<Diagnostic, 'bytes' | 'path' | 'unreadReason'> = {},
+  ): void {
+    const { stream, client, server } = connection;
+    const from: Side = side === 'request' ? 'client' : 'server';
+    this.#diagnostics.report({
+      code,
+      message: `correlation id ${correlationId}: ${message}`,
+      ...packetDiagnosticFields(frame.first),
+      stream,
+      connection: from === 'client' ? `${client} → ${server}` : `${server} → ${client}`,
+      side: from,
+      streamOffset: frame.streamOffset,
+      ...details,
+    });
+  }
+}
