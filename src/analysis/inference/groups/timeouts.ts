@@ -82,9 +82,13 @@ export function pollLimitOf(model: Model, member: Member): typeof POLL_KEY | typ
   const kind = kindOfMember(model, member);
   if (kind === 'connect') return WORKER_POLL_KEY;
   if (kind === 'other' || member.protocol === 'share') return null;
-  const { client } = member.lastRequest;
+  return libraryOfClient(model, member.lastRequest.client)?.hasNoPollLimit ? null : POLL_KEY;
+}
+
+/** The library of a client; null if it is unknown. KafkaJS doesn't send its name, but its assignor shows it. */
+export function libraryOfClient(model: Model, client: Client): ReturnType<typeof libraryOf> {
   const isKafkaJs = model.profiles.of(client)?.settings.get('partition.assignment.strategy')?.includes(KAFKAJS_ASSIGNOR);
-  return isKafkaJs || libraryOf(identityOf(model, client))?.hasNoPollLimit ? null : POLL_KEY;
+  return libraryOf(isKafkaJs ? { clientId: 'kafkajs', software: null } : identityOf(model, client));
 }
 
 /** Whether a client's library sends its `max.poll.interval.ms` as the rebalance timeout; null if the library is unknown. */

@@ -1,0 +1,71 @@
+import { unique } from '../../../base/collections.ts';
+import type { Client } from '../../../request/request-info.ts';
+import type { LibraryName } from '../../../wording/client-libraries.ts';
+import { literal, type Message } from '../../../wording/message.ts';
+import { libraryOfClient } from '../../inference/groups/timeouts.ts';
+import type { Model } from '../../model/model.ts';
+
+/** Null where a library has no such setting, or not in all versions. */
+type Names = Readonly<Record<'KafkaJS' | 'sarama' | 'franz-go', string | null> & Partial<Record<LibraryName, string | null>>>;
+
+/**
+ * The client settings that advice names, as the Java client writes them. Unless they are listed, librdkafka writes them the same way, and
+ * the Python libraries with underscores. Sources: CONFIGURATION.md of librdkafka, types/index.d.ts of KafkaJS, and config.go of the others.
+ */
+const SETTINGS = {
+  'acks=all': { KafkaJS: 'acks: -1', sarama: 'Producer.RequiredAcks=WaitForAll', 'franz-go': 'RequiredAcks(AllISRAcks())' },
+  'auto.offset.reset=earliest': {
+    KafkaJS: 'fromBeginning: true',
+    sarama: 'Consumer.Offsets.Initial=OffsetOldest',
+    'franz-go': 'ConsumeResetOffset(NewOffset().AtStart())',
+  },
+  'bootstrap.servers': { KafkaJS: 'brokers', sarama: null, 'franz-go': 'SeedBrokers' },
+  'connections.max.idle.ms': { KafkaJS: null, sarama: null, 'franz-go': 'ConnIdleTimeout' },
+  'enable.idempotence=true': { KafkaJS: 'idempotent: true', sarama: 'Producer.Idempotent=true', 'franz-go': null },
+  'fetch.max.wait.ms': {
+    librdkafka: 'fetch.wait.max.ms',
+    KafkaJS: 'maxWaitTimeInMs',
+    sarama: 'Consumer.MaxWaitTime',
+    'franz-go': 'FetchMaxWait',
+  },
+  'fetch.min.bytes': { KafkaJS: 'minBytes', sarama: 'Consumer.Fetch.Min', 'franz-go': 'FetchMinBytes' },
+  'max.poll.interval.ms': { KafkaJS: 'rebalanceTimeout', sarama: 'Consumer.Group.Rebalance.Timeout', 'franz-go': 'RebalanceTimeout' },
+  'max.poll.records': { librdkafka: null, KafkaJS: null, sarama: null, 'franz-go': null },
+  'sasl.mechanism': { KafkaJS: 'sasl.mechanism', sarama: 'Net.SASL.Mechanism', 'franz-go': 'the SASL option' },
+  'security.protocol=SASL_PLAINTEXT': { KafkaJS: 'the sasl option', sarama: 'Net.SASL.Enable=true', 'franz-go': 'the SASL option' },
+  'security.protocol=SASL_SSL': {
+    KafkaJS: 'the ssl and sasl options',
+    sarama: 'Net.TLS.Enable=true and Net.SASL.Enable=true',
+    'franz-go': 'the DialTLSConfig and SASL options',
+  },
+  'security.protocol=SSL': { KafkaJS: 'ssl: true', sarama: 'Net.TLS.Enable=true', 'franz-go': 'DialTLSConfig' },
+  'session.timeout.ms': { KafkaJS: 'sessionTimeout', sarama: 'Consumer.Group.Session.Timeout', 'franz-go': 'SessionTimeout' },
+  'transaction.timeout.ms': { KafkaJS: 'transactionTimeout', sarama: 'Producer.Transaction.Timeout', 'franz-go': 'TransactionTimeout' },
+} as const satisfies Record<string, Names>;
+
+export type ClientSetting = keyof typeof SETTINGS;
+
+/** The library that all these clients use; null if the capture doesn't show it, or if they use several. */
+export function commonLibrary(model: Model, clients: readonly Client[]): LibraryName | null {
+  const [name = null, ...others] = unique(clients, (client) => libraryOfClient(model, client)?.name ?? null);
+  return others.length === 0 ? name : null;
+}
+
+/** A setting as the clients' library writes it: `sessionTimeout`. If that is unknown: `session.timeout.ms (in Java)`. */
+export function clientSetting(model: Model, clients: readonly Client[], setting: ClientSetting): Message {
+  const library = commonLibrary(model, clients);
+  return literal((library && nameIn(library, setting)) ?? `${setting} (in Java)`);
+}
+
+/** Whether the clients' library is known not to have a setting, so that advice must not name it. */
+export function lacksSetting(model: Model, clients: readonly Client[], setting: ClientSetting): boolean {
+  const library = commonLibrary(model, clients);
+  return library !== null && nameIn(library, setting) === null;
+}
+
+function nameIn(library: LibraryName, setting: ClientSetting): string | null {
+  const names: Names = SETTINGS[setting];
+  const name = names[library];
+  if (name !== undefined) return name;
+  return library === 'kafka-python' || library === 'aiokafka' ? setting.replaceAll('.', '_').replace('=true', '=True') : setting;
+}
