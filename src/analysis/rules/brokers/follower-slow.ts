@@ -69,6 +69,9 @@ function slowFollower(periods: NonEmpty<SlowFollower>, flows: NonEmpty<Flow>): F
     probableCause: isNetwork
       ? message`the network of ${say.broker(broker)} is slow`
       : showsRoundTrip && message`${say.broker(broker)} is short of CPU or bandwidth, or its disks are slow`,
+    action: isNetwork
+      ? message`repair the network between ${say.broker(broker)} and ${say.brokers(leaders)}. If the distance is by design, reassign the replicas of these topics to closer brokers`
+      : message`check the disks, CPU and ${showsRoundTrip ? 'bandwidth' : 'network'} of ${say.broker(broker)}. Writes wait for it as long as it stays in the ISR`,
     about: {
       brokers: [broker],
       resources: others.slice(0, 1).map((compared) => ({ typeName: 'BROKER', name: `${compared.broker.nodeId}` })),

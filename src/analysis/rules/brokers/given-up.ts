@@ -27,6 +27,7 @@ export const givenUp: Rule = {
           message`${words.requests} got no response from ${words.listeners}`,
           message`${fields.count === 1 ? 'the' : 'each time, the'} client gave up and closed the connection after waiting ${words.duration}`,
         ],
+        action: message`${fields.action}. A request that timed out may still take effect`,
       };
     }
   },

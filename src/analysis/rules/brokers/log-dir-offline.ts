@@ -22,7 +22,10 @@ export const logDirOffline: Rule = {
       'directories, but those in this one are offline.',
     causes: ['The disk failed or is full.', 'The volume was unmounted, or the broker lost its permission to write there.'],
     routineWhen: 'The disk is being replaced.',
-    action: "Find the I/O error in the broker's log. Repair or replace the disk, and then restart the broker.",
+    action:
+      "Find the I/O error in the broker's log, fix it, and restart the broker. Keep a failed disk until every partition has a leader " +
+      'elsewhere, since it may hold the only current copy. In KRaft mode, format a new disk with kafka-storage format ' +
+      "--ignore-formatted and this cluster's id, or the broker will not start.",
   },
   *find(model) {
     for (const [broker, dirs] of offlineLogDirsOf(model)) yield describe(model, broker, dirs);
@@ -49,6 +52,10 @@ function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): 
         : message`a later response had no error for ${isOne ? 'it' : 'them'}`,
       message`the capture does not show why ${isOne ? 'the directory' : 'they'} failed`,
     ],
+    action:
+      back === null
+        ? message`fix the I/O error that ${say.broker(broker)} logged, and restart it. Replace the disk only once every partition has a leader elsewhere; in KRaft mode, first run kafka-storage format --ignore-formatted with this cluster's id`
+        : message`find the I/O error in the log of ${say.broker(broker)}, and check the disk's health and free space`,
     about: { brokers: [broker], topics: unique(states, ({ partition }) => partition.topic), errors: [KAFKA_STORAGE_ERROR] },
     count: sumOf(dirs, ({ count }) => count),
     ...spanOf(dirs.map((dir) => ({ first: dir.request.answeredAt, last: dir.last }))),

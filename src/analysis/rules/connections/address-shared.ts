@@ -27,8 +27,8 @@ export const addressShared: Rule = {
     ],
     routineWhen: 'The address is a load balancer that is used only in bootstrap.servers.',
     action:
-      'First make each broker reachable at an address of its own, which its certificate covers. Then put that address into ' +
-      'advertised.listeners.',
+      'Make each broker reachable at a host name or port of its own, which its certificate covers. Then put that address into its ' +
+      'advertised.listeners, and restart the brokers one at a time.',
   },
   *find(model) {
     const { brokersAt, clustersAt } = model.bootstraps;
@@ -69,6 +69,10 @@ function leadsToSeveral(model: Model, server: Server, kind: 'broker' | 'cluster'
     title: message`address ${say.server(server)} is shared by ${say.pluralize(ids.length, kind)}`,
     text: [message`${names} took turns responding at ${say.server(server)}`, message`a request for one ${kind} may reach another`],
     probableCause: message`the address is a load balancer`,
+    action:
+      kind === 'broker'
+        ? message`use ${say.server(server)} only in bootstrap.servers, and send a request for one broker to that broker's own address`
+        : message`make ${say.server(server)} lead to one cluster only. First check which cluster has the records and offsets that its clients need`,
     about: { brokers, servers: [server] },
     count: ids.length,
     ...spanOf(ids.map(({ request }) => request.answeredAt)),

@@ -1,15 +1,24 @@
-import { maxOf, unique } from '../../../base/collections.ts';
+import { maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { connectionOf, isProxyHeader, peerHost, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import {
+  idleTimeoutAdvice,
+  olderVersionAdvice,
+  ROLLING_RESTART,
+  reauthenticationAdvice,
+  theClient,
+  useTlsAdvice,
+} from '../../findings/wording/connection-advice.ts';
 import { usesTls } from '../../inference/connections/unanswered-hellos.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { type Closing, closedFor } from './shared/closings.ts';
+import { type Closing, closedFor, type Explanation } from './shared/closings.ts';
 import { closedByProxies } from './shared/proxy-closings.ts';
 
 /** More than a default batch (`batch.size`). */
@@ -43,30 +52,20 @@ export const closedUnanswered: Rule = {
   causedBy: ['proxy-header', 'connection-refused', 'server-silent', 'broker-stopped'],
   *find(model) {
     yield* closedByProxies(model);
-    yield* closedFor(model, 'too-large', (group) => ({
+    yield* closedFor(model, 'too-large', (group, clients) => ({
       occasion: message`on receiving a request of ${sizeOf(group)}`,
       cause: [],
       probableCause: message`the request of ${sizeOf(group)} is too large for the broker (socket.request.max.bytes)`,
+      action: smallerRequestsAdvice(clients),
       showValuesOf,
     }));
-    const silent = closedFor(model, 'not-kafka', (group) => {
-      const { server } = group[0].request;
-      const probableCause = usesTls(model, server)
-        ? message`the listener requires TLS, which other connections to it use`
-        : server.port === ZOOKEEPER_PORT && message`the server is ZooKeeper, which uses this port by default`;
-      const mayRequireTls = !probableCause && group.every(({ afterMillis }) => afterMillis < PROMPT_MILLIS) && isUnknown(model, server);
-      return {
-        occasion: message`without sending any data`,
-        cause: [
-          message`the capture has no Kafka response from that address`,
-          mayRequireTls && message`the client sent plaintext: the listener may require TLS, or be a proxy that cannot reach a broker`,
-        ],
-        probableCause,
-      };
-    });
+    const silent = closedFor(model, 'not-kafka', (group, clients) => ({
+      occasion: message`without sending any data`,
+      ...silentServer(model, group, clients),
+    }));
     // If the server is a proxy, the finding about its own connections to a broker explains these.
     for (const finding of silent) yield { ...finding, subjects: finding.about.servers ?? [] };
-    yield* closedFor(model, 'idle', (group) => {
+    yield* closedFor(model, 'idle', (group, clients) => {
       const idle = say.atLeast(
         group.map(({ answeredAt, request }) => elapsed(answeredAt, request.sentAt)),
         say.duration,
@@ -75,6 +74,7 @@ export const closedUnanswered: Rule = {
         occasion: message`that had been idle for ${idle}`,
         cause: [message`the connection had been idle for ${idle}`],
         probableCause: message`an idle timeout had expired`,
+        action: idleTimeoutAdvice(model, clients, message`broker or its proxy`),
       };
     });
     yield* closedFor(model, 'stale', (group) => ({
@@ -83,9 +83,42 @@ export const closedUnanswered: Rule = {
         message`the capture shows no earlier response on ${unique(group, ({ request }) => request.endpoint).length === 1 ? 'it' : 'them'}`,
       ],
     }));
-    yield* closedFor(model, 'unknown', (group) => ({ occasion: message`without a response`, ...commonTrait(model, group) }));
+    yield* closedFor(model, 'unknown', (group, clients) => ({
+      occasion: message`without a response`,
+      ...commonTrait(model, group, clients),
+    }));
   },
 };
+
+type Diagnosis = Omit<Explanation, 'occasion'>;
+
+function silentServer(model: Model, group: NonEmpty<Closing>, clients: readonly Client[]): Diagnosis {
+  const { server } = group[0].request;
+  const cause = [message`the capture has no Kafka response from that address`];
+  const checkAddress = message`check that ${say.server(server)} is a broker's listener, or a proxy that can reach one`;
+  if (usesTls(model, server))
+    return {
+      cause,
+      probableCause: message`the listener requires TLS, which other connections to it use`,
+      action: useTlsAdvice(model, clients),
+    };
+  if (server.port === ZOOKEEPER_PORT)
+    return {
+      cause,
+      probableCause: message`the server is ZooKeeper, which uses this port by default`,
+      action: message`give ${theClient(clients)} the address of a broker, usually with port 9092, instead of ${say.server(server)}`,
+    };
+  const mayRequireTls = group.every(({ afterMillis }) => afterMillis < PROMPT_MILLIS) && isUnknown(model, server);
+  if (!mayRequireTls) return { cause, action: checkAddress };
+  return {
+    cause: [...cause, message`the client sent plaintext: the listener may require TLS, or be a proxy that cannot reach a broker`],
+    action: message`${useTlsAdvice(model, clients)}. If that fails too, ${checkAddress}`,
+  };
+}
+
+function smallerRequestsAdvice(clients: readonly Client[]): Message {
+  return message`make ${theClient(clients)} send smaller requests. Or raise socket.request.max.bytes, which takes more of the heap, and ${ROLLING_RESTART}`;
+}
 
 const sendingServers = memoized(
   (model) => new Set(tcpConnections(model).flatMap(({ serverBytes, server }) => (serverBytes > 0 ? server : []))),
@@ -110,7 +143,7 @@ function sizeOf(group: readonly Closing[]): Message {
  * A broker closes the connection at once on a version that it doesn't know (`RequestContext.parseRequest`). If its ApiVersions response
  * is in the capture, version-refused reports that instead.
  */
-function commonVersion(model: Model, oldest: readonly Closing[], isRepeated: boolean) {
+function commonVersion(model: Model, oldest: readonly Closing[], isRepeated: boolean): Diagnosis {
   const [first] = oldest;
   if (first === undefined) return { cause: [] };
   const { apiKey, server } = first.request;
@@ -129,18 +162,24 @@ function commonVersion(model: Model, oldest: readonly Closing[], isRepeated: boo
       isSuspect && message`the broker responded to other requests, but the capture has no ApiVersions response that lists its versions`,
     ],
     probableCause: isSuspect && message`the broker does not support that version`,
+    action: isSuspect ? olderVersionAdvice(oldest.map(({ request }) => request.client)) : undefined,
   };
 }
 
 /** What the closed connections have in common. It suggests a cause only if they were closed one after another, not by a single event. */
-function commonTrait(model: Model, group: readonly Closing[]) {
+function commonTrait(model: Model, group: readonly Closing[], clients: readonly Client[]): Diagnosis {
   const oldest = group.filter(({ behind }) => behind === null);
   const opened = ({ request }: Closing) => connectionOf(model, request)?.first ?? null;
   const { first } = spanOf(oldest.map(({ request }) => request));
   const isRepeated = oldest.some((each) => elapsed(first, opened(each)) > 0);
   if (oldest.length > 0 && oldest.every(({ bytes }) => bytes >= NOTABLE_BYTES)) {
     const probableCause = isRepeated && message`the request is too large for the broker (socket.request.max.bytes)`;
-    return { cause: [message`the request had ${sizeOf(oldest)}`], probableCause, showValuesOf };
+    return {
+      cause: [message`the request had ${sizeOf(oldest)}`],
+      probableCause,
+      action: isRepeated ? smallerRequestsAdvice(clients) : undefined,
+      showValuesOf,
+    };
   }
   // A broker closes the connection at the first request after the session has expired, even if it couldn't tell the client (KIP-368).
   const closedAges = oldest.map((each) => elapsed(opened(each), each.request.sentAt));
@@ -154,5 +193,6 @@ function commonTrait(model: Model, group: readonly Closing[]) {
       message`the client logs in with a request version that is too old for re-authentication`,
     ],
     probableCause: message`the SASL sessions had expired (connections.max.reauth.ms)`,
+    action: reauthenticationAdvice(clients),
   };
 }

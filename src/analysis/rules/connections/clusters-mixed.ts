@@ -19,7 +19,9 @@ export const clustersMixed: Rule = {
       'The client was moved to another cluster.',
     ],
     routineWhen: 'The client is meant to use each of these clusters.',
-    action: "Check that all addresses in the client's bootstrap.servers belong to one cluster.",
+    action:
+      "Unless the client is meant to use several clusters, keep only one cluster's addresses in its bootstrap.servers. Records that " +
+      'it wrote to another cluster stay there.',
   },
   *find(model) {
     const { bootstraps, profiles } = model;

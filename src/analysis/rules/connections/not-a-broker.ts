@@ -3,13 +3,15 @@ import { int16, int32 } from '../../../base/wire/bytes.ts';
 import { API_VERSIONS, apiNames } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
-import { message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import { isAdvertised, isAdvertisedPort } from '../../entities/brokers.ts';
 import { beginsWith, connectionOf, tcpConnections } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { theClient } from '../../findings/wording/connection-advice.ts';
 import type { Model } from '../../model/model.ts';
 import { clientsInBrief, perServer } from './shared/per-server.ts';
 
@@ -51,8 +53,15 @@ function otherProtocols(model: Model): Finding[] {
         isAdvertised(model, server) && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
       ],
       probableCause: !isAdvertisedPort(model, server) && message`the client has that address in its bootstrap.servers`,
+      action: message`${addressAdvice(model, server)}${protocol === 'HTTP' ? '. If that address is a proxy for Kafka, switch it from HTTP to TCP mode instead' : ''}`,
     }));
   });
+}
+
+function addressAdvice(model: Model, server: Server): Message {
+  return isAdvertised(model, server)
+    ? message`correct ${say.server(server)} in the broker's advertised.listeners, and restart the broker`
+    : message`give the client the address and port of a broker's listener instead of ${say.server(server)}`;
 }
 
 /** Whether the bytes begin like a Kafka request: a size below 16 MiB, followed by a known API key. */
@@ -70,6 +79,7 @@ function controllers(model: Model): Finding[] {
       title: message`${clientsInBrief(clients)} tried to bootstrap from a KRaft controller`,
       text: [message`${say.clients(clients)} connected to ${say.server(server)}, which is a KRaft controller and offers no Metadata API`],
       probableCause: message`the client has that address in its bootstrap.servers`,
+      action: message`give ${theClient(clients)} the address and port of a broker's listener as its bootstrap server, instead of the controller's ${say.server(server)}`,
       about: { servers: [server] },
       ...spanOf(requests.map(({ answeredAt }) => answeredAt)),
       evidence: { view: 'lines', apis: [API_VERSIONS], server },

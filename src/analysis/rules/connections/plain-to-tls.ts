@@ -2,6 +2,8 @@ import { message } from '../../../wording/message.ts';
 import { isProxyHeader, isTls, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { useTlsAdvice } from '../../findings/wording/connection-advice.ts';
+import { clientsOf } from '../../inference/network/paths.ts';
 import { perServer } from './shared/per-server.ts';
 
 export const plainToTls: Rule = {
@@ -19,12 +21,13 @@ export const plainToTls: Rule = {
       ({ clientFirstBytes, serverFirstBytes }) =>
         isTls(serverFirstBytes) && clientFirstBytes.length > 0 && !isTls(clientFirstBytes) && !isProxyHeader(clientFirstBytes),
     );
-    return perServer(model, wrong, ({ clients, briefHosts, connections }, [{ server }]) => ({
-      title: message`${briefHosts} sent plaintext to the TLS listener ${say.server(server)}`,
+    return perServer(model, wrong, ({ clients, briefHosts, connections }, group) => ({
+      title: message`${briefHosts} sent plaintext to the TLS listener ${say.server(group[0].server)}`,
       text: [
-        message`${clients} sent plaintext to ${say.server(server)} on ${connections}, and the listener replied in TLS`,
+        message`${clients} sent plaintext to ${say.server(group[0].server)} on ${connections}, and the listener replied in TLS`,
         message`the client needs security.protocol=SSL or SASL_SSL`,
       ],
+      action: useTlsAdvice(model, clientsOf(model, group)),
     }));
   },
 };

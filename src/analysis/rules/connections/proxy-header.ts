@@ -37,6 +37,9 @@ export const proxyHeader: Rule = {
         ],
         probableCause:
           !acceptsHeader.has(group[0].server) && message`the listener does not expect this header, which Apache Kafka does not support`,
+        action: acceptsHeader.has(group[0].server)
+          ? message`check that the proxy at ${say.server(group[0].server)} can reach its broker, since it accepted the header on other connections`
+          : message`unless a proxy in front of the broker expects the header, turn off the PROXY protocol for this backend on ${say.hosts(proxies)} (send-proxy in HAProxy)`,
         // A proxy then closes the connections of its own clients.
         subjects: [...model.servers.states.keys()].filter(({ host }) => proxies.includes(host)),
       };

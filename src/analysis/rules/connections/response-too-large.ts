@@ -1,16 +1,24 @@
 import { groupByFields } from '../../../base/collections.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
-import { message } from '../../../wording/message.ts';
+import type { LibraryName } from '../../../wording/client-libraries.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { commonLibrary } from '../../findings/wording/client-settings.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
 /** A client closes the connection as soon as it has read the size of the response. */
 const CLOSE_MILLIS = 250;
 /** librdkafka's `reconnect.backoff.max.ms`. */
 const RETRY_MILLIS = 10_000;
+/** The libraries that limit the size of a response, and their names for that limit. */
+const LIMITS: Partial<Record<LibraryName, string>> = {
+  librdkafka: 'receive.message.max.bytes',
+  sarama: 'MaxResponseSize',
+  'franz-go': 'BrokerMaxReadBytes',
+};
 
 export const responseTooLarge: Rule = {
   code: 'response-too-large',
@@ -53,6 +61,7 @@ export const responseTooLarge: Rule = {
           isOversized && message`a broker returns the first batch whole, even if it exceeds that limit`,
         ],
         probableCause: message`the response is too large for the client`,
+        action: message`raise ${limitName(commonLibrary(model, [client]))} in ${say.client(client)} above ${say.number(bytes)} bytes, with room for the largest batch that the topic allows`,
         evidence: { view: 'trace', clients: [client], host: client.host },
         harm: blockedDuring(requests),
         subjects: [client],
@@ -60,3 +69,8 @@ export const responseTooLarge: Rule = {
     }
   },
 };
+
+function limitName(library: LibraryName | null): Message {
+  if (library === null) return message`the size limit for responses (receive.message.max.bytes in librdkafka)`;
+  return literal(LIMITS[library] ?? 'the memory or size limit for responses');
+}

@@ -10,7 +10,9 @@ export const responsesOutOfOrder: Rule = {
     what: 'A server responded out of order, or skipped a response. The protocol forbids both, and Java clients fail when it happens.',
     causes: ['A proxy between client and broker reorders or drops responses.', 'A server that is not Apache Kafka has a bug.'],
     routineWhen: 'Never.',
-    action: 'If there is a proxy, capture on both sides of it to see where the order changes.',
+    action:
+      'Connect without the proxy, if there is one, to see whether it is at fault. Then upgrade the proxy or server, or report the ' +
+      'bug: it must respond in the order of the requests.',
   },
   *find(model) {
     const { unanswered, overtaken } = model.connections;

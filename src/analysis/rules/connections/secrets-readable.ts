@@ -5,6 +5,7 @@ import type { Client } from '../../../request/request-info.ts';
 import { message } from '../../../wording/message.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { theClient } from '../../findings/wording/connection-advice.ts';
 import { exposuresOf } from '../../inference/connections/exposures.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
@@ -57,6 +58,10 @@ function describeSecrets(clients: readonly Client[], logins: number, others: num
       message`the connections of ${say.clients(clients)} carried ${secrets} in plaintext`,
       message`anyone who has the capture can read the passwords or tokens`,
     ],
+    action:
+      logins > 0
+        ? undefined
+        : message`share the capture only through --redact. Move ${theClient(clients)} to a TLS listener, and then replace these secrets wherever they are used`,
   };
 }
 
@@ -67,5 +72,6 @@ function describeUnknownKeys(clients: readonly Client[], keys: readonly string[]
       message`${say.clients(clients)} sent the value of ${say.list(keys.map(say.configKey))} in plaintext`,
       message`Apache Kafka defines no such broker config, so the value may be a plugin's secret`,
     ],
+    action: 'If the value is a secret, replace it over a TLS listener, and share the capture only through --redact.',
   };
 }

@@ -1,4 +1,5 @@
-import { literal, message } from '../../../wording/message.ts';
+import type { TlsAlert } from '../../../pipeline/tls/tls-facts.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
 import {
   type Connection,
   carriesKafka,
@@ -15,7 +16,9 @@ import { unexplainedTls } from '../../inference/connections/short-connections.ts
 import type { Model } from '../../model/model.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
-import { serverNameSentence } from './shared/server-names.ts';
+import { SEND_SERVER_NAME, serverNameSentence } from './shared/server-names.ts';
+
+const CHECK_SERVER_CERTIFICATE = message`check the server's certificate with openssl s_client. It must not have expired, must cover the name that the client connects to, and must come from a CA in the client's trust store`;
 
 export const tlsRefused: Rule = {
   code: 'tls-refused',
@@ -57,6 +60,7 @@ function* readableAlerts(model: Model): Generator<Finding> {
         // The model doesn't record which other hosts failed, so no host can be presented as a working peer.
         ...(hasOtherHosts ? [] : comparedConnections(model, [{ host, server, stream, first, last }])),
       ],
+      action: alert.from === 'client' && mayGetDefaultCertificate(model, { stream, server }) ? SEND_SERVER_NAME : alertAdvice(alert),
       about: { ...atServers(model, [server]), hosts: hasOtherHosts ? [] : [host] },
       count,
       first,
@@ -66,6 +70,30 @@ function* readableAlerts(model: Model): Generator<Finding> {
       harm: { kind: 'failed', count },
     };
   }
+}
+
+function alertAdvice({ from, name, words }: TlsAlert): Message {
+  const owner = from === 'client' ? 'server' : 'client';
+  switch (name) {
+    case 'unknown_ca':
+      return message`if you trust the CA of the ${owner}'s certificate, add it to the ${from}'s trust store. Check that the ${owner} also sends its intermediate certificates`;
+    case 'certificate_expired':
+      return message`renew the ${owner}'s certificate. If its dates are valid, correct the ${from}'s clock`;
+    case 'certificate_revoked':
+      return message`find out why the ${owner}'s certificate was revoked before you issue a new one`;
+    case 'protocol_version':
+      return message`enable TLS 1.2 or 1.3 on the side that lacks it, or upgrade its TLS library. The broker's versions are in ssl.enabled.protocols`;
+    case 'unrecognized_name':
+      return message`correct the host name that the client connects to, or add that name to the server or its proxy`;
+  }
+  // The name is not enough: TLS 1.2 also reports a missing client certificate as handshake_failure.
+  if (words.includes('certificate'))
+    return from === 'client'
+      ? CHECK_SERVER_CERTIFICATE
+      : message`give the client a valid certificate and its key, from a CA in the broker's trust store`;
+  if (name === 'handshake_failure' || name === 'insufficient_security')
+    return message`enable a cipher suite that both sides support (ssl.cipher.suites in the broker), and check that the broker's key store has its private key`;
+  return message`read the ${from}'s log at that time, since that side ended the handshake`;
 }
 
 function encryptedAlerts(model: Model): Finding[] {
@@ -79,6 +107,7 @@ function encryptedAlerts(model: Model): Finding[] {
         ...comparedConnections(model, group),
       ],
       probableCause: message`the client rejected the server's certificate`,
+      action: group.every((each) => mayGetDefaultCertificate(model, each)) ? SEND_SERVER_NAME : CHECK_SERVER_CERTIFICATE,
       harm: { kind: 'failed', count: group.length },
     };
   });

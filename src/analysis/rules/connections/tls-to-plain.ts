@@ -3,7 +3,7 @@ import { speaksPlaintextKafka } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
 import { perServer } from './shared/per-server.ts';
-import { serverNameSentence } from './shared/server-names.ts';
+import { SEND_SERVER_NAME, serverNameSentence } from './shared/server-names.ts';
 
 export const tlsToPlain: Rule = {
   code: 'tls-to-plain',
@@ -15,13 +15,16 @@ export const tlsToPlain: Rule = {
       'A proxy has no backend for the server name (SNI), or the client sent none.',
     ],
     routineWhen: 'The client is a port scanner.',
-    action: "Use the TLS listener's port, or correct the client's security.protocol. Behind a proxy, check the server name.",
+    action:
+      "Use the TLS listener's port. Behind a proxy, check the server name and its route. Turn off TLS in the client only if records " +
+      'and passwords may travel unencrypted.',
   },
   find: (model) =>
     perServer(model, unansweredHellos(model).others, ({ server, briefServer, clients, connections }, group) => {
       const isPlaintext = speaksPlaintextKafka(model, group[0].server);
       const isUnnamed = group.every(({ stream }) => model.network.withoutServerName.has(stream));
       const proxy = isUnnamed ? message`a proxy that needs a server name` : message`a proxy without a route to the broker`;
+      const port = Number(group[0].server.port);
       return {
         title: message`${briefServer} closed ${connections} on receiving a TLS ClientHello`,
         text: [
@@ -30,6 +33,9 @@ export const tlsToPlain: Rule = {
           serverNameSentence(model, group),
         ],
         probableCause: !isPlaintext && message`the listener has no TLS, or is ${proxy}`,
+        action: isPlaintext
+          ? message`point the client at the port of a TLS listener instead of ${port}. Turn off TLS in the client only if its records and passwords may travel unencrypted`
+          : message`check that ${port} is the port of a TLS listener. If a proxy listens there, ${isUnnamed ? SEND_SERVER_NAME : 'check the host name, and that the proxy has a route for it'}`,
         harm: { kind: 'failed', count: group.length },
       };
     }),

@@ -4,6 +4,7 @@ import { type Message, message } from '../../../wording/message.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { atServers, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { olderVersionAdvice, theClient } from '../../findings/wording/connection-advice.ts';
 import { versionKey } from '../../model/requests.ts';
 import type { ServerState } from '../../model/servers.ts';
 import { type Closing, closings } from './shared/closings.ts';
@@ -37,6 +38,7 @@ export const versionRefused: Rule = {
       const hosts = unique(clients, ({ host }) => host);
       const requestText = message`${say.api(apiKey)} version ${apiVersion}`;
       const { offer } = model.servers.of(server);
+      const isTooOld = why === 'old-version' || apiVersion < (offer?.versions.get(apiKey)?.min ?? 0);
       yield findingFrom(requests, {
         title: message`${say.listener(model, server, 'short')} closed the connection on receiving ${requestText}`,
         text: [
@@ -48,6 +50,9 @@ export const versionRefused: Rule = {
           ...comparedUnanswered(model, group),
         ],
         probableCause: probableCause(why, offer),
+        action: isTooOld
+          ? message`upgrade the Kafka library of ${theClient(clients)}, or raise the Kafka version that it is configured for`
+          : olderVersionAdvice(clients),
         about: { ...atServers(model, [server]), hosts },
         evidence: { view: 'trace', server, clients: [client], host: client.host },
         harm: apiKey === DESCRIBE_CONFIGS ? { kind: 'failed', count: group.length } : blockedDuring(requests),

@@ -1,7 +1,11 @@
 import { sumOf } from '../../../base/collections.ts';
-import { message } from '../../../wording/message.ts';
+import type { Client } from '../../../request/request-info.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { commonLibrary } from '../../findings/wording/client-settings.ts';
+import { theClient } from '../../findings/wording/connection-advice.ts';
+import type { Model } from '../../model/model.ts';
 import { fromAndTo, perFault } from './shared/fault-finding.ts';
 
 export const nagleDelay: Rule = {
@@ -23,6 +27,16 @@ export const nagleDelay: Rule = {
           message`these writes were sent only when a delayed ACK of ${receiver.full} arrived`,
         ],
         probableCause: message`the sender has Nagle's algorithm on (no TCP_NODELAY)`,
+        action:
+          episodes[0]?.sender === 'server'
+            ? message`set TCP_NODELAY in the proxy or server at that address`
+            : clientAdvice(model, parties.clients),
       };
     }),
 };
+
+function clientAdvice(model: Model, clients: readonly Client[]): Message {
+  const library = commonLibrary(model, clients);
+  if (library === 'librdkafka') return message`set socket.nagle.disable=true in ${theClient(clients)}`;
+  return message`set TCP_NODELAY in ${theClient(clients)} or its proxy${library === null ? ' (socket.nagle.disable=true in librdkafka)' : ''}`;
+}

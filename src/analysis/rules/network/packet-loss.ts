@@ -1,6 +1,6 @@
-import { groupBy, maxOf, sumOf } from '../../../base/collections.ts';
+import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { MIN_RTO_MILLIS } from '../../../request/timings.ts';
-import { message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
@@ -26,7 +26,8 @@ export const packetLoss: Rule = {
   find: (model) => perFault(model, ['loss'], (fault, parties) => describe(model, fault, parties)),
 };
 
-function describe(model: Model, fault: PathFault, { names, clientCount }: Parties): OwnFields {
+function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
+  const { names, clientCount } = parties;
   const total = (name: 'amount' | 'chances' | 'millis') => sumOf(fault.episodes, (episode) => episode[name]);
   const lost = total('amount');
   const sent = Math.max(lost, total('chances'));
@@ -38,16 +39,25 @@ function describe(model: Model, fault: PathFault, { names, clientCount }: Partie
   const withoutLoss = [...others.values()].filter((ofHost) => ofHost.every((path) => bothWays(path, 'lost') === 0)).flat();
   return {
     title: message`packet loss of at least ${percent} % between ${names.client.short} and ${names.server.short}`,
-    text: [
-      message`the network lost packets between ${names.client.full} and ${names.server.full} for ${say.duration(fault.millis)}`,
-      message`at least ${say.number(lost)} of ${say.pluralize(sent, 'segment')} (${percent} %) had to be retransmitted`,
-      say.joined(', and ', message`that delayed data by up to ${say.duration(longestMillis)}`, produce),
+    seen: [
+      message`at least ${say.number(lost)} of ${say.pluralize(sent, 'segment')} had to be retransmitted in ${say.duration(fault.millis)}`,
       withoutLoss.length > 0 && message`meanwhile ${otherHosts(withoutLoss)} had no packet loss`,
     ],
+    impact: say.joined(', and ', message`the loss delayed data by up to ${say.duration(longestMillis)}`, produce),
+    more: [message`the network lost packets between ${names.client.full} and ${names.server.full}`],
+    action: message`check ${suspectLink(parties, withoutLoss.length > 0)} for errors, drops and a bandwidth limit. If a link is full, add bandwidth or send less, for example with compression`,
     count: lost,
     harm:
       isHeavy && longestMillis >= MIN_RTO_MILLIS ? { kind: 'blocked', clients: clientCount, millis: total('millis') / clientCount } : null,
     // Light loss must not be linked as the cause of a client's lag.
     ...(!isHeavy && { subjects: [fault] }),
   };
+}
+
+/** What the lossy paths have in common. */
+function suspectLink({ hosts, servers, names }: Parties, areOthersFine: boolean): Message {
+  const serverHosts = unique(servers, ({ host }) => host).length;
+  if (hosts.length === 1 && (serverHosts > 1 || areOthersFine)) return message`the network link of ${names.client.short}`;
+  if (hosts.length > 1 && servers.length === 1 && !areOthersFine) return message`the network link of ${names.server.short}`;
+  return message`the network links between these hosts`;
 }

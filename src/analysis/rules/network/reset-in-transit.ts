@@ -2,6 +2,7 @@ import { message } from '../../../wording/message.ts';
 import { otherSide } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { idleTimeoutAdvice } from '../../findings/wording/connection-advice.ts';
 import { idleBefore, perFault } from './shared/fault-finding.ts';
 
 export const resetInTransit: Rule = {
@@ -12,11 +13,11 @@ export const resetInTransit: Rule = {
     causes: ['A firewall, NAT or load balancer had forgotten an idle connection.', 'A firewall or proxy rejects this traffic.'],
     routineWhen: 'A load balancer resets idle connections on which no request is under way.',
     action:
-      'If the connections were idle, set connections.max.idle.ms below the timeout of the firewall, NAT or load balancer. ' +
-      "Otherwise read that device's log.",
+      'If the connections were idle, make the client close them before the firewall, NAT or load balancer does ' +
+      "(connections.max.idle.ms in Java), or turn on TCP keepalive. Otherwise read that device's log.",
   },
   find: (model) =>
-    perFault(model, ['reset', 'idle-reset'], ({ stalls, kind }, { names, clientCount }) => {
+    perFault(model, ['reset', 'idle-reset'], ({ stalls, kind }, { names, clients, clientCount }) => {
       const { client, server } = names;
       const [ttl, usualTtl] = stalls[0]?.ttls ?? [0, 0];
       const allegedSender = otherSide(stalls[0]?.sender ?? 'client');
@@ -35,6 +36,10 @@ export const resetInTransit: Rule = {
           circumstances.length > 0 && circumstances,
         ],
         probableCause: kind === 'idle-reset' && message`a firewall's idle timeout had expired`,
+        action:
+          kind === 'idle-reset'
+            ? idleTimeoutAdvice(model, clients)
+            : message`look for the rule or limit that resets these connections in the firewall, NAT or load balancer between ${client.short} and ${server.short}`,
         harm: kind === 'reset' || interrupted > 0 ? { kind: 'blocked', clients: clientCount, millis: 0 } : null,
       };
     }),

@@ -1,10 +1,12 @@
 import { maxOf, sumOf } from '../../../base/collections.ts';
 import { bytesText } from '../../../base/text/quantities.ts';
 import type { Side } from '../../../pipeline/tcp/connection-facts.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { otherSide } from '../../entities/connections.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { commonLibrary } from '../../findings/wording/client-settings.ts';
 import type { Cause } from '../../inference/network/causes.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
@@ -41,6 +43,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
   const rate = literal(`${bytesText(Math.round((1000 * total('amount')) / total('millis')))}/s`);
   const produce = sender === 'client' && slowestProduce(model, fault, 2 * rttMillis);
   const isScaleKnown = total('confirmed') + total('contradicted') > 0;
+  const suspects = isScaleKnown ? limitingSides(fault.causes, sender) : [sender, otherSide(sender)];
   return {
     title: message`throughput from ${from.short} to ${to.short} was limited to ${rate} per connection`,
     text: [
@@ -50,6 +53,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
         ? windowSentence(fault.causes, sender)
         : message`the capture cannot tell which buffer or window was the limit, because it lacks the window scale from the handshake`,
     ],
+    action: message`raise ${say.list(suspects.map((side) => bufferOf(model, parties.clients, side, side === sender ? 'send' : 'receive')))} to the bandwidth times the round trip. Linux caps buffers at net.core.rmem_max and net.core.wmem_max`,
     // A sender that is seldom limited has spare throughput, so the limit explains no other finding.
     ...(total('millis') >= fault.millis / 4 ? {} : { subjects: [] }),
   };
@@ -58,4 +62,20 @@ function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
 function windowSentence(causes: readonly Cause[], sender: Side): Message | false {
   if (!causes.includes('receive-buffer')) return message`the TCP receive window was not full, so the limit is at the ${sender}`;
   return causes.length === 1 && message`the TCP receive window was full, so the limit is the ${otherSide(sender)}'s receive buffer`;
+}
+
+function limitingSides(causes: readonly Cause[], sender: Side): Side[] {
+  if (!causes.includes('receive-buffer')) return [sender];
+  return causes.length === 1 ? [otherSide(sender)] : [sender, otherSide(sender)];
+}
+
+/** A socket buffer, by the config that sets its size. */
+function bufferOf(model: Model, clients: readonly Client[], side: Side, buffer: 'send' | 'receive'): Message {
+  if (side === 'server') return message`the broker's socket.${buffer}.buffer.bytes (needs a restart)`;
+  if (buffer === 'receive' && clients.some(({ nodeId }) => nodeId !== null))
+    return message`the follower's replica.socket.receive.buffer.bytes (needs a restart)`;
+  const library = commonLibrary(model, clients);
+  if (library === 'librdkafka') return message`the client's socket.${buffer}.buffer.bytes`;
+  if (library === 'the Java client') return message`the client's ${buffer}.buffer.bytes`;
+  return message`the client's ${buffer} buffer${library === null ? message` (${buffer}.buffer.bytes in Java)` : ''}`;
 }

@@ -40,6 +40,10 @@ export const zeroWindow: Rule = {
           message`the reader's TCP receive window was closed (zero window), so the network was not at fault`,
           othersServed(model, fault),
         ],
+        action:
+          sender === 'server'
+            ? message`look for a paused process, a long garbage collection or slow processing between polls in ${reader.full}`
+            : message`look for a long garbage collection, a stalled disk or a full request queue on ${reader.short}, and for a quota that throttles the client`,
         harm: isHarmful ? { kind: 'blocked', clients: parties.clientCount, millis } : null,
         // A broker's problem can't explain why a client stopped reading.
         ...(sender === 'server' ? { explainedBy: [] } : { subjects: [...fields.subjects, fields.server] }),

@@ -1,18 +1,33 @@
 import { isNonEmpty, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
-import { FETCH } from '../../../../protocol/schema/api-keys.ts';
+import { apiKeysOf, FETCH } from '../../../../protocol/schema/api-keys.ts';
 import { isAfter, spanOf } from '../../../../request/instants.ts';
 import { Server } from '../../../../request/server.ts';
 import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../../request/timings.ts';
-import { message } from '../../../../wording/message.ts';
+import { type Message, message } from '../../../../wording/message.ts';
 import { type Subject, sentBy } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { hasFollowers } from '../../../inference/brokers/isr.ts';
 import { outageAt, waitsByCause } from '../../../inference/brokers/outages.ts';
 import { type Delayed, type Wait, waitsByFault } from '../../../inference/brokers/waits.ts';
+import { lacksTcpEvidence } from '../../../inference/coverage.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
 
 /** With more client ids, their hosts would make a sentence too long. */
 const CLIENTS_WITH_HOSTS = 2;
+
+/** The common requests that only the controller can complete (`forwardable` in `ApiKeys`). */
+const controllerApis = apiKeysOf(
+  'CreateTopics',
+  'DeleteTopics',
+  'CreatePartitions',
+  'AlterConfigs',
+  'IncrementalAlterConfigs',
+  'CreateAcls',
+  'DeleteAcls',
+  'ElectLeaders',
+  'AlterPartitionReassignments',
+);
 
 /** Returns the phrases for a group of waits, and the fields of their finding. `counted` adds other responses that the finding counts. */
 export function describeWaits(model: Model, group: NonEmpty<Wait>, counted: readonly Delayed[] = group) {
@@ -55,6 +70,16 @@ export function describeWaits(model: Model, group: NonEmpty<Wait>, counted: read
   return { words, fields };
 }
 
+/** Where to look if no outage or network fault explains the waits: at whatever all their requests depend on. */
+export function waitAdvice(model: Model, group: NonEmpty<Wait>): Message {
+  const brokers = say.brokers(group.map(({ broker }) => broker));
+  if (group.every(({ request, broker }) => controllerApis.has(request.apiKey) && !broker.isController))
+    return message`check that the controller is running and that ${brokers} can reach it, since such a request waits for the controller`;
+  if (group.every(({ needsIsr, request }) => needsIsr && hasFollowers(model, request) !== false))
+    return message`check the disks and CPU of ${brokers}, and whether one of its followers is slow or down`;
+  return message`check the disks, CPU and request queue of ${brokers}${lacksTcpEvidence(model, group[0].request.server) ? ', and the network to it' : ''}`;
+}
+
 /** Describes the waits that got no response within TIMEOUT_MILLIS, grouped by outage, network fault or server. */
 export function* unansweredWaits(model: Model, outcome: 'overdue' | 'given-up') {
   for (const [cause, all] of [...waitsByCause(model), ...waitsByFault(model)]) {
@@ -65,7 +90,7 @@ export function* unansweredWaits(model: Model, outcome: 'overdue' | 'given-up') 
     // A server is not an event, so only a fault that it had during the waits explains them.
     const end = instantAt(maxOf(group, ({ request, millis }) => secondsOf(request.sentAt) + millis / 1000));
     const link = cause instanceof Server ? { subjects: suspectsOf(model, group[0]), beganBy: end } : { explainedBy: [cause] };
-    yield { cause, server: group[0].request.server, words, fields: { ...fields, ...link } };
+    yield { cause, server: group[0].request.server, words, fields: { ...fields, ...link, action: waitAdvice(model, group) } };
   }
 }
 

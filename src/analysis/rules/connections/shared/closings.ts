@@ -2,7 +2,7 @@ import { groupBy, lastWhere, type NonEmpty, unique } from '../../../../base/coll
 import { STALL_MILLIS } from '../../../../pipeline/tcp/connection-facts.ts';
 import { API_VERSIONS } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed, inOrder } from '../../../../request/instants.ts';
-import type { RequestInfo } from '../../../../request/request-info.ts';
+import type { Client, RequestInfo } from '../../../../request/request-info.ts';
 import { EARLY_MILLIS, IDLE_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type Connection, connectionOf, isProxyHeader, isTls, peerHost, serverClosedAfter } from '../../../entities/connections.ts';
@@ -117,7 +117,7 @@ function whyClosed(model: Model, unanswered: Unanswered, { serverBytes, attempts
   return elapsed(unanswered.answeredAt, request.sentAt) >= IDLE_MILLIS ? 'idle' : 'unknown';
 }
 
-interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause'> {
+export interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause' | 'action'> {
   /** The end of the title `broker 1 closed 2 connections …`. */
   readonly occasion: Message;
   readonly cause: Sentences;
@@ -127,7 +127,11 @@ interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause'> {
 export const SENTENCES_ABOUT_SERVER = 3;
 
 /** One finding for each server that closed connections for this reason. */
-export function closedFor(model: Model, why: Closing['why'], explain: (group: NonEmpty<Closing>) => Explanation): Finding[] {
+export function closedFor(
+  model: Model,
+  why: Closing['why'],
+  explain: (group: NonEmpty<Closing>, clients: readonly Client[]) => Explanation,
+): Finding[] {
   const chosen = closings(model).filter((closing) => closing.why === why);
   return [...groupBy(chosen, ({ request }) => request.server)].map(([server, group]) => {
     const [{ answeredAt, afterMillis }] = group;
@@ -154,7 +158,7 @@ export function closedFor(model: Model, why: Closing['why'], explain: (group: No
     });
     // The capture may not show whether the server or the network ended the connections.
     if (NOT_CAUSED_BY_REQUEST.includes(why) && closed.some((each) => each?.isReset) && lacksTcpEvidence(model, server)) return finding;
-    const { occasion, cause, ...rest } = explain(group);
+    const { occasion, cause, ...rest } = explain(group, clients);
     const compared = COMPARED_WITH_PEER.includes(why) ? comparedUnanswered(model, group) : [];
     const text = [unanswered, message`${listener} closed ${connections} instead of responding`, delay, ...cause, ...compared];
     return { ...finding, title: message`${briefListener} closed ${connections} ${occasion}`, text, ...rest };

@@ -40,6 +40,7 @@ function findingOf(model: Model, pairs: NonEmpty<Pair>): Finding {
       clients.length > 0 && message`${say.clients(clients)} got no response`,
       serverNameSentence(model, closed),
     ],
+    action: message`check that ${say.listener(model, target)} is running, and that no firewall or network policy keeps the proxy from reaching it`,
     about: { ...atServers(model, [...new Set([...servers, target])]), clients, hosts },
     variant: 'proxy',
     count: closed.length,

@@ -13,3 +13,5 @@ export function serverNameSentence(model: Model, group: readonly Pick<Connection
   const named = message`the ${say.plural(distinct.length, 'server name')} (SNI) ${say.list(distinct.map(say.serverName))}`;
   return hasUnnamed ? message`some ClientHellos had ${named}, and others had none` : message`the ClientHello had ${named}`;
 }
+
+export const SEND_SERVER_NAME = message`give the client a host name instead of an IP address as its bootstrap server, and check that its TLS library sends SNI`;
