@@ -206,6 +206,12 @@ export interface FindingRow {
   readonly causedBy?: string | null;
   /** Present if a notice is probably a routine event, which it names in a few words: `health checks from 3 hosts`. */
   readonly routine?: string;
+  /** Why it happened, if the capture proves that. Some codes state their cause only in `text`, so null doesn't mean unknown. */
+  readonly cause?: string | null;
+  /** The one cause that the capture suggests but doesn't prove; null if there is none. */
+  readonly probableCause?: string | null;
+  /** What to do; null for a harmless symptom. It, `cause` and `probableCause` are absent only in rows that an earlier release wrote. */
+  readonly advice?: string | null;
 }
 
 /** Errors of one API and code, or failed connection attempts with one destination and outcome, that no finding reports. */

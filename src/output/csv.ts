@@ -13,10 +13,11 @@ const FORMULA = /^[=+\-@\t\r]/;
 /** The tables of these types come last, so that a program which reads the first table always gets the same one. */
 const LAST_TYPES: readonly unknown[] = ['history', 'unseen', 'aclChange', 'quotaChange'];
 
-/** These columns come last, so that the others keep their released positions. */
+/** These columns come last, in this order, so that the others keep their released positions. */
 const LAST_COLUMNS = [
   /^capture unread$/,
   /^finding clusterId$/,
+  /^finding (cause|probableCause|advice)$/,
   /^group (isUnsubscribed|resumedAfter)$/,
   /^(value|change|history|difference) (.*isDefault|(left|right)\.isSensitive|brokers|clientId|principal)$/,
 ];
@@ -73,8 +74,8 @@ function addColumns(sheet: Sheet, row: Row, parents: readonly string[]): void {
 /** The column names, then the values of each row. Lists, and members with too many columns, are JSON. */
 function* linesOf({ type, paths, widths }: Sheet, rows: Iterable<object>): Generator<Value[]> {
   const columns = new Map<string, readonly string[]>();
-  const isLast = ([name]: readonly [string, unknown]) => Number(LAST_COLUMNS.some((pattern) => pattern.test(`${type} ${name}`)));
-  for (const [name, path] of [...paths].sort((one, other) => isLast(one) - isLast(other))) {
+  const rank = ([name]: readonly [string, unknown]) => LAST_COLUMNS.findIndex((pattern) => pattern.test(`${type} ${name}`));
+  for (const [name, path] of [...paths].sort((one, other) => rank(one) - rank(other))) {
     const top = path[0] as string;
     if ((widths.get(top) ?? 0) > MAX_SHEET_COLUMNS) columns.set(top, [top]);
     // If a member is null in one row and an object in another, it gets only the columns of its nested members.

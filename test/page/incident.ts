@@ -6,7 +6,8 @@ import { type MessageView, messageView } from '../../src/output/page/message-vie
 import { type ListedExchange, type PageData, packetKey, type Report, type StoredFrame } from '../../src/output/page/report.ts';
 import { messages } from '../../src/protocol/schema/messages/messages.ts';
 import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
-import type { Claim } from '../../src/wording/overview.ts';
+import type { FindingLabel } from '../../src/wording/finding-lines.ts';
+import { type Claim, type OverviewFinding, unlinked } from '../../src/wording/overview.ts';
 import { connectionOnPort, leaders, range } from '../helpers/group-lab.ts';
 import { alter, captureOf, describeConfigs, type ScriptedConnection } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
@@ -96,7 +97,7 @@ export async function pageOf(...args: readonly string[]): Promise<WrittenPage> {
   return unpackPage(stdout);
 }
 
-export function proofOf({ exchanges, proofs }: Report, claim: Claim | undefined): ListedExchange | undefined {
+export function proofOf({ exchanges, proofs }: Report, claim: Pick<Claim, 'at'> | undefined): ListedExchange | undefined {
   return exchanges.find(({ id }) => claim?.at && id === proofs[packetKey(claim.at)]);
 }
 
@@ -130,4 +131,9 @@ export function captureFile(bytes: Uint8Array): string {
 
 export function removeCaptures(): void {
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true });
+}
+
+/** The lines of a finding that have this label, as one text; null if it has none. */
+export function textUnder(label: FindingLabel, finding: OverviewFinding | undefined): string | null {
+  return finding?.lines.flatMap((line) => (line.label === label ? unlinked(line.text) : [])).join(' ') || null;
 }

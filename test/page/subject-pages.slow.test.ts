@@ -12,7 +12,7 @@ import { connectionOnPort, range } from '../helpers/group-lab.ts';
 import { captureOf, metadata, type ScriptedConnection } from '../helpers/lab.ts';
 import { ended, runCli, startCli } from '../helpers/run-cli.ts';
 import { batch, produce } from '../helpers/traffic-lab.ts';
-import { captureFile, incident, manyTopics, pageOf, removeCaptures, unpackPage } from './incident.ts';
+import { captureFile, incident, manyTopics, pageOf, removeCaptures, textUnder, unpackPage } from './incident.ts';
 import { withTerminalPage } from './terminal-pages.ts';
 
 test.after.always(removeCaptures);
@@ -25,8 +25,8 @@ for (const name of ['broker-killed', 'poison-record', 'acl-deleted']) {
     const file = `test/data/cluster/${name}.pcap.gz`;
     const { report } = await pageOf(file);
     t.deepEqual(
-      report.findings.map(({ text }) => unlinked(text)),
-      (await summary(file)).flatMap((row) => (row.type === 'finding' ? row.text : [])),
+      report.findings.map((each) => [each.title, textUnder('Do', each)]),
+      (await summary(file)).flatMap((row) => (row.type === 'finding' ? [[row.title, row.advice]] : [])),
     );
     for (const kind of ['topic', 'group', 'client', 'broker']) {
       const page = report.pages.find(({ subjects: [own] }) => own.startsWith(kind));
@@ -187,9 +187,14 @@ test('only the advice after a change of access suggests that the change protects
   const adviceOf = async (about: string) => {
     const trigger = changeScenes.find((scene) => scene.about.startsWith(about))?.trigger as ScriptedConnection[];
     const { report } = await pageOf(captureFile(captureOf(...trigger)));
-    return report.findings.find(({ code }) => code === 'change-broke-requests')?.action ?? '';
+    return (
+      textUnder(
+        'Do',
+        report.findings.find(({ code }) => code === 'change-broke-requests'),
+      ) ?? ''
+    );
   };
-  t.is(await adviceOf('a limit that the batch had met'), 'Ask why the change was made. Then undo it, or adapt the clients.');
+  t.regex(await adviceOf('a limit that the batch had met'), /^(?!.*(leaked|protect))./);
   t.regex(await adviceOf('a password'), /leaked password/);
   t.regex(await adviceOf('a DENY'), /protect data/);
 });

@@ -3,14 +3,16 @@ import { isSecurityRisk } from '../../contract/findings.ts';
 import type { FindingRow } from '../../contract/rows.ts';
 import { isoEndTime, isoTime } from '../../contract/time.ts';
 import type { PacketNames } from '../../request/instants.ts';
-import { type Message, messageText, withMessages } from '../../wording/message.ts';
+import type { FindingLabel, LabelledFindingRow } from '../../wording/finding-lines.ts';
+import { literal, type Message, messageText, withMessages } from '../../wording/message.ts';
 import { withPatternsAmong } from '../../wording/service-name.ts';
 import { withCluster } from '../findings/clusters.ts';
 import { tryRule } from '../findings/failed-checks.ts';
-import { fold, isFolded } from '../findings/fold.ts';
+import { type Fold, fold, isFolded } from '../findings/fold.ts';
 import { type Linked, link } from '../findings/link.ts';
 import { render, type Wording } from '../findings/render.ts';
 import type { Finding, Rule } from '../findings/rule.ts';
+import * as say from '../findings/say.ts';
 import { knownIds } from '../findings/services.ts';
 import { withConfigValues } from '../findings/wording/config-values.ts';
 import { memoized } from '../model/model.ts';
@@ -54,10 +56,18 @@ export function foldedFindings(all: readonly Found[], scope: Scope, packets: Pac
   const folds = fold(scope.model, [...originals.keys()]);
   for (const each of folds) originals.set(each, originals.get(each.members[0]) as Found);
   const idOf = (linked: Linked) => originals.get(linked)?.row.id as string;
-  const isChanged = (each: Linked) => isFolded(each) || each.cause !== null;
+  const isChanged = (each: Fold) => isFolded(each) || each.cause !== null || each.members[0].symptoms.length > 0;
   return folds
     .map((each) => (isChanged(each) ? foundOf(each, idOf, scope, packets) : (originals.get(each) as Found)))
     .sort((one, other) => Number(isSecurityRisk(one.row)) - Number(isSecurityRisk(other.row)));
+}
+
+/** Adds the lines to a finding's row. A copy of the row would lose its messages and commands, which are not enumerable. */
+export function labelledRow({ row, wording }: Found): LabelledFindingRow {
+  const lines = wording.lines.map(({ text, ...line }) =>
+    withMessages({ ...line, text: messageText(text) }, { label: literal(line.label), text }),
+  );
+  return Object.assign(row, { lines });
 }
 
 function foundOf(linked: Linked, idOf: (linked: Linked) => string, scope: Scope, packets: PacketNames): Found {
@@ -67,9 +77,12 @@ function foundOf(linked: Linked, idOf: (linked: Linked) => string, scope: Scope,
   const rendered = render(linked);
   const wording = {
     title: narrowed(rendered.title),
+    lines: rendered.lines.map((line) => ({ ...line, text: narrowed(line.text) })),
     text: narrowed(rendered.text),
     routine: rendered.routine && narrowed(rendered.routine),
   };
+  const { lines, ...messages } = wording;
+  const parts = { cause: textUnder('Cause', lines), probableCause: textUnder('Probably', lines), advice: textUnder('Do', lines) };
   const command = suggestion(finding, scope);
   const row: FindingRow = {
     type: 'finding',
@@ -86,11 +99,19 @@ function foundOf(linked: Linked, idOf: (linked: Linked) => string, scope: Scope,
     id: idOf(linked),
     causedBy: cause && idOf(cause),
     ...(wording.routine && { routine: messageText(wording.routine) }),
+    cause: parts.cause && messageText(parts.cause),
+    probableCause: parts.probableCause && messageText(parts.probableCause),
+    advice: parts.advice && messageText(parts.advice),
   };
   // What folded findings have in common, such as their client, may be named only in their text.
   const title = isFolded(linked) ? [...finding.title, ...wording.text] : finding.title;
   withSuggestedPage(row, suggestedPage({ ...finding, title }, scope));
-  return { linked, wording, row: withCommand(withMessages(row, { ...wording }), command) };
+  return { linked, wording, row: withCommand(withMessages(row, { ...messages, ...parts }), command) };
+}
+
+function textUnder(label: FindingLabel, lines: Wording['lines']): Message | null {
+  const texts = lines.filter((line) => line.label === label).map(({ text }) => text);
+  return texts.length === 0 ? null : say.joined(' ', ...texts);
 }
 
 function optionalMembers({ client, server, clusterId, clientId, principal, resourceTypeName, resourceName }: Finding): Partial<FindingRow> {

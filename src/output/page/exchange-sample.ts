@@ -86,7 +86,7 @@ export class ExchangeSample {
   }
 
   /** Marks as proofs the exchanges that have a frame beginning or ending in a claim's packet. Applies to kept and to future exchanges. */
-  prove(claims: readonly Claim[]): void {
+  prove(claims: readonly Pick<Claim, 'at'>[]): void {
     const packets = claims.flatMap(({ at }) => at ?? []);
     for (const packet of packets) this.proofs.set(packetKey(packet), null);
     this.#proofPackets = [...this.#proofPackets, ...packets.map(({ number }) => number)].sort((one, other) => one - other);

@@ -14,6 +14,10 @@ const BLOCK_MARK = /^[#+-]|(?<=^\d+)[.)](?= |$)/;
 
 /** Prints tables as GitHub Flavored Markdown, for tickets. Extra columns are omitted, unless the printer keeps them. */
 export class MarkdownPrinter extends TablePrinter {
+  override get isOneLinePerItem(): boolean {
+    return false;
+  }
+
   override print(table: Table): string {
     const { columns, rows } = table;
     if (rows.length === 0) return '';
@@ -47,6 +51,10 @@ export class MarkdownPrinter extends TablePrinter {
 
   override item(mark: Cell, paragraphs: readonly Cell[], depth: number): string {
     return `${'  '.repeat(depth)}- ${[mark, ...paragraphs].map(inline).join(' ')}\n`;
+  }
+
+  override field(label: Cell, paragraphs: readonly Cell[], depth: number): string {
+    return `${'  '.repeat(depth + 1)}- **${inline(label)}:** ${paragraphs.map(inline).join(' ')}\n`;
   }
 }
 

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { groupBy } from '../../base/collections.ts';
 import { pluralize } from '../../base/text/quantities.ts';
 import { isCaveat, isSecurityRisk } from '../../contract/findings.ts';
 import { hidesTraffic } from '../../contract/unread.ts';
@@ -178,25 +179,41 @@ function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; rea
   );
 }
 
-function Details({ finding: { id, text, at, see, seeLabel, action, subjects } }: { readonly finding: OverviewFinding }) {
+function Details({ finding: { id, lines, at, see, seeLabel, subjects } }: { readonly finding: OverviewFinding }) {
   const { report, view, browser, axis } = usePage();
-  const isLinked = (subject: string) => text.some((part) => typeof part !== 'string' && part[1] === subject);
+  const isLinked = (subject: string) => lines.flatMap(({ text }) => text).some((part) => typeof part !== 'string' && part[1] === subject);
   const command = commandOf(report, see);
   const span = browser && highlightOf(report, id).span;
   const time = span ? axis.format(axis.covering(span)) : '';
   return (
     <>
-      <p class="details">
-        <Linked text={text} />
-      </p>
+      <dl class="details">
+        {Array.from(
+          groupBy(lines, ({ label }) => label),
+          ([label, same]) => (
+            <div key={label} data-label={label}>
+              <dt>{label}</dt>
+              {same.map(({ text }) => (
+                <dd key={text}>
+                  <Linked text={text} />
+                </dd>
+              ))}
+            </div>
+          ),
+        )}
+        {command && (
+          <div>
+            <dt>{seeLabel}</dt>
+            <dd>
+              <code>{command}</code>
+            </dd>
+          </div>
+        )}
+      </dl>
       <p class="facts">
         <EvidenceLink at={at} />
         {time !== '' && <a href={fragmentOf({ ...view, finding: id, time, section: 'timeline' })}>Zoom to this time</a>}
         {browser && <PageLinks subjects={subjects.filter((subject) => !isLinked(subject))} />}
-      </p>
-      <p class="advice">
-        {action} {command && `${seeLabel}: `}
-        {command && <code>{command}</code>}
       </p>
     </>
   );

@@ -1,0 +1,28 @@
+// The labelled lines in which people read a finding, on a terminal, in a pipe, in Markdown and in the report. They are not part of the
+// output contract.
+
+import type { FindingRow } from '../contract/rows.ts';
+
+export type FindingLabel = 'Cause' | 'Probably' | 'Unsure' | 'Config' | 'Seen' | 'Impact' | 'Led to' | 'Also' | 'Outcome' | 'Do';
+
+/** A terminal gets the short form, unless `--full` or `--rows` is given. */
+export type FindingForm = 'short' | 'long';
+
+/** Whole sentences under a label. Lines with the same label are adjacent. */
+export interface FindingLine<Text = string> {
+  readonly label: FindingLabel;
+  readonly text: Text;
+  /** The short form leaves it out. */
+  readonly isDetail?: boolean;
+  /** It stands for a symptom in the short form. The long form leaves it out, since it lists each symptom as a finding. */
+  readonly isSymptom?: boolean;
+}
+
+/** Only the rows for tables have lines. */
+export interface LabelledFindingRow extends FindingRow {
+  readonly lines?: readonly FindingLine[];
+}
+
+export function linesInForm<Text>(lines: readonly FindingLine<Text>[], form: FindingForm): FindingLine<Text>[] {
+  return lines.filter(({ isDetail, isSymptom }) => (form === 'short' ? !isDetail : !isSymptom));
+}
