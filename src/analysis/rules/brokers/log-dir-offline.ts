@@ -54,7 +54,7 @@ function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): 
     ],
     action:
       back === null
-        ? message`fix the I/O error that ${say.broker(broker)} logged, and restart it. Replace the disk only once every partition has a leader elsewhere; in KRaft mode, first run kafka-storage format --ignore-formatted with this cluster's id`
+        ? message`fix the I/O error that ${say.broker(broker)} logged, and restart it. Keep a failed disk until every partition has a leader elsewhere. In KRaft mode, a new disk needs kafka-storage format --ignore-formatted with this cluster's id`
         : message`find the I/O error in the log of ${say.broker(broker)}, and check the disk's health and free space`,
     about: { brokers: [broker], topics: unique(states, ({ partition }) => partition.topic), errors: [KAFKA_STORAGE_ERROR] },
     count: sumOf(dirs, ({ count }) => count),

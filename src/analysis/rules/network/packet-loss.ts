@@ -43,7 +43,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
       message`at least ${say.number(lost)} of ${say.pluralize(sent, 'segment')} had to be retransmitted in ${say.duration(fault.millis)}`,
       withoutLoss.length > 0 && message`meanwhile ${otherHosts(withoutLoss)} had no packet loss`,
     ],
-    impact: say.joined(', and ', message`the loss delayed data by up to ${say.duration(longestMillis)}`, produce),
+    impact: say.joined('. ', message`the loss delayed the data of ${names.client.full} by up to ${say.duration(longestMillis)}`, produce),
     more: [message`the network lost packets between ${names.client.full} and ${names.server.full}`],
     action: message`check ${suspectLink(parties, withoutLoss.length > 0)} for errors, drops and a bandwidth limit. If a link is full, add bandwidth or send less, for example with compression`,
     count: lost,

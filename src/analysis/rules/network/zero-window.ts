@@ -42,7 +42,7 @@ export const zeroWindow: Rule = {
         ],
         action:
           sender === 'server'
-            ? message`look for a paused process, a long garbage collection or slow processing between polls in ${reader.full}`
+            ? message`check ${reader.full} for a paused process, a long garbage collection or slow processing between polls`
             : message`look for a long garbage collection, a stalled disk or a full request queue on ${reader.short}, and for a quota that throttles the client`,
         harm: isHarmful ? { kind: 'blocked', clients: parties.clientCount, millis } : null,
         // A broker's problem can't explain why a client stopped reading.

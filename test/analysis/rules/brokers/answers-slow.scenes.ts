@@ -22,8 +22,7 @@ export const scenes: readonly Scene[] = [
         [1, 4, 7, 10, 13].map((at) => write(at, { takes: 2 })),
       ),
     ],
-    expected:
-      /^notice: .* \| 5 responses to Produce from broker 10.0.0.1:9092 were slow, with a delay of up to 2 s\. This affected client "shop"\.$/,
+    expected: /^notice: (?!.*ISR).* up to 2 s .* 5 responses to Produce from broker 10.0.0.1:9092 .* client "shop"/,
     nearMiss: [
       connectionFrom(
         'shop',
@@ -43,9 +42,7 @@ export const scenes: readonly Scene[] = [
         write(12.9, { takes: 0.3 }),
       ]),
     ],
-    expected:
-      'notice: 4 responses from broker 10.0.0.1:9092 were delayed by up to 10 s | 2 responses to Produce from broker 10.0.0.1:9092 were slow, ' +
-      'and 2 more queued behind them. In all, 4 responses were delayed by up to 10 s. This affected client "shop".',
+    expected: /^notice: 4 responses from broker 10.0.0.1:9092 .* up to 10 s .* 2 responses to Produce .* 2 more queued .* client "shop"/,
     nearMiss: [
       connectionFrom('shop', [
         { ...poll(1, { maxWaitMs: 10_000 }), takes: 10 },
@@ -57,14 +54,14 @@ export const scenes: readonly Scene[] = [
     code: 'answers-slow',
     about: 'a delay that began behind a long poll is not all blamed on the slow response',
     trigger: [connectionFrom('shop', [{ ...poll(1, { maxWaitMs: 3000 }), takes: 3 }, write(2, { takes: 8 })])],
-    expected: /delayed by 8 s \| .* was slow, with a delay of 8 s\. This includes a wait behind earlier requests\./,
+    expected: /delayed by 8 s .* includes a wait behind earlier requests/,
     nearMiss: [connectionFrom('shop', [{ ...poll(1, { maxWaitMs: 7500 }), takes: 7.5 }, write(2, { takes: 7 })])],
   },
   {
     code: 'answers-slow',
     about: 'names the slow follower that the writes waited for; unlike writes that it delayed by less than a second',
     trigger: besideSlowFollower(1.5),
-    expected: /A Produce with acks=all waits for the whole ISR, which includes broker 3\.$/,
+    expected: /acks=all .* ISR, which includes broker 3/,
     also: ['follower-slow'],
     nearMiss: besideSlowFollower(0.95),
   },

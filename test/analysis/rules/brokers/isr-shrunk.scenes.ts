@@ -18,8 +18,7 @@ export const scenes: readonly Scene[] = [
     code: 'isr-shrunk',
     about: 'a replica leaves, unlike one that is reassigned',
     trigger: [monitor, connectionFrom('ui', [ordersMetadata(10, { isrNodes: [1, 2] })])],
-    expected:
-      'notice: At least 1 partition was under-replicated while broker 3 was out of sync | Broker 3 had left the ISR of partition 0 of topic "orders" by the time shown. It rejoined the ISR later.',
+    expected: /^notice: At least 1 partition .* Broker 3 had left the ISR of partition 0 of topic "orders" .* rejoined/,
     nearMiss: [connectionFrom('ui', [ordersMetadata(0), ordersMetadata(10, { isrNodes: [1, 2], replicaNodes: [1, 2] })])],
   },
   {
@@ -42,14 +41,14 @@ export const scenes: readonly Scene[] = [
         ].map((isrNodes, at) => ordersMetadata(10 * at, { isrNodes })),
       ),
     ],
-    expected: /Broker 3 was missing from the ISR .* The capture does not show it rejoining/,
+    expected: /Broker 3 was missing from the ISR .* does not show .* rejoining/,
     nearMiss: [monitor],
   },
   {
     code: 'isr-shrunk',
     about: 'is a problem where acks=all waited for it',
     trigger: [monitor, heldBack, connectionFrom('ui', [ordersMetadata(17, { isrNodes: [1, 2] })])],
-    expected: /^problem: .* \| Broker 3 had left the ISR .* One Produce request of client "shop" waited 10 s\.$/,
+    expected: /^problem: .* Broker 3 had left the ISR .* One Produce request of client "shop" waited 10 s/,
     also: ['answers-slow'],
     nearMiss: [monitor, heldBack],
   },

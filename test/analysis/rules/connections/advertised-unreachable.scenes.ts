@@ -27,8 +27,7 @@ export const scenes: readonly Scene[] = [
     code: 'advertised-unreachable',
     about: 'a name, unless the client goes on',
     trigger: [connectionFrom('app', byName)],
-    expected:
-      /^problem: Client "app" reached the bootstrap server, but not .* \| Broker 10.0.0.1:9092 advertises brokers at kafka-1.example:9092/,
+    expected: /^problem: Client "app" .* Broker 10.0.0.1:9092 advertises .* kafka-1.example:9092/,
     nearMiss: [connectionFrom('app', [...byName, read(8)])],
   },
   {

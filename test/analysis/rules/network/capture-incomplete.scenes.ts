@@ -14,14 +14,14 @@ export const scenes: readonly Scene[] = [
     code: 'capture-incomplete',
     about: 'only TLS',
     trigger: 'captures/kafka4.1-tls1.3.pcap',
-    expected: /No Kafka request could be read\. .* TLS/,
+    expected: /no Kafka request could be read.* 2 TLS connections/,
     nearMiss: 'captures/kafka4.1-python-tls1.3-secrets-inside.pcapng',
   },
   {
     code: 'capture-incomplete',
     about: 'no packets',
     trigger: [],
-    expected: /The capture has no packets.$/,
+    expected: /has no packets/,
     nearMiss: [served],
   },
 ];

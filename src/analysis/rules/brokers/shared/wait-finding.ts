@@ -76,7 +76,7 @@ export function waitAdvice(model: Model, group: NonEmpty<Wait>): Message {
   if (group.every(({ request, broker }) => controllerApis.has(request.apiKey) && !broker.isController))
     return message`check that the controller is running and that ${brokers} can reach it, since such a request waits for the controller`;
   if (group.every(({ needsIsr, request }) => needsIsr && hasFollowers(model, request) !== false))
-    return message`check the disks and CPU of ${brokers}, and whether one of its followers is slow or down`;
+    return message`check the disks and CPU of ${brokers}, and whether a follower is slow or down`;
   return message`check the disks, CPU and request queue of ${brokers}${lacksTcpEvidence(model, group[0].request.server) ? ', and the network to it' : ''}`;
 }
 
