@@ -210,7 +210,10 @@ export interface FindingRow {
   readonly cause?: string | null;
   /** The one cause that the capture suggests but doesn't prove; null if there is none. */
   readonly probableCause?: string | null;
-  /** What to do; null for a harmless symptom. It, `cause` and `probableCause` are absent only in rows that an earlier release wrote. */
+  /**
+   * What to do; null for a symptom that ends with its cause. It, `cause` and `probableCause` are absent only in rows that an earlier release
+   * wrote.
+   */
   readonly advice?: string | null;
 }
 

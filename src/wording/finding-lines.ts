@@ -3,7 +3,7 @@
 
 import type { FindingRow } from '../contract/rows.ts';
 
-export type FindingLabel = 'Cause' | 'Probably' | 'Unsure' | 'Config' | 'Seen' | 'Impact' | 'Led to' | 'Also' | 'Outcome' | 'Do';
+export type FindingLabel = 'Cause' | 'Probably' | 'Unsure' | 'Config' | 'Seen' | 'Impact' | 'Led to' | 'Outcome' | 'Also' | 'Do';
 
 /** A terminal gets the short form, unless `--full` or `--rows` is given. */
 export type FindingForm = 'short' | 'long';

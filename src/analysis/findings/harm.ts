@@ -59,6 +59,11 @@ export function compareHarm(one: Harm | null | undefined, other: Harm | null | u
   return ranks[one.kind] - ranks[other.kind] || sizeOf(other) - sizeOf(one);
 }
 
+/** Whether the harm is that clients could not work for a time. */
+export function isBlocking(harm: Harm): harm is Blocked {
+  return 'clients' in harm;
+}
+
 function sizeOf(harm: Harm): number {
-  return 'clients' in harm ? Math.max(harm.clients, 1) * Math.max(harm.millis || 0, MIN_BLOCKED_MILLIS) : harm.count;
+  return isBlocking(harm) ? Math.max(harm.clients, 1) * Math.max(harm.millis || 0, MIN_BLOCKED_MILLIS) : harm.count;
 }
