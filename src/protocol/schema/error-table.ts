@@ -49,29 +49,33 @@ const ISR_RECOVERS = "The ISR recovers within seconds, well inside the producer'
 const REJOINS = 'It happens once, and the member rejoins.';
 const NEW_SESSION = 'It happens once, and the client opens a new session.';
 
-const READ_MESSAGE = "Read the error message in the response, or the broker's log.";
+const CORRECT_REQUEST = "Correct what the broker's error message objects to. If there is no message, read the broker's log.";
+const READ_LOG = 'Look for the reason in the log of the broker or controller at that time.';
+const RESTART = 'restart the brokers one at a time';
+const RESTART_PRODUCER =
+  'Restart the producer. To avoid duplicates, resend only the records that a read_committed consumer does not find afterwards.';
+const OWN_INSTANCE_ID = 'If both consumers should run, give each its own group.instance.id. Otherwise stop one.';
 const CHECK_ACLS =
-  "List the principal's ACLs with kafka-acls --list. Add an ALLOW for exactly this resource, " +
-  'or remove the DENY that overrides it. With allow.everyone.if.no.acl.found, ' +
-  'a wildcard or prefixed ACL locks others out of the resources that had none. On Amazon MSK with IAM, ' +
-  'change the IAM policy instead.';
+  'If the principal should have this access, allow it for exactly this resource with kafka-acls. If a DENY blocks it, first ask ' +
+  'who set that. With allow.everyone.if.no.acl.found, a wildcard or prefixed ACL locks others out of the resources that had ' +
+  'none. On Amazon MSK with IAM, change the IAM policy instead.';
 const CHECK_REPLICAS = 'Run kafka-topics --describe --under-replicated-partitions, and check the brokers missing from the ISR.';
 const CHECK_MIN_ISR =
   'Bring back the brokers missing from the ISR. Only if fewer copies of acknowledged records are acceptable, ' +
   'lower min.insync.replicas: where it equals the replication factor, every restart stops writes.';
-const CHECK_CONTROLLER = 'If it lasts, check that the cluster has one stable active controller.';
-const CHECK_METADATA = 'If it lasts, check that this broker receives metadata from the controller.';
+const CHECK_CONTROLLER = 'Check that the cluster has one stable active controller.';
+const CHECK_METADATA = 'Check that this broker receives metadata from the controller.';
 const CHECK_QUORUM = "Compare the controllers' ids and configs with kafka-metadata-quorum describe --replication.";
-const CHECK_MEMBER = 'If it repeats, look for pauses of the consumer longer than its session timeout or max.poll.interval.ms.';
-const CHECK_PRODUCER = 'Give each producer its own transactional.id, and end transactions within transaction.timeout.ms.';
+const CHECK_MEMBER = 'Look for pauses of the consumer longer than its session timeout or max.poll.interval.ms.';
 const RAISE_FORMAT =
   "Idempotence and transactions need format 0.11. Upgrade all brokers and the topic's consumers first, " +
   'then raise its message.format.version, which cannot be lowered again.';
-const CHECK_RECONNECTS = 'If it repeats, look for timeouts and dropped connections of this client.';
+const CHECK_RECONNECTS = 'Look for timeouts and dropped connections of this client.';
 
 const OLD_EPOCH = failure(
   "the producer's epoch is older than the current one",
-  `The epoch is raised when another producer takes over the transactional.id, and when a transaction times out. ${CHECK_PRODUCER}`,
+  'Look for a second producer with this transactional.id: stop it, or give it its own id if both should run. If there is none, ' +
+    'end transactions within transaction.timeout.ms.',
 );
 const UNKNOWN_CODE = failure('this error code is unknown to kafka-dissect', "Look it up in the protocol guide of the broker's release.");
 
@@ -92,7 +96,8 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   UNKNOWN_TOPIC_OR_PARTITION: retriable(
     'the broker knows no such topic or partition',
     'The topic was just created or deleted, or the client is checking whether it exists.',
-    'Check the spelling, the partition count, and that the client uses the right cluster.',
+    "If the topic's name and the cluster are right, create the topic. If it exists, compare the requested partition with its " +
+      'partition count.',
   ),
   INVALID_FETCH_SIZE: failure('the fetch size is invalid', "Check the consumer's fetch.max.bytes and max.partition.fetch.bytes."),
   LEADER_NOT_AVAILABLE: retriable(
@@ -103,7 +108,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   NOT_LEADER_OR_FOLLOWER: retriable(
     "this broker is not the partition's leader",
     LEADER_MOVED,
-    'If it lasts, check that each advertised listener reaches its own broker, not a load balancer in front of all.',
+    'Check that each advertised address reaches its own broker, and that no proxy or load balancer sends it to another one.',
   ),
   REQUEST_TIMED_OUT: retriable(
     'the broker could not complete the request within its timeout',
@@ -123,7 +128,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   STALE_CONTROLLER_EPOCH: retriable('the request came from a former controller', CONTROLLER_MOVED, CHECK_CONTROLLER),
   OFFSET_METADATA_TOO_LARGE: failure(
     "the commit's metadata is larger than offset.metadata.max.bytes",
-    "Commit less metadata, or raise the broker's offset.metadata.max.bytes.",
+    `Commit less metadata. Otherwise raise offset.metadata.max.bytes, and ${RESTART}.`,
   ),
   NETWORK_EXCEPTION: retriable(
     'a connection closed before the response arrived',
@@ -133,7 +138,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   COORDINATOR_LOAD_IN_PROGRESS: retriable(
     'the coordinator is still loading its state',
     COORDINATOR_MOVED,
-    'If it lasts, check the size of __consumer_offsets and __transaction_state, and that the log cleaner is running.',
+    'Check the size of __consumer_offsets and __transaction_state, and that the log cleaner is running.',
   ),
   COORDINATOR_NOT_AVAILABLE: retriable(
     'no coordinator is available',
@@ -145,11 +150,11 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   NOT_COORDINATOR: retriable(
     'this broker is not the coordinator',
     COORDINATOR_MOVED,
-    'If it lasts, check the leaders of __consumer_offsets or __transaction_state, and that each advertised listener reaches its own broker.',
+    'Check the leaders of __consumer_offsets or __transaction_state, and that each advertised listener reaches its own broker.',
   ),
   INVALID_TOPIC_EXCEPTION: failure(
     'the topic name is illegal, or the operation is not allowed on this topic',
-    'Use at most 249 of the characters a-z, A-Z, 0-9, ".", "_" and "-". Clients cannot produce to internal topics.',
+    'Correct the name, using at most 249 of the characters a-z, A-Z, 0-9, ".", "_" and "-". Clients cannot produce to internal topics.',
   ),
   RECORD_LIST_TOO_LARGE: failure(
     "a batch is larger than the topic's segment.bytes",
@@ -173,12 +178,12 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   UNKNOWN_MEMBER_ID: retriable('the coordinator does not know this member of the group', REJOINS, CHECK_MEMBER),
   INVALID_SESSION_TIMEOUT: failure(
     "session.timeout.ms is outside the broker's group.min.session.timeout.ms and group.max.session.timeout.ms",
-    "Change the consumer's session.timeout.ms, or widen the broker's bounds.",
+    `Set the consumer's session.timeout.ms within the broker's bounds. Otherwise widen the bounds, and ${RESTART}.`,
   ),
   REBALANCE_IN_PROGRESS: retriable(
     'the group is rebalancing',
     'A member joined or left, and the others rejoin within seconds.',
-    'If rebalances repeat, find the member that keeps restarting or exceeds max.poll.interval.ms.',
+    'Find the member that keeps restarting or exceeds max.poll.interval.ms.',
   ),
   INVALID_COMMIT_OFFSET_SIZE: failure(
     'the commit is too large for __consumer_offsets',
@@ -212,17 +217,18 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   INVALID_REPLICATION_FACTOR: failure(
     'the replication factor is below 1 or above the number of available brokers',
-    'Start the missing brokers. Only if fewer copies are acceptable and still reach min.insync.replicas, ' +
+    'If brokers are missing, start them. Only if fewer copies are acceptable and still reach min.insync.replicas, ' +
       'lower the replication factor.',
   ),
   INVALID_REPLICA_ASSIGNMENT: failure('the replica assignment is invalid', 'Name only registered brokers, each once per partition.'),
-  INVALID_CONFIG: failure("a config's name or value is invalid", READ_MESSAGE),
+  INVALID_CONFIG: failure("a config's name or value is invalid", CORRECT_REQUEST),
   NOT_CONTROLLER: retriable('this node is not the active controller', CONTROLLER_MOVED, CHECK_CONTROLLER),
-  INVALID_REQUEST: failure('the broker considers the request invalid', READ_MESSAGE),
+  INVALID_REQUEST: failure('the broker considers the request invalid', CORRECT_REQUEST),
   UNSUPPORTED_FOR_MESSAGE_FORMAT: failure("the topic's message format is too old for this request", RAISE_FORMAT),
   POLICY_VIOLATION: failure(
     'a policy of the cluster forbids the request',
-    'Read the error message. Custom policies are set by create.topic.policy.class.name and alter.config.policy.class.name.',
+    "Change the request to meet the policy, or ask the cluster's owner. Custom policies are set by create.topic.policy.class.name " +
+      'and alter.config.policy.class.name.',
   ),
   OUT_OF_ORDER_SEQUENCE_NUMBER: retriable(
     "the batch does not follow the producer's last written batch",
@@ -233,21 +239,22 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   INVALID_PRODUCER_EPOCH: OLD_EPOCH,
   INVALID_TXN_STATE: failure(
     "the operation is not allowed in the transaction's current state",
-    'Check whether the transaction timed out (transaction.timeout.ms). Restart the producer, ' + 'and send the aborted records again.',
+    `${RESTART_PRODUCER} Check whether the transaction outlasted transaction.timeout.ms.`,
   ),
   INVALID_PRODUCER_ID_MAPPING: failure(
     'the producer id is not assigned to this transactional.id',
-    'Restart the producer, and send the uncommitted records again. Idle ids expire after transactional.id.expiration.ms.',
+    `${RESTART_PRODUCER} Idle ids expire after transactional.id.expiration.ms.`,
   ),
   INVALID_TRANSACTION_TIMEOUT: failure(
     "transaction.timeout.ms is above the broker's transaction.max.timeout.ms",
-    "Raise the broker's maximum. Lower the producer's timeout only if its transactions, and its restarts, are shorter than that: a " +
-      "sink that commits at checkpoints, as Flink's does, loses the records of a transaction that times out.",
+    `Raise transaction.max.timeout.ms, and ${RESTART}. ` +
+      "Lower the producer's timeout instead only if its transactions and restarts are shorter than that: a sink such as Flink's " +
+      'loses the records of a transaction that times out.',
   ),
   CONCURRENT_TRANSACTIONS: retriable(
     'the previous transaction is still completing',
     'One transaction directly follows another.',
-    "If it lasts, check the leaders and ISR of __transaction_state and of the transaction's partitions.",
+    "Check the leaders and ISR of __transaction_state and of the transaction's partitions.",
   ),
   TRANSACTION_COORDINATOR_FENCED: retriable(
     'the marker came from a former transaction coordinator',
@@ -279,7 +286,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   UNKNOWN_PRODUCER_ID: retriable(
     'the broker has no state for this producer id',
     'Retention deleted the last records of an idle producer.',
-    "If it repeats, check the topic's retention and producer.id.expiration.ms.",
+    "Check the topic's retention and producer.id.expiration.ms.",
   ),
   REASSIGNMENT_IN_PROGRESS: failure(
     'a partition reassignment is in progress',
@@ -287,7 +294,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   DELEGATION_TOKEN_AUTH_DISABLED: failure(
     'delegation tokens are not enabled',
-    'Set the same delegation.token.secret.key on all brokers and controllers.',
+    'If the cluster should issue tokens, set the same delegation.token.secret.key on all nodes, and restart them one at a time.',
   ),
   DELEGATION_TOKEN_NOT_FOUND: failure('the delegation token does not exist', 'Create a new token.'),
   DELEGATION_TOKEN_OWNER_MISMATCH: failure(
@@ -303,8 +310,8 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   INVALID_PRINCIPAL_TYPE: failure('the principal type is not supported', 'Write the principal as User:NAME.'),
   NON_EMPTY_GROUP: failure(
     'the group still has members',
-    'The group is in use. Save its offsets (kafka-consumer-groups --describe), since deleting it deletes them; ' +
-      'then stop its consumers.',
+    'Delete this group only if it should lose its offsets. Save its offsets first (kafka-consumer-groups --describe), then stop ' +
+      'its consumers.',
   ),
   GROUP_ID_NOT_FOUND: failure(
     'there is no such group, or it is of another type',
@@ -314,7 +321,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   FETCH_SESSION_ID_NOT_FOUND: retriable(
     'the broker no longer has the fetch session',
     NEW_SESSION,
-    'If it repeats, sessions are being evicted: raise max.incremental.fetch.session.cache.slots.',
+    `Raise max.incremental.fetch.session.cache.slots, and ${RESTART}.`,
   ),
   INVALID_FETCH_SESSION_EPOCH: retriable("client and broker disagree on the fetch session's epoch", NEW_SESSION, CHECK_RECONNECTS),
   LISTENER_NOT_FOUND: retriable(
@@ -324,12 +331,13 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   TOPIC_DELETION_DISABLED: failure(
     'delete.topic.enable is false',
-    'First check which topics this client tries to delete: its next attempt would succeed. Then set delete.topic.enable=true.',
+    'First check which topics this client tries to delete, since their records cannot be restored. ' +
+      `Only if they should go, set delete.topic.enable=true, and ${RESTART}.`,
   ),
   FENCED_LEADER_EPOCH: retriable(
     "the client's leader epoch is older than the broker's",
     LEADER_MOVED,
-    'If it lasts, check that the client can refresh its metadata.',
+    'Check that the client can refresh its metadata.',
   ),
   UNKNOWN_LEADER_EPOCH: retriable("the client's leader epoch is newer than the broker's", LEADER_MOVED, CHECK_METADATA),
   UNSUPPORTED_COMPRESSION_TYPE: failure(
@@ -339,7 +347,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   STALE_BROKER_EPOCH: retriable(
     'the broker has registered again since this epoch',
     'A broker just restarted.',
-    'If it lasts, check that no two brokers share a node.id.',
+    'Check that no two brokers share a node.id.',
   ),
   OFFSET_NOT_AVAILABLE: retriable("the new leader's high watermark has not caught up yet", LEADER_MOVED, CHECK_REPLICAS),
   MEMBER_ID_REQUIRED: success(
@@ -353,9 +361,9 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   GROUP_MAX_SIZE_REACHED: failure(
     'the group has reached its maximum size',
-    'Run fewer members, or raise group.max.size (group.consumer.max.size for the consumer protocol).',
+    `Run fewer members. Otherwise raise group.max.size (group.consumer.max.size for the consumer protocol), and ${RESTART}.`,
   ),
-  FENCED_INSTANCE_ID: failure('another member took over the group.instance.id', 'Give each consumer its own group.instance.id.'),
+  FENCED_INSTANCE_ID: failure('another member took over the group.instance.id', OWN_INSTANCE_ID),
   ELIGIBLE_LEADERS_NOT_AVAILABLE: retriable(
     'no replica that could become leader is online',
     ONCE,
@@ -368,17 +376,17 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   NO_REASSIGNMENT_IN_PROGRESS: success('there is no reassignment to cancel', 'The reassignment had already finished.'),
   GROUP_SUBSCRIBED_TO_TOPIC: failure(
     'the group is still subscribed to the topic',
-    'Save the offsets (kafka-consumer-groups --describe): without them the group starts at auto.offset.reset. ' +
-      'Then stop its consumers.',
+    'Only if this group should lose its offsets, save them (kafka-consumer-groups --describe) and then stop its consumers. Without ' +
+      'offsets, the group starts at auto.offset.reset.',
   ),
   INVALID_RECORD: failure(
     "a record failed the broker's validation",
-    'Read recordErrors in the response. A common cause is a record without a key in a compacted topic.',
+    "If the topic is compacted, give every record a key. Otherwise correct what the broker's error message or log objects to.",
   ),
   UNSTABLE_OFFSET_COMMIT: retriable(
     'an offset commit of an open transaction is pending',
     'The transaction ends within seconds.',
-    'If it lasts, find the open transaction with kafka-transactions list.',
+    'Find the open transaction with kafka-transactions list.',
   ),
   THROTTLING_QUOTA_EXCEEDED: retriable(
     'the client exceeded its controller_mutation_rate quota',
@@ -386,12 +394,12 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     'Create or delete partitions more slowly, or raise the quota.',
   ),
   PRODUCER_FENCED: OLD_EPOCH,
-  RESOURCE_NOT_FOUND: failure('the resource does not exist', READ_MESSAGE),
+  RESOURCE_NOT_FOUND: failure('the resource does not exist', CORRECT_REQUEST),
   DUPLICATE_RESOURCE: failure('the request names the same resource twice', 'Send one request for each change to a resource.'),
   UNACCEPTABLE_CREDENTIAL: failure('the SCRAM credential is not acceptable', 'Use a non-empty user name, and 4096 to 16384 iterations.'),
   INCONSISTENT_VOTER_SET: failure('the sender or the recipient is not a voter', CHECK_QUORUM),
-  INVALID_UPDATE_VERSION: failure('the version in the update is invalid', READ_MESSAGE),
-  FEATURE_UPDATE_FAILED: failure('the controller could not update the features', READ_MESSAGE),
+  INVALID_UPDATE_VERSION: failure('the version in the update is invalid', CORRECT_REQUEST),
+  FEATURE_UPDATE_FAILED: failure('the controller could not update the features', READ_LOG),
   PRINCIPAL_DESERIALIZATION_FAILURE: failure(
     'the controller could not read the principal of a forwarded request',
     "Give the controllers the brokers' principal.builder.class. Changing the brokers' may rename principals, " +
@@ -414,13 +422,13 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   DUPLICATE_BROKER_REGISTRATION: retriable(
     'a broker with this node.id is still registered',
     'A killed broker restarted within broker.session.timeout.ms.',
-    'If it lasts, check that no two brokers share a node.id.',
+    'Check that no two brokers share a node.id.',
   ),
   BROKER_ID_NOT_REGISTERED: failure('no broker with this id is registered', "Check the broker's id, and whether it was unregistered."),
   INCONSISTENT_TOPIC_ID: retriable(
     "the topic id in the request differs from the log's",
     'The topic was just deleted and created again.',
-    "If it lasts, compare partition.metadata in the broker's log directory with kafka-topics --describe.",
+    "Compare partition.metadata in the broker's log directory with kafka-topics --describe.",
   ),
   INCONSISTENT_CLUSTER_ID: failure(
     'the two nodes have different cluster ids',
@@ -428,15 +436,11 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
       'a broker that joins another cluster may delete its partitions.',
   ),
   TRANSACTIONAL_ID_NOT_FOUND: failure('the transactional.id does not exist', 'Compare the id with kafka-transactions list.'),
-  FETCH_SESSION_TOPIC_ID_ERROR: retriable(
-    'the fetch session mixes topic ids and names',
-    NEW_SESSION,
-    'If it lasts, finish upgrading the brokers.',
-  ),
+  FETCH_SESSION_TOPIC_ID_ERROR: retriable('the fetch session mixes topic ids and names', NEW_SESSION, 'Finish upgrading the brokers.'),
   INELIGIBLE_REPLICA: retriable(
     'the proposed ISR contains a broker that is fenced, shutting down or restarted',
     'A broker is starting or stopping.',
-    "If it lasts, check that broker's heartbeats to the controller.",
+    "Check that broker's heartbeats to the controller.",
   ),
   NEW_LEADER_ELECTED: success(
     'the ISR change succeeded and moved the leadership',
@@ -449,7 +453,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   FENCED_MEMBER_EPOCH: retriable('the member was fenced, and must give up its partitions and rejoin', REJOINS, CHECK_MEMBER),
   UNRELEASED_INSTANCE_ID: failure(
     'another member still uses the group.instance.id',
-    "Give each consumer its own group.instance.id. After a crash, wait for the old member's session to expire.",
+    `${OWN_INSTANCE_ID} After a crash, wait for the old member's session to expire.`,
   ),
   UNSUPPORTED_ASSIGNOR: failure(
     'the broker does not have this assignor',
@@ -469,11 +473,11 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   UNKNOWN_SUBSCRIPTION_ID: retriable(
     'the telemetry subscription is out of date',
     'The client metrics config changed, and the client fetches it again.',
-    'If it repeats, check who keeps changing the client metrics config.',
+    'Check who keeps changing the client metrics config.',
   ),
   TELEMETRY_TOO_LARGE: failure(
     'the metrics are larger than telemetry.max.bytes',
-    "Subscribe to fewer metrics, or raise the broker's telemetry.max.bytes.",
+    `Subscribe to fewer metrics. Otherwise raise telemetry.max.bytes, and ${RESTART}.`,
   ),
   INVALID_REGISTRATION: failure(
     "the controller rejected the broker's registration",
@@ -481,7 +485,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   TRANSACTION_ABORTABLE: failure(
     'the transaction failed and must be aborted',
-    "Abort the transaction and send its records again. If it repeats, read the broker's log.",
+    "Make the application abort the transaction and then retry it. The broker's log has the reason.",
   ),
   INVALID_RECORD_STATE: failure(
     "the member does not hold the record's lock, or may not renew it",
@@ -500,18 +504,18 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   REBOOTSTRAP_REQUIRED: retriable(
     'the client must start again from its bootstrap.servers',
     'Brokers were replaced or changed their addresses.',
-    'If it repeats, check advertised.listeners and any proxy on the path.',
+    'Check advertised.listeners and any proxy on the path.',
   ),
-  STREAMS_INVALID_TOPOLOGY: failure('the Kafka Streams topology is invalid', READ_MESSAGE),
+  STREAMS_INVALID_TOPOLOGY: failure('the Kafka Streams topology is invalid', CORRECT_REQUEST),
   STREAMS_INVALID_TOPOLOGY_EPOCH: failure('the topology epoch is invalid', 'Run the same topology on all instances of the application.'),
   STREAMS_TOPOLOGY_FENCED: failure("the member's topology is out of date", 'Run the same topology on all instances of the application.'),
   SHARE_SESSION_LIMIT_REACHED: retriable(
     'the broker has reached its limit of share sessions',
     ONCE,
-    'Run fewer share consumers, or raise group.share.max.share.sessions.',
+    `Run fewer share consumers. Otherwise raise group.share.max.share.sessions, and ${RESTART}.`,
   ),
-  GROUP_DELETION_FAILED: failure('the group could not be deleted', READ_MESSAGE),
-  STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: failure('the topology description could not be updated', READ_MESSAGE),
+  GROUP_DELETION_FAILED: failure('the group could not be deleted', READ_LOG),
+  STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: failure('the topology description could not be updated', READ_LOG),
   CONTROLLER_ID_NOT_REGISTERED: failure('no controller with this id is registered', CHECK_QUORUM),
 };
 
@@ -519,7 +523,7 @@ const NO_SUCH_GROUP = success(
   'there is no such group of this type',
   'An admin client checks whether the group exists, or tries one group type after another.',
 );
-const TELEMETRY_TOO_SOON = retriable('the request came before the push interval was over', ONCE, 'If it repeats, upgrade the client.');
+const TELEMETRY_TOO_SOON = retriable('the request came before the push interval was over', ONCE, 'Upgrade the client.');
 const TRANSACTIONAL_ID = { fields: ['transactionalId'] };
 const INSTANCE_ID = { fields: ['groupInstanceId'] };
 
@@ -535,7 +539,8 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
     // Microsoft, "Apache Kafka troubleshooting guide for Event Hubs"
     POLICY_VIOLATION: failure(
       'the service refused the records',
-      "Read the error message. On Azure Event Hubs, throttling outlasted the request's timeout: send less, or add throughput units.",
+      "Stay within the limits of the service. On Azure Event Hubs, throttling outlasted the request's timeout: send less, or add " +
+        'throughput units.',
     ),
     UNSUPPORTED_FOR_MESSAGE_FORMAT: failure(
       "the topic's message format is too old, or the service does not support the batch",

@@ -49,7 +49,7 @@ export function possibleDenials({ ofOneUser }: Refusal): Acl[] {
   return ofOneUser.filter(({ permission }) => permission === 'DENY');
 }
 
-interface Explanation extends Pick<Finding, 'probableCause'> {
+interface Explanation extends Pick<Finding, 'probableCause' | 'action'> {
   readonly sentences: Sentences;
   /** The ACL that decided the request, or else the closest one. */
   readonly acl?: Acl | undefined;
@@ -58,7 +58,12 @@ interface Explanation extends Pick<Finding, 'probableCause'> {
 /** Why a request was refused. No sentences if the capture shows no ACLs. */
 export function explainRefusal(model: Model, refusal: Refusal): Explanation {
   const { outcome, acl } = refusal;
-  if (outcome === 'denied') return { acl, sentences: [message`an ACL ${grantMessage(acl)}, and a DENY overrides every ALLOW`] };
+  if (outcome === 'denied')
+    return {
+      acl,
+      sentences: [message`an ACL ${grantMessage(acl)}, and a DENY overrides every ALLOW`],
+      action: message`ask who set the DENY, and why. Only if the client should have this access, remove or narrow it; another ALLOW will not help`,
+    };
   const [denial, ...others] = possibleDenials(refusal);
   if (denial !== undefined) {
     const also = others.filter(({ principal }) => principal !== denial.principal).map(({ principal }) => say.principal(principal));
@@ -67,28 +72,38 @@ export function explainRefusal(model: Model, refusal: Refusal): Explanation {
       message`an ACL ${grantMessage(denial)}, which applies if the client is that user`,
       also.length > 0 && message`the same is denied to ${say.list(also)}`,
     ];
-    return { acl: denial, sentences };
+    const action = message`find out which user the client logs in as. If the DENY is for that user, ask who set it and why before you change any ACL`;
+    return { acl: denial, sentences, action };
   }
   return acl === undefined ? explainNoMatch(model, refusal) : explainFailedAllow(model, refusal, acl);
 }
 
 function explainFailedAllow(model: Model, { failure: { request, lastRequest }, access }: Refusal, acl: Acl): Explanation {
-  const explained = (fact: Message, probableCause?: Message) => ({
+  const explained = (action: Message, fact: Message, probableCause?: Message) => ({
     acl,
     sentences: [message`an ACL ${grantMessage(acl)}`, fact],
     probableCause,
+    action,
   });
+  const retry = message`the ACL exists now, so make the client try again`;
   const periods = accessControlAt(model, request.server).acls.periodsOf(acl);
   const isJustCreated = periods.some(
     ({ isChange, entry, first }) =>
       isChange && entry !== null && elapsed(first, request.sentAt) >= 0 && elapsed(first, lastRequest.sentAt) < PROPAGATION_MILLIS,
   );
-  if (isJustCreated) return explained(message`it had just been created`, message`the broker had not applied the ACL yet`);
+  if (isJustCreated) return explained(retry, message`it had just been created`, message`the broker had not applied the ACL yet`);
   if (!periods.some(({ first }) => elapsed(first, request.sentAt) >= 0))
-    return explained(message`the capture shows that ACL only after the refusal`, message`the ACL was created in between`);
+    return explained(retry, message`the capture shows that ACL only after the refusal`, message`the ACL was created in between`);
   return showsAllAclsOn(model, request.server, access)
-    ? explained(message`no listed ACL denies that`)
-    : explained(SOME_ACLS, message`a DENY that the capture does not show overrides the ACL`);
+    ? explained(
+        message`look in the broker's authorizer log for the principal and the address that it sees, and compare them with the ACL`,
+        message`no listed ACL denies that`,
+      )
+    : explained(
+        message`look for a DENY on ${aclResourceMessage(access)} with kafka-acls --list --resource-pattern-type match, and ask who set it`,
+        SOME_ACLS,
+        message`a DENY that the capture does not show overrides the ACL`,
+      );
 }
 
 function explainNoMatch(model: Model, { outcome, failure: { request }, access, ofOneUser }: Refusal): Explanation {
@@ -137,20 +152,40 @@ function mismatchMessage(part: AclPart, acl: Acl, { typeName, name, principal, o
   }
 }
 
+interface FurtherAcl {
+  readonly operation: string;
+  readonly sentence: Message;
+}
+
 /** What clients need on a resource once they have found its broker. READ and WRITE imply DESCRIBE (`StandardAuthorizerData.findResult`). */
-const NEEDED_NEXT: Readonly<Record<string, Message>> = {
-  GROUP: message`a consumer needs READ on its group, which includes DESCRIBE`,
-  TOPIC: message`a consumer needs READ on the topic and a producer needs WRITE; both include DESCRIBE`,
-  TRANSACTIONAL_ID: message`a producer needs WRITE on its transactional id, which includes DESCRIBE`,
+const NEEDED_NEXT: Readonly<Record<string, FurtherAcl>> = {
+  GROUP: { operation: 'READ', sentence: message`a consumer needs READ on its group, which includes DESCRIBE` },
+  TOPIC: {
+    operation: 'READ (to consume) or WRITE (to produce)',
+    sentence: message`a consumer needs READ on the topic and a producer needs WRITE; both include DESCRIBE`,
+  },
+  TRANSACTIONAL_ID: { operation: 'WRITE', sentence: message`a producer needs WRITE on its transactional id, which includes DESCRIBE` },
 };
 
 /** A client's first requests need only DESCRIBE. With just that ACL, its next request would be refused. */
-export function furtherAclSentence(apiKey: number, { operation, typeName }: MissingAcl): Message | null {
+function furtherAcl(apiKey: number, { operation, typeName }: MissingAcl): FurtherAcl | null {
   return (operation === 'DESCRIBE' && (apiKey === METADATA || apiKey === FIND_COORDINATOR) && NEEDED_NEXT[typeName]) || null;
+}
+
+export function furtherAclSentence(apiKey: number, acl: MissingAcl): Message | null {
+  return furtherAcl(apiKey, acl)?.sentence ?? null;
+}
+
+/** For advice: the ACL with which the client's next request succeeds too. */
+export function neededAclMessage(apiKey: number, acl: MissingAcl): Message {
+  return message`${literal(furtherAcl(apiKey, acl)?.operation ?? acl.operation)} on ${resourceOf(acl)}`;
 }
 
 /** `WRITE on topic "orders"`; `WRITE on its topic` if the name isn't known. */
 export function aclMessage(acl: MissingAcl): Message {
-  const resource = acl.name === null ? literal(`its ${plainName(acl.typeName)}`) : aclResourceMessage(acl);
-  return message`${literal(acl.operation)} on ${resource}`;
+  return message`${literal(acl.operation)} on ${resourceOf(acl)}`;
+}
+
+function resourceOf(acl: MissingAcl): Message {
+  return acl.name === null ? literal(`its ${plainName(acl.typeName)}`) : aclResourceMessage(acl);
 }

@@ -18,7 +18,7 @@ import type { Finding, Sentences } from '../rule.ts';
 import * as say from '../say.ts';
 import { UNKNOWN_USER } from './acl-sentences.ts';
 
-interface Explanation extends Pick<Finding, 'probableCause'> {
+interface Explanation extends Pick<Finding, 'probableCause' | 'action'> {
   readonly sentences: Sentences;
   /** The quotas that the sentences name. */
   readonly quotas: readonly Quota[];
@@ -36,6 +36,7 @@ export function explainThrottle(model: Model, failure: Failure): Explanation {
   const possible = quotasOfPossibleUsers(model, request);
   if (possible.length > 0) return explainUnknownUser(model, failure, possible, quota);
   if (quota === undefined) return explainNoQuota(model, failure, keys);
+  const isFarBelow = sentFarLessThan(model, quota, failure);
   const isCertain = showsAllQuotasBefore(model, request, quota.key, quota);
   return {
     sentences: [
@@ -43,9 +44,12 @@ export function explainThrottle(model: Model, failure: Failure): Explanation {
       overridden &&
         message`it takes precedence over the quota of ${quotaEntityMessage(overridden.entity)} (${quotaValueMessage(overridden)}), which has no effect on this client`,
       alternative && message`${quotaMessage(alternative)} also applies, and is ${quotaValueMessage(alternative)}`,
-      sentFarLessThan(model, quota, failure) && message`in the capture, the client sent far less than its ${literal(quota.key)}`,
+      isFarBelow && message`in the capture, the client sent far less than its ${literal(quota.key)}`,
       !isCertain && SOME_QUOTAS,
     ],
+    action: isFarBelow
+      ? message`before you raise ${quotaMessage(quota)}, check whether other clients share it, or whether another quota limits this client`
+      : message`if the client needs this rate and the brokers can take it, raise ${quotaMessage(quota)}. Otherwise slow down the client`,
     quotas: [quota, overridden, alternative].filter((each) => each !== undefined),
   };
 }
@@ -88,6 +92,7 @@ function explainNoQuota(model: Model, { request }: Failure, keys: readonly strin
       nearest && message`the most similar one is ${quotaMessage(nearest)}, but ${say.list(reasonsOf(nearest))}`,
     ],
     probableCause: isCertain && message`the limit comes from a quota plugin, such as that of a managed service`,
+    action: isCertain ? message`slow down the client, or ask the cluster's provider for a higher limit` : undefined,
     quotas: nearest ? [nearest] : [],
   };
 }

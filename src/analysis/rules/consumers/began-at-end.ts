@@ -7,6 +7,7 @@ import { type FetchPosition, type GroupStart, groupStartsOf } from '../../entiti
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { positionsOfConsumer } from '../../inference/consumers/partition-consumers.ts';
 import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
@@ -37,7 +38,7 @@ export const beganAtEnd: Rule = {
   *find(model) {
     const all = groupStartsOf(model).filter((start) => skipsRecords(model, start));
     const keyOf = (start: GroupStart) => [start.group ?? start.request.client.serial, start.topic];
-    for (const starts of groupByFields(all, keyOf)) yield describe(starts);
+    for (const starts of groupByFields(all, keyOf)) yield describe(model, starts);
     const shareStarts = sharePartitionsOf(model).flatMap((share) => shareStartAtEnd(model, share) ?? []);
     for (const starts of groupByFields(shareStarts, ({ group, topic }) => [group, topic])) yield describeShareGroup(starts);
   },
@@ -58,11 +59,12 @@ function hasReadBelow({ firstOffset, offset, furthest, reread, longestReread }: 
   return [firstOffset, offset, furthest - 1, reread?.offset, longestReread?.offset].some((each = -1) => each >= 0 && each < end);
 }
 
-function describe(starts: NonEmpty<GroupStart>): Finding {
+function describe(model: Model, starts: NonEmpty<GroupStart>): Finding {
   const [start] = starts;
   const { topic } = start;
   const requests = starts.map(({ request }) => request);
   const partitions = starts.map((each) => each.partition);
+  const clients = requests.map(({ client }) => client);
   const about = { ...aboutConsumers(starts), topics: [topic] };
   return findingFrom(requests, {
     title: message`${shortName(start)} skipped the existing records of ${say.topic(topic)}`,
@@ -71,10 +73,11 @@ function describe(starts: NonEmpty<GroupStart>): Finding {
       message`reading began at the end of the log, so the earlier records were skipped`,
     ],
     probableCause: message`the consumer has auto.offset.reset=latest`,
+    action: message`if the earlier records are needed, stop the group and reset its offsets to the earliest; it then reads the newer ones twice. For new groups, set ${clientSetting(model, clients, 'auto.offset.reset=earliest')}`,
     about,
     ...spanOf(requests.map(({ answeredAt }) => answeredAt)),
     resource: topic,
-    evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: about.clients },
+    evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients },
   });
 }
 
@@ -136,6 +139,7 @@ function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
       isLatest && message`its ${say.configKey(RESET_KEY)} is latest`,
     ],
     probableCause: !isLatest && message`its ${say.configKey(RESET_KEY)}, which the capture lacks, has the default value latest`,
+    action: message`if the earlier records are needed, stop the group and reset its offsets with kafka-share-groups; it then gets the newer ones twice. For new groups, first set ${say.configKey(RESET_KEY)}=earliest`,
     about: { groups: [group], topics: [topic], configKeys: [RESET_KEY] },
     resource: topic,
     last: spanOf(starts.map(({ shownBy }) => shownBy)).last,

@@ -23,8 +23,8 @@ export const commitTooLow: Rule = {
       'The lag never reaches 0. After each restart or rebalance, the consumer processes one record of each partition again.',
     routineWhen: 'The application holds back the last record on purpose.',
     action:
-      "Check that the application commits a record's offset only after processing the record. " +
-      'If it does, commit that offset plus one.',
+      "If the application commits only after it has processed a record, make it commit that record's offset plus one. Until then, " +
+      'each restart repeats one record of each partition.',
   },
   *find(model) {
     for (const lags of offsetsByGroup(model).values()) {

@@ -10,6 +10,7 @@ import { knownSince, offsetsByGroup } from '../../entities/offsets.ts';
 import type { Harm } from '../../findings/harm.ts';
 import { aboutResource, type Finding, lastRequestAt, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { fixedDelay, isMuchShorter, lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
 import { type CommitStall, stallsOf } from '../../inference/consumers/commit-stalls.ts';
@@ -189,6 +190,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
     ],
     probableCause: abandoned && message`its request timeout is shorter than its maximum fetch wait`,
     doubt: doubtOf(model, stall),
+    action: adviceFor(model, stall),
     about: {
       groups: [group],
       topics,
@@ -205,6 +207,29 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
     harm: harmOf(model, stalls, effect),
     subjects: [group, ...requests.map(({ client }) => client), ...topics],
   };
+}
+
+function adviceFor(model: Model, stall: CommitStall): Message {
+  const { state, owner, committedOffset, isFetching } = stall;
+  const client = (owner?.lastRequest ?? committedOffset.committer)?.client;
+  const who = client ? say.client(client) : message`the group's consumer`;
+  if (client && abandonedFetchOf(model, stall))
+    return message`in ${who}, lower ${clientSetting(model, [client], 'fetch.max.wait.ms')} to well below the request timeout`;
+  switch (state) {
+    case 'resumed':
+      return message`look in the log of ${who} for what it waited for at that time`;
+    case 'left':
+    case 'silent':
+      return message`unless ${who} was stopped on purpose, look in its log for why it stopped, and start it again`;
+    case 'overtaken':
+      return message`look in ${who} for a pause() without a resume(), or for a worker thread that hangs`;
+    case 'present':
+      if (!client)
+        return message`check with kafka-consumer-groups --describe that the group has members. If so, take a thread dump of them; otherwise start the application`;
+      return isFetching
+        ? message`check that ${who} still processes and commits the records that it fetches: read its log, or take a thread dump`
+        : message`take a thread dump of ${who} to see where it waits. If it hangs, restart it; it then reads the uncommitted records again`;
+  }
 }
 
 /**

@@ -1,11 +1,14 @@
 import { groupByFields, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound, type OccurrenceCount } from '../../model/fetchers.ts';
+import type { Model } from '../../model/model.ts';
 
 const MIN_SPINS = 100;
 /** A correctly configured client may spin for up to this long while it looks for a new leader. */
@@ -27,7 +30,7 @@ export const fetchBusyLoop: Rule = {
     const keyOf = (loop: Loop) => [clusterIdOf(model, loop.request.server), loop.minBytes, loop.maxWaitMs, loop.isLibrdkafka];
     for (const same of groupByFields(loops, keyOf)) {
       const isLasting = maxOf(same, ({ first, last }) => elapsed(first, last)) >= MOMENT_MILLIS;
-      if (isLasting || faultySetting(same[0]) !== null) yield describe(same);
+      if (isLasting || faultySetting(same[0]) !== null) yield describe(model, same);
     }
   },
 };
@@ -42,7 +45,7 @@ function faultySetting({ minBytes, maxWaitMs, isLibrdkafka }: Loop): Message | n
   return maxWaitMs < BUSY_LOOP_MILLIS ? message`${literal(waitKeyOf(isLibrdkafka))} is ${maxWaitMs}` : null;
 }
 
-function describe(same: NonEmpty<Loop>): Finding {
+function describe(model: Model, same: NonEmpty<Loop>): Finding {
   const requests = same.map(({ request }) => request);
   const clients = requests.map(({ client }) => client);
   const count = sumOf(same, (loop) => loop.count);
@@ -54,11 +57,23 @@ function describe(same: NonEmpty<Loop>): Finding {
       message`${say.clients(clients)} fetched in a busy loop and got ${say.pluralize(count, 'empty response')} in ${say.duration(elapsed(first, last))}`,
       setting && message`the broker does not wait for records because ${setting}`,
     ],
+    action: adviceFor(model, same[0], clients),
     count,
     first,
     last,
     evidence: { view: 'lines', apis: [FETCH], clients },
   });
+}
+
+function adviceFor(model: Model, { minBytes, maxWaitMs }: Loop, clients: readonly Client[]): Message {
+  const who = say.clientOrCount(clients);
+  const settings = [
+    ...(minBytes <= 0 ? [message`${clientSetting(model, clients, 'fetch.min.bytes')} to at least 1`] : []),
+    ...(maxWaitMs < BUSY_LOOP_MILLIS ? [message`${clientSetting(model, clients, 'fetch.max.wait.ms')} to 100 ms or more`] : []),
+  ];
+  return settings.length > 0
+    ? message`in ${who}, set ${say.list(settings)}`
+    : message`check which partitions the requests of ${who} name, since its settings would let the broker wait`;
 }
 
 function waitKeyOf(isLibrdkafka: boolean | null): string {

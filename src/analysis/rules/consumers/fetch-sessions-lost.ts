@@ -31,7 +31,7 @@ export const fetchSessionsLost: Rule = {
     routineWhen: 'A session is lost once, after a broker restart or a long pause of the consumer.',
     action:
       'If a client opens a new session with each Fetch, upgrade that client. ' +
-      'Otherwise raise max.incremental.fetch.session.cache.slots on the broker.',
+      'Otherwise raise max.incremental.fetch.session.cache.slots, and restart the brokers one at a time.',
   },
   *find(model) {
     for (const [broker, fetchers] of fetchersByBroker(model)) {
@@ -54,6 +54,9 @@ export const fetchSessionsLost: Rule = {
             !isEviction && message`the requests did not have the session epoch that the broker expected`,
           ],
           probableCause: isEviction && evictionCause(leaking),
+          action: isEviction
+            ? evictionAdvice(leaking)
+            : message`look for Fetch timeouts in the log of ${say.clientOrCount(clients)}, and upgrade its library if there are none`,
           about: { brokers: [broker], servers, clients: [...clients, ...leaking.map(clientOf)], errors: [errorCode] },
           showValuesOf: isEviction ? decidingConfigs.fetchSessionEvicted : [],
           count,
@@ -78,4 +81,10 @@ function evictionCause(leaking: readonly Fetcher[]): Message {
   return leaking.length === 0
     ? message`the broker's session cache is full`
     : message`the sessions were evicted by ${say.clients(leaking.map(clientOf))}, which opened ${say.pluralize(countOpened(leaking), 'session')} and never used one again`;
+}
+
+function evictionAdvice(leaking: readonly Fetcher[]): Message {
+  return leaking.length === 0
+    ? message`raise max.incremental.fetch.session.cache.slots above the number of consumers and followers, and restart the brokers one at a time`
+    : message`upgrade the library of ${say.clientOrCount(leaking.map(clientOf))}, so that it reuses its fetch session`;
 }

@@ -1,10 +1,19 @@
-import { getOrCreate, groupBy, groupByFields, groupByFieldsWithin, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import {
+  getOrCreate,
+  groupBy,
+  groupByFields,
+  groupByFieldsWithin,
+  maxOf,
+  type NonEmpty,
+  sumOf,
+  unique,
+} from '../../../base/collections.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { Server } from '../../../request/server.ts';
 import { RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import type { Group } from '../../entities/groups.ts';
 import { commitTimes, committedOffsetsOf, knownSince, lagAt } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
@@ -12,6 +21,7 @@ import type { Partition, PartitionLog, Topic } from '../../entities/topics.ts';
 import { countClients } from '../../findings/harm.ts';
 import { aboutResource, type Finding, lastRequestAt, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { inSentences } from '../../findings/wording/sentences.ts';
 import { waitsByCause } from '../../inference/brokers/outages.ts';
 import { isLogEndOld } from '../../inference/consumers/lag-coverage.ts';
 import { lagsOfConsumer } from '../../inference/consumers/partition-consumers.ts';
@@ -256,7 +266,8 @@ function delayBehind(model: Model, requests: readonly RequestInfo[], { from, pea
   return growthMillis <= BUFFERED_POLLS * millis ? millis : null;
 }
 
-function describe(model: Model, { requests, topic, group }: TopicLag, growth: Growth): Finding {
+function describe(model: Model, topicLag: TopicLag, growth: Growth): Finding {
+  const { requests, topic, group } = topicLag;
   const partitionCount = topic.partitionCount ?? 0;
   const [request] = requests;
   const { partitions, from, peak, end, latest, produced } = growth;
@@ -269,22 +280,30 @@ function describe(model: Model, { requests, topic, group }: TopicLag, growth: Gr
 
   const who = shortName({ request, group });
   const title = message`${who} fell ${say.pluralize(peak.value, 'record')} behind on ${say.topic(topic)}`;
-  const measured = group === null ? '' : ', measured at its commits';
+  const measured = group === null ? '' : ", measured at the group's commits";
   const recovery = ({ value }: Point) => {
     if (value <= CAUGHT_UP_SHARE * peak.value) return message`the ${group === null ? 'client' : 'group'} caught up`;
     return message`the lag was back at ${say.number(value)}`;
   };
   return {
     title,
-    text: [
-      message`the lag of ${who} on ${say.topic(topic)} grew from ${say.number(from.value)} to ${say.pluralize(peak.value, 'record')} in ${say.duration(millis)}${measured}`,
-      message`in that time, producers wrote ${partitions.some(({ log }) => log?.skipped) ? 'up to ' : ''}${say.pluralize(produced, 'record')}`,
+    seen: [
+      inSentences(
+        message`the lag grew from ${say.number(from.value)} to ${say.pluralize(peak.value, 'record')} in ${say.duration(millis)}${measured}`,
+        message`in that time, producers wrote ${partitions.some(({ log }) => log?.skipped) ? 'up to ' : ''}${say.pluralize(produced, 'record')}`,
+        partitions.length < partitionCount && message`these figures cover ${partitions.length} of the topic's ${partitionCount} partitions`,
+      ),
       delay !== null &&
-        message`responses to its requests were delayed by up to ${say.duration(delay)}, which can account for this much lag`,
-      partitions.length < partitionCount && message`these figures cover ${partitions.length} of the topic's ${partitionCount} partitions`,
+        message`responses to the consumer were delayed by up to ${say.duration(delay)}, which can account for this much lag`,
+    ],
+    outcome: inSentences(
       end && message`${recovery(end)} ${say.duration((end.time - peak.time) * 1000)} later`,
       (end ? !isRecovering : isRecovering) && message`the lag has since ${end ? 'risen' : 'fallen'} to ${say.number(latest.value)}`,
-    ],
+    ),
+    action:
+      delay === null
+        ? capacityAdvice(topicLag, dominant, isRecovering)
+        : "Find out why the broker's responses were late before you change the consumer.",
     about: { topics: [topic], groups, clients },
     count: peak.value,
     first: instantAt(from.time),
@@ -298,4 +317,18 @@ function describe(model: Model, { requests, topic, group }: TopicLag, growth: Gr
     harm: isRecovering || delay !== null ? null : { kind: 'blocked', clients: countClients(requests), millis, effect: title },
     subjects: [...clients, ...groups, ...(dominant === undefined ? [] : [dominant]), topic],
   };
+}
+
+/** Another consumer helps only if it can take over a partition that lags. */
+function capacityAdvice({ requests, group, topic, partitions }: TopicLag, dominant: Partition | undefined, isRecovering: boolean): Message {
+  const speedUp = message`speed up the processing in ${say.clientOrCount(requests.map(({ client }) => client))}`;
+  if (isRecovering) return message`only if such a temporary lag is too much, ${speedUp}`;
+  if (dominant && partitions.length > 1)
+    return message`${speedUp}, or spread the records more evenly. Most of the growth is in partition ${dominant.index}, which only one consumer can read`;
+  const { partitionCount } = topic;
+  const consumers = group === null ? 1 : unique(requests, ({ endpoint }) => endpoint).length;
+  if (partitionCount && consumers >= partitionCount)
+    return message`${speedUp}. Further consumers would be idle unless you add partitions, which moves keys and cannot be undone`;
+  const limit = partitionCount ? message`of the topic's ${partitionCount} partitions` : 'partition';
+  return message`${speedUp}, or add consumers up to one for each ${limit}. Do so before retention deletes unread records`;
 }

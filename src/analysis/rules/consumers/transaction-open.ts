@@ -1,7 +1,7 @@
 import { groupBy, groupByFields, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
-import { message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import { type Writer, writersOf } from '../../entities/producers.ts';
 import { guessByTopic } from '../../entities/topics.ts';
@@ -132,6 +132,7 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
     ],
     probableCause: name && !isOwnerCertain && message`it ${is} ${name}`,
     doubt: isRegular(wait) || isPast ? null : message`the capture is too short to tell whether the producer just commits that rarely`,
+    action: adviceFor(same[0]),
     about: { topics: [topic], clients, groups },
     count: records,
     first: wait.first,
@@ -143,4 +144,14 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
     harm: harmOf(same),
     subjects: [...clients, ...groups],
   };
+}
+
+function adviceFor({ position, wait, owner, isAbandoned }: Blocked): Message {
+  const producer = owner?.topic === position.topic ? say.client(owner.request.client) : null;
+  if (wait.isOver || (producer && isAbandoned === false))
+    return message`make ${producer ?? 'the producer'} end its transactions sooner. A lower transaction timeout limits the wait after a crash, but aborts any transaction that takes longer`;
+  const restart = message`If it hangs or has crashed, restart it with the same transactional.id; that aborts the transaction, whose records must be sent again`;
+  return producer
+    ? message`check why ${producer} does not commit. ${restart}`
+    : message`find the producer with kafka-transactions describe-producers. ${restart}`;
 }

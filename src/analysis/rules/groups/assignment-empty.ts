@@ -144,6 +144,10 @@ function idleMembers(model: Model, membership: Membership): Finding | null {
         ? message`the capture shows ${memberCount} members for ${say.pluralize(partitionCount, 'partition')} of ${say.topics(topics)}`
         : message`the group subscribes to ${pattern === undefined ? say.topics(topics) : message`the pattern ${say.quoted(pattern)}`}`,
     ],
+    action:
+      memberCount > partitionCount
+        ? message`unless standbys are intended, run at most ${say.pluralize(partitionCount, 'member')}. More partitions would also help, but they move keys and cannot be removed`
+        : message`check that the subscription of ${who} matches existing topics, and that these have a partition for each member`,
     about: { groups: [group], topics, clients: idle.map(({ lastRequest }) => lastRequest.client) },
     count: idle.length,
     first: member.assignment?.since ?? null,

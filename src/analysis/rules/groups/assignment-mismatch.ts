@@ -33,8 +33,8 @@ export const assignmentMismatch: Rule = {
     causes: ['Different applications use the same group.id.'],
     routineWhen: 'A deployment that changes the subscription is in progress.',
     action:
-      "First copy the old group's offsets to a new group. Without them, auto.offset.reset decides where the new group begins. " +
-      'Then give each application its own group.id.',
+      'If different applications share this group, give each its own group id. First copy the committed offsets to the new group, or ' +
+      'it will skip or repeat records.',
   },
   *find(model) {
     const latestRebalances = new Map(rebalancesOf(model).map((rebalance) => [rebalance.group, rebalance]));

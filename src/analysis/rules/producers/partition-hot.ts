@@ -25,8 +25,8 @@ export const partitionHot: Rule = {
     ],
     routineWhen: 'The volume is low, or the records of one key must stay in order.',
     action:
-      "Look at the record keys in the Produce requests, and at the producer's partitioner. " +
-      'Adding partitions does not spread the records of one key.',
+      "Look at the record keys and at the producer's partitioner. If most records share a key and need not stay in order, use a key " +
+      'with more values. Adding partitions does not spread the records of one key.',
   },
   *find(model) {
     const all = [...logsOf(model).values()];

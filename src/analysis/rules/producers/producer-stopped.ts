@@ -20,7 +20,9 @@ export const producerStopped: Rule = {
     title: 'Producer stopped after an error',
     what: 'A producer that had been writing steadily got an error that is not retriable, or that some libraries treat as fatal. After that it sent nothing more to the topic.',
     routineWhen: 'The producer was shut down, or another instance took over.',
-    action: "Read the application's log. After one fatal error, some clients fail every send until they are restarted.",
+    action:
+      'Remove the cause of the error, and then restart the producer: after one fatal error, some libraries fail every send. Look in ' +
+      'its log for the records that were not sent.',
   },
   causedBy: ['clients-fenced', 'change-broke-requests', 'records-refused', 'right-missing'],
   *find(model) {

@@ -1,10 +1,13 @@
 import { groupByFields, sumOf, unique } from '../../../base/collections.ts';
 import { elapsed } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { duplicatesOf } from '../../entities/producers.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { clientSetting, lacksSetting } from '../../findings/wording/client-settings.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
+import type { Model } from '../../model/model.ts';
 
 export const recordsDuplicated: Rule = {
   code: 'records-duplicated',
@@ -45,6 +48,7 @@ export const recordsDuplicated: Rule = {
             ? message`in ${partition}, the ${batches > 1 ? 'first such ' : ''}batch and its duplicate begin at offsets ${original.baseOffset} and ${retry.baseOffset}`
             : whyUnproven(errorCode),
         ],
+        action: adviceFor(model, clients),
         about: { topics, errors: errorCode ? [errorCode] : [] },
         count: records,
         resource: retry.topic,
@@ -54,6 +58,14 @@ export const recordsDuplicated: Rule = {
     }
   },
 };
+
+function adviceFor(model: Model, clients: readonly Client[]): Message {
+  const setting = 'enable.idempotence=true';
+  const enable = lacksSetting(model, clients, setting)
+    ? message`enable idempotence`
+    : message`set ${clientSetting(model, clients, setting)}`;
+  return message`check that the consumers tolerate the duplicates. To prevent more, ${enable} in ${say.clientOrCount(clients)}; that needs acks=all and, with ACLs before Kafka 2.8, IDEMPOTENT_WRITE`;
+}
 
 function whyUnproven(errorCodeOfOriginal: number | null): Message {
   return errorCodeOfOriginal === 0

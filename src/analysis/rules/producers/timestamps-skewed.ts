@@ -57,6 +57,9 @@ export const timestampsSkewed: Rule = {
             message`retention counts from the timestamp, and the log start offset shows that some of these records are already deleted`,
         ],
         probableCause: unit && message`the timestamps are in ${unit} instead of milliseconds`,
+        action: unit
+          ? message`make ${say.clientOrCount(clients)} set timestamps in milliseconds instead of ${unit}, or leave them to its library`
+          : message`unless these timestamps are intended, check the clocks of ${say.clientOrCount(clients)} and of the capturing host`,
         about: { topics },
         count: records,
         resource: first.topic,

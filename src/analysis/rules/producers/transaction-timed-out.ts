@@ -4,6 +4,7 @@ import { message } from '../../../wording/message.ts';
 import { topicsWrittenBy } from '../../entities/producers.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { type Timeouts, timeoutsOf } from '../../inference/producers/timeouts.ts';
 import type { Model } from '../../model/model.ts';
 
@@ -51,6 +52,7 @@ function describe(model: Model, timeouts: Timeouts): Finding {
       error && message`${isAbortSeen ? 'that is why ' : ''}${error}`,
     ],
     probableCause: !isAbortSeen && abort,
+    action: message`make ${say.client(client)} commit sooner, or raise its ${clientSetting(model, [client], 'transaction.timeout.ms')}, at most to the broker's transaction.max.timeout.ms. Check that it sent the aborted records again`,
     about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [], configKeys: ['transaction.timeout.ms'] },
     count,
     ...spanOf(

@@ -19,7 +19,9 @@ export const recordsDeleted: Rule = {
     title: 'Topic or records deleted',
     what: 'Somebody deleted a topic or some of its records, or forced an unclean leader election.',
     routineWhen: 'The records were no longer needed.',
-    action: 'Ask whoever did it. Kafka cannot restore the records.',
+    action:
+      'Ask whoever did it whether it was intended. Kafka cannot restore the records, so they would have to come from their source or ' +
+      'a mirror.',
   },
   *find(model) {
     const losses = adminOperations(model).filter((each) => losesRecords(model, each));

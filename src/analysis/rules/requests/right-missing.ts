@@ -2,25 +2,28 @@ import { groupByFields, type NonEmpty, unique } from '../../../base/collections.
 import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
 import { aclResourceMessage } from '../../../wording/access.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
+import type { Finding, Rule, Sentences, Slots } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import {
   aclMessage,
   explainRefusal,
   furtherAclSentence,
+  neededAclMessage,
   possibleDenials,
   type Refusal,
   refusalOf,
 } from '../../findings/wording/acl-sentences.ts';
 import { successSentence } from '../../findings/wording/recoveries.ts';
+import { inSentences } from '../../findings/wording/sentences.ts';
 import { type MissingAcl, missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
 import type { Model } from '../../model/model.ts';
-import { errorFinding, frequencyMessage, summarize } from './shared/error-findings.ts';
+import { type ErrorSummary, errorFinding, frequencyMessage, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 
 /** If there would be more findings than this, clients that lack the same operation on different resources share a finding. */
 const MAX_FINDINGS = 5;
+const MAX_ADVISED_ACLS = 2;
 
 export const rightMissing: Rule = {
   code: 'right-missing',
@@ -38,9 +41,9 @@ export const rightMissing: Rule = {
     ],
     routineWhen: 'The client is not meant to have access.',
     action:
-      'Add an ACL for exactly this resource with kafka-acls, or remove the DENY that overrides it. ' +
-      'With allow.everyone.if.no.acl.found, a wildcard or prefixed ACL locks other principals out of the resources that had no ACL. ' +
-      'On Amazon MSK with IAM, ACLs have no effect, so change the IAM policy instead.',
+      'If the principal should have this access, add an ACL for exactly this resource with kafka-acls. If a DENY blocks it, first ' +
+      'ask who set that. With allow.everyone.if.no.acl.found, a wildcard or prefixed ACL locks other principals out of the resources ' +
+      'that had no ACL. On Amazon MSK with IAM, ACLs have no effect, so change the IAM policy instead.',
   },
   causedBy: ['change-broke-requests'],
   *find(model) {
@@ -69,36 +72,70 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const hasAcl = refusals.every((each) => each !== null && (each.acl !== undefined || possibleDenials(each).length > 0));
   const refusal = refusals.find((each) => each?.outcome === 'denied') ?? refusals.find(Boolean);
   // A change that caused the errors has a finding of its own, which names the ACL.
-  const { sentences = [], probableCause, acl: named } = refusal && errors[0].cause === undefined ? explainRefusal(model, refusal) : {};
-  const isPlural = principals.length > 0 ? principals.length > 1 : clients.length > 1;
-  const who =
-    principals.length > 0
-      ? message`${say.plural(principals.length, 'principal')} ${say.list(principals.map(principalName))}`
-      : message`the ${say.plural(clients.length, 'client')}`;
+  const {
+    sentences = [],
+    probableCause,
+    action,
+    acl: named,
+  } = refusal && errors[0].cause === undefined ? explainRefusal(model, refusal) : {};
   const further = acls[0] && acls.length === 1 ? furtherAclSentence(failure.request.apiKey, acls[0]) : null;
   const mayNeedCreate = failures.every(({ details }) => details.mayCreate) && acls[0]?.operation === 'DESCRIBE';
   const resources = [...acls, ...(named ? [named] : [])].flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
+  const lack = inSentences(
+    lackSentence(principals, clients.length, acls, hasAcl),
+    mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`,
+  );
+  const explanation = inSentences(
+    ...(refusal && (acls.length > 1 || principals.length > 1) ? aboutOneOfSeveral(refusal, sentences) : sentences),
+  );
+  const peers = inSentences(...peerSentences(model, summary));
   return errorFinding(summary, {
     title: message`${say.clientsInBrief(clients)} ${briefAcls(acls, hasAcl, unique(clients, ({ id }) => id).length > 1, further !== null)}`,
-    text: [
-      message`${say.list(apis.map(say.api))} from ${say.clients(clients)} failed ${frequencyMessage(summary)} with ${say.list(codes.map(say.error))}`,
-      message`${who} ${verbOf(hasAcl, isPlural)} ${hasAcl ? '' : 'an ACL for '}${acls.length > 0 ? say.list(acls.map(aclMessage)) : 'these requests'}`,
-      ...(refusal && (acls.length > 1 || principals.length > 1) ? aboutOneOfSeveral(refusal, sentences) : sentences),
-      !hasAcl && further,
-      mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`,
-      successSentence(model, summary.failures),
-      ...peerSentences(model, summary),
-    ],
+    ...(hasAcl ? denialSlots(refusals, lack, explanation, peers) : { cause: lack, seen: [explanation, peers], more: [further] }),
+    impact: message`${say.list(apis.map(say.api))}${clients.length > 1 ? message` from ${say.clients(clients)}` : ''} failed ${frequencyMessage(summary)} with ${say.list(codes.map(say.error))}`,
+    outcome: successSentence(model, failures),
+    action: action ?? (hasAcl ? undefined : grantAdvice(model, summary, principals)),
     probableCause,
     about: { resources },
     client: failure.request.client.host,
   });
 }
 
+function lackSentence(principals: readonly string[], clientCount: number, acls: readonly MissingAcl[], hasAcl: boolean): Message {
+  const who = principals.length > 0 ? principalsMessage(principals) : message`the ${say.plural(clientCount, 'client')}`;
+  const access = acls.length > 0 ? say.list(acls.map(aclMessage)) : 'these requests';
+  return message`${who} ${verbOf(hasAcl, (principals.length || clientCount) > 1)} ${hasAcl ? '' : 'an ACL for '}${access}`;
+}
+
+/** For clients that have an ACL. Only a DENY that certainly matches is a proven cause. */
+function denialSlots(refusals: readonly (Refusal | null)[], denied: Message, explanation: Message | null, peers: Message | null): Slots {
+  return refusals.some((each) => each?.outcome === 'denied')
+    ? { cause: explanation, seen: [denied, peers] }
+    : { seen: [inSentences(denied, explanation), peers] };
+}
+
+function grantAdvice(model: Model, { failures, clients, hasRecovered }: ErrorSummary, principals: readonly string[]): Message {
+  const who = say.clientOrCount(clients);
+  if (hasRecovered) return message`later requests succeeded, so no further ACL is needed. Check that ${who} should have this access`;
+  if (principals.includes(ANONYMOUS))
+    return message`if ${who} should have this access, make it log in as a user that has it. An ACL for User:ANONYMOUS would admit everybody who can reach this listener`;
+  const needed = failures.flatMap((failure) => {
+    const acl = missingAcl(model, failure);
+    return acl ? [neededAclMessage(failure.request.apiKey, acl)] : [];
+  });
+  const usesIam = clients.some((client) => model.profiles.of(client)?.settings.get('sasl.mechanism')?.includes('AWS_MSK_IAM'));
+  const access = needed.length > 0 ? say.list(needed, MAX_ADVISED_ACLS) : 'it';
+  return message`if ${principals.length > 0 ? principalsMessage(principals) : who} should have this access, grant ${access} ${usesIam ? 'in the IAM policy' : 'with kafka-acls --add'}`;
+}
+
 /** If a finding has several refusals, prefixes the first sentence with the one that is being explained. */
 function aboutOneOfSeveral({ access }: Refusal, sentences: Sentences): Sentences {
   const [first, ...others] = sentences.filter(Boolean);
   return first ? [message`for ${aclMessage(access)}, ${first}`, ...others] : [];
+}
+
+function principalsMessage(names: readonly string[]): Message {
+  return message`${say.plural(names.length, 'principal')} ${say.list(names.map(principalName))}`;
 }
 
 function principalName(name: string): Message {

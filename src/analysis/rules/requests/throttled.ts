@@ -1,11 +1,12 @@
 import { groupByFields } from '../../../base/collections.ts';
-import { message } from '../../../wording/message.ts';
+import { quotaKeysOf } from '../../../protocol/schema/quotas.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { explainThrottle, namesInQuotas } from '../../findings/wording/quota-sentences.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
-import { effectSentence, errorFinding, summarize } from './shared/error-findings.ts';
+import { type ErrorSummary, effectSentence, errorFinding, summarize } from './shared/error-findings.ts';
 
 /** All hosts with the same client id and principal share a quota (`ClientQuotaManager`). */
 const senderOf = ({ request }: Failure) => [request.client.id, request.principal];
@@ -25,8 +26,8 @@ export const throttled: Rule = {
     ],
     routineWhen: 'The quota is meant to limit this client.',
     action:
-      'List the quotas with kafka-configs --describe, once with --entity-type clients and once with --entity-type users. ' +
-      'Run it a third time with both options, for the quotas of a user with a client id.',
+      'If the client needs this rate and the brokers can take it, raise its quota. Otherwise slow down the client. To list the ' +
+      'quotas, run kafka-configs --describe with --entity-type clients, with --entity-type users, and with both.',
   },
   causedBy: ['change-broke-requests'],
   *find(model) {
@@ -38,6 +39,7 @@ export const throttled: Rule = {
       const {
         sentences = [],
         probableCause,
+        action,
         quotas = [],
       } = isOneSender && errors[0].cause === undefined ? explainThrottle(model, failure) : {};
       yield errorFinding(summary, {
@@ -49,7 +51,13 @@ export const throttled: Rule = {
           ...sentences,
         ],
         probableCause,
+        action: action ?? generalAdvice(summary),
       });
     }
   },
 };
+
+function generalAdvice({ clients, apis }: ErrorSummary): Message {
+  const keys = literal([...new Set(apis.flatMap(quotaKeysOf))].join(' or '));
+  return message`if this rate is intended and the brokers can take it, raise the quota (${keys}) for the user or id of ${say.clientOrCount(clients)}. Otherwise slow down the client`;
+}

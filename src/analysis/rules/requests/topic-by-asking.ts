@@ -30,7 +30,9 @@ export const topicByAsking: Rule = {
       'A client outside the capture created the topic at that moment.',
     ],
     routineWhen: 'The cluster relies on auto.create.topics.enable.',
-    action: "Check the topic's name for a typo. The topic has the brokers' default number of partitions and default configs.",
+    action:
+      "If the topic's name is a typo, correct it in the client. Otherwise check the topic's partitions, replicas and configs, since " +
+      "an automatically created topic gets the brokers' defaults.",
   },
   causedBy: ['topic-replaced'],
   find: (model) =>

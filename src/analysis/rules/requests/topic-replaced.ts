@@ -8,7 +8,9 @@ export const topicReplaced: Rule = {
     title: 'Topic deleted and created again',
     what: 'A topic was deleted and created again, as the requests or a new topic id show. The new topic has none of the old records.',
     routineWhen: 'The topic is used only for tests.',
-    action: "Ask whoever did it. The consumers' committed offsets are gone too, and the new topic may have different configs.",
+    action:
+      "Find out whether it was intended; Kafka cannot restore the records or the committed offsets. Check the new topic's configs, " +
+      'and restart any client that still fails.',
   },
   *find(model) {
     for (const replacement of replacements(model).filter(({ wasTemporary }) => !wasTemporary)) {

@@ -25,10 +25,10 @@ export function* growingShareLags(model: Model): Generator<Finding> {
     if (to - from < MIN_GROWTH_RECORDS || to < from * MIN_GROWTH_FACTOR || !(millis >= MIN_RISE_SECONDS * 1000)) continue;
     yield findingFrom(requests, {
       title: message`the lag of share ${say.group(group)} on ${say.topic(topic)} grew to ${say.pluralize(to, 'record')}`,
-      text: [
-        message`the broker reported a lag of ${say.pluralize(from, 'record')} for share ${say.group(group)} in ${say.partitions(offsets.map(({ partition }) => partition))}`,
-        message`after ${say.duration(millis)} it reported ${say.number(to)}`,
+      seen: [
+        message`the broker reported a lag of ${say.pluralize(from, 'record')} in ${say.partitions(offsets.map(({ partition }) => partition))}, and of ${say.number(to)} after ${say.duration(millis)}`,
       ],
+      action: 'Speed up the processing, or add members. A share group can use more members than the topic has partitions.',
       about: { groups: [group], topics: [topic], clients: [] },
       count: to - from,
       resource: group,

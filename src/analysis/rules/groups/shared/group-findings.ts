@@ -1,10 +1,13 @@
 import { elapsed } from '../../../../request/instants.ts';
+import type { Client } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Group } from '../../../entities/groups.ts';
 import type { CountedSpan, Membership } from '../../../entities/memberships.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { aboutResource, type Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
+import { clientSetting, lacksSetting } from '../../../findings/wording/client-settings.ts';
+import type { Model } from '../../../model/model.ts';
 
 /**
  * The fields of a finding that name a group and its coordinator. The evidence is the group's trace, which starts at `since` if the cause
@@ -20,4 +23,12 @@ export function groupFields(
 /** `group "billing" rebalanced 3 times in 2 min` */
 export function rebalanced(group: Group, { count, first, last }: CountedSpan): Message {
   return message`${say.group(group)} rebalanced ${say.times(count)} in ${say.duration(elapsed(first, last))}`;
+}
+
+/** Advice for consumers that take too long between two polls. */
+export function pollSoonerAdvice(model: Model, clients: readonly Client[]): Message {
+  const who = say.clientOrCount(clients);
+  return lacksSetting(model, clients, 'max.poll.records')
+    ? message`make ${who} process fewer records between polls, or process them faster`
+    : message`in ${who}, lower ${clientSetting(model, clients, 'max.poll.records')} or speed up the handler`;
 }

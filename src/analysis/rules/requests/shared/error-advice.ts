@@ -1,0 +1,71 @@
+import { TOPIC } from '../../../../protocol/schema/enums.ts';
+import { errorNames } from '../../../../protocol/schema/error-codes.ts';
+import { errorFacts } from '../../../../protocol/schema/error-table.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import * as say from '../../../findings/say.ts';
+import { clientSetting } from '../../../findings/wording/client-settings.ts';
+import { inSentences } from '../../../findings/wording/sentences.ts';
+import { shortIsrs } from '../../../inference/requests/short-isrs.ts';
+import type { Model } from '../../../model/model.ts';
+import { type ErrorSummary, reasonsOf } from './error-findings.ts';
+
+/** What to do about refused requests. The advice of error-table.ts is the fallback, since it can't name clients, topics or values. */
+export function errorAdvice(model: Model, summary: ErrorSummary): Message | string {
+  const { failure, hasRecovered } = summary;
+  const { kind, action } = errorFacts(failure.request.apiKey, failure.code);
+  const specific = specificAdvice(model, summary);
+  if (specific !== null) return specific;
+  return kind === 'retriable' && hasRecovered ? `Later requests succeeded, so act only if the error keeps coming back. ${action}` : action;
+}
+
+function specificAdvice(model: Model, summary: ErrorSummary): Message | null {
+  const { failure, resources, isResent, hasRecovered } = summary;
+  const said = failure.details.message;
+  const clients = say.clientOrCount(summary.clients);
+  switch (errorNames.get(failure.code)) {
+    case 'UNKNOWN_TOPIC_OR_PARTITION':
+      if (failure.topic === null || failure.isForUnnamedTopic || hasRecovered) return null;
+      return message`if the ${say.plural(resources.count, 'name')} and the cluster are right, create ${resources.listed}. Otherwise correct the config of ${clients}`;
+    case 'MESSAGE_TOO_LARGE':
+      if (failure.topic === null) return null;
+      return isResent
+        ? message`to avoid the retries, lower batch.size in ${clients} below max.message.bytes of ${resources.brief}`
+        : message`raise max.message.bytes of ${resources.brief} above the size of the refused batches, or make ${clients} send smaller ones. Refused records are lost unless they are sent again`;
+    case 'NOT_ENOUGH_REPLICAS':
+    case 'NOT_ENOUGH_REPLICAS_AFTER_APPEND':
+      return minIsrAdvice(model, summary);
+    case 'INVALID_RECORD':
+      // `LogValidator.validateKey`
+      return said?.includes('without key')
+        ? message`make ${clients} give every record a key, or write to a topic that is not compacted`
+        : null;
+    case 'INVALID_SESSION_TIMEOUT':
+      return message`in ${clients}, set ${clientSetting(model, summary.clients, 'session.timeout.ms')} to a value within the broker's bounds, which are 6 s and 30 min by default`;
+    case 'INVALID_CONFIG':
+    case 'INVALID_REQUEST':
+      return reasonsOf(failure).said
+        ? message`in the request of ${clients}, correct what the broker's message objects to`
+        : message`look in the log of ${say.broker(failure.broker)} for the reason, which its response does not give`;
+    default:
+      return null;
+  }
+}
+
+function minIsrAdvice(model: Model, { failure, failures, resources, hasRecovered }: ErrorSummary): Message | null {
+  const { topic, first, request } = failure;
+  if (topic === null) return null;
+  if (hasRecovered)
+    return message`to prevent this, give ${resources.brief} more replicas than min.insync.replicas, and stop a broker only while all replicas are in sync`;
+  const lowerTo = (count: number) =>
+    message`only if ${count === 1 ? 'one copy' : message`${count} copies`} of acknowledged records ${count === 1 ? 'is' : 'are'} enough, set min.insync.replicas=${count} on ${resources.brief}`;
+  const outOfSync = failures.flatMap((each) => shortIsrs(model).get(each) ?? []);
+  if (outOfSync.length > 0) {
+    const inSync = outOfSync.reduce((least, { state }) => Math.min(least, state.isr.length), Number.POSITIVE_INFINITY);
+    return inSentences(message`bring back ${say.brokers(outOfSync.map(({ broker }) => broker))}`, inSync > 0 && lowerTo(inSync));
+  }
+  const replicas = topic.stateOf(0)?.replicas.length ?? 0;
+  const required = Number(model.configs.valueAt({ type: TOPIC, name: topic.name }, 'min.insync.replicas', first, request.server)?.value);
+  if (replicas > 0 && replicas < required)
+    return inSentences(message`add replicas to ${say.topic(topic)}, which has ${replicas} and needs ${required}`, lowerTo(replicas));
+  return message`bring back any broker that is missing from the ISR of ${resources.brief} (kafka-topics --describe). Only if fewer copies of acknowledged records are enough, lower its min.insync.replicas`;
+}
