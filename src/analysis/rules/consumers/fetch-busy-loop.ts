@@ -66,7 +66,7 @@ function describe(model: Model, same: NonEmpty<Loop>): Finding {
 }
 
 function adviceFor(model: Model, { minBytes, maxWaitMs }: Loop, clients: readonly Client[]): Message {
-  const who = say.clientOrCount(clients);
+  const who = say.clientsInBrief(clients);
   const settings = [
     ...(minBytes <= 0 ? [message`${clientSetting(model, clients, 'fetch.min.bytes')} to at least 1`] : []),
     ...(maxWaitMs < BUSY_LOOP_MILLIS ? [message`${clientSetting(model, clients, 'fetch.max.wait.ms')} to 100 ms or more`] : []),

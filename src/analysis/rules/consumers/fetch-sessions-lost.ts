@@ -56,7 +56,7 @@ export const fetchSessionsLost: Rule = {
           probableCause: isEviction && evictionCause(leaking),
           action: isEviction
             ? evictionAdvice(leaking)
-            : message`look for Fetch timeouts in the log of ${say.clientOrCount(clients)}, and upgrade its library if there are none`,
+            : message`look for Fetch timeouts in the log of ${say.clientsInBrief(clients)}, and upgrade its library if there are none`,
           about: { brokers: [broker], servers, clients: [...clients, ...leaking.map(clientOf)], errors: [errorCode] },
           showValuesOf: isEviction ? decidingConfigs.fetchSessionEvicted : [],
           count,
@@ -86,5 +86,5 @@ function evictionCause(leaking: readonly Fetcher[]): Message {
 function evictionAdvice(leaking: readonly Fetcher[]): Message {
   return leaking.length === 0
     ? message`raise max.incremental.fetch.session.cache.slots above the number of consumers and followers, and restart the brokers one at a time`
-    : message`upgrade the library of ${say.clientOrCount(leaking.map(clientOf))}, so that it reuses its fetch session`;
+    : message`upgrade the library of ${say.clientsInBrief(leaking.map(clientOf))}, so that it reuses its fetch session`;
 }

@@ -321,7 +321,7 @@ function describe(model: Model, topicLag: TopicLag, growth: Growth): Finding {
 
 /** Another consumer helps only if it can take over a partition that lags. */
 function capacityAdvice({ requests, group, topic, partitions }: TopicLag, dominant: Partition | undefined, isRecovering: boolean): Message {
-  const speedUp = message`speed up the processing in ${say.clientOrCount(requests.map(({ client }) => client))}`;
+  const speedUp = message`speed up the processing in ${say.clientsInBrief(requests.map(({ client }) => client))}`;
   if (isRecovering) return message`only if such a temporary lag is too much, ${speedUp}`;
   if (dominant && partitions.length > 1)
     return message`${speedUp}, or spread the records more evenly. Most of the growth is in partition ${dominant.index}, which only one consumer can read`;

@@ -42,6 +42,9 @@ export const groupStartedOver: Rule = {
         ],
         probableCause: replaced && literal('this was a rolling deployment or restart'),
         routine: replaced && message`a rolling deployment or restart of ${say.group(group)} (${replaced})`,
+        action: replaced
+          ? 'To avoid these rebalances, give each consumer its own stable group.instance.id. Its partitions then stay unread while it restarts.'
+          : `Unless the application was deployed or scaled at that time, look in its log for ${events.length > 0 ? 'why members come and go' : 'subscriptions that change'}.`,
         about: { groups: [group], clients },
         ...rebalances,
         ...groupFields(membership),

@@ -58,8 +58,8 @@ export const timestampsSkewed: Rule = {
         ],
         probableCause: unit && message`the timestamps are in ${unit} instead of milliseconds`,
         action: unit
-          ? message`make ${say.clientOrCount(clients)} set timestamps in milliseconds instead of ${unit}, or leave them to its library`
-          : message`unless these timestamps are intended, check the clocks of ${say.clientOrCount(clients)} and of the capturing host`,
+          ? message`make ${say.clientsInBrief(clients)} set timestamps in milliseconds instead of ${unit}, or leave them to its library`
+          : message`unless these timestamps are intended, check the clocks of ${say.clientsInBrief(clients)} and of the capturing host`,
         about: { topics },
         count: records,
         resource: first.topic,

@@ -1,5 +1,6 @@
 import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
+import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { aclResourceMessage } from '../../../wording/access.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule, Sentences, Slots } from '../../findings/rule.ts';
@@ -114,11 +115,13 @@ function denialSlots(refusals: readonly (Refusal | null)[], denied: Message, exp
     : { seen: [inSentences(denied, explanation), peers] };
 }
 
-function grantAdvice(model: Model, { failures, clients, hasRecovered }: ErrorSummary, principals: readonly string[]): Message {
-  const who = say.clientOrCount(clients);
+function grantAdvice(model: Model, { failures, clients, resources, hasRecovered }: ErrorSummary, principals: readonly string[]): Message {
+  const who = say.clientsInBrief(clients);
   if (hasRecovered) return message`later requests succeeded, so no further ACL is needed. Check that ${who} should have this access`;
   if (principals.includes(ANONYMOUS))
     return message`if ${who} should have this access, make it log in as a user that has it. An ACL for User:ANONYMOUS would admit everybody who can reach this listener`;
+  if (failures.every((each) => each.request.apiKey === METADATA && missingAcl(model, each)?.operation === 'CREATE'))
+    return message`if the name is right, create ${resources.listed}. Grant CREATE only if ${who} should create topics itself`;
   const needed = failures.flatMap((failure) => {
     const acl = missingAcl(model, failure);
     return acl ? [neededAclMessage(failure.request.apiKey, acl)] : [];

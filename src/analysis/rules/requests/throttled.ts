@@ -59,5 +59,5 @@ export const throttled: Rule = {
 
 function generalAdvice({ clients, apis }: ErrorSummary): Message {
   const keys = literal([...new Set(apis.flatMap(quotaKeysOf))].join(' or '));
-  return message`if this rate is intended and the brokers can take it, raise the quota (${keys}) for the user or id of ${say.clientOrCount(clients)}. Otherwise slow down the client`;
+  return message`if this rate is intended and the brokers can take it, raise the quota (${keys}) for the user or id of ${say.clientsInBrief(clients)}. Otherwise slow down the client`;
 }

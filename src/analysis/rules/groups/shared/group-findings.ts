@@ -27,7 +27,7 @@ export function rebalanced(group: Group, { count, first, last }: CountedSpan): M
 
 /** Advice for consumers that take too long between two polls. */
 export function pollSoonerAdvice(model: Model, clients: readonly Client[]): Message {
-  const who = say.clientOrCount(clients);
+  const who = say.clientsInBrief(clients);
   return lacksSetting(model, clients, 'max.poll.records')
     ? message`make ${who} process fewer records between polls, or process them faster`
     : message`in ${who}, lower ${clientSetting(model, clients, 'max.poll.records')} or speed up the handler`;

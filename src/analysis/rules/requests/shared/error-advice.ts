@@ -7,7 +7,8 @@ import { clientSetting } from '../../../findings/wording/client-settings.ts';
 import { inSentences } from '../../../findings/wording/sentences.ts';
 import { shortIsrs } from '../../../inference/requests/short-isrs.ts';
 import type { Model } from '../../../model/model.ts';
-import { type ErrorSummary, reasonsOf } from './error-findings.ts';
+import type { ErrorSummary } from './error-findings.ts';
+import { reasonsOf } from './error-reasons.ts';
 
 /** What to do about refused requests. The advice of error-table.ts is the fallback, since it can't name clients, topics or values. */
 export function errorAdvice(model: Model, summary: ErrorSummary): Message | string {
@@ -21,7 +22,7 @@ export function errorAdvice(model: Model, summary: ErrorSummary): Message | stri
 function specificAdvice(model: Model, summary: ErrorSummary): Message | null {
   const { failure, resources, isResent, hasRecovered } = summary;
   const said = failure.details.message;
-  const clients = say.clientOrCount(summary.clients);
+  const clients = say.clientsInBrief(summary.clients);
   switch (errorNames.get(failure.code)) {
     case 'UNKNOWN_TOPIC_OR_PARTITION':
       if (failure.topic === null || failure.isForUnnamedTopic || hasRecovered) return null;

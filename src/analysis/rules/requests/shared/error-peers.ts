@@ -15,7 +15,7 @@ import { dataPathApis } from '../../../inference/requests/triage.ts';
 import type { AcceptedLogin } from '../../../model/logins.ts';
 import type { Member } from '../../../model/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
-import type { ErrorSummary } from './error-findings.ts';
+import { type ErrorSummary, membershipErrors } from './error-findings.ts';
 
 // Decides which successful clients (peers) can be compared with the clients that got errors:
 //
@@ -26,17 +26,6 @@ import type { ErrorSummary } from './error-findings.ts';
 //   a group                            is a member of that group, and that API succeeded for it
 //   its version, or no named resource  sent that API to that listener successfully
 
-/** Errors that the rules about groups and about fencing may explain. */
-export const membershipErrors = errorCodesOf(
-  'UNKNOWN_MEMBER_ID',
-  'ILLEGAL_GENERATION',
-  'FENCED_MEMBER_EPOCH',
-  'REBALANCE_IN_PROGRESS',
-  'PRODUCER_FENCED',
-  'INVALID_PRODUCER_EPOCH',
-  'FENCED_INSTANCE_ID',
-  'UNRELEASED_INSTANCE_ID',
-);
 /** Both consumers and producers use these APIs. */
 const topicLookups = apiKeysOf('Metadata', 'DescribeTopicPartitions');
 const readApis = apiKeysOf('Fetch', 'ShareFetch', 'ListOffsets');

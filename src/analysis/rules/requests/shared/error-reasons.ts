@@ -1,0 +1,42 @@
+import { configsOfError } from '../../../../protocol/schema/deciding-configs.ts';
+import { errorFacts } from '../../../../protocol/schema/error-table.ts';
+import { literal, message } from '../../../../wording/message.ts';
+import type { Failure } from '../../../entities/failures.ts';
+import type { Finding, Line } from '../../../findings/rule.ts';
+import * as say from '../../../findings/say.ts';
+import type { Hint } from '../../../findings/wording/hints.ts';
+import { successSentence } from '../../../findings/wording/recoveries.ts';
+import { inSentences } from '../../../findings/wording/sentences.ts';
+import type { Model } from '../../../model/model.ts';
+import type { ErrorSummary } from './error-findings.ts';
+import { peerSentences } from './error-peers.ts';
+
+/** The start of the message that a broker sends when it has no specific reason (`Errors.INVALID_REQUEST`). */
+const GENERIC_MESSAGE = 'This most likely occurs because of a request being malformed by the client library';
+
+/** Why requests failed, and the configs that are relevant to the error. `detail` is the fact that best shows the cause. */
+export function refusalFields(model: Model, summary: ErrorSummary, hint: Hint | null, detail?: Line) {
+  const { failure, resources, isResent } = summary;
+  const { said, meaning, fields } = reasonsOf(failure);
+  const cause = hint?.isBackground ? null : (hint?.sentence ?? said ?? meaning);
+  const [fact, ...otherFacts] = [detail, hint?.sentence, said, fields].filter((each) => each && each !== cause);
+  return {
+    cause,
+    probableCause: hint?.probableCause,
+    seen: [fact, inSentences(...peerSentences(model, summary))],
+    outcome: successSentence(model, summary.failures),
+    more: [resources.count > (isResent ? 0 : 1) && message`the requests were for ${resources.listed}`, ...otherFacts],
+    showValuesOf: [...configsOfError(failure.request.apiKey, failure.code), ...(hint?.configKeys ?? [])],
+  } satisfies Partial<Finding>;
+}
+
+/** Sentences on why a request failed: the broker's error message, the meaning of the error code, and the relevant fields of the request. */
+export function reasonsOf({ request: { apiKey }, code, details }: Failure) {
+  const said = details.message?.startsWith(GENERIC_MESSAGE) ? null : details.message;
+  const fields = details.fields.map(([name, value]) => message`${literal(name)} ${typeof value === 'number' ? value : say.quoted(value)}`);
+  return {
+    said: said === null ? null : message`the broker said ${say.quoted(said)}`,
+    meaning: literal(errorFacts(apiKey, code).meaning),
+    fields: fields.length > 0 && message`the request has ${say.list(fields)}`,
+  };
+}
