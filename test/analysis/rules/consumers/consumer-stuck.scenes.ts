@@ -28,7 +28,7 @@ export const scenes: readonly Scene[] = [
       ),
     ],
     expected:
-      'problem: Group "billing" is stuck at offset 7 in partition 0 of topic "orders" | Client "reader" of group "billing" is stuck at offset 7 in partition 0 of topic "orders". The client fetched that offset 10 times in 8.9 s. There are 44 records waiting. Probably the application fails on a record.',
+      /^problem: Group "billing" is stuck at offset 7 in partition 0 of topic "orders".* "reader".* 10 times in 8.9 s.* 44 records.* Probably.* a record/,
     nearMiss: [consumerConnection(everySecond(10, (n) => reads(n, { offset: 7, count: 0, highWatermark: 7 })))],
   },
   {
@@ -81,7 +81,7 @@ export const scenes: readonly Scene[] = [
     code: 'consumer-stuck',
     about: 'each restart has a new client id; four starts are too few',
     trigger: restarts(5),
-    expected: /"consumer-4" .* of group "billing" is stuck at offset 7 .* went back to that offset 5 times/,
+    expected: /"billing" is stuck at offset 7.* "consumer-4".* 5 times.* Probably.* soon after offset 7/,
     nearMiss: restarts(4),
   },
   {

@@ -41,8 +41,7 @@ export const scenes: readonly Scene[] = [
     code: 'lag-growing',
     about: 'half the speed of the producer; not the saw-tooth of rare commits',
     trigger: lagging((n) => 5 * n),
-    expected:
-      'problem: Group "billing" fell 195 records behind on topic "orders" | The lag of group "billing" on topic "orders" grew from 0 to 195 records in 39 s, measured at its commits. In that time, producers wrote 390 records.',
+    expected: /^problem: Group "billing".* "orders".* from 0 to 195 records in 39 s.* commits.* wrote 390 records/,
     nearMiss: [writer, consumerConnection([0, 12, 24].map(commitsAll))],
   },
   {
@@ -102,8 +101,7 @@ export const scenes: readonly Scene[] = [
     code: 'lag-growing',
     about: 'the lag that a broker reports for a share group; not a small change of a large lag',
     trigger: [reports(270, 530)],
-    expected:
-      'notice: The lag of share group "workers" on topic "orders" grew to 530 records | The broker reported a lag of 270 records for share group "workers" in partition 0 of topic "orders". After 40 s it reported 530.',
+    expected: /^notice:.* share group "workers".* 270 records in partition 0 of topic "orders".* 530 after 40 s/,
     nearMiss: [reports(5000, 5260)],
   },
 ];

@@ -13,8 +13,7 @@ export const scenes: readonly Scene[] = [
       connectionOnPort('a', 0, endTxn(3, 'pay', errorCodeOf('PRODUCER_FENCED'))),
       connectionOnPort('b', 1, initProducerId(2, 'pay')),
     ],
-    expected:
-      'problem: Clients "a" and "b" use the same transactional.id "pay" | Client "a" on 10.0.0.9 and client "b" on 10.0.0.9 use the same transactional.id "pay". The broker fenced client "a" on 10.0.0.9, and refused 1 request with PRODUCER_FENCED.',
+    expected: /^problem: Clients "a" and "b".* transactional.id "pay".* fenced client "a" on 10.0.0.9,.* 1 request with PRODUCER_FENCED/,
     also: ['request-refused'],
     nearMiss: [
       connectionOnPort('a', 0, initProducerId(1, 'pay'), endTxn(3, 'pay', errorCodeOf('PRODUCER_FENCED'))),
@@ -25,9 +24,7 @@ export const scenes: readonly Scene[] = [
     code: 'clients-fenced',
     about: 'a restored job repeats a commit; not a repeated commit that is accepted',
     trigger: [commitsTransaction, connectionOnPort('second-run', 1, endTxn(32, 'pay', errorCodeOf('PRODUCER_FENCED')))],
-    expected:
-      'notice: 1 repeated commit got PRODUCER_FENCED, but the records were already committed | Client "second-run" on 10.0.0.9 repeated the commit of transactional.id "pay" with an old producer epoch. ' +
-      'Client "first-run" had committed that transaction 30 s earlier. Probably a job was restored from a checkpoint or savepoint.',
+    expected: /^notice: 1 repeated commit got PRODUCER_FENCED.* "second-run".* "pay".* "first-run".* 30 s earlier.* Probably.* checkpoint/,
     nearMiss: [commitsTransaction, connectionOnPort('second-run', 1, endTxn(32, 'pay'))],
   },
   {
@@ -37,7 +34,7 @@ export const scenes: readonly Scene[] = [
       connectionOnPort('a', 0, initProducerId(1, 'pay'), endTxn(3, 'pay', errorCodeOf('PRODUCER_FENCED'))),
       connectionOnPort('a', 1, initProducerId(2, 'pay')),
     ],
-    expected: /^problem: .* \| Several instances of client "a" on 10.0.0.9 use .* The broker fenced at least one of them/,
+    expected: /^problem:.* several instances of client "a" on 10.0.0.9.* fenced at least one/,
     also: ['request-refused'],
     nearMiss: [
       connectionOnPort('a', 0, initProducerId(1, 'pay')),

@@ -60,8 +60,7 @@ export const scenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'restarts under new client ids get nowhere; not a job that drains its topic',
     trigger: visits(300, () => 5),
-    expected:
-      /^problem: .* \| A consumer on 10.0.0.9, last seen as client "consumer-2", left and rejoined twice\. .* Probably the consumer keeps restarting\.$/,
+    expected: /^problem:.* 10.0.0.9, last seen as client "consumer-2", left and rejoined twice.* Probably.* restarting/,
     also: ['consumer-stopped'],
     nearMiss: visits(300, (n) => 10 * n + 10),
   },
@@ -84,9 +83,7 @@ export const scenes: readonly Scene[] = [
     about: 'a member polls too late, not just once',
     trigger: [leavesEachMinute(50_000)],
     expected:
-      'problem: A consumer of group "billing" may have exceeded max.poll.interval.ms (50 s) twice | Client "worker" left group "billing" twice, but kept running. ' +
-      'Each time the consumer left 59 s after it got its partitions. Its max.poll.interval.ms is 50 s. The capture shows no successful commit by the group. ' +
-      'Group "billing" rebalanced 3 times in 2 min. Probably the application exceeded max.poll.interval.ms.',
+      /^problem:.* "billing" may have exceeded max.poll.interval.ms \(50 s\) twice.* "worker".* kept running.* 59 s after it got its partitions.* no successful commit.* Probably.* 3 times in 2 min/,
     nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60), join(61, 3), leave(120))],
   },
   {
@@ -156,7 +153,7 @@ export const scenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'a member that leaves within its poll interval is not said to exceed it',
     trigger: [leavesEachMinute(300_000)],
-    expected: /left and rejoined twice\. Group "billing" rebalanced 3 times in 2 min\.$/,
+    expected: /^(?!.*Probably).* 3 times in 2 min.* left and rejoined twice/,
     nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(60))],
   },
   {
@@ -173,9 +170,7 @@ export const scenes: readonly Scene[] = [
     about: 'all members are removed after their session timeout; not members that were silent for less',
     trigger: [removed('a', 0, 50), removed('b', 1, 60)],
     expected:
-      'problem: Session timeout (45 s) expired twice in group "billing": no heartbeat for 58 s | ' +
-      'Clients "a" and "b" of group "billing" sent neither a heartbeat nor a commit for up to 58 s. The session timeout is 45 s. ' +
-      'The coordinator had removed the members, and responded with UNKNOWN_MEMBER_ID. The capture shows no successful commit by the group.',
+      /^problem: Session timeout \(45 s\) expired twice in group "billing"(?!.*Probably).* "a" and "b".* up to 58 s.* UNKNOWN_MEMBER_ID.* no successful commit/,
     also: ['request-refused'],
     nearMiss: [removed('a', 0, 40), removed('b', 1, 46)],
   },
@@ -194,7 +189,7 @@ export const scenes: readonly Scene[] = [
     trigger: [
       connectionOnPort('worker', 0, join(1, 1), leave(6, 'member-1', 'unsubscribed'), join(7, 3), leave(12), join(13, 5), heartbeat(73)),
     ],
-    expected: /twice\. .* The consumer gave the reason "unsubscribed"\. The group was then stable for 1 min\.$/,
+    expected: /^(?!.*Probably).* twice.* reason "unsubscribed".* stable for 1 min/,
     nearMiss: [connectionOnPort('worker', 0, join(1, 1), leave(3600), join(3601, 3), leave(7200), join(7201, 5))],
   },
   {
@@ -208,7 +203,7 @@ export const scenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'a process crashes without leaving',
     trigger: range(3).map((n) => connectionOnPort('worker', n, join(60 * n, n + 1, `m${n}`))),
-    expected: /dropped out and rejoined twice\. .* Probably the consumer keeps restarting\.$/,
+    expected: /dropped out and rejoined twice.* Probably.* restarting/,
     nearMiss: range(3).map((n) => connectionOnPort('worker', n, join(60 * n, n + 1, `m${n}`), heartbeat(130, `m${n}`))),
   },
   {

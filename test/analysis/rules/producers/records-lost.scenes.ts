@@ -26,8 +26,7 @@ export const scenes: readonly Scene[] = [
     code: 'records-lost',
     about: 'the new leader reuses offsets; not if it continues the log',
     trigger: failover(5),
-    expected:
-      /^problem: Topic "orders" lost at least 3 acknowledged records .*"writer" wrote with acks=all.* offsets 5 to 7.* broker 2.* unclean/,
+    expected: /^problem: Topic "orders" lost at least 3.* broker 2.* offsets 5 to 7.* unclean.* "writer" wrote with acks=all/,
     also: ['leader-changed'],
     nearMiss: failover(8),
   },

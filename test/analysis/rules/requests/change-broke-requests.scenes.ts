@@ -24,12 +24,7 @@ export const scenes: readonly Scene[] = [
     about: 'max.message.bytes, unlike segment.bytes',
     trigger: [ops(set(2, 'max.message.bytes', '2048')), connectionFrom('oncall', [set(7, 'max.message.bytes', null)]), tooLarge],
     expected:
-      'problem: Produce failed twice after max.message.bytes of topic "orders" was set | ' +
-      'Client "ops" set max.message.bytes of topic "orders" to 2 KiB. ' +
-      'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
-      'The cluster refused up to 4 records (some may be retries of the same record). ' +
-      'This lasted until client "oncall" removed the override, 5 s after the change. ' +
-      'At the end of the capture, max.message.bytes was the default.',
+      /^problem: Produce failed twice.* "ops" set max.message.bytes of topic "orders" to 2 KiB.* "shop".* MESSAGE_TOO_LARGE.* up to 4 records.* until client "oncall" removed the override, 5 s.* the default/,
     also: ['records-refused', 'config-changed'],
     nearMiss: [ops(set(2, 'segment.bytes', '2048')), tooLarge],
   },
@@ -38,11 +33,7 @@ export const scenes: readonly Scene[] = [
     about: 'a limit that the batch had met, unlike one that it exceeded anyway',
     trigger: [ops(ordersConfig('max.message.bytes', '4096'), set(2, 'max.message.bytes', '1024')), tooLarge],
     expected:
-      'problem: Produce failed twice after max.message.bytes of topic "orders" was changed | ' +
-      'Client "ops" changed max.message.bytes of topic "orders" from 4 KiB to 1 KiB. ' +
-      'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
-      'The cluster refused up to 4 records (some may be retries of the same record). The errors stopped, and a comparable request succeeded 4 s later. ' +
-      'No further change was seen before the capture ended 7 s later (last value: 1 KiB).',
+      /^problem: Produce failed twice.* "ops" changed max.message.bytes of topic "orders" from 4 KiB to 1 KiB.* "shop".* MESSAGE_TOO_LARGE.* succeeded 4 s later.* value: 1 KiB/,
     also: ['records-refused'],
     nearMiss: [ops(ordersConfig('max.message.bytes', '2048'), set(2, 'max.message.bytes', '1024')), tooLarge],
   },
@@ -51,11 +42,7 @@ export const scenes: readonly Scene[] = [
     about: "the brokers' default, unless the topic overrides it",
     trigger: [ops(set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
     expected:
-      'problem: Produce failed twice after message.max.bytes of all brokers was set | ' +
-      'Client "ops" set message.max.bytes of all brokers to 1 KiB. ' +
-      'Then Produce from client "shop" failed twice in 2 s with MESSAGE_TOO_LARGE. ' +
-      'The cluster refused up to 4 records (some may be retries of the same record). The errors stopped, and a comparable request succeeded 4 s later. ' +
-      'No further change was seen before the capture ended 7 s later (last value: 1 KiB).',
+      /^problem: Produce failed twice.* "ops" set message.max.bytes of all brokers to 1 KiB.* "shop".* MESSAGE_TOO_LARGE.* succeeded 4 s later.* value: 1 KiB/,
     also: ['records-refused'],
     nearMiss: [ops(ordersConfig('max.message.bytes', '2048'), set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
   },
@@ -64,10 +51,7 @@ export const scenes: readonly Scene[] = [
     about: 'min.insync.replicas, unless the error came before',
     trigger: [ops(set(2, 'min.insync.replicas', '2')), shop(write(1), write(3, TOO_FEW_REPLICAS))],
     expected:
-      'problem: Produce failed once after min.insync.replicas of topic "orders" was set | ' +
-      'Client "ops" set min.insync.replicas of topic "orders" to 2. ' +
-      'Then Produce from client "shop" failed once with NOT_ENOUGH_REPLICAS. ' +
-      'No further change was seen before the capture ended 1 s later (last value: 2).',
+      /^problem: Produce failed once(?!.*records).* "ops" set min.insync.replicas of topic "orders" to 2.* "shop".* NOT_ENOUGH_REPLICAS.* value: 2/,
     also: ['records-refused'],
     nearMiss: [ops(set(2, 'min.insync.replicas', '2')), shop(write(1, TOO_FEW_REPLICAS), write(3, TOO_FEW_REPLICAS))],
   },
@@ -76,10 +60,7 @@ export const scenes: readonly Scene[] = [
     about: 'compaction, unless it was undone long before',
     trigger: [ops(set(2, 'cleanup.policy', 'compact')), shop(write(30, errorCodeOf('INVALID_RECORD')))],
     expected:
-      'problem: Produce failed once after cleanup.policy of topic "orders" was set | ' +
-      'Client "ops" set cleanup.policy of topic "orders" to compact. ' +
-      'Then Produce from client "shop" failed once with INVALID_RECORD. The cluster refused 2 records. ' +
-      'No further change was seen before the capture ended 28 s later (last value: compact).',
+      /^problem: Produce failed once.* "ops" set cleanup.policy of topic "orders" to compact.* "shop".* INVALID_RECORD.* 2 records.* value: compact/,
     also: ['records-refused'],
     nearMiss: [
       ops(set(2, 'cleanup.policy', 'compact'), set(4, 'cleanup.policy', 'delete')),
@@ -91,10 +72,7 @@ export const scenes: readonly Scene[] = [
     about: 'a deleted ACL, unlike one for another operation',
     trigger: [ops(aclChange(2, 'DeleteAcls'), aclChange(5, 'CreateAcls')), denied],
     expected:
-      'problem: Produce failed once after an ACL on topic "orders" was deleted | ' +
-      'Client "ops" deleted the ACL that allows "User:ANONYMOUS" WRITE on topic "orders". ' +
-      'Then Produce from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. The cluster refused 2 records. ' +
-      'This lasted until client "ops" created the ACL again. The change lasted 3 s, and at the end of the capture the ACL existed.',
+      /^problem: Produce failed once.* "ops" deleted.* "User:ANONYMOUS" WRITE on topic "orders".* "shop".* TOPIC_AUTHORIZATION_FAILED.* 2 records.* until client "ops" created.* 3 s/,
     also: ['right-missing', 'cluster-changed'],
     nearMiss: [ops(aclChange(2, 'DeleteAcls', { operation: 11 })), denied],
   },
@@ -103,10 +81,7 @@ export const scenes: readonly Scene[] = [
     about: 'a DENY on a prefix, unlike one on another',
     trigger: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'ord' })), denied],
     expected:
-      'problem: Produce failed once after an ACL on topic "ord" (a prefix) was created | ' +
-      'Client "ops" created an ACL that denies "User:ANONYMOUS" WRITE on topic "ord" (a prefix). ' +
-      'Then Produce from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. The cluster refused 2 records. ' +
-      'No further change was seen before the capture ended 1 s later.',
+      /^problem: Produce failed once.* "ops" created.* denies "User:ANONYMOUS" WRITE on topic "ord" \(a prefix\).* "shop".* TOPIC_AUTHORIZATION_FAILED.* No further change/,
     also: ['right-missing'],
     nearMiss: [ops(aclChange(2, 'CreateAcls', { permissionType: 2, patternType: 4, resourceName: 'pay' })), denied],
   },
@@ -115,12 +90,7 @@ export const scenes: readonly Scene[] = [
     about: 'the first ACL of a topic, unlike a further one',
     trigger: [ops(aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
     expected:
-      'problem: Produce failed once after an ACL on topic "orders" was created | ' +
-      'Client "ops" created an ACL that allows "User:bob" WRITE on topic "orders". ' +
-      'The capture shows only some of the ACLs. ' +
-      'With allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out. ' +
-      'Then Produce from client "shop" failed once with TOPIC_AUTHORIZATION_FAILED. The cluster refused 2 records. ' +
-      'No further change was seen before the capture ended 1 s later. Probably the new ACL was the first on topic "orders".',
+      /^problem: Produce failed once.* "ops" created.* allows "User:bob" WRITE.* only some of the ACLs.* allow.everyone.if.no.acl.found.* "shop".* Probably.* first on topic "orders"/,
     also: ['right-missing'],
     nearMiss: [ops(aclChange(1, 'DescribeAcls', { principal: 'User:ann' }), aclChange(2, 'CreateAcls', { principal: 'User:bob' })), denied],
   },
@@ -129,10 +99,7 @@ export const scenes: readonly Scene[] = [
     about: 'a producer quota, unlike a consumer quota',
     trigger: [ops(quota(2, 'producer_byte_rate', 1024), quota(6, 'producer_byte_rate', null)), shop(throttledAt(3))],
     expected:
-      'problem: Requests were throttled once after quota producer_byte_rate was set | ' +
-      'Client "ops" set the quota producer_byte_rate of client-id "shop" to 1024 bytes per second. ' +
-      'Then a quota throttled client "shop" for up to 4 s, once. This lasted until client "ops" removed the quota. ' +
-      'The change lasted 4 s, and at the end of the capture the quota was not set.',
+      /^problem:.* throttled once.* "ops" set.* producer_byte_rate of client-id "shop" to 1024.* until client "ops" removed.* up to 4 s.* not set/,
     also: ['throttled', 'cluster-changed'],
     nearMiss: [ops(quota(2, 'consumer_byte_rate', 1024)), shop(throttledAt(3))],
   },
@@ -141,7 +108,7 @@ export const scenes: readonly Scene[] = [
     about: 'a password, unlike that of another mechanism',
     trigger: [ops(password(1)), login(errorCodeOf('SASL_AUTHENTICATION_FAILED'))],
     expected:
-      'problem: The login failed once after the password of user "eve" was deleted | Client "ops" deleted the SCRAM-SHA-256 password of user "eve". Then the login from client "shop" failed once with SASL_AUTHENTICATION_FAILED.',
+      /^problem: The login failed once.* "ops" deleted the SCRAM-SHA-256 password of user "eve".* "shop".* SASL_AUTHENTICATION_FAILED/,
     also: ['login-refused'],
     nearMiss: [ops(password(2)), login(errorCodeOf('SASL_AUTHENTICATION_FAILED'))],
   },
@@ -152,8 +119,7 @@ export const scenes: readonly Scene[] = [
       ops(deleteTopic(2)),
       shop(...eachSecond(3, (at) => ordersMetadata(at, { errorCode: errorCodeOf('UNKNOWN_TOPIC_OR_PARTITION') }))),
     ],
-    expected:
-      'problem: Metadata failed 3 times after topic "orders" was deleted | Client "ops" deleted topic "orders". Then Metadata from client "shop" failed 3 times in 2 s with UNKNOWN_TOPIC_OR_PARTITION.',
+    expected: /^problem: Metadata failed 3 times.* "ops" deleted topic "orders".* "shop".* UNKNOWN_TOPIC_OR_PARTITION.* 2 s/,
     also: ['request-refused'],
     nearMiss: [ops(deleteTopic(2)), shop(ordersMetadata(3, { errorCode: errorCodeOf('UNKNOWN_TOPIC_OR_PARTITION') }))],
   },

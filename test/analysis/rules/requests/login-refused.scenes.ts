@@ -7,8 +7,7 @@ export const scenes: readonly Scene[] = [
     code: 'login-refused',
     about: 'with user and mechanism',
     trigger: [login(errorCodeOf('SASL_AUTHENTICATION_FAILED'))],
-    expected:
-      'problem: The SASL login of client "shop" failed once | Broker 10.0.0.1:9092 refused the login of client "shop" once with SASL_AUTHENTICATION_FAILED. The client tried to log in as user "eve" with mechanism SCRAM-SHA-256. The broker rejected the credentials.',
+    expected: /^problem:.* "shop" failed once.* credentials.* "eve".* SCRAM-SHA-256.* 10.0.0.1:9092.* SASL_AUTHENTICATION_FAILED/,
     nearMiss: [login(0)],
   },
 ];

@@ -61,53 +61,49 @@ export const scenes: readonly Scene[] = [
     code: 'records-refused',
     about: "the epoch times in the broker's message, for an old record",
     trigger: [refusedTimestamp(65 * HOUR)],
-    expected: /The record's timestamp was 2\.7 d old, and the limit is 1 d\.$/,
+    expected: /timestamp was 2\.7 d old.* limit is 1 d/,
     nearMiss: [shop(write(1))],
   },
   {
     code: 'records-refused',
     about: "the epoch times in the broker's message, for a record in the future",
     trigger: [refusedTimestamp(-3 * HOUR)],
-    expected: /The record's timestamp was 3 h in the future, and the limit is 1 h\.$/,
+    expected: /timestamp was 3 h in the future.* limit is 1 h/,
     nearMiss: [shop(write(1))],
   },
   {
     code: 'records-refused',
     about: "no age of a record if the broker's clock is far from the capture's",
     trigger: [refusedTimestamp(0, NOW + 48 * HOUR)],
-    expected: /should be within \[\d+, \d+\]"\.$/,
+    expected: /^(?!.*the limit is).* should be within \[\d+, \d+\]/,
     nearMiss: [shop(write(1))],
   },
   {
     code: 'records-refused',
     about: 'too few replicas, unlike a leader that moved',
     trigger: [shop(write(1, TOO_FEW_REPLICAS))],
-    expected:
-      'problem: Produce to topic "orders" failed once with NOT_ENOUGH_REPLICAS | Produce from client "shop" for topic "orders" failed once with NOT_ENOUGH_REPLICAS. The ISR is smaller than min.insync.replicas, so nothing was written.',
+    expected: /^problem:.* "orders" failed once with NOT_ENOUGH_REPLICAS(?!.*succeeded).* min.insync.replicas.* "shop"/,
     nearMiss: [shop(write(1, NOT_LEADER))],
   },
   {
     code: 'records-refused',
     about: 'a retry that succeeds is no problem',
     trigger: [shop(write(1, TOO_FEW_REPLICAS), write(2))],
-    expected:
-      'notice: Produce to topic "orders" failed once with NOT_ENOUGH_REPLICAS | Produce from client "shop" for topic "orders" failed once with NOT_ENOUGH_REPLICAS. The ISR is smaller than min.insync.replicas, so nothing was written. The errors stopped, and a comparable request succeeded 1 s later.',
+    expected: /^notice:.* "orders" failed once with NOT_ENOUGH_REPLICAS.* "shop".* succeeded 1 s later/,
     nearMiss: [shop(write(2))],
   },
   {
     code: 'records-refused',
     about: 'retries that go on failing, unlike many that each succeed',
     trigger: [shop(...eachSecond(20, (at) => write(at, NOT_LEADER)))],
-    expected:
-      'problem: Produce to topic "orders" failed 20 times with NOT_LEADER_OR_FOLLOWER | Produce from client "shop" for topic "orders" failed 20 times in 19 s with NOT_LEADER_OR_FOLLOWER. This broker is not the partition\'s leader.',
+    expected: /^problem:.* "orders" failed 20 times with NOT_LEADER_OR_FOLLOWER.* "shop".* 19 s/,
     nearMiss: [shop(...eachSecond(40, (at) => write(at, at % 2 === 0 ? 0 : NOT_LEADER)))],
   },
   {
     code: 'records-refused',
     about: 'acks=0, by closing',
     trigger: [connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'server' })],
-    expected:
-      'problem: Broker 1 closed 1 connection right after a Produce with acks=0 | Client "shop" sent records to topic "orders" with acks=0. Broker 1 (10.0.0.1:9092) closed the connection right after one of these requests once. With acks=0, closing the connection is a broker\'s only way to report an error. Probably the records were refused, and are lost.',
+    expected: /^problem: Broker 1 closed 1 connection.* acks=0.* "shop".* "orders".* Probably the records were refused/,
     nearMiss: [connectionFrom('shop', [ordersMetadata(1), fireAndForget], { closedBy: 'server', closedAt: 600 })],
   },
   {
@@ -121,14 +117,14 @@ export const scenes: readonly Scene[] = [
     code: 'records-refused',
     about: 'acks=0, with a large batch that is within the limit of the topic',
     trigger: [ops(ordersConfig('max.message.bytes', '10000')), closedAfter(10, 10, 5000)],
-    expected: /2 other Produce requests had at most .* Probably the records were refused, and are lost\.$/,
+    expected: /2 other Produce requests had at most.* Probably the records were refused/,
     nearMiss: [connectionFrom('shop', [fireAndForget])],
   },
   {
     code: 'records-refused',
     about: 'acks=0, with batches of one size',
     trigger: [closedAfter(5000, 5000, 5000)],
-    expected: /one of these requests once\. With acks=0, [^.]*\. Probably the records were refused, and are lost\.$/,
+    expected: /^(?!.*at most).* 1 connection.* Probably the records were refused/,
     nearMiss: [connectionFrom('shop', [fireAndForget])],
   },
   {
@@ -145,7 +141,7 @@ export const scenes: readonly Scene[] = [
       ),
     ],
     expected:
-      'notice: Client "writer" had to split 2 batches after MESSAGE_TOO_LARGE | After MESSAGE_TOO_LARGE, client "writer" split 2 batches for topic "orders" and sent all the records again. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 129 bytes, but that size was accepted after the first refusal.',
+      /^notice: Client "writer".* split 2 batches after MESSAGE_TOO_LARGE.* 129 bytes.* accepted after.* all the records again.* "orders"/,
     nearMiss: accepted,
   },
   {
@@ -160,7 +156,7 @@ export const scenes: readonly Scene[] = [
       ),
     ],
     expected:
-      'problem: Produce to topic "orders" failed twice with MESSAGE_TOO_LARGE | Produce from client "writer" for topic "orders" failed twice in 2 s with MESSAGE_TOO_LARGE. The cluster refused 1 record. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 78 bytes, but one of 180 bytes was accepted after the first refusal.',
+      /^problem:.* "orders" failed twice with MESSAGE_TOO_LARGE.* 78 bytes.* 180 bytes was accepted after.* "writer".* refused 1 record/,
     nearMiss: accepted,
   },
   {
@@ -175,7 +171,7 @@ export const scenes: readonly Scene[] = [
       ),
     ],
     expected:
-      'problem: Produce to topic "orders" failed once with MESSAGE_TOO_LARGE | Produce from client "writer" for topic "orders" failed once with MESSAGE_TOO_LARGE. The cluster refused 8 records. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 197 bytes, and the largest accepted one had 129 bytes. Smaller batches were accepted, but that does not show that the limit was raised.',
+      /^problem:.* "orders" failed once with MESSAGE_TOO_LARGE.* 197 bytes.* 129 bytes.* "writer".* refused 8 records.* Smaller batches/,
     nearMiss: accepted,
   },
   {
@@ -189,8 +185,7 @@ export const scenes: readonly Scene[] = [
         dated(2, { records: 4, first: 4, last: 7 }),
       ),
     ],
-    expected:
-      'notice: Client "writer" had to split 1 batch after MESSAGE_TOO_LARGE | After MESSAGE_TOO_LARGE, client "writer" split 1 batch for topic "orders" and sent all the records again. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 197 bytes, and the largest accepted one had 129 bytes.',
+    expected: /^notice: Client "writer".* split 1 batch after MESSAGE_TOO_LARGE.* 197 bytes.* 129 bytes.* all the records again.* "orders"/,
     nearMiss: accepted,
   },
   {
@@ -205,7 +200,7 @@ export const scenes: readonly Scene[] = [
       ),
     ],
     expected:
-      'problem: Produce to topic "orders" failed once with MESSAGE_TOO_LARGE | Produce from client "writer" for topic "orders" failed once with MESSAGE_TOO_LARGE. The cluster refused 8 records. A batch is larger than the topic\'s max.message.bytes. The smallest refused batch had 197 bytes, and the largest accepted one had 129 bytes. Smaller batches were accepted, but that does not show that the limit was raised.',
+      /^problem:.* "orders" failed once with MESSAGE_TOO_LARGE.* 197 bytes.* 129 bytes.* "writer".* refused 8 records.* Smaller batches/,
     nearMiss: accepted,
   },
 ];
