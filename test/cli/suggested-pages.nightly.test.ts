@@ -21,9 +21,9 @@ async function shown(words: readonly string[]): Promise<string> {
 async function findings(...words: readonly string[]) {
   const blocks = (await shown(['summary', '--rows', 'finding', ...words])).split(/^ +[✖•└] {2}/m).slice(1);
   return blocks.map((block) => {
-    const [title = '', when = ''] = block.split('\n');
-    const commands = Array.from(block.matchAll(/^ +(Details|Evidence): kafka-dissect (.*)/gm), ([, label, text]) => `${label}: ${text}`);
-    return { title, code: when.split(' ').at(-1), commands };
+    const [title = ''] = block.split('\n');
+    const commands = Array.from(block.matchAll(/^ +(Details|Evidence) +kafka-dissect (.*)/gm), ([, label, text]) => `${label}: ${text}`);
+    return { title, code: /^ +When .* (\S+)$/m.exec(block)?.[1], commands };
   });
 }
 

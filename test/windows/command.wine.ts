@@ -69,7 +69,7 @@ test('a Windows console shows the symbols of summary', async (t) => {
 
 test('a suggested command can be pasted into cmd.exe', async (t) => {
   const screen = await wine.type(`kafka-dissect summary --no-color --rows finding -f table "${INCIDENT_COPY}"`);
-  const [, command = ''] = /Evidence: (kafka-dissect -f line .*)/.exec(unbroken(screen)) ?? [];
+  const [, command = ''] = /Evidence +(kafka-dissect -f line .*)/.exec(unbroken(screen)) ?? [];
   t.regex(command, /--topic "invoices,\S+" .*"R&D captures\\incident.pcap.gz"$/, screen);
   await wine.type(`${command} > pasted.txt`);
   t.is(readFileSync(join(wine.folder, 'pasted.txt'), 'utf8').match(/MESSAGE_TOO_LARGE/g)?.length, 30);

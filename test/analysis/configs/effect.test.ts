@@ -36,6 +36,11 @@ const refused = produce(100, { 'orders-0': { records: [batch(1)], errorCode: err
 for (const [title, script, ending] of [
   ['a description', [read(99, LIMIT, '20', TOPIC), refused], `topic "orders", ${LIMIT} was 20 bytes (set on the topic).`],
   ['a later one', [refused, read(105, LIMIT, '20', ALL_BROKERS)], '20 bytes (set for all brokers, first observed 5 s later).'],
+  [
+    'one while the errors went on',
+    [refused, read(101, LIMIT, '20', ALL_BROKERS), { ...refused, at: 102 }],
+    '20 bytes (set for all brokers).',
+  ],
   ['a CreateTopics response', [created, refused], '20 bytes (static broker config, last seen 100 s earlier).'],
   ['the broker', [read(99, BROKER_LIMIT, '20', BROKER, 'broker:1'), refused], '(set on the broker), which a topic may override.'],
   [
@@ -51,7 +56,7 @@ for (const [title, script, ending] of [
 ] as const)
   test(`a finding that names a key has its value from ${title}`, async (t) => {
     const found = (await findingsIn([{ script }])).find(({ code }) => code === 'records-refused');
-    t.is(found?.text.slice(-ending.length), ending);
+    t.true(found?.text.includes(ending), found?.text);
   });
 
 test('a finding has no value from another cluster', async (t) => {

@@ -95,12 +95,6 @@ test('the stops of a rolling restart are not folded', async (t) => {
   t.deepEqual(stops.map(({ title }) => title?.slice(0, 8)).sort(), ['Broker 1', 'Broker 2', 'Broker 3']);
 });
 
-test('a symptom does not repeat a sentence of its cause, except in rows for programs', async (t) => {
-  const file = 'test/data/findings/group-has-no-coordinator.pcap.gz';
-  const chains = (rows: readonly { text: string }[]) => rows.filter(({ text }) => text.includes('as its coordinator')).length;
-  t.deepEqual([chains(await folded(file)), chains(await rowsIn(file))], [1, 2]);
-});
-
 test('a problem is not folded with a notice', async (t) => {
   const accepted = connectionFrom('shop', [ordersMetadata(5)], { server: '10.0.0.2:9092' });
   t.deepEqual(

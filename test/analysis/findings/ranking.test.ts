@@ -13,7 +13,7 @@ test.after.always(removeCaptures);
 async function screen(capture: string | readonly ScriptedConnection[], ...words: string[]): Promise<string> {
   const path = typeof capture === 'string' ? capture : captureFile(captureOf(...capture));
   const { stdout } = await runInProcess([...words, '-q', '--no-color', '--no-pager', path], { columns: 100, rows: 50 });
-  return /^(What stands out|Findings).*\n(( .*)?\n)+/m.exec(String(stdout))?.[0] ?? '';
+  return /^(What stands out|Findings).*\n(([ -].*)?\n)+/m.exec(String(stdout))?.[0] ?? '';
 }
 
 /** A producer whose records are `growth` seconds older after 20 requests, each of which takes 1.2 s. */
@@ -30,14 +30,22 @@ const probes = range(3).map((index) => connectionFrom('probe', [], { closedAt: i
 const producers = [backlog('cart-st2wdfsjm-6r9qg', 1, 6), backlog('cart-st2wdfsjm-bbk97', 2, 9), backlog('pricing', 3, 7)];
 
 test('the backlogs under one cause are one entry by service, and separate rows', async (t) => {
-  const text = await screen([monitor, ...producers], 'summary');
-  t.regex(text.replace(/\s+/g, ' '), /└ 3 producers fell behind: .* grew by up to 9 s\. This affected cart-\* \(2 pods\) and "pricing"\./);
+  const text = await screen([monitor, ...producers], 'summary', '-f', 'markdown');
+  t.regex(
+    text.replace(/\s+/g, ' '),
+    /└ 3 producers fell behind: .* grew by up to 9 s\. This affected cart-\\\* \(2 pods\) and "pricing"\./,
+  );
   t.is(text.match(/producer-backlog/g)?.length, 1);
   t.is((await findingsIn([monitor, ...producers])).filter(({ code }) => code === 'producer-backlog').length, 3);
 });
 
 test('the backlogs of one client id on two hosts count as two producers in the title and in the text', async (t) => {
-  const text = await screen([monitor, backlog('cart', 1, 6), backlog('pricing', 2, 9), backlog('pricing', 3, 7)], 'summary');
+  const text = await screen(
+    [monitor, backlog('cart', 1, 6), backlog('pricing', 2, 9), backlog('pricing', 3, 7)],
+    'summary',
+    '-f',
+    'markdown',
+  );
   t.regex(text.replace(/\s+/g, ' '), /3 producers fell behind: .* affected "pricing" on 2 hosts and "cart"\./);
 });
 
@@ -65,19 +73,19 @@ test('many findings fit one screen, which has every root problem', async (t) => 
   t.true(text.split('\n').length <= 52, text);
 });
 
-test('beside a problem, notices are cut to their titles before its symptoms are', async (t) => {
+test('beside a problem, notices and symptoms have only their titles', async (t) => {
   const changes = ['segment.ms', 'flush.ms', 'segment.jitter.ms'].map((key, index) =>
     connectionFrom(`ops${key}`, [alter(2 + index, 'topic:orders', [[key, 0, '60000']])]),
   );
   const text = await screen([monitor, ...producers, ...changes], 'summary');
-  t.regex(text, /grew by up to 9 s\. This affected\s+cart-\*/);
+  t.regex(text, /Led to +3 producers fell behind.*\n +Do /);
   t.regex(text, /• {2}Config segment\.jitter\.ms .* {2}\d\d:\d\d:\d\d\n/);
 });
 
-test('a later cause loses its commands before its text', async (t) => {
+test('three problems each have their lines and one command', async (t) => {
   const text = await screen('test/data/findings/frozen-after-a-reassignment.pcap.gz', 'summary');
   t.notRegex(text, /✖ .* {2}\d\d:\d\d:\d\d/);
-  t.deepEqual([text.match(/✖/g)?.length, text.match(/Details: kafka-dissect describe/g)?.length], [3, 2]);
+  t.deepEqual([text.match(/✖/g)?.length, text.match(/Check +kafka-dissect /g)?.length], [3, 3]);
 });
 
 test('the title of a stall names the one member that owns all its partitions', async (t) => {

@@ -6,12 +6,15 @@ import { findingsIn as foundIn } from '../../../src/analysis/queries/findings.ts
 import { rules } from '../../../src/analysis/rules/index.ts';
 import type { FindingCode } from '../../../src/contract/findings.ts';
 import { findingCodes } from '../../../src/contract/findings.ts';
+import type { FindingRow } from '../../../src/contract/rows.ts';
 import { Pseudonyms } from '../../../src/redact/pseudonyms.ts';
 import { redactRow } from '../../../src/redact/redact-record.ts';
 import { PacketNames } from '../../../src/request/instants.ts';
 import { findingsIn, modelOf } from './scene.ts';
 import { sceneFiles, scenes } from './scenes.ts';
 import { unstatedNames, wordingFaults, wordsOf } from './wording.ts';
+
+const allWords = (row: FindingRow) => [wordsOf(row), row.cause, row.probableCause, row.advice].join(' ');
 
 for (const { code, about, trigger, expected, also = [], nearMiss } of scenes) {
   test(`${code}: ${about}`, async (t) => {
@@ -35,8 +38,10 @@ for (const { code, about, trigger, expected, also = [], nearMiss } of scenes) {
       linked.every((each) => each.cause !== null || shown.includes(each)),
       'tables leave out a root finding',
     );
-    const redacted = wordsOf(redactRow(found, new Pseudonyms('key')));
-    const names = wordsOf(found).match(/"(?:[^"\\]|\\.)*"|\d+\.\d+\.\d+\.\d+/g) ?? [];
+    t.true(Boolean(found.causedBy || found.advice), 'a root finding has no advice');
+    t.notRegex(found.advice ?? '', /run explain/i);
+    const redacted = allWords(redactRow(found, new Pseudonyms('key')));
+    const names = allWords(found).match(/"(?:[^"\\]|\\.)*"|\d+\.\d+\.\d+\.\d+/g) ?? [];
     t.deepEqual(
       names.filter((name) => !/^"(\d*|User:ANONYMOUS)"$/.test(name) && redacted.includes(name)),
       [],

@@ -526,7 +526,7 @@ test('without a problem, summary names the one client of 5,000 that is unlike th
   const path = scratchFile(t, 'a.pcap', captureOf(neverCommits, ...steady, ...brief));
   const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
   const [screen = ''] = String(stdout).split(/\n\nTopics/);
-  t.regex(screen, /No fault check matched .*\n\nBusiest clients {2}5,000 clients seen/s);
+  t.regex(screen, /No fault check matched.*\n\nBusiest clients {2}5,000 clients seen/s);
   t.regex(screen, /\n\nClients unlike the others\n {2}• {2}app on 10.0.0.9: did not commit$/);
 });
 
@@ -540,9 +540,9 @@ test('without a problem, summary shows the unusual clients of 24 on one screen',
   const [screen = ''] = String(stdout).split(/\n\nTopics/);
   t.regex(
     screen,
-    /No fault check matched .*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9: did not commit\n.*never\s+committed.*• {2}job-/s,
+    /No fault check matched.*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9: did not commit\n.*never\s+committed.*• {2}job-/s,
   );
-  t.regex(screen, /describe\s[\s\\]*--client-id app\s.*and \d+ more clients, \d+ of them unusual\n/s);
+  t.regex(screen, /and \d+ more clients, \d+ of them unusual\n.*trace\s[\s\\]*--client-id app\s/);
   t.notRegex(screen, /steady-/);
   t.true(screen.split('\n').length <= 24, screen);
 });
@@ -567,7 +567,7 @@ test('the verdict does not take the largest topics and groups for all of them', 
       commit(n + 0.5, `group${n}`, { [`topic${n}-0`]: { committedOffset: 1 } }),
     ]);
     const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, `${count}.pcap`, captureOf(app(1, script)))]);
-    return /No fault check matched \(\d+ requests, (.* groups)/.exec(stdout)?.[1];
+    return /Checked for known faults: \d+ requests, (.* groups)/.exec(stdout)?.[1];
   };
   t.deepEqual([await verdictOf(9), await verdictOf(25)], ['9 topics, 9 groups', '25 topics, 25 groups']);
 });

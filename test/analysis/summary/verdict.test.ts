@@ -1,7 +1,8 @@
 import test from 'ava';
 import { connectionFrom, createTopic, exchange } from '../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
-import { captureOf, type ScriptedConnection } from '../../helpers/lab.ts';
+import { range } from '../../helpers/group-lab.ts';
+import { captureOf, type ScriptedConnection, timeAt } from '../../helpers/lab.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { batch, produce } from '../../helpers/traffic-lab.ts';
@@ -19,29 +20,25 @@ const cases: readonly (readonly [about: string, connection: ScriptedConnection, 
   [
     'does not read as healthy, and points to describe',
     connectionFrom('app', [write(1)]),
-    /That does not rule out a problem.*\n.*\n.* kafka-dissect describe \S+\.pcap\n/,
+    /\n\nNo fault check matched, but that does not rule out a problem\.\n\n.* kafka-dissect describe \S+\.pcap\n$/s,
   ],
   ['asks for a longer capture', connectionFrom('app', [write(1)]), /\n8 s is too short for some checks: capture for at least a minute\./],
-  ['accepts a capture of a minute', connectionFrom('app', [write(61)]), /only known faults are checked\.\n.* kafka-dissect describe /],
+  ['accepts a capture of a minute', connectionFrom('app', [write(61)]), /Checked for known faults: .*\n.* kafka-dissect describe /],
   [
     'names the routine errors that it counts',
     connectionFrom('app', [add(1, CONCURRENT_TRANSACTIONS), add(1.1)]),
     /AddPartitionsToTxn +2 +1 .*\n +Routine errors, after which clients retry: CONCURRENT_TRANSACTIONS \(1\)\n/,
   ],
-  [
-    'lists no client that only closed its connection',
-    connectionFrom('app', [write(1)], { closedBy: 'client' }),
-    / describe \S+\.pcap\n\nTopics/,
-  ],
+  ['lists no client that only closed its connection', connectionFrom('app', [write(1)], { closedBy: 'client' }), /a problem\.\n\nTopics/],
   [
     'lists a client whose connection the broker closed',
     connectionFrom('app', [write(1)], { closedBy: 'server', closedAt: 5 }),
-    /describe --client-id app .*\n\nClients.*\n.*app on .*: ended/,
+    /a problem\.\n\nClients.*\n.*app on .*: ended/,
   ],
   [
     'lists no client for a routine coordinator error',
     connectionFrom('app', [coordinator(1, errorCodeOf('COORDINATOR_NOT_AVAILABLE')), coordinator(2, 0), write(3)]),
-    / describe \S+\.pcap\n\nTopics/,
+    /a problem\.\n\nTopics/,
   ],
 ];
 
@@ -54,7 +51,22 @@ for (const [about, connection, says] of cases) {
 
 test('a summary without findings counts the topics that its tables name', async (t) => {
   const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(connectionFrom('ops', [createTopic(1)])))]);
-  t.regex(stdout, /No fault check matched \(1 request, 1 topic,/);
+  t.regex(stdout, /Checked for known faults: 1 request, 1 topic,/);
+});
+
+test('a summary without findings repeats three highlighted facts at its top, and suggests only the page of the first', async (t) => {
+  const late = (topic: string) =>
+    connectionFrom(
+      `${topic}-app`,
+      range(30).map((at) => produce(at, { [`${topic}-0`]: { records: [batch(1, { timestamp: Date.parse(timeAt(at)) - 20_000 })] } })),
+    );
+  const file = scratchFile(t, 'a.pcap', captureOf(...['bills', 'carts', 'mails', 'trips'].map(late)));
+  const { stdout } = await runCli(['summary', '-f', 'table', file]);
+  t.regex(stdout, /\nWorth a look\n +\? +writer bills-app of topic bills: .* old when sent.*\n( +\? .*\n){2}\n/);
+  t.deepEqual(stdout.match(/kafka-dissect describe.* /g), ['kafka-dissect describe --topic bills ']);
+  const redacted = (await runCli(['summary', '-f', 'table', '--redact', file])).stdout;
+  t.regex(redacted, /Worth a look.* describe --redact /s);
+  t.notRegex(redacted, /bills|--topic/);
 });
 
 test('the short summary leaves routine to --full, and points to the API that failed', async (t) => {

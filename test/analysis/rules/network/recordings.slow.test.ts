@@ -55,7 +55,7 @@ test('an extract of a lossy path does not claim that the network was checked', a
   const extract = scratchFile(t, 'extract.pcapng', '');
   await runCli(['--api', 'all', '--redact', '-w', extract, recording('loss-at-client')]);
   const { stdout } = await runCli(['summary', '-f', 'table', extract]);
-  t.regex(stdout, /No fault check matched \(\d+ requests/);
+  t.regex(stdout, /Checked for known faults: \d+ requests/);
   t.notRegex(stdout, /network path|no loss/);
 });
 
