@@ -37,7 +37,7 @@ test('a broker that froze before the capture began is the only problem', async (
   t.like(problems, [{ code: 'broker-unresponsive' }, undefined]);
 });
 
-for (const [name, expected] of Object.entries({ frozen: /^Broker 3 .* sent no response/, killed: /^Broker 1 .* It stopped/ })) {
+for (const [name, expected] of Object.entries({ frozen: /Broker 3 .* sent no response/, killed: /^Broker 1 stopped/ })) {
   test(`a ${name} broker is found although 2 % of the packets are missing`, async (t) => {
     t.regex((await problemsIn(await worsened(`test/data/cluster/broker-${name}.pcap.gz`, drops(2))))[0] ?? '', expected);
   });

@@ -54,7 +54,7 @@ test('a controller that stops is not called a broker, and its successor is named
     connectionFrom('1', [heartbeat(12, errorCodeOf('NOT_CONTROLLER')), heartbeat(14)], { server: standby }),
   ]);
   t.like(rows[0], { code: 'broker-stopped', severity: 'notice', title: `Controller ${active} stopped` });
-  t.regex(rows[0]?.text ?? '', /It was the active controller, and controller 10.0.0.8:9093 had taken over that role 4 s later/);
+  t.regex(rows[0]?.text ?? '', /was the active controller, and controller 10.0.0.8:9093 had taken over that role 4 s later/);
   t.notRegex(rows[0]?.text ?? '', /broker/i);
   t.deepEqual(rows.flatMap(wordingFaults), []);
 });

@@ -68,13 +68,13 @@ const byAddress = (hosts: Readonly<Record<number, string>>) => [
 // biome-ignore format: a table
 const attempts: readonly (readonly [about: string, connections: readonly ScriptedConnection[], finding: RegExp])[] = [
   ['and the capture has the new one', [...stuck, ...healthy, ...tries('ignored', 15, 32, 42, 52)],
-    /^problem: Host 10.0.1.1 kept trying the old address of broker 3 \| .* for 3 connections to 10.0.0.3:9092, .*"stuck".* Broker 3 has moved to 10.0.0.33:9092\. Probably .* cached the old address\.$/],
+    /^problem: Host 10.0.1.1 kept trying the old address of broker 3 \| .* moved to 10.0.0.33:9092.* 3 connections to 10.0.0.3:9092.* Probably .* cached .*"stuck"/],
   ['and the capture lacks the new one', [...stuck, ...tries('ignored', 32, 42, 52)],
     /^problem: Host 10.0.1.1 got no reply when connecting to broker 3 \| .* Probably the broker came back at another address, /],
   ['while another client on its host uses the new one', [...stuck, ...tries('ignored', 32, 42, 52), from('new', '10.0.1.1', FIRST, [told(35, { leaderId: 3, leaderEpoch: 2 })]), from('new', '10.0.1.1', NEW, [write(36)])],
-    /^problem: .* kept trying .* Broker 3 has moved to 10.0.0.33:9092\. Probably/],
+    /^problem: (?!.*then connected).* kept trying .* moved to 10.0.0.33:9092.* Probably/],
   ['and then asks a bootstrap address', [...stuck, ...tries('ignored', 32, 42, 52), from('stuck', '10.0.1.1', '10.96.0.7:9092', [told(56, { leaderId: 3, leaderEpoch: 2 })])],
-    /^problem: .* no longer responded at that address\. Probably/],
+    /^problem: (?!.*then connected).* no longer responded at that address.* Probably/],
   ['for half a minute, and then the new one', [...stuck, ...healthy, ...tries('ignored', 32, 42, 52), ...switches(62)],
     /^notice: Host 10.0.1.1 first tried the old address of broker 3 \| .* Host 10.0.1.1 then connected to 10.0.0.33:9092\./],
   ['for two minutes, and then the new one', [...stuck, ...healthy, ...tries('ignored', 32, 90, 150), ...switches(160)],
@@ -83,9 +83,9 @@ const attempts: readonly (readonly [about: string, connections: readonly Scripte
   ['only while the broker is down', [...stuck, ...healthy, ...tries('ignored', 12, 19, 26)], /^$/],
   ['until the broker responds there again', [...stuck, ...tries('ignored', 12, 32, 45), from('stuck', '10.0.1.1', OLD, [write(50)])], /^$/],
   ['although another one is advertised', [...beforeStop('stuck', '10.0.1.1', byAddress({ 3: '10.0.0.33' })), ...tries('ignored', 32, 42, 52)],
-    /^problem: .* kept trying .* before\. Broker 3 now advertises 10.0.0.33:9092\.$/],
+    /^problem: (?!.*(Probably|has moved)).* kept trying .* Broker 3 now advertises 10.0.0.33:9092/],
   ['that is still advertised', [...beforeStop('stuck', '10.0.1.1', byAddress({})), ...tries('ignored', 32, 42, 52)],
-    /^problem: .* got no reply when connecting to broker 3 \| .* Broker 3 advertises that address \(advertised.listeners\)\.$/],
+    /^problem: (?!.*Probably).* got no reply when connecting to broker 3 \| .* Broker 3 advertises the address 10.0.0.3:9092/],
 ];
 
 for (const [about, connections, finding] of attempts) {
@@ -95,10 +95,26 @@ for (const [about, connections, finding] of attempts) {
   });
 }
 
+// biome-ignore format: a table
+const remedies: readonly (readonly [about: string, connections: readonly ScriptedConnection[], advice: RegExp])[] = [
+  ['has no JVM setting for a Python client', [...beforeStop('kafka-python-2.0.2', '10.0.1.1'), ...healthy], /^Restart client "kafka-python(?!.*ttl).* DNS/],
+  ["names librdkafka's cache", [...beforeStop('rdkafka', '10.0.1.1'), ...healthy], /broker\.address\.ttl/],
+  ['is conditional if the move is a guess', stuck, /^If broker 3 has a new address, restart client "stuck"/],
+  ['has no restart for a client that switched', [...stuck, ...healthy, ...switches(62)], /^(?!.*restart).* DNS/i],
+  ['leaves out DNS if IP addresses are advertised', beforeStop('stuck', '10.0.1.1', byAddress({ 3: '10.0.0.33' })), /^Restart (?!.*DNS).* 10.0.0.3:9092/],
+];
+
+for (const [about, connections, advice] of remedies) {
+  test(`the advice on an old address ${about}`, async (t) => {
+    const found = await findingsIn([...connections, ...tries('ignored', 32, 42, 52)]);
+    t.regex(found.find(({ code }) => code === 'server-silent')?.advice ?? '', advice);
+  });
+}
+
 test("refusals at a broker's old address are a problem once the broker is back", async (t) => {
   const found = await findingsIn([...stuck, ...healthy, ...tries('refused', 15, 32, 42, 52)]);
   t.like(found[0], { code: 'connection-refused', severity: 'problem', count: 3 });
-  t.regex(found[0]?.text ?? '', /^10.0.0.3:9092 refused 3 connections .* Broker 3 has moved to 10.0.0.33:9092\./);
+  t.regex(found[0]?.text ?? '', /Broker 3 has moved to 10.0.0.33:9092.* 10.0.0.3:9092 refused 3 connections/);
 });
 
 test('a stop ends when the broker responds at its new address, and names that address', async (t) => {
@@ -108,10 +124,7 @@ test('a stop ends when the broker responds at its new address, and names that ad
     told(30, { leaderId: 3, leaderEpoch: 2 }),
   ];
   const found = await findingsIn([...beforeStop('api', '10.0.1.2', withoutIsr), from('api', '10.0.1.2', NEW, [write(31)])]);
-  t.regex(
-    found.find(({ code }) => code === 'broker-stopped')?.text ?? '',
-    /back within 23 s\. It came back at another address, 10.0.0.33:9092\./,
-  );
+  t.regex(found.find(({ code }) => code === 'broker-stopped')?.text ?? '', /back within 23 s.* another address, 10.0.0.33:9092\./);
 });
 
 test('an unreachable external listener is not the old address of an internal one on the same port', async (t) => {
@@ -121,7 +134,7 @@ test('an unreachable external listener is not the old address of an internal one
     from('inside', '10.0.1.2', FIRST, [metadata(1, [[1, '10.0.0.1', 9092]]), write(2)]),
     from('', '10.0.1.1', '203.0.113.1:9092', [], { syn: 'ignored', closedAt: 3, retransmissions: 3 }),
   ]);
-  t.regex(found.find(({ code }) => code === 'server-silent')?.text ?? '', /Broker 1 advertises that address/);
+  t.regex(found.find(({ code }) => code === 'server-silent')?.text ?? '', /Broker 1 advertises the address 203.0.113.1:9092/);
 });
 
 const api = (server: string, ...script: ScriptedExchange[]) => from('api', '10.0.1.2', server, script);

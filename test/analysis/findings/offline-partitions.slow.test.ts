@@ -31,7 +31,7 @@ test('a group without a coordinator is a symptom of its offline partition', asyn
   t.deepEqual(others, []);
   t.regex(problem?.title ?? '', /were offline, so group "dispatch" had no coordinator$/);
   t.regex(problem?.text ?? '', CHAIN);
-  t.regex(problem?.text ?? '', /No Metadata response lists broker 2/);
+  t.regex(problem?.text ?? '', /broker 2 is down or fenced/);
   t.is(rows.find(({ code }) => code === 'request-refused')?.causedBy, problem?.id);
   t.deepEqual(rows.flatMap(wordingFaults), []);
 });

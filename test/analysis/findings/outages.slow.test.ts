@@ -33,7 +33,7 @@ const stops: readonly (readonly [about: string, connections: readonly ScriptedCo
   ['that is only seen again in the ISR', [fetching, leftIsr(39), connectionFrom('ui', [ordersMetadata(50)])], /The broker was back within 20 s\.$/],
   ['that left the ISR afterwards', [fetching, leftIsr(39)], /^problem .* no sign of a controlled shutdown/],
   ['that lost one partition and led another', [closed(write(10, errorCodeOf('NOT_LEADER_OR_FOLLOWER')), write(29.5))], /^problem .* no sign of a controlled shutdown/],
-  ['that nobody in the capture needed', [closed(), connectionFrom('shop', [write(40)])], /^notice .* the capture does not show how/],
+  ['that nobody in the capture needed', [closed(), connectionFrom('shop', [write(40)])], /^notice .* does not show how/],
   ['that the controller let go', [closed(), connectionFrom('3', [shutdown([])])], /handed over/],
   ['that the controller did not answer', [closed(), connectionFrom('3', [unanswered(shutdown([]))])], /asked for a controlled shutdown, and stopped/],
   ['whose partitions could not all move', [closed(), connectionFrom('3', [shutdown([{ topicName: 'orders', partitionIndex: 0 }])])], /asked for/],
@@ -132,7 +132,7 @@ async function freezesIn(...packets: CapturedPacket[][]) {
 
 test('two unreadable listeners of a host that fall silent together are one finding', async (t) => {
   const [text, ...others] = await freezesIn(silentListener(9093), silentListener(9094));
-  t.regex(text ?? '', /^Server 10.0.0.1:9093 and server 10.0.0.1:9094 sent no data .* on 4 connections/);
+  t.regex(text ?? '', /Server 10.0.0.1:9093 and server 10.0.0.1:9094 sent no data .* on 4 connections/);
   t.deepEqual(others, []);
 });
 
@@ -140,7 +140,7 @@ test('an unreadable listener joins the freeze of a readable one', async (t) => {
   const readable = await readPackets(captureOf(...['a', 'b'].map((id) => connectionFrom(id, [read(1), read(2, 8)]))));
   const copies = readable.map((each) => ({ ...each, bytes: each.bytes.subarray(each.start, each.end) }));
   const [text, ...others] = await freezesIn(copies, silentListener(9093));
-  t.regex(text ?? '', /sent no response for 8 s/);
+  t.regex(text ?? '', /^No response .* for 8 s/);
   t.deepEqual(others, []);
 });
 

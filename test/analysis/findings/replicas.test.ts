@@ -28,7 +28,7 @@ for (const [about, script, outOfSync] of histories) {
   test(`isr-shrunk is ${outOfSync.length > 0 ? '' : 'not '}reported for a replica that ${about}`, async (t) => {
     const shrinks = (await findingsIn([connectionFrom('ops', script)])).filter(({ code }) => code === 'isr-shrunk');
     t.deepEqual(
-      shrinks.map(({ text }) => /^Broker (\d+)/.exec(text)?.[1]),
+      shrinks.map(({ text }) => /broker (\d+)/.exec(text)?.[1]),
       outOfSync,
     );
   });

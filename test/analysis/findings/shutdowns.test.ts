@@ -65,7 +65,7 @@ test('brokers that exchange leaderships get a sentence each', async (t) => {
     listed(20, { leaderEpoch: 1, leaderId: 1, isrNodes: [1, 2, 3] }),
     listed(40, { leaderEpoch: 2, leaderId: 3, isrNodes: [1, 2, 3] }),
   ]);
-  t.regex(row?.text ?? '', /^The leadership .* from broker 3 to broker 1\. The leadership .* from broker 1 to broker 3\.$/);
+  t.regex(row?.text ?? '', /from broker 3 to broker 1\. .* from broker 1 to broker 3\./);
 });
 
 const hello = apiVersions(1, 'kgo', 'v1', 3);

@@ -34,7 +34,7 @@ const success = response(NAME, NOERROR);
 const works = fetchExchange(2, { 'orders-0': {} }, {}, { clientId: 'tool' });
 
 for (const [title, capture, expected] of [
-  ['NXDOMAIN', captured([failure, failure]), /^problem: .*kafka-1.example .*10.0.0.9 .*NXDOMAIN twice \(packet \d+\)\. .*"tool"/],
+  ['NXDOMAIN', captured([failure, failure]), /^problem: .*10.0.0.9 .*kafka-1.example .*NXDOMAIN twice \(packet \d+\)\. .*"tool"/],
   ['SERVFAIL, in other case', captured([response(NAME.toUpperCase(), SERVFAIL)]), /^problem: .*SERVFAIL once/],
   ['a client that works, for 20 seconds', captured(Array(3).fill(failure), works), /^notice/],
   ['a client that works, for 30 seconds', captured(Array(4).fill(failure), works), /^problem/],

@@ -40,7 +40,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
   return {
     title: message`packet loss of at least ${percent} % between ${names.client.short} and ${names.server.short}`,
     seen: [
-      message`at least ${say.number(lost)} of ${say.pluralize(sent, 'segment')} had to be retransmitted in ${say.duration(fault.millis)}`,
+      message`at least ${say.number(lost)} of ${say.pluralize(sent, 'segment')} (${percent} %) had to be retransmitted in ${say.duration(fault.millis)}`,
       withoutLoss.length > 0 && message`meanwhile ${otherHosts(withoutLoss)} had no packet loss`,
     ],
     impact: say.joined('. ', message`the loss delayed the data of ${names.client.full} by up to ${say.duration(longestMillis)}`, produce),

@@ -42,7 +42,7 @@ export const scenes: readonly Scene[] = [
       heldBack,
       connectionFrom('reader', [{ ...poll(6), takes: 10 }]),
     ],
-    expected: /^problem: .* broker 1 \(10.0.0.1:9092\)/,
+    expected: /^problem: .* Broker 1 \(10.0.0.1:9092\)/,
     nearMiss: [monitor, heldBack, connectionFrom('reader', [{ ...poll(6, { maxWaitMs: 10_000 }), takes: 10 }])],
   },
   {

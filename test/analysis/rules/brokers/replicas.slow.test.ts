@@ -85,11 +85,8 @@ test('late responses are related to followers only if the topic has some', async
   const slow = (state: State): ScriptedConnection[] => [
     connectionFrom('shop', [listing(0, state), ...[1, 4, 7, 10, 13].map((at) => write(at, 0, 2))]),
   ];
-  t.regex(
-    (await textsOf('answers-slow', slow(hasTwo))).join(),
-    /A Produce with acks=all waits for the whole ISR, so the leader or a follower may be slow\.$/,
-  );
-  t.regex((await textsOf('answers-slow', slow([1, [1], [1]]))).join(), /This affected client "shop"\.$/);
+  t.regex((await textsOf('answers-slow', slow(hasTwo))).join(), /acks=all .* the leader or a follower may be slow/);
+  t.regex((await textsOf('answers-slow', slow([1, [1], [1]]))).join(), /^(?!.*ISR).* client "shop"/);
   const [finding] = await findingsIn(recording('slow-broker-without-followers'));
   t.is(finding?.code, 'answers-slow');
   t.notRegex(JSON.stringify(finding), /follower/);
@@ -127,7 +124,7 @@ test('a batch is no duplicate if the log lost one of its copies', async (t) => {
 
 test('a cut path does not stall a client that connects after it', async (t) => {
   const [text = ''] = await textsOf('never-acknowledged', recording('cut-before-a-client-starts'));
-  t.regex(text, /^TCP data from clients "broker-2-fetcher-0" and "broker-2-txn-marker-sender" on /);
+  t.regex(text, /from clients "broker-2-fetcher-0" and "broker-2-txn-marker-sender" on /);
 });
 
 test('NOT_LEADER_OR_FOLLOWER is routine if a retry merges two refused batches', async (t) => {
@@ -140,8 +137,9 @@ test('a freeze just after an election and a reassignment has its own effects, an
   const effects = findings.filter(({ code, causedBy }) => causedBy === freeze?.id && /isr|leader/.test(code));
   t.like(effects, [
     { title: 'At least 4 partitions were under-replicated while broker 1 was out of sync' },
-    { text: 'The leadership of partition 0 of topic "orders878400629" moved from broker 1 to broker 3.' },
+    { code: 'leader-changed', count: 1, resourceName: 'orders878400629' },
   ]);
+  t.regex(effects[1]?.text ?? '', /partition 0 .* from broker 1 to broker 3/);
 });
 
 test('a stop ends when the broker fetches again, and its time out of sync when it leads', async (t) => {

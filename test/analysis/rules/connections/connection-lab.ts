@@ -16,7 +16,9 @@ export const rawText = (at: number, side: Raw['from'], text: string): Raw => ({
   bytes: Buffer.from(text, 'latin1'),
 });
 export const clientHello = rawText(1, 'client', '\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00');
-export const alert = (side: Raw['from']) => rawText(1.1, side, '\x15\x03\x03\x00\x02\x02\x28');
+const HANDSHAKE_FAILURE = 40;
+export const alert = (side: Raw['from'], code = HANDSHAKE_FAILURE) =>
+  rawText(1.1, side, `\x15\x03\x03\x00\x02\x02${String.fromCharCode(code)}`);
 export const browser = rawText(1, 'client', 'GET / HTTP/1.1\r\nHost: broker\r\n\r\n');
 export const offer = (...keys: number[]): ScriptedExchange => ({
   ...apiVersions(1, 'kgo', 'v1'),

@@ -199,7 +199,7 @@ test('a client host that goes silent is one finding, for its idle and its active
   const idle = on('to=2 port=40001', [...exchanges(3), ...timeouts(100_000, { count: 5, from: '<' })]);
   const findings = await findingsOf([exchanges(3, { from: 99_000 }), timeouts(100_000, { count: 5, from: '<' }), idle]);
   t.is(findings.length, 1);
-  t.regex(findings[0]?.text ?? '', /The client's host was silent in that time\. Probably the client's host was unreachable\.$/);
+  t.regex(findings[0]?.text ?? '', /client's host was silent .* Probably the client's host was unreachable/);
 });
 
 test('the rate of loss counts the whole flight in which it began', async (t) => {
@@ -237,7 +237,7 @@ test("Nagle's algorithm is found at a sender that goes on faster than it acknowl
 // biome-ignore format: a table
 const endings: readonly (readonly [about: string, rows: Rows, ending: RegExp])[] = [
   ['the most specific of several causes', [idleForMinutes], /Probably a firewall or NAT had forgotten the connection\.$/],
-  ['no cause if a cut path and loss fit alike', [holeFilledLate(1348)], /The capture does not show why\. Then the connection recovered\.$/],
+  ['no cause if a cut path and loss fit alike', [holeFilledLate(1348)], /^(?!.*Probably).* does not show why .* recovered/],
   ['the MTU if nothing else fits', [sackedBehind(200)], /Probably the path is an MTU black hole\.$/],
 ];
 

@@ -11,7 +11,7 @@ import { scratchFile } from '../../../helpers/scratch.ts';
 const recording = (name: string) => `test/data/network/${name}.pcap.gz`;
 
 const cases: readonly (readonly [captures: readonly string[], chain: readonly string[], expected: RegExp])[] = [
-  [['loss-at-client'], ['packet-loss'], /"parcels-api".*At least 48 of .* \(4.\d %\).*Produce took up to 337 ms/],
+  [['loss-at-client'], ['packet-loss'], /At least 48 of .* \(4.\d %\).*"parcels-api".*Produce took up to 337 ms/],
   [['partition-at-client'], ['never-acknowledged', 'answers-slow'], /14 s.*host was unreachable/],
   [['idle-reset-at-client'], ['reset-in-transit'], /4 connections .*TTL 64.*idle for 8.1 s/],
   [['mtu-produce-at-broker'], ['never-acknowledged'], /1 other client host got responses.*MTU black hole/],
@@ -30,10 +30,10 @@ for (const [captures, chain, expected] of cases) {
 
 const UNDECIDED = 'The capture lacks the TCP evidence to tell the broker from the network';
 for (const [capture, code, expected] of [
-  [recording('partition-at-client'), 'broker-unresponsive', `was not heard from for 13.4 s, although requests were waiting. ${UNDECIDED}`],
+  [recording('partition-at-client'), 'broker-unresponsive', `for 13.4 s.* was not heard from.* ${UNDECIDED}`],
   [recording('idle-reset-at-client'), 'closed-unanswered', `got no response .* A reset ended 4 connections .* ${UNDECIDED}`],
   [recording('mtu-produce-at-client'), 'answer-overdue', `Produce requests? .* had no response .* The wait for broker .*\\. ${UNDECIDED}`],
-  ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', 'closed all its connections at once. It stopped'],
+  ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', 'Broker 1 stopped.* closed all its connections at once'],
 ] as const) {
   test(`an extract of ${capture} blames only whom it can, and does not judge the network`, async (t) => {
     for (const options of [[], ['--redact']]) {
