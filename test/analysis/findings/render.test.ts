@@ -46,6 +46,10 @@ test('a cause that names that config itself does not repeat it', (t) => {
   ]);
 });
 
+test('a cause whose title names that config gets its value', (t) => {
+  t.is(linesOf(linked('the ISR fell below min.insync.replicas', {}, refusal()))[0], 'Config: min.insync.replicas was 3.');
+});
+
 test("a symptom's guess explains only its direct cause", (t) => {
   const stuck = linked('it is stuck', { probableCause: literal('a record is bad'), isProbableCauseDeeper: true, action: 'Skip it.' });
   t.deepEqual(linesOf(linked('a broker froze', {}, linked('it rebalanced', {}, stuck))), [
