@@ -1,16 +1,13 @@
 // Chooses what a cause says of its symptoms. On the first screen a symptom takes only one line, so the cause must state whatever a symptom
 // knows about why the harm happened.
 
+import type { FindingCode } from '../../contract/findings.ts';
 import { compareHarm } from './harm.ts';
 import type { Linked } from './link.ts';
-import type { Finding } from './rule.ts';
+import type { About, Finding } from './rule.ts';
 
-/** The symptoms of a finding, and theirs, the worst first. */
-function allSymptoms({ symptoms }: Linked): Linked[] {
-  return symptoms
-    .toSorted((one, other) => compareHarm(one.finding.harm, other.finding.harm))
-    .flatMap((symptom) => [symptom, ...allSymptoms(symptom)]);
-}
+/** These report that requests failed with an error, and nothing that followed from it. */
+const REFUSALS: ReadonlySet<FindingCode> = new Set(['records-refused', 'request-refused', 'right-missing', 'login-refused']);
 
 /** The symptom whose guess explains this finding too, such as the record on which a restarting consumer fails. */
 export function deeperSymptom({ symptoms }: Linked): Linked | undefined {
@@ -19,11 +16,11 @@ export function deeperSymptom({ symptoms }: Linked): Linked | undefined {
 
 /** The worst symptom in which a config turned this finding into failed requests, such as min.insync.replicas while a broker is down. */
 export function configSymptom(linked: Linked): Linked | undefined {
-  return allSymptoms(linked).find(({ finding }) => finding.harm && finding.showValuesOf?.length && errorsOf(finding).length > 0);
+  return newSymptoms(linked).find(({ rule, finding }) => REFUSALS.has(rule.code) && finding.harm && finding.showValuesOf?.length);
 }
 
 export interface ListedSymptoms {
-  /** What the finding led to, failed requests first. Errors that it reports itself are left out. */
+  /** What the finding led to. */
   readonly effects: readonly Finding[];
   /** Risky config changes. They are linked to a failure because they caused it or ended it, so it did not lead to them. */
   readonly changes: readonly Finding[];
@@ -32,13 +29,24 @@ export interface ListedSymptoms {
 /** The symptoms other than the {@link deeperSymptom}. */
 export function listedSymptoms(linked: Linked): ListedSymptoms {
   const deeper = deeperSymptom(linked);
-  const all = allSymptoms(linked).flatMap((each) => (each === deeper ? [] : each.finding));
-  const isChange = ({ harm }: Finding) => harm?.kind === 'data-at-risk';
-  const failures = all.filter((each) => errorsOf(each).some((code) => !errorsOf(linked.finding).includes(code)));
-  const others = all.filter((each) => errorsOf(each).length === 0);
-  return { effects: [...failures, ...others.filter((each) => !isChange(each))], changes: others.filter(isChange) };
+  const all = newSymptoms(linked).filter((each) => each !== deeper);
+  const isChange = ({ rule }: Linked) => rule.code === 'safety-lowered';
+  return {
+    effects: all.filter((each) => !isChange(each)).map(({ finding }) => finding),
+    changes: all.filter(isChange).map(({ finding }) => finding),
+  };
 }
 
-function errorsOf({ about }: Finding): readonly number[] {
-  return about.errors ?? [];
+/** The symptoms that say more than the errors which their cause reports. The worst is first; of equal ones, the refusal. */
+function newSymptoms(linked: Linked): Linked[] {
+  const reported = linked.finding.about.errors ?? [];
+  const isRepeated = ({ errors = [] }: About) => errors.length > 0 && errors.every((code) => reported.includes(code));
+  const all = allSymptoms(linked);
+  const refusals = all.filter(({ rule, finding }) => REFUSALS.has(rule.code) && !isRepeated(finding.about));
+  const others = all.filter(({ rule }) => !REFUSALS.has(rule.code));
+  return [...refusals, ...others].sort((one, other) => compareHarm(one.finding.harm, other.finding.harm));
+}
+
+function allSymptoms({ symptoms }: Linked): Linked[] {
+  return symptoms.flatMap((symptom) => [symptom, ...allSymptoms(symptom)]);
 }

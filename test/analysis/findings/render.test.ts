@@ -3,6 +3,7 @@ import type { Linked } from '../../../src/analysis/findings/link.ts';
 import { render } from '../../../src/analysis/findings/render.ts';
 import type { Finding } from '../../../src/analysis/findings/rule.ts';
 import { brokerStopped } from '../../../src/analysis/rules/brokers/broker-stopped.ts';
+import { recordsRefused } from '../../../src/analysis/rules/requests/records-refused.ts';
 import { linesInForm } from '../../../src/wording/finding-lines.ts';
 import { literal, messageText } from '../../../src/wording/message.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
@@ -18,13 +19,15 @@ function linked(title: string, fields: Partial<Finding> = {}, ...symptoms: Linke
 
 const linesOf = (root: Linked) => linesInForm(render(root).lines, 'short').map(({ label, text }) => `${label}: ${messageText(text)}`);
 
-const refusal = () =>
-  linked('writes failed', {
+const refusal = (): Linked => ({
+  ...linked('writes failed', {
     about: { errors: [errorCodeOf('NOT_ENOUGH_REPLICAS')] },
     showValuesOf: ['min.insync.replicas'],
     configValues: [literal('min.insync.replicas was 3')],
     action: 'Lower min.insync.replicas.',
-  });
+  }),
+  rule: recordsRefused,
+});
 
 test('a cause begins with the config that made its symptom harmful, and advises on it', (t) => {
   t.deepEqual(linesOf(linked('a broker stopped', { seen: [literal('it closed')] }, linked('the ISR shrank', {}, refusal()))), [
@@ -48,6 +51,14 @@ test('a cause that names that config itself does not repeat it', (t) => {
 
 test('a cause whose title names that config gets its value', (t) => {
   t.is(linesOf(linked('the ISR fell below min.insync.replicas', {}, refusal()))[0], 'Config: min.insync.replicas was 3.');
+});
+
+test('a cause that reports an error leaves out the refusal, but not what followed from it', (t) => {
+  const { about } = refusal().finding;
+  t.deepEqual(linesOf(linked('a change broke writes', { about }, refusal(), linked('the producer stopped', { about }))), [
+    'Led to: The producer stopped.',
+    'Do: Start it.',
+  ]);
 });
 
 test("a symptom's guess explains only its direct cause", (t) => {
