@@ -168,7 +168,7 @@ const cases: Readonly<Record<string, readonly [readonly ScriptedConnection[], ..
         during(1, 9, (at) => commit(at, 'billing', { 'orders-0': { committedOffset: 1, errorCode: UNKNOWN_TOPIC } })),
       ),
     ],
-    /^request-refused: Metadata and OffsetCommit from clients "shop" and "reader" /,
+    /^request-refused: .* Metadata and OffsetCommit from clients "shop" and "reader" /,
   ],
 };
 

@@ -7,12 +7,12 @@ const FOLDER = 'test/data/cluster';
 
 /** The one problem of each incident, by the README beside the recordings. All others are healthy. */
 const causes: Readonly<Record<string, RegExp>> = {
-  'acl-deleted': /^Client "access-review" deleted the ACL .* READ on topic "claims"\. Then .*"connector-consumer-lake-0"/,
+  'acl-deleted': /"access-review" deleted the ACL .* READ on topic "claims".*"connector-consumer-lake-0"/,
   'broker-frozen': /^Broker 3 .* sent no response for 16/,
   'broker-killed': /^Broker 1 .* no sign of a controlled shutdown/,
   'open-transaction': /^Transaction "stocktaking".* has been open .* "stock".* "reordering"/,
-  'poison-record': /^Client "welcome-mail" .* stuck at offset 9 in partition 1 of topic "signups"/,
-  'slow-consumer': /^The lag of group "thumbnails" on topic "photos" grew/,
+  'poison-record': /stuck at offset 9 in partition 1 of topic "signups".* "welcome-mail"/,
+  'slow-consumer': /"thumbnails" .* "photos".* from 67 to 286/,
 };
 
 for (const file of readdirSync(FOLDER).filter((name) => name.endsWith('.pcap.gz'))) {

@@ -79,6 +79,10 @@ for (const [api, code, precondition, step] of [
   ['CreateAcls', 54, 'super.users', 'authorizer.class.name'],
   ['CreateAcls', 54, 'allow.everyone.if.no.acl.found', 'authorizer.class.name'],
   ['DeleteGroups', 68, 'Save its offsets', 'stop its consumers'],
+  ['DeleteGroups', 68, 'only if it should lose', 'stop its consumers'],
+  ['OffsetDelete', 86, 'Only if this group should lose', 'stop its consumers'],
+  ['EndTxn', 48, 'duplicates', 'resend'],
+  ['EndTxn', 49, 'duplicates', 'resend'],
   ['SaslHandshake', 33, 'JAAS', 'sasl.enabled.mechanisms'],
 ] as const)
   test(`the advice for error ${code} of ${api} names ${precondition} before ${step}`, (t) => {

@@ -49,7 +49,7 @@ const blockingStatuses = new Map<string, Explanation>([
     'MISSING_INTERNAL_TOPICS',
     {
       cause: 'internal topics are missing',
-      action: 'The coordinator creates them for the application. Check that the application may create topics, and its replication.factor.',
+      action: 'Check that the application may create topics, and that its replication.factor does not exceed the number of brokers.',
     },
   ],
   ['STALE_TOPOLOGY', { cause: 'the topology is out of date', action: 'Update this instance to the topology of the group.' }],

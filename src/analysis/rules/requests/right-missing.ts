@@ -82,8 +82,9 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const further = acls[0] && acls.length === 1 ? furtherAclSentence(failure.request.apiKey, acls[0]) : null;
   const mayNeedCreate = failures.every(({ details }) => details.mayCreate) && acls[0]?.operation === 'DESCRIBE';
   const resources = [...acls, ...(named ? [named] : [])].flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
+  const isInTitle = principals.length === 0 && acls.length === 1 && further === null;
   const lack = inSentences(
-    lackSentence(principals, clients.length, acls, hasAcl),
+    !isInTitle && lackSentence(principals, clients.length, acls, hasAcl),
     mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`,
   );
   const explanation = inSentences(
@@ -109,7 +110,12 @@ function lackSentence(principals: readonly string[], clientCount: number, acls: 
 }
 
 /** For clients that have an ACL. Only a DENY that certainly matches is a proven cause. */
-function denialSlots(refusals: readonly (Refusal | null)[], denied: Message, explanation: Message | null, peers: Message | null): Slots {
+function denialSlots(
+  refusals: readonly (Refusal | null)[],
+  denied: Message | null,
+  explanation: Message | null,
+  peers: Message | null,
+): Slots {
   return refusals.some((each) => each?.outcome === 'denied')
     ? { cause: explanation, seen: [denied, peers] }
     : { seen: [inSentences(denied, explanation), peers] };
@@ -118,8 +124,6 @@ function denialSlots(refusals: readonly (Refusal | null)[], denied: Message, exp
 function grantAdvice(model: Model, { failures, clients, resources, hasRecovered }: ErrorSummary, principals: readonly string[]): Message {
   const who = say.clientsInBrief(clients);
   if (hasRecovered) return message`later requests succeeded, so no further ACL is needed. Check that ${who} should have this access`;
-  if (principals.includes(ANONYMOUS))
-    return message`if ${who} should have this access, make it log in as a user that has it. An ACL for User:ANONYMOUS would admit everybody who can reach this listener`;
   if (failures.every((each) => each.request.apiKey === METADATA && missingAcl(model, each)?.operation === 'CREATE'))
     return message`if the name is right, create ${resources.listed}. Grant CREATE only if ${who} should create topics itself`;
   const needed = failures.flatMap((failure) => {
@@ -127,7 +131,9 @@ function grantAdvice(model: Model, { failures, clients, resources, hasRecovered 
     return acl ? [neededAclMessage(failure.request.apiKey, acl)] : [];
   });
   const usesIam = clients.some((client) => model.profiles.of(client)?.settings.get('sasl.mechanism')?.includes('AWS_MSK_IAM'));
-  const access = needed.length > 0 ? say.list(needed, MAX_ADVISED_ACLS) : 'it';
+  const access = needed.length > 0 ? say.list(needed, MAX_ADVISED_ACLS) : 'the missing ACL';
+  if (principals.includes(ANONYMOUS))
+    return message`if ${who} should have this access, configure a login as a user with ${access}. An ACL for User:ANONYMOUS would admit everybody who can connect without a login`;
   return message`if ${principals.length > 0 ? principalsMessage(principals) : who} should have this access, grant ${access} ${usesIam ? 'in the IAM policy' : 'with kafka-acls --add'}`;
 }
 

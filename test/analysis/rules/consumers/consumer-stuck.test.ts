@@ -43,13 +43,13 @@ const NO_FINDING = /^$/;
 
 const cases: Record<string, [connections: ScriptedConnection[], expected: RegExp]> = {
   'fetched on for 14 seconds': [[consumerConnection(keepsFetching(14), passesOver(14))], NO_FINDING],
-  'fetched on for 29 seconds': [[consumerConnection(keepsFetching(29), passesOver(29))], /^notice: .* just takes long to process\.$/],
+  'fetched on for 29 seconds': [[consumerConnection(keepsFetching(29), passesOver(29))], /^notice: .* just takes long to process/],
   'fetched on for 31 seconds': [
     [consumerConnection(keepsFetching(31), passesOver(31))],
-    /^problem: .* beyond offset 7 in partition 0 .* up to offset 326\. .* for 31 s, while partition 1 .* fails on the record at offset 7\.$/,
+    /^problem: .* offset 7 in partition 0 .* up to offset 326.* for 31 s.* Probably .* offset 7.* advanced in partition 1/,
   ],
-  'fetched once, 59 seconds ago': [[consumerConnection(fetchesOnce, passesOver(59))], /^notice: .* only paused the partition\.$/],
-  'fetched once, 61 seconds ago': [[consumerConnection(fetchesOnce, passesOver(61))], /^problem: .* advanced\.$/],
+  'fetched once, 59 seconds ago': [[consumerConnection(fetchesOnce, passesOver(59))], /^notice: .* only paused the partition/],
+  'fetched once, 61 seconds ago': [[consumerConnection(fetchesOnce, passesOver(61))], /^problem: (?!.*Probably).* 61 s/],
   'committed at last': [[consumerConnection(keepsFetching(40), passesOver(40), commitsBoth(41, 41, 417))], NO_FINDING],
   'not fetched, because it is idle': [
     [consumerConnection(reads(0, { offset: 7, count: 0, highWatermark: 7 }), passesOver(61))],
@@ -64,7 +64,7 @@ const cases: Record<string, [connections: ScriptedConnection[], expected: RegExp
         everySecond(61, (n) => commit(n + 1, 'billing', { 'orders-1': { committedOffset: n + 1 } })),
       ),
     ],
-    /^notice: .* just commits this partition rarely\.$/,
+    /^notice: .* just commits this partition rarely/,
   ],
   'not committed before a restart either': [
     restarts(10),
@@ -76,7 +76,7 @@ const cases: Record<string, [connections: ScriptedConnection[], expected: RegExp
   ],
   'the start of two processes that advance in the other partition': [crashes(2, (n) => n), NO_FINDING],
   'the start of three processes that advance nowhere': [crashes(3, () => 0), NO_FINDING],
-  'committed just before a restart': [restarts(2), /^notice: .* only paused the partition\.$/],
+  'committed just before a restart': [restarts(2), /^notice: .* only paused the partition/],
 };
 
 for (const [name, [connections, expected]] of Object.entries(cases)) {

@@ -260,7 +260,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
         everySecond(71, (n) => commitsOther(n + 0.6, n)),
       ),
     ],
-    /^problem: The lag of group "billing" [^\n]*$/,
+    /^problem: Group "billing" fell [^\n]*$/,
   ],
   'a partition that went to a member outside the capture': [
     [
@@ -342,7 +342,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
         commitsAll(70),
       ),
     ],
-    /^problem: The lag of group "billing" [^\n]*$/,
+    /^problem: Group "billing" fell [^\n]*$/,
   ],
   'a hang that ends after two moves': [[writer(70), consumerConnection(works(2), beats(70), commitsAll(70))], null],
   'a group that waits for a transaction of over a minute': [

@@ -51,7 +51,7 @@ const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[
     'poll-kip848.coordinator',
     /"translating" may have exceeded max\.poll\.interval\.ms \(10 s\) 3 times/,
     /On 2 of those occasions, the consumer left 13 s after /,
-    /from offset 26 in partitions 0 and 1/,
+    /back to offset 26 in partitions 0 and 1/,
     /does not prove that they were processed twice/,
   ],
   [
@@ -71,7 +71,7 @@ const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[
     'record-aiokafka.coordinator',
     /"matching" is stuck at offset 29 in partition 1 of topic "offers"/,
     /up to offset 66/,
-    /partitions 0 and 2 .*advanced/,
+    /advanced in partitions 0 and 2/,
   ],
 ];
 

@@ -4,23 +4,23 @@ import { findingsIn } from '../scene.ts';
 
 /** The findings of one code in each recording of test/data/findings, as `severity: text`. The README there says what happened. */
 const cases: [recording: string, code: string, expected: RegExp][] = [
-  ['flink-restored-from-savepoint', 'clients-fenced', /^notice: .* repeated the commit .* restored from a checkpoint or savepoint\.$/],
+  ['flink-restored-from-savepoint', 'clients-fenced', /^notice: .* repeated the commit .* restored from a checkpoint or savepoint.*$/],
   ['flink-restored-from-savepoint', 'request-refused', /^$/],
-  ['members-paused', 'group-unsettled', /^problem: Clients .* nor a commit for up to 22.6 s\. The session timeout is 10 s\./],
+  ['members-paused', 'group-unsettled', /^problem: Session timeout \(10 s\) .* nor a commit for up to 22.6 s/],
   [
     'handler-outlasts-the-session',
     'group-unsettled',
-    /^problem: Client "transcoder" .* for 36 s\. The session timeout is 30 s\..* UNKNOWN_MEMBER_ID before and after this gap\..*$/,
+    /^problem: .* "transcoder" .* for 36 s\. The session timeout is 30 s\..* UNKNOWN_MEMBER_ID before and after this gap\..*$/,
   ],
   [
     'batch-outlasts-the-poll-interval',
     'group-unsettled',
-    /^problem: .* 3 times .* left 15.1 s after its last Fetch .* max.poll.interval.ms is 15 s\..* 1,871 records were fetched again, from offset 0 in partitions 0, 1 and 2 .*$/,
+    /^problem: .* max.poll.interval.ms \(15 s\) 3 times.* 15.1 s after its last Fetch .* 1,871 records .* offset 0 in partitions 0, 1 and 2 .*$/,
   ],
   [
     'record-in-another-format',
     'consumer-stuck',
-    /^problem: .* offset 311 in partition 1 .* up to offset 357\..* partitions 0 and 2 .* advanced\..*$/,
+    /^problem: .* offset 311 in partition 1 .* up to offset 357.* advanced in partitions 0 and 2 .*$/,
   ],
   [
     'bad-record-in-another-partition',
@@ -32,8 +32,8 @@ const cases: [recording: string, code: string, expected: RegExp][] = [
     'rebalance-slow',
     /^notice: Client "billing-1" closed its connection without leaving .*\nnotice: Client "search-1" closed/,
   ],
-  ['handler-outlasts-the-session', 'request-refused', /^notice: Heartbeat .* failed twice .*with UNKNOWN_MEMBER_ID/],
-  ['members-paused', 'request-refused', /^notice: Heartbeat .* failed twice with UNKNOWN_MEMBER_ID/],
+  ['handler-outlasts-the-session', 'request-refused', /^notice: Heartbeat .* UNKNOWN_MEMBER_ID.* twice/],
+  ['members-paused', 'request-refused', /^notice: Heartbeat .* UNKNOWN_MEMBER_ID.* twice/],
   // The group rebalanced after 21.2 s, and committed 2 s later.
   ['members-paused', 'consumer-stopped', /^notice: .* for 23.1 s\./],
   [

@@ -8,6 +8,7 @@ import { captureOf, describeConfigs, type ScriptedConnection, type ScriptedExcha
 import { runCli } from '../../../helpers/run-cli.ts';
 import { scratchFile } from '../../../helpers/scratch.ts';
 import { batch, produce } from '../../../helpers/traffic-lab.ts';
+import { testAdvice } from '../advice-cases.ts';
 import { findingsIn } from '../scene.ts';
 import { wordingFaults } from '../wording.ts';
 
@@ -94,7 +95,12 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
     /was denied WRITE .* An ACL denies any principal WRITE on any topic/,
     false,
   ],
-  ['the nearest ACL is for another operation', [ops(listed({ operation: 3 })), refused], /because READ does not include WRITE\.$/, false],
+  [
+    'the nearest ACL is for another operation',
+    [ops(listed({ operation: 3 })), refused],
+    /READ does not include WRITE(?!.*only some)/,
+    false,
+  ],
   ['the nearest ACL is for another host', [ops(listed({ host: '10.0.0.8' })), refused], /connects from 10\.0\.0\.9/, false],
   ['the nearest ACL is no prefix', [ops(listed({ resourceName: 'ord' })), refused], /has no ACL at all.* LITERAL, not PREFIXED/, false],
   [
@@ -107,7 +113,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'a deleted ALLOW changes nothing while a DENY exists',
     [ops(aclChange(0, 'CreateAcls', DENY), aclChange(2, 'DeleteAcls')), refused],
-    /^change-broke-requests: Client "ops" created an ACL that denies/m,
+    /^change-broke-requests: .* "ops" created an ACL that denies/m,
     true,
   ],
   [
@@ -125,19 +131,19 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'a DENY may apply to an unseen login',
     [ops(listed({ ...DENY, ...BOB })), withUnseenLogin(refused)],
-    /was denied .* its user is unknown\. An ACL denies "User:bob" WRITE on topic "orders", which applies if the client is that user\.$/,
+    /was denied .* its user is unknown\. An ACL denies "User:bob" WRITE on topic "orders", which applies if the client is that user/,
     false,
   ],
   [
     'a DENY of another operation does not apply to an unseen login',
     [ops(listed({ ...DENY, ...BOB, operation: 3 })), withUnseenLogin(refused)],
-    /lacks an ACL for WRITE on topic "orders"\.$/,
+    /^(?!.*denie).* lacks an ACL for WRITE on topic "orders"/,
     false,
   ],
   [
     'a DENY for another user does not apply to a known login',
     [ops(listed({ ...DENY, ...BOB })), refused],
-    /lacks an ACL for WRITE on topic "orders"\.$/,
+    /^(?!.*denie).* lacks an ACL for WRITE on topic "orders"/,
     false,
   ],
   [
@@ -167,13 +173,13 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'CREATE on the cluster is revoked',
     [ops(aclChange(2, 'DeleteAcls', CREATE_ON_CLUSTER)), deployer],
-    /CREATE on the cluster\. Then CreateTopics/,
+    /CreateTopics failed .* deleted .* CREATE on the cluster/,
     true,
   ],
   [
     'CREATE on the cluster is revoked from a client with an unseen login',
     [ops(aclChange(2, 'DeleteAcls', { ...CREATE_ON_CLUSTER, ...BOB })), withUnseenLogin(deployer)],
-    /CREATE on the cluster\. Then CreateTopics/,
+    /CreateTopics failed .* deleted .* CREATE on the cluster/,
     true,
   ],
   [
@@ -191,7 +197,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     "a producer's only WRITE is revoked",
     [ops(aclChange(2, 'DeleteAcls')), producerId],
-    /WRITE on topic "orders"\. Then InitProducerId/,
+    /InitProducerId failed .* deleted .* WRITE on topic "orders"/,
     true,
   ],
   [
@@ -280,3 +286,39 @@ test('listings beyond MAX_LISTINGS are dropped and reported, and repetitions tak
 test('the CSV of timeline has ACLs and quotas after the tables that it had without them', async (t) => {
   t.deepEqual([...new Set((await timeline('-f', 'csv')).match(/^(?!type)\w+/gm))], ['unseen', 'aclChange', 'quotaChange']);
 });
+
+testAdvice([
+  [
+    'right-missing',
+    'asks whether the client should have access',
+    [withUnseenLogin(refused)],
+    /^If client "shop" should .* WRITE on topic "orders"/,
+    /DENY/,
+  ],
+  ['right-missing', 'warns of an ACL for clients without a login', [refused], /^If .* login .* WRITE on topic "orders".* everybody/],
+  ['right-missing', 'asks who set a DENY', [ops(listed(DENY)), refused], /^Ask who set the DENY/, /grant/],
+  [
+    'right-missing',
+    'asks for the user if a DENY may apply',
+    [ops(listed({ ...DENY, ...BOB })), withUnseenLogin(refused)],
+    /which user/,
+    /grant/,
+  ],
+  ['right-missing', 'is to retry after a new ACL', [ops(aclChange(2.9, 'CreateAcls')), refused], /try again/, /grant/],
+  [
+    'right-missing',
+    'is to look for a DENY beside an ALLOW',
+    [ops(aclChange(0, 'CreateAcls')), connectionFrom('shop', [write(60, DENIED)])],
+    /for a DENY on topic "orders"/,
+  ],
+  ['right-missing', 'names the log if all ACLs allow the request', [ops(listed({})), refused], /authorizer log/],
+  ['right-missing', 'grants nothing after a success', [connectionFrom('shop', [write(3, DENIED), write(5)])], /no further ACL/],
+  [
+    'throttled',
+    'names the quota that applies',
+    [ops(listedQuota(0, 'client-id', 'shop', 1024)), throttled],
+    /^If .* raise .* producer_byte_rate of client-id "shop"/,
+  ],
+  ['throttled', 'doubts a quota far above the rate', [ops(quota(2, KEY, 10_000_000)), throttled], /other clients share it/],
+  ['throttled', 'names the provider if no quota applies', [ops(listedQuota(0, 'client-id', 'Shop', 1024)), throttled], /provider/],
+]);

@@ -168,7 +168,7 @@ const firstText = async (connections: readonly ScriptedConnection[]) => (await f
 
 test('a finding about two hosts with one client id names both', async (t) => {
   for (const request of [(at: number) => createTopic(at, {}, INVALID_REQUEST), throttledAt])
-    t.regex(await firstText([here('ops', request(1)), elsewhere(here('ops', request(2)))]), /client "ops" on 10.0.0.9 and 10.0.0.8 /);
+    t.regex(await firstText([here('ops', request(1)), elsewhere(here('ops', request(2)))]), /"ops" on 10.0.0.9 and 10.0.0.8 /);
 });
 
 test('a topic that another host with the same client id created again says so', async (t) => {

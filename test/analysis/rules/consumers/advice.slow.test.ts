@@ -1,0 +1,38 @@
+import { testAdvice } from '../advice-cases.ts';
+
+const recording = (name: string) => `test/data/findings/${name}.pcap.gz`;
+
+testAdvice([
+  ['began-at-end', 'warns of repeated records', /^a member goes/, /^If.* twice.* auto.offset.reset=earliest/, /share/],
+  ['began-at-end', 'fits a share group', /^a new share/, /kafka-share-groups.* share.auto.offset.reset=earliest/],
+  ['consumer-stopped', 'is about commits if the consumer fetches', /^a member hangs/, /commits the records/],
+  ['consumer-stopped', 'is to start a consumer that left', /^the last member/, /start it again/, /thread dump/],
+  ['consumer-stopped', 'restarts nothing that resumed', /^it resumes/, /log of client "reader"/, /start/],
+  ['consumer-stopped', 'is a thread dump before a restart', /^it commits one/, /thread dump.* restart/],
+  [
+    'consumer-stuck',
+    'skips exactly one record',
+    recording('record-in-another-format'),
+    /Only if.* copy.* stop the group.* only partition 1 to offset 312/,
+  ],
+  ['consumer-stuck', 'names no offset if the record may be a later one', /^each restart has/, /stop the group/, /offset 8/],
+  ['consumer-stuck', 'skips nothing once the consumer moved on', /^it gets past/, /handler/, /skip/],
+  ['consumer-stuck', 'is a seek without a group', /^retries on one/, /seek/, /group/],
+  ['fetch-busy-loop', 'names only the faulty setting', /^empty responses at/, /fetch.min.bytes/, /wait/],
+  ['fetch-busy-loop', "has librdkafka's key", recording('librdkafka-spins'), /fetch.wait.max.ms/, /Java|min.bytes/],
+  ['fetch-sessions-lost', 'names the client that fills the cache', /^another client fills/, /"etl"/, /slots/],
+  ['fetch-sessions-lost', 'announces the restart', /^a client that/, /cache.slots.* restart/],
+  ['lag-growing', 'is optional after a recovery', /^it catches up/, /^Only if/],
+  ['lag-growing', 'names the most consumers that help', /^the capture has/, /add consumers.* 3 partitions/],
+  ['lag-growing', 'does not limit a share group to its partitions', /^the lag that/, /more members than/],
+  ['lock-expired', 'is to allow renewals', /^a renewal is/, /share.renew.acknowledge.enable=true/],
+  ['lock-expired', 'is a longer lock', /^the same records/, /share.record.lock.duration.ms of group "workers"/, /renew/],
+  ['records-passed-over', 'resets nothing if the records are gone', /^records were deleted/, /retention of topic "orders"/, /earliest/],
+  ['records-passed-over', 'recovers the records that are left', /^a reset to/, /^If.* twice.* earliest/],
+  ['records-passed-over', 'does not blame retention after a reset backwards', /^a recreated topic/, /created again/, /retention/],
+  ['records-passed-over', 'is a check if the cause is unknown', /^beside 20 kB/, /^Compare/],
+  ['records-passed-over', 'does not blame retention beyond the end', /^an offset beyond/, /offset 126.* stored offset/, /retention/],
+  ['transaction-open', 'states the cost of a restart', /^its owner among/, /"importer".* aborts/],
+  ['transaction-open', 'finds an unknown producer', /^a fetch session/, /describe-producers/],
+  ['transaction-open', 'restarts no working producer', /^a long one/, /sooner/, /restart/],
+]);

@@ -1,0 +1,86 @@
+import { ordersMetadata } from '../../../helpers/cluster-lab.ts';
+import { errorCodeOf } from '../../../helpers/error-codes.ts';
+import { changed } from '../../../helpers/group-lab.ts';
+import { apiVersions, saslAuthenticate, saslHandshake } from '../../../helpers/lab.ts';
+import { testAdvice } from '../advice-cases.ts';
+import { adminRequest, coordinator, eachSecond, ops, ordersConfig, shop, TOO_FEW_REPLICAS, write } from './request-lab.ts';
+
+const REJECTED = errorCodeOf('SASL_AUTHENTICATION_FAILED');
+const rejected = (mechanism: string) => [shop(saslHandshake(3, mechanism), saslAuthenticate(4, 'token', '', REJECTED))];
+const refusedHandshake = (error: string) => [shop(changed(saslHandshake(3, 'PLAIN'), {}, { errorCode: errorCodeOf(error) }))];
+const wrongNonce = shop(
+  apiVersions(1, 'librdkafka', '2.3.0'),
+  saslHandshake(2, 'SCRAM-SHA-512'),
+  saslAuthenticate(3, 'n,,n=ann,r=abc', 'r=abcXYZ,s=c2FsdA==,i=4096'),
+  saslAuthenticate(4, 'c=biws,r=abcabcXYZ,p=cHJvb2Y=', '', REJECTED),
+);
+const oneReplica = ops(ordersConfig('min.insync.replicas', '2'), ordersMetadata(1, { replicaNodes: [1], isrNodes: [1] }));
+const deniedGroup = { ...shop(coordinator(3, { keyType: 0, errorCode: errorCodeOf('GROUP_AUTHORIZATION_FAILED') })), handshake: false };
+const recovering = shop(...eachSecond(40, (at) => write(at, errorCodeOf('NOT_LEADER_OR_FOLLOWER'))), write(44));
+const recording = (name: string) => `test/data/findings/${name}.pcap.gz`;
+
+testAdvice([
+  [
+    'change-broke-requests',
+    'undoes nothing twice',
+    /^max.message.bytes, unlike segment.bytes/,
+    /no longer applies.* sent again/,
+    /back to/,
+  ],
+  ['change-broke-requests', 'names the old limit', /^a limit that/, /^If.* max.message.bytes of topic "orders" back to 4 KiB/],
+  [
+    'change-broke-requests',
+    'states the cost of a lower min.insync.replicas',
+    /^min.insync.replicas, unless the/,
+    /^If fewer copies.* min.insync.replicas/,
+  ],
+  ['change-broke-requests', 'states the cost of ending compaction', /^compaction, unless it/, /a key.* deletes old records/],
+  ['change-broke-requests', 'asks before an ACL is restored', recording('acl-deleted'), /^Ask why.* create the ACL again/],
+  ['change-broke-requests', 'asks before a DENY is deleted', /^a DENY on/, /^Ask why.* delete the DENY/],
+  ['change-broke-requests', 'keeps the first ACL of a topic', /^the first ACL/, /add an ACL/, /delete/],
+  ['change-broke-requests', 'does not restore a password', /^a password, unlike/, /leaked.* new password/],
+  ['change-broke-requests', "says that a deleted topic's records are gone", /^a deleted topic/, /create it again.* cannot be restored/],
+  ['change-broke-requests', 'names the quota', recording('muted-by-quota'), /request_percentage of client-id "greedy"/],
+  ['login-refused', 'names the SCRAM credential', /^with user and/, /password in client "shop".* SCRAM-SHA-256/],
+  ['login-refused', 'fits PLAIN', rejected('PLAIN'), /password/, /SCRAM/],
+  ['login-refused', 'fits a token', rejected('OAUTHBEARER'), /expired/, /password/],
+  ['login-refused', 'fits Kerberos', rejected('GSSAPI'), /keytab/, /password/],
+  ['login-refused', 'fits IAM', rejected('AWS_MSK_IAM'), /IAM policy/, /password/],
+  ['login-refused', 'is an upgrade for a wrong nonce', [wrongNonce], /librdkafka to 2\.6\.1/],
+  ['login-refused', 'is another mechanism', refusedHandshake('UNSUPPORTED_SASL_MECHANISM'), /sasl.mechanism/, /password/],
+  ['login-refused', 'keeps the login if it can', refusedHandshake('ILLEGAL_SASL_STATE'), /SASL listener\. Only if/],
+  ['records-refused', 'fits a timestamp', /^the epoch times/, /clock.* retention/],
+  ['records-refused', 'puts the brokers before min.insync.replicas', /^too few replicas/, /^Bring back.* Only if fewer copies/],
+  [
+    'records-refused',
+    'blames no broker for a low replication factor',
+    [oneReplica, shop(write(3, TOO_FEW_REPLICAS))],
+    /^Add replicas.* Only if one copy.* min.insync.replicas=1/,
+  ],
+  ['records-refused', 'is prevention once the ISR is back', /^a retry that/, /prevent/, /Bring back/],
+  ['records-refused', 'does not ask whether a lasting error lasts', /^retries that go/, /own broker/, /If it lasts|succeeded/],
+  ['records-refused', 'says that retries succeeded', [recovering], /^Later requests succeeded/],
+  ['records-refused', 'names the log with acks=0', /^acks=0, by closing/, /log of broker 1/],
+  ['records-refused', 'names the size limit with acks=0', /^acks=0, with a/, /max.message.bytes of topic "orders"/],
+  ['records-refused', 'is a smaller batch.size after a split', /^a batch that/, /batch.size in client "writer"/, /lost/],
+  ['records-refused', 'names the limit of a large record', /^of a split/, /max.message.bytes of topic "orders".* sent again/],
+  ['request-refused', 'is a check if the topic is listed', /^a topic that/, /^Check.* partition/],
+  [
+    'request-refused',
+    'announces the restart for an internal topic',
+    /^no coordinator with/,
+    /^If.* offsets.topic.replication.factor=1.* restart/,
+  ],
+  ['request-refused', 'is to create a missing topic', /^a mistyped name/, /^If.* create topic "order"/],
+  ['request-refused', 'is to remove a space', /^a space at/, /space/],
+  ['request-refused', 'does not create a new topic again', /^a topic that was/, /retry/, /create topic/],
+  [
+    'request-refused',
+    'names the log if there is no message',
+    [adminRequest('CreatePartitions', 1, errorCodeOf('INVALID_REQUEST'))],
+    /log of broker/,
+  ],
+  ['right-missing', 'grants what the next request needs', [deniedGroup], /READ on group "billing"/, /DESCRIBE/],
+  ['right-missing', 'is to create a topic before granting CREATE', /^CREATE, for a/, /create topic "orders".* CREATE only if/],
+  ['throttled', 'names the quotas of the API', /^by a quota/, /producer_byte_rate.* "shop"/, /consumer_byte_rate/],
+]);
