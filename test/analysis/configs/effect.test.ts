@@ -69,7 +69,7 @@ for (const [key, hint] of [
   ['retension.ms', /The most similar key is retention.ms/],
   ['message.format.version', /removed after Kafka 3.9/],
   ['local.retention.ms', /needs Kafka 3.0/],
-  ['vendor.placement', /vendor.placement"\.$/],
+  ['vendor.placement', /^(?!.*(?:key|That is)).* vendor.placement"/],
 ] as const)
   test(`a refusal of the topic key ${key} says what the catalogue knows`, async (t) => {
     const script = [

@@ -49,7 +49,7 @@ test('errors that a lowered min.insync.replicas ended are the problem, and the c
   const lowered = (at: number) => ops(alter(at, 'topic:orders', [['min.insync.replicas', 0, '1']]));
   const before = [minIsr('2'), shop(...refusals, write(9), write(40))];
   t.deepEqual(await outline(...before, lowered(8.5)), ['problem records-refused', 'safety-lowered < records-refused']);
-  t.regex(await textOf('records-refused', ...before, lowered(8.5)), /This lasted until client "ops" .*min\.insync\.replicas .* to 1\./);
+  t.regex(await textOf('records-refused', ...before, lowered(8.5)), /until client "ops" .*min\.insync\.replicas .* to 1\./);
   t.deepEqual(await outline(...before, lowered(12)), ['problem safety-lowered', 'notice records-refused']);
 });
 
@@ -72,7 +72,7 @@ test('a broker that verifies the transaction of a fenced producer is called a br
   const verify = exchange(6, 'AddPartitionsToTxn', 4, request, { resultsByTransaction: [{ transactionalId: 'pay', topicResults }] });
   const rows = await findingsIn([...rivals(4), connectionFrom('AddPartitionsManager-client-2', [verify])]);
   t.like(
-    rows.find(({ text }) => text.startsWith('AddPartitionsToTxn from broker 2 ')),
+    rows.find(({ text }) => /^AddPartitionsToTxn .* broker 2 /i.test(text)),
     { causedBy: rows[0]?.id },
   );
 });

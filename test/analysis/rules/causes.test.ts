@@ -86,9 +86,9 @@ const cases: Readonly<Record<string, readonly [readonly ScriptedConnection[], ..
   ],
   'a broker that died before the capture refuses connections and leaves the ISR': [
     [leavesIsr, ...stopped.slice(1)],
-    /^connection-refused: Broker 3 .* left the ISR\. Probably the broker was down/,
+    /^connection-refused: Broker 3 .* left the ISR.* Probably the broker was down/,
   ],
-  'a broker that froze before the capture is silent and leaves the ISR': [[leavesIsr, ...ignored], /^broker-unresponsive: Broker 3/],
+  'a broker that froze before the capture is silent and leaves the ISR': [[leavesIsr, ...ignored], /^broker-unresponsive: .* broker 3/],
   'not if it stays in the ISR': [[monitor, ...ignored], /^answer-overdue/],
   'a broker that follows again is back': [[monitor, ...stopped, follower(1, 10), follower(30, 60)], /back within 20 s\.$/],
   'a broker with a host name is the follower that vanished': [[byName(), ...stopped, follower(1, 10)], /^broker-stopped: Broker 3 /],

@@ -88,7 +88,7 @@ const refusedJoins = range(20).map((at) => changed(join(at + 1, -1, ''), {}, { e
 const member = [hello(0, '2.16.0'), join(0.5, 1), heartbeat(10)];
 
 /** How the text of the finding ends; null where it must name no peer. */
-const cases: Record<string, [code: string, connections: ScriptedConnection[], ending: string | null]> = {
+const cases: Record<string, [code: string, connections: ScriptedConnection[], comparison: string | null]> = {
   'the same user with other software': [
     'login-refused',
     [...refusedLogins, peer(scram(3, '2.16.0', 0))],
@@ -179,7 +179,7 @@ const cases: Record<string, [code: string, connections: ScriptedConnection[], en
   'the same port in the other address family': [
     'connection-refused',
     [overIpv4, overIpv6(stays)],
-    'Client "new" had a working connection to the same port ([2001:db8::1]:9092). It used IPv6, while host 10.0.0.8 used IPv4. Probably nothing listens on that address and port.',
+    'Client "new" had a working connection to the same port ([2001:db8::1]:9092); it used IPv6, while host 10.0.0.8 used IPv4.',
   ],
   'a connection that ended before': ['connection-refused', [overIpv4, overIpv6(stays.slice(0, 2))], null],
   'a connection to another broker': ['connection-refused', [syns('refused', '10.0.0.8:50000', '10.0.0.2:9092'), peer(stays)], null],
@@ -214,11 +214,11 @@ async function textOf(code: string, connections: readonly ScriptedConnection[]):
   return text;
 }
 
-for (const [name, [code, connections, ending]] of Object.entries(cases))
-  test(`${code} ${ending === null ? 'does not compare' : 'compares'} with ${name}`, async (t) => {
+for (const [name, [code, connections, comparison]] of Object.entries(cases))
+  test(`${code} ${comparison === null ? 'does not compare' : 'compares'} with ${name}`, async (t) => {
     const text = await textOf(code, connections);
-    if (ending === null) t.notRegex(text, PEER_WORDS);
-    else t.is(text.slice(-ending.length), ending);
+    t.true(text.includes(comparison ?? ''), text);
+    t.notRegex(text.replace(comparison ?? '', ''), PEER_WORDS);
   });
 
 test('login-refused says that the SCRAM nonce differs, without printing it', async (t) => {

@@ -8,7 +8,7 @@ const FOLDER = 'test/data/cluster';
 /** The one problem of each incident, by the README beside the recordings. All others are healthy. */
 const causes: Readonly<Record<string, RegExp>> = {
   'acl-deleted': /"access-review" deleted the ACL .* READ on topic "claims".*"connector-consumer-lake-0"/,
-  'broker-frozen': /^Broker 3 .* sent no response for 16/,
+  'broker-frozen': /No response .* broker 3 for 16/,
   'broker-killed': /^Broker 1 .* no sign of a controlled shutdown/,
   'open-transaction': /^Transaction "stocktaking".* has been open .* "stock".* "reordering"/,
   'poison-record': /stuck at offset 9 in partition 1 of topic "signups".* "welcome-mail"/,

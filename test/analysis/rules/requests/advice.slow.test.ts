@@ -35,7 +35,7 @@ testAdvice([
     /^If fewer copies.* min.insync.replicas/,
   ],
   ['change-broke-requests', 'states the cost of ending compaction', /^compaction, unless it/, /a key.* deletes old records/],
-  ['change-broke-requests', 'asks before an ACL is restored', recording('acl-deleted'), /^Ask why.* create the ACL again/],
+  ['change-broke-requests', 'asks before an ACL is restored', 'test/data/cluster/acl-deleted.pcap.gz', /^Ask why.* create the ACL again/],
   ['change-broke-requests', 'asks before a DENY is deleted', /^a DENY on/, /^Ask why.* delete the DENY/],
   ['change-broke-requests', 'keeps the first ACL of a topic', /^the first ACL/, /add an ACL/, /delete/],
   ['change-broke-requests', 'does not restore a password', /^a password, unlike/, /leaked.* new password/],
