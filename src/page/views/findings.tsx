@@ -186,35 +186,29 @@ function Details({ finding: { id, lines, at, see, seeLabel, subjects } }: { read
   const span = browser && highlightOf(report, id).span;
   const time = span ? axis.format(axis.covering(span)) : '';
   return (
-    <>
-      <dl class="details">
-        {Array.from(
-          groupBy(lines, ({ label }) => label),
-          ([label, same]) => (
-            <div key={label} data-label={label}>
-              <dt>{label}</dt>
-              {same.map(({ text }) => (
-                <dd key={text}>
-                  <Linked text={text} />
-                </dd>
-              ))}
-            </div>
-          ),
-        )}
-        {command && (
-          <div>
-            <dt>{seeLabel}</dt>
-            <dd>
-              <code>{command}</code>
-            </dd>
+    <dl class="details">
+      {Array.from(
+        groupBy(lines, ({ label }) => label),
+        ([label, same]) => (
+          <div key={label} data-label={label}>
+            <dt>{label}</dt>
+            {same.map(({ text }) => (
+              <dd key={text}>
+                <Linked text={text} />
+              </dd>
+            ))}
           </div>
-        )}
-      </dl>
-      <p class="facts">
-        <EvidenceLink at={at} />
-        {time !== '' && <a href={fragmentOf({ ...view, finding: id, time, section: 'timeline' })}>Zoom to this time</a>}
-        {browser && <PageLinks subjects={subjects.filter((subject) => !isLinked(subject))} />}
-      </p>
-    </>
+        ),
+      )}
+      <div>
+        <dt>{seeLabel}</dt>
+        <dd class="facts">
+          <EvidenceLink at={at} />
+          {time !== '' && <a href={fragmentOf({ ...view, finding: id, time, section: 'timeline' })}>Zoom to this time</a>}
+          {browser && <PageLinks subjects={subjects.filter((subject) => !isLinked(subject))} />}
+          {command && <code>{command}</code>}
+        </dd>
+      </div>
+    </dl>
   );
 }
