@@ -43,5 +43,5 @@ test('a Produce that an expired SASL session rejected is not the original of a d
 test('a consumer that restarts at one offset probably fails on a record, also below its restarts', async (t) => {
   const stuck = (await findingsOf('meets-bad-record-then-restarts')).find(({ code }) => code === 'consumer-stuck');
   t.truthy(stuck?.causedBy);
-  t.regex(stuck?.text ?? '', /Probably the application fails on a record\.$/);
+  t.regex(stuck?.text ?? '', /Probably .* a record .* offset 17/);
 });

@@ -78,7 +78,7 @@ test("a follower's silence isn't hidden by the follower with the same node id in
       ),
     ),
   ]);
-  t.regex(findings.find(({ code }) => code === 'broker-unresponsive')?.text ?? '', /was silent for 20 s, and did not fetch/);
+  t.regex(findings.find(({ code }) => code === 'broker-unresponsive')?.text ?? '', /Broker 3 .* 20 s.* did not fetch/);
 });
 
 test('a batch with the producer id and sequence of a batch in another cluster is no retry', async (t) => {

@@ -274,7 +274,7 @@ for (const [title, [titles, acks, retryOffset]] of Object.entries(retries)) {
 
 test('a real unclean election loses all the records of its epoch, and the finding names who forced it', async (t) => {
   const [finding] = await findingsWith('test/data/findings/sequence-error-stops-a-producer.pcap.gz', 'records-lost');
-  t.regex(finding?.text ?? '', /lost 129 records at offsets 124 to 252\. Client "ops-admin" forced an unclean leader election/);
+  t.regex(finding?.text ?? '', /"ops-admin" forced an unclean .* 129 records at offsets 124 to 252/);
   t.notRegex(finding?.text ?? '', /Probably/);
 });
 
