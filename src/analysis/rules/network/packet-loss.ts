@@ -3,6 +3,7 @@ import { MIN_RTO_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { inSentences } from '../../findings/wording/sentences.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import { bothWays } from '../../inference/network/paths.ts';
 import type { Model } from '../../model/model.ts';
@@ -40,10 +41,10 @@ function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
   return {
     title: message`packet loss of at least ${percent} % between ${names.client.short} and ${names.server.short}`,
     seen: [
-      message`at least ${say.number(lost)} of ${say.pluralize(sent, 'segment')} (${percent} %) had to be retransmitted in ${say.duration(fault.millis)}`,
+      message`at least ${say.number(lost)} of ${say.pluralize(sent, 'segment')} had to be retransmitted in ${say.duration(fault.millis)}`,
       withoutLoss.length > 0 && message`meanwhile ${otherHosts(withoutLoss)} had no packet loss`,
     ],
-    impact: say.joined('. ', message`the loss delayed the data of ${names.client.full} by up to ${say.duration(longestMillis)}`, produce),
+    impact: inSentences(message`the loss delayed the data of ${names.client.full} by up to ${say.duration(longestMillis)}`, produce),
     more: [message`the network lost packets between ${names.client.full} and ${names.server.full}`],
     action: message`check ${suspectLink(parties, withoutLoss.length > 0)} for errors, drops and a bandwidth limit. If a link is full, add bandwidth or send less, for example with compression`,
     count: lost,

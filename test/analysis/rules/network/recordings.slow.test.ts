@@ -11,7 +11,7 @@ import { scratchFile } from '../../../helpers/scratch.ts';
 const recording = (name: string) => `test/data/network/${name}.pcap.gz`;
 
 const cases: readonly (readonly [captures: readonly string[], chain: readonly string[], expected: RegExp])[] = [
-  [['loss-at-client'], ['packet-loss'], /At least 48 of .* \(4.\d %\).*"parcels-api".*Produce took up to 337 ms/],
+  [['loss-at-client'], ['packet-loss'], /4.\d %.*At least 48 of .*"parcels-api".*Produce took up to 337 ms/],
   [['partition-at-client'], ['never-acknowledged', 'answers-slow'], /14 s.*host was unreachable/],
   [['idle-reset-at-client'], ['reset-in-transit'], /4 connections .*TTL 64.*idle for 8.1 s/],
   [['mtu-produce-at-broker'], ['never-acknowledged'], /1 other client host got responses.*MTU black hole/],
