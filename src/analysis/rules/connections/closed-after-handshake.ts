@@ -35,8 +35,8 @@ export const closedAfterHandshake: Rule = {
         ],
         probableCause: mayHaveLoggedIn ? message`the SASL login failed` : message`the server rejected the client certificate`,
         action: mayHaveLoggedIn
-          ? message`check the SASL user name and password, or API key, and the mechanism of the client on ${briefHosts}. The broker logs the reason as "Failed authentication"`
-          : message`give the client on ${briefHosts} a valid certificate from a CA that the broker trusts. The broker logs the reason as "Failed authentication"`,
+          ? message`check the SASL user name and password, or API key, and the mechanism of the client on ${briefHosts}. The broker logs why the authentication failed`
+          : message`give the client on ${briefHosts} a valid certificate from a CA that the broker trusts. The broker logs why the authentication failed`,
       };
     });
   },
