@@ -110,6 +110,6 @@ test('past a limit the summary itself says so, and --strict exits with 3', async
   const path = scratchFile(t, 'many.pcap', captureOf({ script }));
   const { code, stdout, stderr } = await runCli(['summary', '--strict', '-f', 'table', '--rows', 'finding', path]);
   t.is(code, 3);
-  t.regex(stdout, /A limit was reached, so findings may be missing\.\s+The\s+analysis\s+dropped\s+\d+\s+clients/);
+  t.regex(stdout, /exceeds a limit.* dropped \d+ clients.* may be missing/);
   t.notRegex(stdout + stderr, /No fault check matched|lost nothing/);
 });

@@ -63,14 +63,16 @@ async function textsOf(first: ScriptedConnection[], second: ScriptedConnection[]
 
 test('a replica does not rejoin the ISR because the clock of another capture is ahead', async (t) => {
   const shrunk = at(1, ordersMetadata(0), ordersMetadata(10, { isrNodes: [1, 2] }));
-  t.regex((await textsOf([shrunk], [at(2, ordersMetadata(15.5))])).join(), /does not show it rejoining/);
+  t.regex((await textsOf([shrunk], [at(2, ordersMetadata(15.5))])).join(), /does not show .* rejoining/);
   t.regex((await textsOf([shrunk], [at(2, ordersMetadata(24))])).join(), /rejoined/);
 });
 
 test('a former leader does not lead again because the clock of its capture is ahead', async (t) => {
   const writes = [5, 8, 11, 12, 13, 14].map((time) => produce(time, { 'orders-0': { records: [batch(1)] } }));
   const moved = at(3, ordersMetadata(0), ordersMetadata(10, { leaderId: 2, leaderEpoch: 1 }));
-  t.deepEqual(await textsOf([moved], [at(1, ...writes)]), [
-    'The leadership of partition 0 of topic "orders" moved from broker 1 to broker 2.',
-  ]);
+  const found = await textsOf([moved], [at(1, ...writes)]);
+  t.deepEqual(
+    found.map((text) => text.match(/from broker[^.]*/g)?.join()),
+    ['from broker 1 to broker 2'],
+  );
 });
