@@ -4,8 +4,10 @@ import type { DiagnosticSink } from '../diagnostics.ts';
 import { copyPosition, type PacketPosition, packetDiagnosticFields } from '../pipeline/capture/packet.ts';
 import type { Call, Exchange, KafkaConnection, RequestHead, TrafficSink } from '../pipeline/kafka/exchange.ts';
 import { API_VERSIONS } from '../protocol/schema/api-keys.ts';
-import { type DissectOptions, skipsDuplicates } from './interfaces.ts';
-import { COMPARED_REQUESTS, ProxyLegs } from './proxy-legs.ts';
+import { type DissectOptions, skipsDuplicates, type TrafficObserver } from './interfaces.ts';
+import { COMPARED_REQUESTS, ProxyLegs } from './proxies/proxy-legs.ts';
+
+export const HOW_TO_SEE_COPIES = '`kafka-dissect --api all -f ndjson CAPTURE` prints them, with duplicateOf';
 
 type Options = Pick<DissectOptions, 'filter' | 'observer' | 'skipsDuplicates'>;
 
@@ -19,6 +21,7 @@ export class DuplicateConnections {
   readonly #skipsDuplicates: boolean;
   /** The ordinals of the requests of which the observer is told only when they end, because their connection's role was still open. */
   readonly #postponed = new WeakMap<KafkaConnection, Set<number>>();
+  #postponedCount = 0;
   #exchanges = 0;
   #first: PacketPosition | null = null;
   /** Why the first duplicate exchange is in the capture twice, for the diagnostic. */
@@ -31,13 +34,9 @@ export class DuplicateConnections {
 
   /** Whether the connection is a duplicate that must not be passed on, because its original is. */
   isSuppressed(connection: KafkaConnection): boolean {
-    return this.#skipsDuplicates && this.isCopy(connection);
-  }
-
-  /** Whether the connection is a duplicate of one that the filter admits. */
-  isCopy(connection: KafkaConnection): boolean {
     const original = connection.duplicateOf;
-    return original !== undefined && (this.#options.filter?.admitsConnection?.({ ...connection, ...original }) ?? true);
+    if (original === undefined || !this.#skipsDuplicates) return false;
+    return this.#options.filter?.admitsConnection?.({ ...connection, ...original }) ?? true;
   }
 
   /** A sink that passes traffic to the observer, without that of suppressed duplicates; null if there is no observer. */
@@ -49,13 +48,7 @@ export class DuplicateConnections {
       request: (connection, head, first) => {
         if (!this.#postpones(connection, head) && isNew(connection)) observer.request(connection, head, first);
       },
-      call: (call) => {
-        const { connection } = call;
-        if (isNew(connection)) {
-          if (this.#wasPostponed(call)) observer.request(connection, { ...call, bytes: call.requestBytes }, call.first);
-          observer.call(call);
-        } else if (connection.duplicateOf && this.legs.isForwarded(connection)) observer.forwarded?.(call, connection.duplicateOf);
-      },
+      call: (call) => this.#passCall(call, observer),
       gap: (connection) => isNew(connection) && observer.gap(connection),
       token: (connection, ...token) => isNew(connection) && observer.token(connection, ...token),
       tlsExpected: (connection, at) => isNew(connection) && observer.tlsExpected?.(connection, at),
@@ -63,16 +56,31 @@ export class DuplicateConnections {
     };
   }
 
+  #passCall(call: Call, observer: TrafficObserver): void {
+    const { connection } = call;
+    const wasPostponed = this.#takePostponed(call);
+    if (this.isSuppressed(connection)) {
+      this.#count(connection, call.first);
+      if (connection.duplicateOf && this.legs.isForwarded(connection)) observer.forwarded?.(call, connection.duplicateOf);
+      return;
+    }
+    if (wasPostponed) observer.request(connection, { ...call, bytes: call.requestBytes }, call.first);
+    observer.call(call);
+  }
+
   /** The response may show that a request was not forwarded after all, or which server a redirected connection is meant for. */
   #postpones(connection: KafkaConnection, { ordinal = 0 }: RequestHead): boolean {
-    if (ordinal >= COMPARED_REQUESTS) return false;
-    if (!this.legs.isForwarded(connection) && !lacksServerAddress(connection)) return false;
+    const mayBeForwarded = this.legs.isForwarded(connection) && this.isSuppressed(connection);
+    if (!mayBeForwarded && !(ordinal < COMPARED_REQUESTS && lacksServerAddress(connection))) return false;
+    this.#postponedCount++;
     getOrCreate(this.#postponed, connection, () => new Set()).add(ordinal);
     return true;
   }
 
-  #wasPostponed({ connection, ordinal = 0 }: Call): boolean {
-    return ordinal < COMPARED_REQUESTS && this.#postponed.get(connection)?.has(ordinal) === true;
+  #takePostponed({ connection, ordinal = 0 }: Call): boolean {
+    if (this.#postponedCount === 0 || !this.#postponed.get(connection)?.delete(ordinal)) return false;
+    this.#postponedCount--;
+    return true;
   }
 
   /** Whether an exchange has the API versions that a broker offered to a proxy. */
@@ -80,12 +88,19 @@ export class DuplicateConnections {
     return apiKey === API_VERSIONS && this.legs.isForwarded(connection);
   }
 
-  /** Counts an exchange that passed the filter, if it is a duplicate. */
-  add({ connection, request }: Exchange): void {
+  /** Whether to print an exchange that passed the filter. Counts the copies for {@link report}. */
+  admits({ connection, request }: Exchange): boolean {
+    const isSuppressed = this.isSuppressed(connection);
+    // With an observer, a suppressed exchange was already counted as a call.
+    if (!this.#skipsDuplicates || (isSuppressed && this.#options.observer === undefined)) this.#count(connection, request.first);
+    return !isSuppressed;
+  }
+
+  #count(connection: KafkaConnection, first: PacketPosition): void {
     const { client, server } = connection;
     const original = connection.duplicateOf;
     if (original === undefined || this.#exchanges++ > 0) return;
-    this.#first = copyPosition(request.first);
+    this.#first = copyPosition(first);
     if (this.legs.isForwarded(connection)) {
       const proxy = original.server === server ? 'a sidecar' : original.server;
       this.#reason = `on both sides of a proxy: ${proxy} forwards to ${server}`;
@@ -103,7 +118,9 @@ export class DuplicateConnections {
   report(diagnostics: DiagnosticSink): void {
     if (this.#first === null) return;
     const exchanges = this.#exchanges === 1 ? '1 exchange is' : `${this.#exchanges} exchanges are`;
-    const result = this.#skipsDuplicates ? 'each counts once' : 'in NDJSON and CSV, duplicateOf marks the copies';
+    const result = this.#skipsDuplicates
+      ? `the copies are left out; ${HOW_TO_SEE_COPIES}`
+      : 'in NDJSON and CSV, duplicateOf marks the copies';
     diagnostics.report({
       code: 'exchanges-translated',
       message: `${exchanges} there twice, ${this.#reason}; ${result}`,

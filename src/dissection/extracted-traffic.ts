@@ -145,6 +145,10 @@ class SegmentPart implements Segment {
     return this.#whole.checksum();
   }
 
+  isOutgoing(): boolean {
+    return this.#whole.isOutgoing();
+  }
+
   readDetails(details: HeaderDetails): void {
     this.#whole.readDetails(details);
   }

@@ -82,6 +82,24 @@ export function captureWithDelayed(connections: readonly ScriptedConnection[], d
   return pcapFile([...inOrderOfTime(connections), ...packetsOf(delayed)]);
 }
 
+/** Like {@link captureOf}, as `tcpdump -i any` records it on the host that has these IPv4 addresses. The host routes all other packets. */
+export function captureOnHost(addresses: readonly string[], connections: readonly ScriptedConnection[], version: 1 | 2 = 2): Uint8Array {
+  const packets = inOrderOfTime(connections).flatMap((packet) => {
+    const ip = packet.bytes.subarray(14);
+    const isOwn = (offset: number) => addresses.includes(ip.subarray(offset, offset + 4).join('.'));
+    const cooked = (packetType: number) => {
+      const header = Buffer.alloc(version === 1 ? 16 : 20);
+      header.writeUInt16BE(0x0800, version === 1 ? 14 : 0);
+      header.writeUInt8(packetType, version === 1 ? 1 : 10);
+      return { ...packet, bytes: Buffer.concat([header, ip]) };
+    };
+    const [incoming, outgoing] = [cooked(0), cooked(4)];
+    if (isOwn(16)) return [incoming];
+    return isOwn(12) ? [outgoing] : [incoming, outgoing];
+  });
+  return pcapFile(packets, { linkType: version === 1 ? 113 : 276 });
+}
+
 function inOrderOfTime(connections: readonly ScriptedConnection[]): CapturedPacket[] {
   return connections
     .flatMap(packetsOf)

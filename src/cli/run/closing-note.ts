@@ -1,6 +1,7 @@
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticCode } from '../../diagnostics.ts';
+import { HOW_TO_SEE_COPIES } from '../../dissection/duplicate-connections.ts';
 import { withoutResponseCounts } from '../../wording/reasons.ts';
 import { recordUnreadTexts } from '../../wording/unread.ts';
 
@@ -49,13 +50,18 @@ export class ClosingNote {
     return losses.length === 0 ? [] : ['warning: the output may be incomplete (details: --verbose)', ...losses.map((loss) => `  ${loss}`)];
   }
 
+  /** Says that copies were left out, and how to see them; empty if none were. */
+  copyLines(): string[] {
+    const isDue = this.#skipsDuplicates && this.#warnings.has('exchanges-translated') && !this.#reported.has('exchanges-translated');
+    return isDue ? ['left out the copies of requests that a proxy or NAT forwarded', `  ${HOW_TO_SEE_COPIES}`] : [];
+  }
+
   /** The totals that were read, and the unprinted warnings. Null if there are neither. */
   statusLine(): string | null {
     const unreported = [...this.#warnings].filter((code) => !this.#reported.has(code));
     const codes = unreported.filter((code) => !(code === 'exchanges-translated' && this.#skipsDuplicates));
-    const duplicates = codes.length < unreported.length ? 'left out the copies that a proxy or NAT forwarded' : null;
     const warnings = codes.length === 0 ? null : `warning: ${codes.map(warningText).join('; ')} (see --verbose)`;
-    return [this.#totals, duplicates, warnings].filter((part) => part !== null).join('; ') || null;
+    return [this.#totals, warnings].filter((part) => part !== null).join('; ') || null;
   }
 }
 

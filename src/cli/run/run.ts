@@ -132,12 +132,14 @@ export class Run {
     this.#failedChecks = pass.failedChecks ?? this.#failedChecks;
     // The reporter outlives the pass, and a closure made here would keep the pass's model alive.
     const write = pass.isRepeat ? discard : this.#writeStderr.bind(this);
-    const reporter = new Reporter({ captures: names, quiet, verbose, isLive: inputs.isLive && !printsAtEnd, showsSummary, write });
+    const isLive = inputs.isLive && !printsAtEnd;
+    const reporter = new Reporter({ captures: names, quiet, verbose, isLive, showsSummary, write });
     if (!pass.isRepeat) this.#reporters.push(reporter);
     const report = (diagnostic: Diagnostic) => {
       pass.diagnostics?.report(diagnostic);
       reporter.report(diagnostic);
-      if (diagnosticCodes[diagnostic.code].severity === 'error') this.#closingNote?.markReported([diagnostic.code]);
+      const isSaidInFull = diagnosticCodes[diagnostic.code].severity === 'error' || (isLive && diagnostic.code === 'exchanges-translated');
+      if (isSaidInFull) this.#closingNote?.markReported([diagnostic.code]);
     };
     const onWait = () => {
       this.writer.flush();
@@ -254,7 +256,7 @@ export class Run {
     const losses = note.lossLines();
     const isStatusWanted = isComplete && printed.length + losses.length === 0 && !this.#hasNotes && this.#conclusion === '';
     const status = isStatusWanted ? note.statusLine() : null;
-    this.streams.stderr(noteText(status === null ? losses : [status]));
+    this.streams.stderr(noteText(note.copyLines()) + noteText(status === null ? losses : [status]));
   }
 
   /** Reports an error, after flushing the output and the diagnostics collected so far. */

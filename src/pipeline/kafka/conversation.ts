@@ -21,6 +21,7 @@ import {
   isClosed,
   type KafkaConnection,
   type LegSink,
+  type LegTransport,
   type LoginSink,
   type PlaceInQueue,
   type Reason,
@@ -77,7 +78,7 @@ const CLIENT_TIMEOUT_NANOS = 5e9;
 const FRAME_BYTES = 256;
 
 /** The state that both directions of a Kafka connection share: the pending requests. Emits an exchange once its outcome is known. */
-export class Conversation implements BufferOwner {
+export class Conversation implements BufferOwner, LegTransport {
   readonly pending = new PendingRequests(MAX_PENDING_REQUESTS, MAX_PENDING_BYTES);
   readonly queueDelay = new QueueDelay();
   readonly options: KafkaOptions;
@@ -96,7 +97,7 @@ export class Conversation implements BufferOwner {
   requestsLost = false;
   /** Several requests with the same correlation id were pending at once. After a loss, their order no longer decides the pairing. */
   idsAmbiguous = false;
-  #lacksBytes = false;
+  lacksBytes = false;
   /** The ordinal of the first request that was answered; -1 until then. */
   #firstAnswered = -1;
   readonly connection: KafkaConnection;
@@ -146,10 +147,19 @@ export class Conversation implements BufferOwner {
 
   /** Reports that bytes are missing from the capture, or were omitted from an extract. */
   bytesMissing(): void {
-    this.#lacksBytes = true;
+    this.lacksBytes = true;
     if (!this.connection.isServed) this.options.logins?.gap(this.connection);
-    this.options.legs?.gap(this.connection);
     this.options.traffic?.gap(this.connection);
+  }
+
+  get isWaiting(): boolean {
+    return this.#tcp.isWaiting === true;
+  }
+
+  get localSide(): Side | null {
+    const direction = this.#tcp.outgoingDirection ?? null;
+    if (direction === null) return null;
+    return direction === this.#client ? 'client' : 'server';
   }
 
   /** The TCP sequence number of the byte at a stream offset of one side; null if the input has no sequence numbers for it. */
@@ -171,13 +181,13 @@ export class Conversation implements BufferOwner {
   /** Passes on the header of a request. */
   began(request: PendingRequest): void {
     this.#followRedirect();
-    this.options.legs?.began(this.connection, request, this.#tcp);
+    this.options.legs?.began(this.connection, request, this);
     this.options.traffic?.request(this.connection, request, request.first);
   }
 
-  #ended(request: PendingRequest, isAnswered: boolean, reason: Reason | null): void {
+  #ended(request: PendingRequest, response: PacketPosition | null, reason: Reason | null): void {
     this.#followRedirect();
-    this.options.legs?.ended(this.connection, request, isAnswered, reason);
+    this.options.legs?.ended(this.connection, request, response, reason);
   }
 
   #followRedirect(): void {
@@ -219,7 +229,7 @@ export class Conversation implements BufferOwner {
   answered(request: PendingRequest, response: FrameFacts, last: PacketPosition | null, frame: Frame | null, damage: Reason | null): void {
     this.pending.answered(request);
     if (this.#firstAnswered < 0) this.#firstAnswered = request.ordinal;
-    this.#ended(request, true, damage);
+    this.#ended(request, response.first, damage);
     const state = stateWithResponse(damage);
     if (!this.connection.isServed && !preLoginApis.has(request.apiKey)) {
       this.connection.isServed = true;
@@ -278,7 +288,7 @@ export class Conversation implements BufferOwner {
   /** Ends a request without a response: none will arrive, or none was expected (acks=0). */
   unanswered(request: PendingRequest, reason: Reason, queue?: PlaceInQueue): void {
     const state = this.#stateWithoutResponse(request, reason);
-    this.#ended(request, false, reason);
+    this.#ended(request, null, reason);
     this.#call(request, null, state, reason);
     if (request.frame !== null) this.#emit(request, request.frame, null, state, request.frame.damage ?? reason, null, queue);
   }
@@ -289,7 +299,7 @@ export class Conversation implements BufferOwner {
     if (reason !== 'not-answered-in-order') return isClosed(reason) ? 'unanswered' : 'not-captured';
     // If the capture lacks the TCP handshake, nothing reveals that bytes are missing before the first response.
     const precedesResponses = !this.connection.fromStart && request.ordinal < this.#firstAnswered;
-    return this.#lacksBytes || precedesResponses ? 'not-captured' : 'unanswered';
+    return this.lacksBytes || precedesResponses ? 'not-captured' : 'unanswered';
   }
 
   #emit(

@@ -1,6 +1,7 @@
 import { API_VERSIONS } from '../../protocol/schema/api-keys.ts';
 import type { PacketPosition } from '../capture/packet.ts';
-import type { Encryption, Redirected, TcpConnection } from '../tcp/stream-sink.ts';
+import type { Encryption, Redirected } from '../tcp/stream-sink.ts';
+import type { RequestDigest } from './request-digest.ts';
 
 /** What identifies a connection in the output. */
 export interface ConnectionName {
@@ -21,7 +22,10 @@ export interface KafkaConnection extends ConnectionName {
   readonly proxiedFor?: string;
   /** The length of that PROXY protocol header. */
   readonly headerBytes?: number;
-  /** If the capture has this connection twice, on both sides of a NAT or a TCP proxy: the first copy. Set only on the second. */
+  /**
+   * If the capture has this connection twice, on both sides of a NAT or a TCP proxy: the first copy. Set only on the second.
+   * Behind a proxy, this is decided for each request, so it holds only for the one that is being passed on.
+   */
   duplicateOf?: ConnectionName;
   /** If `server` is a proxy whose own connection is in the capture too: the address that it forwards the requests to. */
   forwardedTo?: string;
@@ -230,18 +234,32 @@ export interface RequestHead {
 
 /** What a {@link LegSink} compares of a request. */
 export interface LegRequest extends Required<RequestHead> {
+  readonly apiVersion: number;
+  /** Null unless the sink compares this request. It is updated as the rest of the request arrives. */
+  readonly digest: RequestDigest | null;
   readonly first: PacketPosition;
   /** A Produce with acks=0. */
   readonly expectsNoResponse: boolean;
 }
 
+/** The current state of the TCP connection that carries a request. */
+export interface LegTransport {
+  /** Segments are being held back, because they wait for bytes that the capture may lack. */
+  readonly isWaiting: boolean;
+  /** Some bytes are known to be missing. */
+  readonly lacksBytes: boolean;
+  /** Which end is on the capturing host; null if neither or both are, or if the link layer doesn't show it. */
+  readonly localSide: 'client' | 'server' | null;
+}
+
 /** Finds the connections on which a proxy forwards the requests of another connection. It is told of each event before the other sinks. */
 export interface LegSink {
-  /** The members of `head` may be kept, and so may `tcp`. */
-  began(connection: KafkaConnection, head: LegRequest, tcp: Pick<TcpConnection, 'isWaiting'>): void;
-  /** `reason`: why the response is missing or incomplete. */
-  ended(connection: KafkaConnection, head: LegRequest, isAnswered: boolean, reason: Reason | null): void;
-  gap(connection: KafkaConnection): void;
+  /** Whether it needs the digest of a request that is about to begin. */
+  compares(connection: KafkaConnection, ordinal: number, apiKey: number): boolean;
+  /** The members of `head` may be kept, and so may `transport`. */
+  began(connection: KafkaConnection, head: LegRequest, transport: LegTransport): void;
+  /** `response` is the first packet of the response, and is borrowed. `reason` says why the response is missing or incomplete. */
+  ended(connection: KafkaConnection, head: LegRequest, response: PacketPosition | null, reason: Reason | null): void;
 }
 
 /** Receives header-level facts of the requests of all APIs, and notice of connections that aren't Kafka. */

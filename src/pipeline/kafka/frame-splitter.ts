@@ -33,6 +33,8 @@ export interface FrameConsumer {
   headBytes(bytes: Uint8Array, start: number, available: number, size: number): number;
   /** The head has arrived. Returns what to do with the rest of the frame. */
   onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
+  /** More bytes of the current frame have arrived, whatever its use. They begin at `frame.streamOffset`. */
+  onPart?(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void;
   /** How to scan the frame that is being collected, now that bytes of it are missing; null if a scan is of no use. */
   scanSpec?(): ScanSpec | null;
   /** A frame ended. `bytes[start, end)` is the whole frame if it was collected, the reduced copy if it was scanned, and otherwise empty. */
@@ -167,6 +169,7 @@ export class FrameSplitter implements FrameFacts {
   #continueFrame(bytes: Uint8Array, at: number, end: number, position: PacketPosition): number {
     const taken = Math.min(this.#remaining, end - at);
     if (isLater(position, this.#latest)) assignPosition(this.#latest, position);
+    this.#consumer.onPart?.(bytes, at, at + taken, this);
     if (this.#collected !== null) this.#collect(bytes, at, at + taken);
     else this.#scan?.data(bytes, at, at + taken);
     this.#remaining -= taken;

@@ -3,6 +3,7 @@ import type { PacketPosition } from '../capture/packet.ts';
 import type { PositionTest } from '../tcp/stream-sink.ts';
 import type { Frame } from './exchange.ts';
 import { Queue, type ReadonlyList } from './queue.ts';
+import type { RequestDigest } from './request-digest.ts';
 import { FIXED_HEAD_BYTES } from './request-head.ts';
 
 /** A request that awaits its response. */
@@ -30,6 +31,8 @@ export interface PendingRequest {
   clientId: Uint8Array | null;
   /** Bytes with the size prefix. */
   readonly bytes: number;
+  /** Set if the request is compared with those of other connections, to find a proxy's copies. */
+  readonly digest: RequestDigest | null;
   /** Set for a wanted API, once the request's frame has ended or was damaged. */
   frame: Frame | null;
   /** The response, if it arrived before the request's frame ended. */

@@ -9,6 +9,7 @@ import { RequestFinder } from './frame-finder.ts';
 import { type FrameFacts, FrameUse } from './frame-splitter.ts';
 import { MAX_REMEMBERED_ID_BYTES, notWaiting, type PendingRequest } from './pending.ts';
 import type { ScanSpec } from './record-scan.ts';
+import { RequestDigest } from './request-digest.ts';
 import { EVIDENCE_BYTES, isConvincingRequest } from './request-evidence.ts';
 import {
   expectsNoResponse,
@@ -83,6 +84,10 @@ export class RequestSide extends ConversationSide {
     return FrameUse.skip;
   }
 
+  onPart(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void {
+    this.#request?.digest?.add(frame.streamOffset - frame.offset, bytes, start, end);
+  }
+
   scanSpec(): ScanSpec | null {
     return this.scanSpecOf(this.#request);
   }
@@ -143,6 +148,7 @@ export class RequestSide extends ConversationSide {
     }
     const { conversation } = this;
     const clientId = this.#readClientId(bytes, start, available, clientIdLength);
+    const isCompared = conversation.options.legs?.compares(conversation.connection, this.#requests, apiKey);
     const request: PendingRequest = {
       correlationId,
       isToken: false,
@@ -162,11 +168,13 @@ export class RequestSide extends ConversationSide {
       apiVersion,
       clientId,
       bytes: 4 + frame.size,
+      digest: isCompared ? new RequestDigest(apiKey, 4 + frame.size) : null,
       frame: null,
       response: null,
       expectsNoResponse: expectsNoResponse(bytes, start, available),
     };
     this.#request = request;
+    request.digest?.add(0, bytes, start, start + available);
     if (conversation.options.followsOmission?.(conversation.connection, frame.first)) conversation.bytesMissing();
     conversation.began(request);
     if (!request.expectsNoResponse) conversation.sent(request);
@@ -246,6 +254,7 @@ const tokenRequest = {
   clientId: null,
   isToken: true,
   last: null,
+  digest: null,
   frame: null,
   response: null,
   isWanted: false,

@@ -10,6 +10,12 @@ import { Checksum, type Segment } from './segment.ts';
 const noPacket = emptyPacket();
 const NO_FRAGMENTS: readonly PacketPosition[] = [];
 
+/** https://www.tcpdump.org/linktypes.html */
+const LINKTYPE_LINUX_SLL = 113;
+const LINKTYPE_LINUX_SLL2 = 276;
+/** The packet type "sent by us" in both headers. */
+const LINUX_SLL_OUTGOING = 4;
+
 const tcpProtocol = 6;
 const tcpChecksumOffset = 16;
 
@@ -177,6 +183,12 @@ export class ParsedSegment implements Segment {
 
   payloadSum(): number {
     return this.#payloadSum < 0 ? this.#sumPayload() : this.#payloadSum;
+  }
+
+  isOutgoing(): boolean {
+    const { linkType, bytes, start } = this.packet;
+    if (linkType === LINKTYPE_LINUX_SLL) return uint16(bytes, start) === LINUX_SLL_OUTGOING;
+    return linkType === LINKTYPE_LINUX_SLL2 && bytes[start + 10] === LINUX_SLL_OUTGOING;
   }
 
   readDetails(details: HeaderDetails): void {

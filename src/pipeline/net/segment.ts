@@ -53,6 +53,8 @@ export interface Segment {
   checksum(): Checksum;
   /** Internet checksum (RFC 1071) of the captured payload: different sums mean different bytes. Shares its pass with {@link checksum}. */
   payloadSum(): number;
+  /** Whether the packet was leaving the capturing host. Only the Linux cooked header of `tcpdump -i any` shows that. */
+  isOutgoing(): boolean;
   /** Fills `details` with the other fields of the IP and TCP headers. */
   readDetails(details: HeaderDetails): void;
 }

@@ -123,6 +123,10 @@ function connectionAfterHeader(tcp: TcpConnection, client: Direction, { length, 
     natDuplicateOf: tcp.natDuplicateOf ?? null,
     lifetime: tcp.lifetime,
     redirected: tcp.redirected ?? null,
+    outgoingDirection: tcp.outgoingDirection ?? null,
+    get isWaiting() {
+      return tcp.isWaiting === true;
+    },
     headerBytes: length,
     ...(source === null ? {} : { proxiedFor: source }),
     endpoint: (direction) => tcp.endpoint(direction),

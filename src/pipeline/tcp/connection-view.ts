@@ -32,6 +32,12 @@ class ConnectionView implements TcpConnection {
     return this.#entry.connection.delivery.isWaiting;
   }
 
+  get outgoingDirection(): Direction | null {
+    const { connection } = this.#entry;
+    if (connection.half(0).isOutgoing === connection.half(1).isOutgoing) return null;
+    return connection.half(0).isOutgoing ? 0 : 1;
+  }
+
   get redirected(): Redirected | null {
     return redirectionOf(this.#entry);
   }

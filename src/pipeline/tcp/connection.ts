@@ -56,6 +56,7 @@ export class Connection {
     const half = delivery.half(direction);
     const other = delivery.half(opposite(direction));
     this.#packets++;
+    if (!half.hasPackets) half.isOutgoing = segment.isOutgoing();
     half.hasPackets = true;
     if (segment.payloadLength > 0 || (segment.flags & TcpFlag.syn) !== 0) this.lastDataSeconds = segment.packet.seconds;
     if (segment.packet.hasOtherTap) delivery.expectsLateCopies = true;

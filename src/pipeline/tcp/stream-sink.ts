@@ -67,6 +67,8 @@ export interface TcpConnection {
   readonly lifetime?: LifetimeFacts | undefined;
   /** Segments are being held back, because they wait for bytes that the capture may lack. */
   readonly isWaiting?: boolean;
+  /** The direction that the capturing host itself sends; null if it sends neither or both, or if the link layer doesn't show it. */
+  readonly outgoingDirection?: Direction | null;
   /** Set if the delivered bytes were decrypted. */
   readonly tls?: Encryption;
   /** The name in the client's certificate (RFC 2253); null if the client presented none, absent if that isn't known. */

@@ -390,6 +390,10 @@ export class TlsStream implements StreamSink {
       natDuplicateOf: tcp.natDuplicateOf ?? null,
       lifetime: tcp.lifetime,
       redirected: tcp.redirected ?? null,
+      outgoingDirection: tcp.outgoingDirection ?? null,
+      get isWaiting() {
+        return tcp.isWaiting === true;
+      },
       tls: { version: versionNames.get(version ?? 0) ?? '', cipher: suite?.name ?? '' },
       ...(certificateName === undefined ? {} : { certificateName }),
       ...(serverName ? { serverName } : {}),

@@ -16,6 +16,7 @@ function requestOf(correlationId: number, clientId: Uint8Array | null = null): P
     bytes: 30,
     first,
     last: null,
+    digest: null,
     frame: null,
     response: null,
     gapsBefore: 0,

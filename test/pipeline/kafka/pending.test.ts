@@ -12,6 +12,7 @@ function requestOf(correlationId: number, isToken: boolean, ordinal: number): Pe
     bytes: 30,
     first: { capture: 0, number: ordinal + 1, seconds: 0, nanos: 0, fine: false },
     last: null,
+    digest: null,
     frame: null,
     response: null,
     gapsBefore: 0,

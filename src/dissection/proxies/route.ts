@@ -1,0 +1,43 @@
+import type { KafkaConnection, LegTransport } from '../../pipeline/kafka/exchange.ts';
+
+/** Istio's sidecar sends from these addresses when it forwards a connection to its own pod (`InboundPassthroughBindIpv4` and `Ipv6`). */
+const INBOUND_SIDECAR_HOSTS = ['127.0.0.6', '[::6]'];
+
+/** Where a connection's requests come from and go to. An IPv6 host keeps its brackets. */
+export interface Route {
+  /** The host that they come from. For Istio's inbound sidecar, that is the pod's address. */
+  readonly sender: string;
+  /** The host that they go to; null if they come from it too. */
+  readonly receiver: string | null;
+  /** The address and port that they go to, after any redirection. */
+  readonly listener: string;
+  /** Docker's proxy and sidecars listen on a loopback address. */
+  readonly endsOnLoopback: boolean;
+  /** The link layer shows that the capturing host sent them to another host, or received them from one. */
+  readonly isOutbound: boolean;
+  readonly isInbound: boolean;
+}
+
+/** This runs for the first requests of every connection, so it uses no regular expression (`npm run bench -- --only crowd`). */
+export function routeOf({ client, server, redirected }: KafkaConnection, { localSide }: LegTransport): Route {
+  const clientHost = client.slice(0, client.lastIndexOf(':'));
+  const serverHost = server.slice(0, server.lastIndexOf(':'));
+  const listener = redirected?.[0] ?? server;
+  return {
+    sender: INBOUND_SIDECAR_HOSTS.includes(clientHost) ? serverHost : clientHost,
+    receiver: serverHost === clientHost ? null : serverHost,
+    listener,
+    endsOnLoopback: listener.startsWith('127.') || listener.startsWith('[::1]'),
+    isOutbound: localSide === 'client',
+    isInbound: localSide === 'server',
+  };
+}
+
+/**
+ * Whether a proxy on the capturing host may have received `original` at one of its addresses and sent `copy` from another. Docker's proxy
+ * and sidecars receive on loopback, and a load balancer at a virtual address.
+ */
+export function changesLocalAddress(copy: Route, original: Route): boolean {
+  if (copy.endsOnLoopback) return false;
+  return original.endsOnLoopback || (original.isInbound && copy.isOutbound && original.receiver !== copy.sender);
+}
