@@ -59,6 +59,26 @@ interface Snapshot {
   readonly isComplete: boolean;
 }
 
+/** A resource as one side described it. */
+interface Described {
+  readonly side: Side;
+  readonly resource: ConfigResource;
+  readonly descriptions: readonly ResourceDescription[];
+}
+
+/** The left and the right value. */
+type Pair<Value> = readonly [Value, Value];
+
+/** A value is undefined if its side listed all keys, but not this one. */
+interface Difference {
+  readonly key: string;
+  readonly values: Pair<Seen | undefined>;
+}
+
+interface ResourceComparison extends Pick<Comparison, 'compared' | 'neverAsked'> {
+  readonly differences: readonly Difference[];
+}
+
 /** The resources that a side described. */
 export function resourcesOf(side: Side): ConfigResource[] {
   return [...side.model.configs.resources()].filter(
@@ -74,40 +94,18 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
   let shared = 0;
   let compared = 0;
   let neverAsked = 0;
-  const shown = (type: number, { inEffect: entry, at }: Seen): SideValue => {
-    const isSensitive = isSecretEntry(entry);
-    return Object.assign(sourced(type, entry, isSensitive && !options.showSecrets), { time: isoTime(at), isSensitive });
-  };
   const rightName = resourceNameOf(right.side);
   for (const resource of lefts) {
     const other = right.model.configs.get(resource.type, rightName ?? resource.name);
     if (other === undefined || !rights.has(other)) continue;
     shared++;
     const names = rightName === null ? {} : { [resource.type === TOPIC ? 'topics' : 'brokers']: [resource.name, other.name] };
-    const ofLeft = descriptionsOf(left, resource);
-    const ofRight = descriptionsOf(right, other);
-    const { configs } = ofLeft[0] as ResourceDescription;
-    if ([...ofLeft, ...ofRight].every((description) => description.configs === configs)) {
-      compared += configs.entries.filter(({ key }) => left.scope.hasKey(key)).length;
-      continue;
-    }
-    const whole = [snapshotOf(left, resource, ofLeft), snapshotOf(right, other, ofRight)] as const;
-    const leftBrokers = byBroker(left, resource, ofLeft);
-    const rightBrokers = byBroker(right, other, ofRight);
-    const pairs = [...leftBrokers].flatMap(([id, one]) => (rightBrokers.has(id) ? [[one, rightBrokers.get(id) as Snapshot] as const] : []));
-    const isOneCluster = clustersOf(left, ofLeft) === 1 && clustersOf(right, ofRight) === 1;
-    for (const key of new Set([whole, ...pairs].flat().flatMap((snapshot) => [...snapshot.configs.keys()]))) {
-      if (!left.scope.hasKey(key)) continue;
-      // An override is the same on all brokers of a cluster. Defaults may differ between brokers, so they are compared broker by broker.
-      const isOverride = isOneCluster && whole.some((snapshot) => snapshot.configs.get(key)?.entry.source === ownSource(resource));
-      const known = (isOverride || pairs.length === 0 ? [whole] : pairs)
-        .filter((pair) => pair.every((snapshot) => snapshot.isComplete || snapshot.configs.has(key)))
-        .map((pair) => pair.map((snapshot) => snapshot.configs.get(key)));
-      if (known.length === 0) neverAsked++;
-      else compared++;
-      const found = known.find(([one, two]) => differ(one?.entry, two?.entry) && differ(one?.inEffect, two?.inEffect));
-      if (found === undefined || (options.onlySet && found.every((seen) => !seen || isDefaultConfig(resource.type, seen.entry)))) continue;
-      const [one = null, two = null] = found.map((seen) => seen && shown(resource.type, seen));
+    const result = compareResource(describedBy(left, resource), describedBy(right, other));
+    compared += result.compared;
+    neverAsked += result.neverAsked;
+    for (const { key, values } of result.differences) {
+      if (options.onlySet && values.every((seen) => !seen || isDefaultConfig(resource.type, seen.entry))) continue;
+      const [one = null, two = null] = values.map((seen) => seen && sideValue(resource, seen, options));
       rows.push({ type: 'difference', ...resourceMembers(resource), key, left: one, right: two, ...names });
     }
   }
@@ -121,6 +119,56 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
     onlyLeft: lefts.length - shared,
     onlyRight: rights.size - shared,
   };
+}
+
+function describedBy(side: Side, resource: ConfigResource): Described {
+  return { side, resource, descriptions: descriptionsOf(side, resource) };
+}
+
+function compareResource(left: Described, right: Described): ResourceComparison {
+  const { scope } = left.side;
+  const { configs } = left.descriptions[0] as ResourceDescription;
+  const areIdentical = [...left.descriptions, ...right.descriptions].every((description) => description.configs === configs);
+  if (areIdentical) return { differences: [], compared: configs.entries.filter(({ key }) => scope.hasKey(key)).length, neverAsked: 0 };
+
+  const differences: Difference[] = [];
+  let compared = 0;
+  let neverAsked = 0;
+  for (const [key, pairs] of comparableValues(left, right)) {
+    if (pairs.length === 0) neverAsked++;
+    else compared++;
+    const values = pairs.find(([one, two]) => differ(one?.entry, two?.entry) && differ(one?.inEffect, two?.inEffect));
+    if (values !== undefined) differences.push({ key, values });
+  }
+  return { differences, compared, neverAsked };
+}
+
+/** For each selected key, the pairs of values that should be equal. There are none if a side never asked for the key. */
+function* comparableValues(left: Described, right: Described): Generator<[key: string, pairs: Difference['values'][]]> {
+  const whole: Pair<Snapshot> = [snapshotOf(left), snapshotOf(right)];
+  const ofBrokers = snapshotsOfSharedBrokers(left, right);
+  const isOneCluster = clustersOf(left) === 1 && clustersOf(right) === 1;
+  for (const key of new Set([whole, ...ofBrokers].flat().flatMap(({ configs }) => [...configs.keys()]))) {
+    if (!left.side.scope.hasKey(key)) continue;
+    // An override is the same on all brokers of a cluster. Defaults may differ between brokers, so they are compared broker by broker.
+    const isOverride = isOneCluster && whole.some(({ configs }) => configs.get(key)?.entry.source === ownSource(left.resource));
+    const pairs = isOverride || ofBrokers.length === 0 ? [whole] : ofBrokers;
+    const known = pairs.filter((pair) => pair.every(({ isComplete, configs }) => isComplete || configs.has(key)));
+    yield [key, known.map(([one, two]) => [one.configs.get(key), two.configs.get(key)])];
+  }
+}
+
+function snapshotsOfSharedBrokers(left: Described, right: Described): Pair<Snapshot>[] {
+  const rights = byBroker(right);
+  return [...byBroker(left)].flatMap(([id, one]) => {
+    const other = rights.get(id);
+    return other === undefined ? [] : [[one, other] as const];
+  });
+}
+
+function sideValue({ type }: Resource, { inEffect, at }: Seen, { showSecrets }: DiffOptions): SideValue {
+  const isSensitive = isSecretEntry(inEffect);
+  return Object.assign(sourced(type, inEffect, isSensitive && !showSecrets), { time: isoTime(at), isSensitive });
 }
 
 /** Null unless the side is one broker or one topic. */
@@ -184,7 +232,7 @@ function inheritedIn(side: Side): Config[] {
     const descriptions = descriptionsOf(side, whole);
     const { server } = descriptions.at(-1) as ResourceDescription;
     const resource = model.configs.get(whole.type, whole.name, server) ?? whole;
-    const { configs } = snapshotOf(side, resource, descriptions);
+    const { configs } = snapshotOf({ side, resource, descriptions });
     const isReplaced = (last: LastConfig) => {
       const entry = configs.get(last.key)?.inEffect;
       return entry !== undefined && last.isSet === false && (last.isOutdated || (last.broker === null && hasChanged(entry, last)));
@@ -194,16 +242,16 @@ function inheritedIn(side: Side): Config[] {
   });
 }
 
-function clustersOf({ model }: Side, descriptions: readonly ResourceDescription[]): number {
+function clustersOf({ side: { model }, descriptions }: Described): number {
   return new Set(descriptions.map(({ server }) => model.configs.history.servers.clusterOf(server))).size;
 }
 
-function byBroker(side: Side, resource: Resource, descriptions: readonly ResourceDescription[]): Map<string, Snapshot> {
+function byBroker({ side, resource, descriptions }: Described): Map<string, Snapshot> {
   const idOf = ({ server }: ResourceDescription) => side.model.configs.history.servers.of(server).id;
-  return new Map(groupByFields(descriptions, idOf).map((group) => [idOf(group[0]), snapshotOf(side, resource, group)]));
+  return new Map(groupByFields(descriptions, idOf).map((group) => [idOf(group[0]), snapshotOf({ side, resource, descriptions: group })]));
 }
 
-function snapshotOf(side: Side, resource: Resource, descriptions: readonly ResourceDescription[]): Snapshot {
+function snapshotOf({ side, resource, descriptions }: Described): Snapshot {
   let configs = new Map<string, Seen>();
   for (const description of descriptions) {
     const before = configs;
