@@ -74,6 +74,14 @@ interface Placement {
   readonly acquired: AcquiredOffsets | null;
 }
 
+/** What the rest of an exchange says about the records of a batch. */
+interface BatchPlacement {
+  readonly partition: Placement;
+  readonly isAborted: boolean;
+  /** The number of records in the partition's earlier batches, without control records. */
+  readonly recordsBefore: number;
+}
+
 /** Finds the records in Produce, Fetch and ShareFetch exchanges. Unreadable batches are reported to the exchange's context. */
 export class RecordRowReader {
   /** Counts what has no rows, and the records whose contents also need `showSecrets`. */
@@ -133,33 +141,45 @@ export class RecordRowReader {
   #partition(carrier: Carrier, carried: CarriedPartition, field: RecordsField, placement: Placement): void {
     const { context, message } = carrier;
     const { baseOffset, aborted } = placement;
-    const { showRecords, redactor } = this.#options;
-    const isShown = redactor === null && showsBytes(field.topic, this.#options);
-    // The broker numbers written records itself, whatever offsets the producer gave them (`LogValidator`).
-    let written = 0;
+    let recordsBefore = 0;
     for (const batch of field.batches()) {
       const members = this.#batchMembers(carrier, carried, batch);
       const isAborted = (aborted?.startOf(Number(members.producerId ?? -1), batch.lastOffset, batch.isControl) ?? null) !== null;
-      const baseSequence = batch.isLegacy ? -1 : batch.int('baseSequence');
-      const firstOffset = batch.baseOffset;
       if (batch.isRedacted) this.missing.redactedBatches++;
-      for (const record of batch.records()) {
-        if (batch.isControl) {
-          const type = context.meaningOf(field, batch, record)?.key?.type ?? 'UNKNOWN';
-          this.#sink.control?.(members, recordMembers(record, record.offset, null, null), type);
-          continue;
-        }
-        const offset = baseOffset === null ? record.offset : writtenOffset(baseOffset, written++);
-        const sequence = baseSequence < 0 ? null : (baseSequence + Number(record.offset) - firstOffset) % SEQUENCES;
-        const skipReason = isAborted ? 'aborted' : skipReasonOf(record, placement);
-        if (showRecords && !isShown && redactor === null) this.missing.internalRecords++;
-        this.#sink.record(members, recordMembers(record, offset, sequence, skipReason), record.decoded, isShown);
-      }
+      if (batch.isControl) this.#controlRecords(context, field, batch, members);
+      else recordsBefore += this.#dataRecords(field, batch, members, { partition: placement, isAborted, recordsBefore });
       if (!batch.isChecksumValid) batch.error ??= 'wrong checksum, so its records may be corrupt';
     }
     // A Fetch response may end inside a batch at its size limit, and the client then fetches that batch again.
     if (baseOffset !== null && field.error === null && field.partialBytes > 0)
       context.report?.(message, `partition ${carried.partition}: a batch is cut off`, null);
+  }
+
+  #controlRecords(context: MessageContext, field: RecordsField, batch: RecordBatch, members: BatchMembers): void {
+    for (const record of batch.records()) {
+      const type = context.meaningOf(field, batch, record)?.key?.type ?? 'UNKNOWN';
+      this.#sink.control?.(members, recordMembers(record, record.offset, null, null), type);
+    }
+  }
+
+  /** Returns the number of records. */
+  #dataRecords(field: RecordsField, batch: RecordBatch, members: BatchMembers, placement: BatchPlacement): number {
+    const { partition, isAborted, recordsBefore } = placement;
+    const { showRecords, redactor } = this.#options;
+    const isShown = redactor === null && showsBytes(field.topic, this.#options);
+    const baseSequence = batch.isLegacy ? -1 : batch.int('baseSequence');
+    const firstOffset = batch.baseOffset;
+    let count = 0;
+    for (const record of batch.records()) {
+      // The broker numbers written records itself, whatever offsets the producer gave them (`LogValidator`).
+      const offset = partition.baseOffset === null ? record.offset : writtenOffset(partition.baseOffset, recordsBefore + count);
+      const sequence = baseSequence < 0 ? null : (baseSequence + Number(record.offset) - firstOffset) % SEQUENCES;
+      const skipReason = isAborted ? 'aborted' : skipReasonOf(record, partition);
+      if (showRecords && !isShown && redactor === null) this.missing.internalRecords++;
+      this.#sink.record(members, recordMembers(record, offset, sequence, skipReason), record.decoded, isShown);
+      count++;
+    }
+    return count;
   }
 
   #batchMembers({ decoded, context }: Carrier, { name, id, partition, errorCode, at }: CarriedPartition, batch: RecordBatch): BatchMembers {

@@ -117,27 +117,29 @@ function readOutline(message: Decoded): Outline {
     errorCode: 0,
   };
   for (let at = ENTRY_WORDS; at < tapeLength; ) {
-    const role = roles[tape[at + Word.node] as number];
-    const entry = at;
+    const role = roles[tape[at + Word.node] as number] as Role;
+    if (role === 'topics') outline.topics = topicsAt(message, at, roles);
+    else if (role === 'forgotten') outline.forgotten = topicsAt(message, at, roles);
+    else if (role !== 'none' && role !== 'inside') setBodyField(outline, role, message, at);
     at = role === 'inside' ? at + ENTRY_WORDS : (tape[at + Word.next] as number);
-    if (role === 'none' || role === 'inside') continue;
-    const value = tape[entry + Word.aux] as number;
-    // Each assignment is written out, because V8 has no fast path for a store with a computed property name.
-    if (role === 'topics') outline.topics = topicsAt(message, entry, roles);
-    else if (role === 'forgotten') outline.forgotten = topicsAt(message, entry, roles);
-    else if (role === 'throttleTimeMs') outline.throttleTimeMs = value;
-    else if (role === 'errorCode') outline.errorCode = value;
-    else if (role === 'sessionId') outline.sessionId = value;
-    else if (role === 'sessionEpoch') outline.sessionEpoch = value;
-    else if (role === 'maxWaitMs') outline.maxWaitMs = value;
-    else if (role === 'minBytes') outline.minBytes = value;
-    else if (role === 'maxBytes') outline.maxBytes = value;
-    else if (role === 'isolationLevel') outline.isolationLevel = value;
-    else if (role === 'replicaId') outline.replicaId = value;
-    else if (role === 'acks') outline.acks = value;
-    else if (role === 'transactionalId') outline.transactionalId = textAt(message, entry);
   }
   return outline;
+}
+
+/** Each assignment is written out, because V8 has no fast path for a store with a computed property name. */
+function setBodyField(outline: Outline, role: Role, message: Decoded, entry: number): void {
+  const value = auxAt(message, entry);
+  if (role === 'throttleTimeMs') outline.throttleTimeMs = value;
+  else if (role === 'errorCode') outline.errorCode = value;
+  else if (role === 'sessionId') outline.sessionId = value;
+  else if (role === 'sessionEpoch') outline.sessionEpoch = value;
+  else if (role === 'maxWaitMs') outline.maxWaitMs = value;
+  else if (role === 'minBytes') outline.minBytes = value;
+  else if (role === 'maxBytes') outline.maxBytes = value;
+  else if (role === 'isolationLevel') outline.isolationLevel = value;
+  else if (role === 'replicaId') outline.replicaId = value;
+  else if (role === 'acks') outline.acks = value;
+  else if (role === 'transactionalId') outline.transactionalId = textAt(message, entry);
 }
 
 /** A topic begins with its name or id, and its partitions follow. */
@@ -181,24 +183,24 @@ function partitionsAt(message: Decoded, list: number, roles: readonly Role[]): P
     };
     partitions[index] = each;
     for (at += ENTRY_WORDS; at < end; at = tape[at + Word.next] as number) {
-      const role = roles[tape[at + Word.node] as number];
-      if (role === 'none') continue;
-      if (role === 'errorCode') each.errorCode = tape[at + Word.aux] as number;
-      else if (role === 'records') each.records = at;
-      else if (role === 'abortedTransactions') each.abortedTransactions = (tape[at + Word.aux] as number) > 0 ? at : NO_ENTRY;
-      else if (role === 'acquiredRecords') each.acquiredRecords = offsetsInRanges(message, at);
-      else if (role === 'divergingEpoch') each.offset = divergingOffset(message, at);
-      else {
-        const offset = numberAt(message, at);
-        if (role === 'logStartOffset') each.logStartOffset = offset;
-        else if (role === 'highWatermark') each.highWatermark = offset;
-        else if (role === 'lastStableOffset') each.lastStableOffset = offset;
-        else if (role === 'logAppendTimeMs') each.logAppendTimeMs = offset;
-        else each.offset = offset;
-      }
+      const role = roles[tape[at + Word.node] as number] as Role;
+      if (role !== 'none') setPartitionField(each, role, message, at);
     }
   }
   return partitions;
+}
+
+function setPartitionField(partition: PartitionOutline, role: Role, message: Decoded, entry: number): void {
+  if (role === 'errorCode') partition.errorCode = auxAt(message, entry);
+  else if (role === 'records') partition.records = entry;
+  else if (role === 'logStartOffset') partition.logStartOffset = numberAt(message, entry);
+  else if (role === 'highWatermark') partition.highWatermark = numberAt(message, entry);
+  else if (role === 'lastStableOffset') partition.lastStableOffset = numberAt(message, entry);
+  else if (role === 'logAppendTimeMs') partition.logAppendTimeMs = numberAt(message, entry);
+  else if (role === 'fetchOffset' || role === 'baseOffset') partition.offset = numberAt(message, entry);
+  else if (role === 'divergingEpoch') partition.offset = divergingOffset(message, entry);
+  else if (role === 'abortedTransactions') partition.abortedTransactions = auxAt(message, entry) > 0 ? entry : NO_ENTRY;
+  else if (role === 'acquiredRecords') partition.acquiredRecords = offsetsInRanges(message, entry);
 }
 
 /** Searches the tagged fields of a partition. Their `snapshotId` has an `endOffset` too. */
