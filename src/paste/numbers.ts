@@ -79,40 +79,55 @@ function pasteOf(text: string, spans: readonly Span[]): Paste | null {
   return { form: [...new Set(read.map(({ form }) => form))].join(' and '), pieces: read.map(({ bytes }) => bytes), lines };
 }
 
-/** A letter or a leading zero marks the numbers as hex. If some have `0x`, as in source code, the others are decimal. */
-function bytesOf(text: string, [start, end]: Span): { readonly form: string; readonly bytes: Uint8Array } {
-  const span = text.slice(start, end);
+/** How the numbers of a span are written. If only some have `0x`, as in source code, the others are decimal. */
+interface Notation {
+  /** Some number has a letter or a leading zero. */
+  readonly isHex: boolean;
+  /** Some number has a leading zero, so every byte should have two digits. */
+  readonly isPadded: boolean;
+  /** The span is a continuous run of hex digits, which may be wrapped in the middle of a byte. */
+  readonly isStream: boolean;
+}
+
+function notationOf(span: string): Notation {
   const isPadded = /\b0[\da-f]/i.test(span);
   const isHex = isPadded || /\b\d*[a-f]/i.test(span);
-  // A continuous run of hex digits may be wrapped in the middle of a byte.
   const isStream = isPadded && /^[\da-f]+$/i.test(span.trim().replaceAll(/[\n\u2028] */g, ''));
+  return { isHex, isPadded, isStream };
+}
+
+function bytesOf(text: string, [start, end]: Span): { readonly form: string; readonly bytes: Uint8Array } {
+  const span = text.slice(start, end);
+  const notation = notationOf(span);
   const digits = Buffer.allocUnsafe(2 * span.length);
   let count = 0;
   for (const { 0: token, index } of span.matchAll(TOKEN)) {
-    const fail = (problem: string, at = 0) => errorAt(text, start + index + at, problem);
-    const character = byteOfPlaceholder(token);
-    if (character !== null) {
-      count += digits.write(hexOf(character), count);
-      continue;
-    }
-    const [valid = '', sign, prefix, number = ''] = /^(-?)(0x)?([\da-f]*)/i.exec(token) ?? [];
-    if (valid !== token || number === '') throw fail(`"${token[valid.length] ?? token}" is not a digit`, valid.length);
-    if (isStream || ((prefix || isHex) && !sign && number.length % 2 === 0)) count += digits.write(number, count);
-    else if (!prefix && isHex && (sign || isPadded || number.length > 1))
-      throw fail('this is not a whole number of hex bytes: a digit is missing, or decimal and hex are mixed');
-    else {
-      const value = Number.parseInt(sign + number, prefix || isHex ? 16 : 10);
-      // Java's bytes are signed.
-      if (value < -128 || value > 255) throw fail('this number is not a byte, from -128 to 255');
-      count += digits.write(hexOf(value & 0xff), count);
-    }
+    const errorOf = (problem: string, at = 0) => errorAt(text, start + index + at, problem);
+    count += digits.write(hexDigitsOf(token, notation, errorOf), count);
   }
   if (count % 2 !== 0) throw errorAt(text, start, `an odd number of hex digits (${count}): one is missing or extra`);
   const bytes = Buffer.from(digits.toString('latin1', 0, count), 'hex');
-  if (isHex || /0x/i.test(span)) return { form: 'hex', bytes };
+  if (notation.isHex || /0x/i.test(span)) return { form: 'hex', bytes };
   if (isSizedAsHex(bytes))
     throw errorAt(text, start, 'these numbers look decimal, but the size prefix fits only as hex: write 0x before each');
   return { form: 'decimal numbers', bytes };
+}
+
+/** The bytes that a token stands for, in hex. `errorOf` takes a position within the token. */
+function hexDigitsOf(token: string, { isHex, isPadded, isStream }: Notation, errorOf: (problem: string, at?: number) => Error): string {
+  const character = byteOfPlaceholder(token);
+  if (character !== null) return hexOf(character);
+  const [valid = '', sign, prefix, number = ''] = /^(-?)(0x)?([\da-f]*)/i.exec(token) ?? [];
+  if (valid !== token || number === '') throw errorOf(`"${token[valid.length] ?? token}" is not a digit`, valid.length);
+  const radix = prefix || isHex ? 16 : 10;
+  const isWholeBytes = radix === 16 && !sign && number.length % 2 === 0;
+  if (isStream || isWholeBytes) return number;
+  if (!prefix && isHex && (sign || isPadded || number.length > 1))
+    throw errorOf('this is not a whole number of hex bytes: a digit is missing, or decimal and hex are mixed');
+  const value = Number.parseInt(sign + number, radix);
+  // Java's bytes are signed.
+  if (value < -128 || value > 255) throw errorOf('this number is not a byte, from -128 to 255');
+  return hexOf(value & 0xff);
 }
 
 function hexOf(byte: number): string {

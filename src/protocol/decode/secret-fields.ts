@@ -28,26 +28,31 @@ export function forEachSecretField(decoded: Decoded, onField: (field: SecretFiel
   const secrets = secretEntries(decoded, false);
   if (secrets === null) return;
 
-  const visit = (index: number, path: string, parent: number): void => {
-    if (secrets.has(index)) {
-      if (contentBytes(decoded, index) === 0) return;
-      // For other secrets, such as a SCRAM credential, the sibling field `name` is a user name and not a config key.
-      const isConfig = nodeAt(decoded, index).jsonName === 'value';
-      const key = isConfig ? textAt(decoded, memberEntry(decoded, parent, 'name')) : null;
-      if (key === null || !(isNonSecretBrokerConfig(key) || isNonSecretOtherConfig(key))) onField({ path, key });
-      return;
-    }
+  forEachWithPath(decoded, secrets, (index, path, parent) => {
+    if (contentBytes(decoded, index) === 0) return;
+    // For other secrets, such as a SCRAM credential, the sibling field `name` is a user name and not a config key.
+    const isConfig = nodeAt(decoded, index).jsonName === 'value';
+    const key = isConfig ? textAt(decoded, memberEntry(decoded, parent, 'name')) : null;
+    if (key === null || !(isNonSecretBrokerConfig(key) || isNonSecretOtherConfig(key))) onField({ path, key });
+  });
+}
+
+/** `index` and `parent` are tape entries. */
+type Visitor = (index: number, path: string, parent: number) => void;
+
+/** Walks the body of a message, and calls `onEntry` for the wanted entries. */
+function forEachWithPath(decoded: Decoded, wanted: ReadonlySet<number>, onEntry: Visitor): void {
+  const visit: Visitor = (index, path, parent) => {
+    if (wanted.has(index)) return onEntry(index, path, parent);
     const isArray = nodeAt(decoded, index).kind === Kind.array;
     const until = Math.min(nextAt(decoded, index), decoded.tapeLength);
     let ordinal = 0;
     for (let child = index + ENTRY_WORDS; child < until; child = nextAt(decoded, child)) {
       const { kind, jsonName } = nodeAt(decoded, child);
-      const isUnnamed = kind === Kind.tags || kind === Kind.tag;
-      if (isArray) visit(child, `${path}[${ordinal++}]`, isUnnamed ? parent : index);
-      else if (isUnnamed) visit(child, path, parent);
+      if (isArray) visit(child, `${path}[${ordinal++}]`, index);
+      else if (kind === Kind.tags || kind === Kind.tag) visit(child, path, parent);
       else visit(child, path === '' ? jsonName : `${path}.${jsonName}`, index);
     }
   };
-
   visit(bodyEntry(decoded), '', bodyEntry(decoded));
 }
