@@ -1,3 +1,11 @@
+// A partition's lag is its high watermark minus the group's committed offset. This file adds up the lags of partitions in three ways:
+//
+// - `firstLag` and `lag`: at the start and at the end of the time window.
+// - `lastKnown`: at an earlier time, if the capture would not show the group's later commits.
+// - `measuredLag`: at the group's first and last commit. Any lag rises between two commits, so only these two show a trend.
+//
+// All times are in seconds since 1970.
+
 import { groupBy, maxOf, sumOf } from '../../base/collections.ts';
 import { isoTime } from '../../contract/time.ts';
 import { type LagMembers, type MeasuredLag, TIME_PARTS } from '../../contract/traffic-rows.ts';
@@ -28,116 +36,117 @@ const UNKNOWN_LAG: LagMembers = {
 /** How far a consumer group or a share group has got in a partition. */
 export type Offset = CommittedOffset | ShareOffset;
 
-/** The times of a group's first and last commit in a topic at which its lag is known, in seconds since 1970. */
-interface Commits {
-  readonly first: number;
-  readonly last: number;
+interface TimeWindow {
+  readonly start: number;
+  readonly end: number;
 }
 
 /** The lag of groups in a time window, for all rows, tables and pages. */
 export class LagQuery {
   readonly #model: Model;
-  /** The selected time window in seconds since 1970; null if the capture has no timestamps. */
-  readonly #span: { readonly start: number; readonly end: number } | null;
+  /** Null if the capture has no timestamps. */
+  readonly #window: TimeWindow | null;
   readonly #counts: Scope['filteredCounts']['offsets'];
-  /** By {@link groupAndTopic}; null for a group that isn't committing at the end. */
-  #commits: Map<string, Commits | null> | null = null;
+  /** By {@link groupAndTopic}; computed at the first use. */
+  #commitPeriods: Map<string, TimeWindow | null> | null = null;
 
   constructor({ model, span: { start, end }, filteredCounts }: Scope) {
     this.#model = model;
     this.#counts = filteredCounts.offsets;
-    this.#span = start && end && { start: secondsOf(start), end: secondsOf(end) };
+    this.#window = start === null || end === null ? null : { start: secondsOf(start), end: secondsOf(end) };
   }
 
-  /** The sum over those of a group's offsets whose lag is known. */
+  /** The lag as members of a row: the sum over those of a group's offsets whose lag is known. */
   members(offsets: readonly Offset[]): LagMembers {
     const known = offsets.filter(hasLag);
-    return offsets.every(isCommitted) ? this.#lagMembers(known.filter(isCommitted)) : reportedLagMembers(known.filter(isReported));
-  }
-
-  #lagMembers(known: readonly CommittedOffset[]): LagMembers {
-    if (known.length === 0) return UNKNOWN_LAG;
-    const end = this.#span?.end ?? null;
-    const highWatermarkOf = (lag: CommittedOffset) => lag.log?.highWatermark;
-    const behind = known.filter((lag) => firstUncommittedOffset(lag) < (highWatermarkOf(lag)?.value ?? 0));
-    const arrival = (lag: CommittedOffset) => highWatermarkOf(lag)?.roseAboveAt(firstUncommittedOffset(lag)) ?? null;
-    const waited = (lag: CommittedOffset, until: number) => until - (arrival(lag) ?? highWatermarkOf(lag)?.first?.time ?? until);
-    const atLeast = end && rounded(maxOf(behind, (lag) => Math.max(0, waited(lag, this.#knownUntil(lag) ?? end))));
-    const firstLag = end && firstLagOf(known, this.#span?.start ?? 0);
-    return {
-      lag: lagSum(known),
-      markers: sumOf(known, markersIn),
-      firstLag,
-      lagSeconds: behind.every((lag) => arrival(lag) !== null && this.#knownUntil(lag) === null) ? atLeast : null,
-      lagSecondsAtLeast: atLeast,
-      lastKnown: this.#lastKnown(known),
-      isShareGroup: false,
-      measuredLag: this.#measuredLag(known, firstLag),
-    };
-  }
-
-  #measuredLag(known: readonly CommittedOffset[], firstLag: number | null): MeasuredLag {
-    const end = this.#span?.end;
-    if (end === undefined) return { first: null, latest: lagSum(known) ?? 0, isAtCommits: false, isLowerBound: false };
-    const timeOf = (lag: CommittedOffset) => this.#knownUntil(lag) ?? this.#commitsOf(lag)?.last ?? end;
-    const latest = sumOf(known, (lag) => (timeOf(lag) === end ? (lagOf(lag) ?? 0) : lagAt(lag, timeOf(lag))));
-    const isAtCommits = known.some((lag) => this.#commitsOf(lag) !== null);
-    const isLowerBound = known.some((lag) => lag.log && isLogEndOld(this.#model, lag.log, timeOf(lag), lag.committed));
-    const first = isAtCommits ? sumOf(known, (lag) => lagAt(lag, this.#commitsOf(lag)?.first ?? this.#span?.start ?? 0)) : firstLag;
-    return { first: isLowerBound ? null : first, latest, isAtCommits, isLowerBound };
-  }
-
-  /** All partitions of a topic are measured at the same times, so that they add up to a lag that the group really had. */
-  #commitsOf(lag: CommittedOffset): Commits | null {
-    if (this.#commits === null) {
-      const empty = this.#emptyGroups();
-      const committed = committedOffsetsOf(this.#model, this.#counts).filter(
-        (each) => each.commits > 0 && hasLag(each) && !empty.has(each.group),
-      );
-      this.#commits = new Map(Array.from(groupBy(committed, groupAndTopic), ([key, same]) => [key, this.#ongoingCommits(same)]));
-    }
-    return this.#commits.get(groupAndTopic(lag)) ?? null;
-  }
-
-  /** The groups whose members are all gone at the end of the time window. They commit no more, however recent their last commit is. */
-  #emptyGroups(): Set<Group> {
-    const end = this.#span?.end ?? 0;
-    const isGoneByEnd = (member: Member) => isGone(this.#model, member) && secondsOf(member.lastRequest.sentAt) <= end;
-    const all = [...memberships(this.#model).values()];
-    return new Set(all.filter(({ members }) => members.every(isGoneByEnd)).map(({ group }) => group));
-  }
-
-  #ongoingCommits(lags: readonly CommittedOffset[]): Commits | null {
-    if (this.#span === null || lags.some((lag) => this.#knownUntil(lag) !== null)) return null;
-    const { start, end } = this.#span;
-    if (end - maxOf(lags, ({ committed }) => committed.last?.time ?? 0) >= MIN_STALL_SECONDS) return null;
-    const since = allKnownSince(lags, start);
-    const [first, ...later] = lags
-      .flatMap(commitTimes)
-      .filter((time) => time >= since)
-      .sort((one, other) => one - other);
-    return first === undefined ? null : { first, last: later.at(-1) ?? first };
-  }
-
-  /** The last time at which the lag is known; null if it is known at the end. A lag of 0 counts as known without any later commit. */
-  #knownUntil(lag: CommittedOffset): number | null {
-    return this.#span && lagOf(lag) ? commitsSeenUntil(this.#model, lag, this.#span.end) : null;
-  }
-
-  #lastKnown(known: readonly CommittedOffset[]): LagMembers['lastKnown'] {
-    const until = (lag: CommittedOffset) => this.#knownUntil(lag) ?? Number.POSITIVE_INFINITY;
-    const earliest = known.reduce((time, lag) => Math.min(time, until(lag)), Number.POSITIVE_INFINITY);
-    const time = Number.isFinite(earliest) ? isoTime(instantAt(earliest)) : null;
-    return time === null ? null : { time, lag: sumOf(known, (lag) => lagAt(lag, until(lag))) };
+    return offsets.every(isCommitted) ? this.#consumerGroupLag(known.filter(isCommitted)) : shareGroupLag(known.filter(isReported));
   }
 
   /** The lag at the end of each of the `TIME_PARTS` equal parts of the time window. */
   overTime(offsets: readonly Offset[]): (number | null)[] | null {
     const known = offsets.filter(hasLag).filter(isCommitted);
-    if (this.#span === null || known.length === 0) return null;
-    const { start, end } = this.#span;
+    if (this.#window === null || known.length === 0) return null;
+    const { start, end } = this.#window;
     const times = Array.from({ length: TIME_PARTS }, (_, part) => end - ((end - start) * (TIME_PARTS - 1 - part)) / TIME_PARTS);
     return knownLagSums(this.#model, known, times);
+  }
+
+  #consumerGroupLag(offsets: readonly CommittedOffset[]): LagMembers {
+    const lag = lagSum(offsets);
+    if (lag === null) return UNKNOWN_LAG;
+    const markers = sumOf(offsets, markersIn);
+    const window = this.#window;
+    if (window === null) return { ...UNKNOWN_LAG, lag, markers, measuredLag: plainMeasurement(null, lag) };
+    return {
+      lag,
+      markers,
+      firstLag: firstLagOf(offsets, window.start),
+      ...this.#lagInSeconds(offsets, window),
+      lastKnown: this.#lastKnown(offsets),
+      isShareGroup: false,
+      measuredLag: this.#measuredLag(offsets, window),
+    };
+  }
+
+  /** How long the oldest uncommitted record has waited. */
+  #lagInSeconds(offsets: readonly CommittedOffset[], { end }: TimeWindow): Pick<LagMembers, 'lagSeconds' | 'lagSecondsAtLeast'> {
+    const behind = offsets.filter(hasUncommittedRecords);
+    const seconds = rounded(maxOf(behind, (offset) => secondsWaited(offset, this.#unknownAfter(offset) ?? end)));
+    const isExact = behind.every((offset) => arrivalOfOldestRecord(offset) !== null && this.#unknownAfter(offset) === null);
+    return { lagSeconds: isExact ? seconds : null, lagSecondsAtLeast: seconds };
+  }
+
+  #lastKnown(offsets: readonly CommittedOffset[]): LagMembers['lastKnown'] {
+    const knownUntil = (offset: CommittedOffset) => this.#unknownAfter(offset) ?? Number.POSITIVE_INFINITY;
+    const earliest = offsets.reduce((time, offset) => Math.min(time, knownUntil(offset)), Number.POSITIVE_INFINITY);
+    const time = Number.isFinite(earliest) ? isoTime(instantAt(earliest)) : null;
+    return time === null ? null : { time, lag: sumOf(offsets, (offset) => lagAt(offset, knownUntil(offset))) };
+  }
+
+  /** The last time at which the lag is known; null if it is known at the end. A lag of 0 counts as known without any later commit. */
+  #unknownAfter(offset: CommittedOffset): number | null {
+    if (this.#window === null || lagOf(offset) === 0) return null;
+    return commitsSeenUntil(this.#model, offset, this.#window.end);
+  }
+
+  #measuredLag(offsets: readonly CommittedOffset[], window: TimeWindow): MeasuredLag {
+    this.#commitPeriods ??= this.#findCommitPeriods(window);
+    let atFirstCommit = 0;
+    let latest = 0;
+    let isAtCommits = false;
+    let isLowerBound = false;
+    for (const offset of offsets) {
+      const commits = this.#commitPeriods.get(groupAndTopic(offset)) ?? null;
+      const { start, end } = commits ?? window;
+      const measuredAt = this.#unknownAfter(offset) ?? end;
+      atFirstCommit += lagAt(offset, start);
+      latest += measuredAt === window.end ? (lagOf(offset) ?? 0) : lagAt(offset, measuredAt);
+      isAtCommits ||= commits !== null;
+      if (offset.log) isLowerBound ||= isLogEndOld(this.#model, offset.log, measuredAt, offset.committed);
+    }
+    const first = isAtCommits ? atFirstCommit : firstLagOf(offsets, window.start);
+    return { first: isLowerBound ? null : first, latest, isAtCommits, isLowerBound };
+  }
+
+  /** All partitions of a topic are measured at the same times, so that they add up to a lag that the group really had. */
+  #findCommitPeriods(window: TimeWindow): Map<string, TimeWindow | null> {
+    const empty = emptyGroupsAt(this.#model, window.end);
+    const isCommitting = (offset: CommittedOffset) => offset.commits > 0 && hasLag(offset) && !empty.has(offset.group);
+    const byTopic = groupBy(committedOffsetsOf(this.#model, this.#counts).filter(isCommitting), groupAndTopic);
+    return new Map(Array.from(byTopic, ([key, offsets]) => [key, this.#commitPeriod(offsets, window)]));
+  }
+
+  /** From a group's first to its last commit in a topic at which its lag is known. Null unless it is still committing at the end. */
+  #commitPeriod(offsets: readonly CommittedOffset[], { start, end }: TimeWindow): TimeWindow | null {
+    if (offsets.some((offset) => this.#unknownAfter(offset) !== null)) return null;
+    const lastCommit = maxOf(offsets, ({ committed }) => committed.last?.time ?? 0);
+    if (end - lastCommit >= MIN_STALL_SECONDS) return null;
+    const since = allKnownSince(offsets, start);
+    const [first, ...later] = offsets
+      .flatMap(commitTimes)
+      .filter((time) => time >= since)
+      .sort((one, other) => one - other);
+    return first === undefined ? null : { start: first, end: later.at(-1) ?? first };
   }
 }
 
@@ -145,20 +154,45 @@ function groupAndTopic({ group, topic }: CommittedOffset): string {
   return `${group.serial} ${topic.serial}`;
 }
 
+/** The groups whose members are all gone by a time. They commit no more, however recent their last commit is. */
+function emptyGroupsAt(model: Model, time: number): Set<Group> {
+  const hasLeft = (member: Member) => isGone(model, member) && secondsOf(member.lastRequest.sentAt) <= time;
+  const empty = [...memberships(model).values()].filter(({ members }) => members.every(hasLeft));
+  return new Set(empty.map(({ group }) => group));
+}
+
 /**
  * The first moment from `start` on at which a lag is known. Partitions may become known one by one, and lags of different moments
  * add up to one that the group never had. A partition whose first lag is 0 adds nothing, so it need not be known yet.
  */
-function allKnownSince(lags: readonly CommittedOffset[], start: number): number {
-  return Math.max(
-    start,
-    maxOf(lags, (lag) => (lagAt(lag, start) > 0 ? (knownSince(lag) ?? 0) : 0)),
-  );
+function allKnownSince(offsets: readonly CommittedOffset[], start: number): number {
+  const behind = offsets.filter((offset) => lagAt(offset, start) > 0);
+  const since = maxOf(behind, (offset) => knownSince(offset) ?? 0);
+  return Math.max(start, since);
 }
 
-function firstLagOf(lags: readonly CommittedOffset[], start: number): number {
-  const since = allKnownSince(lags, start);
-  return sumOf(lags, (lag) => lagAt(lag, since));
+function firstLagOf(offsets: readonly CommittedOffset[], start: number): number {
+  const since = allKnownSince(offsets, start);
+  return sumOf(offsets, (offset) => lagAt(offset, since));
+}
+
+function hasUncommittedRecords(offset: CommittedOffset): boolean {
+  return firstUncommittedOffset(offset) < (offset.log?.highWatermark.value ?? 0);
+}
+
+/** When the high watermark passed the oldest uncommitted record; null if the capture doesn't show it. */
+function arrivalOfOldestRecord(offset: CommittedOffset): number | null {
+  return offset.log?.highWatermark.roseAboveAt(firstUncommittedOffset(offset)) ?? null;
+}
+
+/** If the arrival of the oldest uncommitted record wasn't seen, its wait counts from the first high watermark in the capture. */
+function secondsWaited(offset: CommittedOffset, until: number): number {
+  const since = arrivalOfOldestRecord(offset) ?? offset.log?.highWatermark.first?.time ?? until;
+  return Math.max(0, until - since);
+}
+
+function plainMeasurement(first: number | null, latest: number): MeasuredLag {
+  return { first, latest, isAtCommits: false, isLowerBound: false };
 }
 
 function markersIn({ committed, log }: CommittedOffset): number {
@@ -174,28 +208,30 @@ function isReported(offset: Offset): offset is ShareOffset {
 }
 
 /** The lag of a share group. It is as old as the oldest of the latest reports. */
-function reportedLagMembers(known: readonly ShareOffset[]): LagMembers {
-  const lag = lagSum(known);
+function shareGroupLag(offsets: readonly ShareOffset[]): LagMembers {
+  const lag = lagSum(offsets);
   if (lag === null) return { ...UNKNOWN_LAG, isShareGroup: true };
-  const time = isoTime(spanOf(known.map(({ latest }) => latest.request.answeredAt)).first);
-  const firstLag = known.every(({ first }) => first.lag !== null) ? sumOf(known, ({ first }) => first.lag ?? 0) : null;
-  const measuredLag = { first: firstLag, latest: lag, isAtCommits: false, isLowerBound: false };
+  const time = isoTime(spanOf(offsets.map(({ latest }) => latest.request.answeredAt)).first);
+  const firstLag = offsets.every(({ first }) => first.lag !== null) ? sumOf(offsets, ({ first }) => first.lag ?? 0) : null;
+  const measuredLag = plainMeasurement(firstLag, lag);
   return { ...UNKNOWN_LAG, lag, firstLag, lastKnown: time === null ? null : { time, lag }, isShareGroup: true, measuredLag };
 }
 
-export function lagOf(lag: Offset): number | null {
-  if (!isCommitted(lag)) return lag.latest.lag;
-  const committed = lag.committed.value;
-  const end = lag.log?.highWatermark.value ?? null;
-  return committed === null || end === null || end < committed || isInDoubt(lag) ? null : end - committed;
+/** The last lag of one partition; null if it is unknown. */
+export function lagOf(offset: Offset): number | null {
+  if (!isCommitted(offset)) return offset.latest.lag;
+  const committed = offset.committed.value;
+  const highWatermark = offset.log?.highWatermark.value ?? null;
+  if (committed === null || highWatermark === null || highWatermark < committed || isInDoubt(offset)) return null;
+  return highWatermark - committed;
 }
 
 export function hasLag(offset: Offset): boolean {
   return lagOf(offset) !== null;
 }
 
-export function lagSum(lags: readonly Offset[]): number | null {
-  return lags.map(lagOf).reduce(plus, null);
+export function lagSum(offsets: readonly Offset[]): number | null {
+  return offsets.map(lagOf).reduce(plus, null);
 }
 
 export function rounded(value: number): number {
