@@ -1,0 +1,30 @@
+// Runs AVA without its line for each passed test, for which it has no option. All other output, and the exit code, are AVA's own.
+// The arguments are passed on. With `--verbose` or `--tap`, nothing is left out.
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { stripVTControlCharacters } from 'node:util';
+
+/** The second mark is that of terminals without Unicode, such as the Windows console. */
+const PASSED_TEST = /^ {2}[✔√] /;
+
+const args = process.argv.slice(2);
+const isQuiet = !args.some((argument) => ['--verbose', '-v', '--tap', '-t'].includes(argument));
+// AVA writes to a pipe, so it can't see the terminal.
+if (isQuiet && process.stdout.isTTY && process.stdout.hasColors()) args.unshift('--color');
+
+const ava = spawn(process.execPath, ['node_modules/ava/entrypoints/cli.mjs', ...args], {
+  stdio: ['inherit', isQuiet ? 'pipe' : 'inherit', 'inherit'],
+});
+ava.on('close', (code) => {
+  process.exitCode = code ?? 1;
+});
+// Ctrl-C reaches AVA too, which lists the pending tests and exits.
+process.on('SIGINT', () => {});
+process.on('SIGTERM', () => ava.kill());
+
+if (isQuiet) {
+  console.log('Running the tests. Only failures, skipped tests and totals are printed; add "-- --verbose" to see every test.');
+  for await (const line of createInterface({ input: ava.stdout, crlfDelay: Number.POSITIVE_INFINITY })) {
+    if (!PASSED_TEST.test(stripVTControlCharacters(line))) console.log(line);
+  }
+}
