@@ -1,5 +1,6 @@
 import { groupBy } from '../../base/collections.ts';
 import { caveatOf, ROLES } from '../../configs/caveats.ts';
+import type { ConfigChange } from '../../configs/facts.ts';
 import type { Configured } from '../../configs/last-values.ts';
 import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
@@ -18,6 +19,10 @@ import { configuredResources, type LastValue, lastValuesOf } from './describe/la
 export interface NotedValue extends LastValue {
   /** Why the value may not count, in our own words. */
   readonly caveat: string | null;
+}
+
+interface Note extends Pick<ConfigNoteRow, 'key' | 'kind'> {
+  readonly text: Message;
 }
 
 /** The values of a resource, each with its caveat. */
@@ -44,25 +49,35 @@ export function* configNoteRows(options: TimelineOptions): Generator<ConfigNoteR
     const ofAnyCluster = changesByResource.get(`${resource.type} ${resource.name}`) ?? [];
     const changes = ofAnyCluster.filter((change) => servers.clusterOf(change.server) === servers.clusterOf(server));
     if (changes.length === 0 && (onlyChanges || !scope.hasResource(resource))) continue;
-    const lastChanges = new Map(changes.map((change) => [change.key, change]));
-    const row = (key: string, kind: ConfigNoteRow['kind'], text: Message): ConfigNoteRow =>
-      withMessages(
+    for (const { key, kind, text } of notesOn(configured, changes, options))
+      yield withMessages<ConfigNoteRow>(
         { type: 'config-note', ...resourceMembers(resource), key, clusterId: clusterIdOf(model, server), kind, text: messageText(text) },
         { text },
       );
-    for (const last of withCaveats(model, configured, lastValuesOf(configured, options))) {
-      const { key, caveat } = last;
-      const change = lastChanges.get(key);
-      if (change === undefined && (onlyChanges || !scope.hasKey(key))) continue;
-      if (caveat !== null && change?.effect !== 'not-applied') yield row(key, 'caveat', literal(caveat));
-      if (change !== undefined || last.value === null || last.isSecret) continue;
-      const value = () => sourcedMessage(resource, key, last);
-      if (last.isOutdated) yield row(key, 'replaced', message`it was ${value()}, but a later change may have replaced that`);
-      else if (last.defaultOf === 'brokers')
-        yield row(key, 'replaced', message`the CreateTopics response has the controller's default; on the brokers it is ${value()}`);
-      else if (!last.isDescribed) yield row(key, 'replaced', message`after a change that was not read back, it is ${value()}`);
-    }
-    for (const [key, change] of lastChanges)
-      for (const overrides of overridesOf(change, model)) yield row(key, 'overridden', overriddenSentence(overrides));
   }
+}
+
+/** The notes on one resource, whose `changes` the tables show. */
+function* notesOn(configured: Configured, changes: readonly ConfigChange[], options: TimelineOptions): Generator<Note> {
+  const { scope, onlyChanges } = options;
+  const lastChanges = new Map(changes.map((change) => [change.key, change]));
+  for (const last of withCaveats(scope.model, configured, lastValuesOf(configured, options))) {
+    const { key, caveat } = last;
+    const change = lastChanges.get(key);
+    if (change === undefined && (onlyChanges || !scope.hasKey(key))) continue;
+    if (caveat !== null && change?.effect !== 'not-applied') yield { key, kind: 'caveat', text: literal(caveat) };
+    const replaced = change === undefined && replacedMessage(configured, last);
+    if (replaced) yield { key, kind: 'replaced', text: replaced };
+  }
+  for (const [key, change] of lastChanges)
+    for (const overrides of overridesOf(change, scope.model)) yield { key, kind: 'overridden', text: overriddenSentence(overrides) };
+}
+
+/** Says why the last value of a config may not be the one that its last response had; null if it is. */
+function replacedMessage({ resource }: Configured, last: LastValue): Message | null {
+  if (last.value === null || last.isSecret) return null;
+  const value = () => sourcedMessage(resource, last.key, last);
+  if (last.isOutdated) return message`it was ${value()}, but a later change may have replaced that`;
+  if (last.defaultOf === 'brokers') return message`the CreateTopics response has the controller's default; on the brokers it is ${value()}`;
+  return last.isDescribed ? null : message`after a change that was not read back, it is ${value()}`;
 }

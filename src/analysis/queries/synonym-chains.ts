@@ -8,42 +8,53 @@ import { allDescriptions } from '../../configs/writes.ts';
 import type { SynonymRow } from '../../contract/synonym-row.ts';
 import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
+import type { Server } from '../../request/server.ts';
 import type { Scope } from '../scope/scope.ts';
 import { type ConfigOptions, resourceMembers, sourced } from './config-members.ts';
 
 /** The synonym chains of the keys that `--key` names exactly, as they were at the end of the selected time window. */
-export function* synonymRows({ scope, onlySet }: ConfigOptions): Generator<SynonymRow> {
+export function* synonymRows(options: ConfigOptions): Generator<SynonymRow> {
+  const { scope } = options;
   const { configs } = scope.model;
-  const { servers, secrecy } = configs.history;
-  for (const key of new Set(scope.filter?.options.key?.split(','))) {
-    for (const whole of [...configs.resources(TOPIC), ...configs.resources(BROKER)]) {
-      const { type } = whole;
-      if (!scope.hasResource(whole) || isClusterDefault(whole) || secrecy.isSecret(type, key) || fallbackKeys(type, key).length === 0)
-        continue;
-      const parts = servers.split(whole);
-      for (const resource of parts.values()) {
-        const read = allDescriptions(resource).filter(
-          ({ last, configs }) => scope.hasPacket(last) && configs.get(key)?.isSensitive === false,
-        );
-        const chains = groupByFields(read, ({ server }) => servers.of(server).id).map((ofBroker) => ({
-          server: ofBroker[0].server,
-          chain: chainOf(resource, key, ofBroker.at(-1) as ResourceDescription, scope),
-        }));
-        const agree = groupByFields(chains, ({ chain }) => chain).length === 1;
-        for (const { server, chain } of agree ? chains.slice(0, 1) : chains) {
-          if (chain[0] === undefined || (onlySet && isDefaultConfig(type, chain[0]))) continue;
-          yield {
-            type: 'synonyms',
-            ...resourceMembers(resource),
-            key,
-            broker: agree ? null : servers.of(server).name,
-            clusterId: parts.size > 1 ? servers.clusterIdOf(server) : null,
-            synonyms: chain.map((synonym) => ({ key: synonym.key, ...sourced(type, synonym, false) })),
-          };
-        }
-      }
+  for (const key of new Set(scope.filter?.options.key?.split(',')))
+    for (const resource of [...configs.resources(TOPIC), ...configs.resources(BROKER)])
+      if (showsChain(resource, key, scope)) yield* rowsOf(resource, key, options);
+}
+
+function showsChain(resource: ConfigResource, key: string, scope: Scope): boolean {
+  if (!scope.hasResource(resource) || isClusterDefault(resource)) return false;
+  return !scope.model.configs.history.secrecy.isSecret(resource.type, key) && fallbackKeys(resource.type, key).length > 0;
+}
+
+/** One row for each cluster, or for each of its brokers if their chains differ. */
+function* rowsOf(whole: ConfigResource, key: string, { scope, onlySet }: ConfigOptions): Generator<SynonymRow> {
+  const { servers } = scope.model.configs.history;
+  const parts = servers.split(whole);
+  for (const resource of parts.values()) {
+    const chains = chainsByBroker(resource, key, scope);
+    const agree = groupByFields(chains, ({ chain }) => chain).length === 1;
+    for (const { server, chain } of agree ? chains.slice(0, 1) : chains) {
+      if (chain[0] === undefined || (onlySet && isDefaultConfig(resource.type, chain[0]))) continue;
+      yield {
+        type: 'synonyms',
+        ...resourceMembers(resource),
+        key,
+        broker: agree ? null : servers.of(server).name,
+        clusterId: parts.size > 1 ? servers.clusterIdOf(server) : null,
+        synonyms: chain.map((synonym) => ({ key: synonym.key, ...sourced(resource.type, synonym, false) })),
+      };
     }
   }
+}
+
+/** The chain at each broker that described the key. */
+function chainsByBroker(resource: ConfigResource, key: string, scope: Scope): { server: Server; chain: Synonym[] }[] {
+  const { servers } = scope.model.configs.history;
+  const read = allDescriptions(resource).filter(({ last, configs }) => scope.hasPacket(last) && configs.get(key)?.isSensitive === false);
+  return groupByFields(read, ({ server }) => servers.of(server).id).map((ofBroker) => ({
+    server: ofBroker[0].server,
+    chain: chainOf(resource, key, ofBroker.at(-1) as ResourceDescription, scope),
+  }));
 }
 
 /** The values that override each other at one broker, in order of precedence. */

@@ -152,23 +152,30 @@ export class KnownConfigs {
       if (configs === null) return false;
       known.all = { configs, first: seen, last: seen };
     }
-    for (const [key, config] of statesIn(description, known)) {
-      const old = knownIn(known, key);
-      const isChanged = old !== null && isDifferent(resource, old.config, config);
-      const isNew = old === null || isChanged || (config !== null && old.config !== null && hasMoreDetail(config, old.config));
-      if (!isNew && hasAllKeys && !known.byKey.has(key)) continue;
-      if (!known.byKey.has(key) && !this.#limit.reserve(config === null ? key : '')) return false;
-      // A response that may be older than the known value doesn't replace it.
-      if (old !== null) known.byKey.set(key, old);
-      if (isChanged && overlaps(old.first, seen)) known.digest = null;
-      else if (!isNew) old.last = seen;
-      else {
-        const shared = config && this.#shared(config)?.config;
-        if (shared === undefined) return false;
-        known.byKey.set(key, { config: shared, first: seen, last: seen });
-      }
-    }
+    for (const [key, config] of statesIn(description, known)) if (!this.#updateKey(known, key, config, description)) return false;
     if (hasAllKeys && known.all !== null) known.all.last = seen;
+    return true;
+  }
+
+  /** Returns false at the memory limit. */
+  #updateKey(known: KnownResource, key: string, config: ShownConfig | null, { resource, keys, seen }: ResourceResult): boolean {
+    const old = knownIn(known, key);
+    const isChanged = old !== null && isDifferent(resource, old.config, config);
+    const isNew = old === null || isChanged || (config !== null && old.config !== null && hasMoreDetail(config, old.config));
+    if (!known.byKey.has(key)) {
+      const isCoveredByAll = !isNew && keys === null;
+      if (isCoveredByAll) return true;
+      if (!this.#limit.reserve(config === null ? key : '')) return false;
+    }
+    if (old !== null) known.byKey.set(key, old);
+    // A response that may be older than the known value doesn't replace it.
+    if (isChanged && overlaps(old.first, seen)) known.digest = null;
+    else if (!isNew) old.last = seen;
+    else {
+      const shared = config && this.#shared(config)?.config;
+      if (shared === undefined) return false;
+      known.byKey.set(key, { config: shared, first: seen, last: seen });
+    }
     return true;
   }
 

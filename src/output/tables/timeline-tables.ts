@@ -26,7 +26,7 @@ import {
   withEvents,
 } from './config-history.ts';
 import { configId, noteTables } from './config-notes.ts';
-import { actorText, listedResource, listedText, listerKeeping, listText, type Sender } from './row-words.ts';
+import { actorText, listedResource, listedText, listerKeeping, listText, type ResourceLister, type Sender } from './row-words.ts';
 import { SynonymChains } from './synonym-tables.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
 import { UnchangedConfigs } from './unchanged-tables.ts';
@@ -41,13 +41,42 @@ const IN_LOG = 'seen in the metadata log';
 /** The resources of some rows, as a list. */
 type NamesOf = (rows: readonly (HistoryRow | TopicEventRow)[]) => string;
 
+type Row = TimelineRow | AccessChangeRow | SynonymRow | ConfigNoteRow | NotableTopicsRow | TopicEventRow | UnseenRow;
+
+/** The changes of configs, ready to be printed. */
+interface ChangeList {
+  readonly title: string;
+  readonly changes: readonly HistoryRow[];
+  readonly events: readonly TopicEventRow[];
+  /** The changes in order. Those that are folded share a line. */
+  readonly lines: readonly NonEmpty<HistoryRow>[];
+  readonly isFolded: (row: HistoryRow) => boolean;
+  readonly namesOf: NamesOf;
+}
+
 /** Each change once, then the configs that didn't change. Without a terminal, each change is one line. `type` is that of `--rows`. */
-export function* showTimeline(
-  rows: Iterable<TimelineRow | AccessChangeRow | SynonymRow | ConfigNoteRow | NotableTopicsRow | TopicEventRow | UnseenRow>,
-  printer: TablePrinter,
-  cells: Cells,
-  type?: string,
-): Generator<string> {
+export function* showTimeline(rows: Iterable<Row>, printer: TablePrinter, cells: Cells, type?: string): Generator<string> {
+  const { changes, events, unseen, values, chains, access, notes, list } = rowsByType(rows);
+  const changeList = changeListOf(changes, events, list, cells);
+  const mayHaveChanged = changes.filter((row) => !changeList.isFolded(row) || row.effect !== 'none');
+  const noted = (kind: ConfigNoteRow['kind']) => new Set(notes.filter((note) => note.kind === kind).map(configId));
+  const unchanged = [
+    ...noteTables(notes, list, cells),
+    ...values.tables(mayHaveChanged, noted('replaced'), printer.width === null, list, cells),
+    ...chains.tables(noted('caveat'), list, cells),
+  ];
+  const isEmpty = changes.length + access.length + unchanged.length === 0;
+  const nothing = type === undefined ? 'No change found in the configs that were read or written.' : `No rows of type ${type}.`;
+  if (isEmpty && unseen.length === 0) yield printer.text(cells.plain(nothing));
+  if (printer.width === null) yield* showChangesByTime(changeList, printer, cells);
+  else if (changes.length > 0) yield* showChangesByKey(changeList, printer, cells);
+  for (let at = 0; at < access.length; at += PART_ROWS)
+    yield (at + changes.length > 0 ? '\n' : '') + printer.print(accessTable(access.slice(at, at + PART_ROWS), cells));
+  for (const [index, table] of unchanged.entries()) yield (index + changes.length + access.length > 0 ? '\n' : '') + printer.print(table);
+  if (unseen.length > 0) yield (isEmpty ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
+}
+
+function rowsByType(rows: Iterable<Row>) {
   const changes: HistoryRow[] = [];
   const unseen: UnseenRow[] = [];
   const values = new UnchangedConfigs();
@@ -67,50 +96,45 @@ export function* showTimeline(
     else if (row.type === 'aclChange' || row.type === 'quotaChange') access.push(row);
     else if (row.type === 'notable-topics') list = listerKeeping(row.topics);
   }
+  return { changes, events, unseen, values, chains, access, notes, list };
+}
+
+function changeListOf(changes: readonly HistoryRow[], events: readonly TopicEventRow[], list: ResourceLister, cells: Cells): ChangeList {
   const folds = new Map(foldedLines(changes).flatMap((line) => line.map((row) => [row, line] as const)));
   const lines = changes.flatMap((row): NonEmpty<HistoryRow>[] => {
     const line = folds.get(row) ?? [row];
     return line[0] === row ? [line] : [];
   });
-  const isFolded = (row: HistoryRow) => folds.has(row);
-  const mayHaveChanged = changes.filter((row) => !isFolded(row) || row.effect !== 'none');
-  const noted = (kind: ConfigNoteRow['kind']) => new Set(notes.filter((note) => note.kind === kind).map(configId));
-  const unchanged = [
-    ...noteTables(notes, list, cells),
-    ...values.tables(mayHaveChanged, noted('replaced'), printer.width === null, list, cells),
-    ...chains.tables(noted('caveat'), list, cells),
-  ];
-  const isEmpty = changes.length + access.length + unchanged.length === 0;
-  const nothing = type === undefined ? 'No change found in the configs that were read or written.' : `No rows of type ${type}.`;
-  if (isEmpty && unseen.length === 0) yield printer.text(cells.plain(nothing));
-  const title = `Config changes, ${cells.times.day()}`;
   const hasClusters = changes.some(({ clusterId }) => clusterId !== changes[0]?.clusterId);
   const listed = (row: HistoryRow | TopicEventRow) =>
     listedResource(row, hasClusters && row.clusterId ? ` of cluster ${row.clusterId}` : '');
   const namesOf: NamesOf = (some) => list(groupByFields(some.map(listed), listedText).map(([first]) => first));
-  if (printer.width === null) {
-    const all = withEvents(lines, otherEvents(events, changes));
-    for (let at = 0; at < all.length; at += PART_ROWS)
-      yield printer.print(lineTable(title, all.slice(at, at + PART_ROWS), isFolded, namesOf, cells));
-  } else if (changes.length > 0) {
-    const histories = configHistories(
-      changes.filter((row) => !isFolded(row)),
-      events,
-    );
-    yield printer.text(cells.heading(title));
-    const isNew = ({ steps, events }: ConfigHistory) =>
-      steps.length === 1 && isInitial(steps[0]) && events.every(({ isDeletion }) => isDeletion);
-    for (const history of histories) if (!isNew(history)) yield `\n${printer.print(historyTable(history, namesOf, cells))}`;
-    if (histories.some(isNew)) yield `\n${printer.print(newTopicTable(histories.filter(isNew), events, namesOf, cells))}`;
-    const folded = lines.filter(([row]) => isFolded(row));
-    if (folded.length > 0) yield `\n${printer.print(foldedTable(folded, namesOf, cells))}`;
-    const requests = histories.flatMap(({ steps }) => steps.flatMap((step) => (isInitial(step) ? [] : [...step.by, ...step.inherited])));
-    for (const command of cells.showFirst(requests)) yield `\n${printer.text(command)}`;
-  }
-  for (let at = 0; at < access.length; at += PART_ROWS)
-    yield (at + changes.length > 0 ? '\n' : '') + printer.print(accessTable(access.slice(at, at + PART_ROWS), cells));
-  for (const [index, table] of unchanged.entries()) yield (index + changes.length + access.length > 0 ? '\n' : '') + printer.print(table);
-  if (unseen.length > 0) yield (isEmpty ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
+  return { title: `Config changes, ${cells.times.day()}`, changes, events, lines, isFolded: (row) => folds.has(row), namesOf };
+}
+
+function* showChangesByTime(changeList: ChangeList, printer: TablePrinter, cells: Cells): Generator<string> {
+  const { title, changes, events, lines, isFolded, namesOf } = changeList;
+  const all = withEvents(lines, otherEvents(events, changes));
+  for (let at = 0; at < all.length; at += PART_ROWS)
+    yield printer.print(lineTable(title, all.slice(at, at + PART_ROWS), isFolded, namesOf, cells));
+}
+
+/** A table for each key, then the new topics and the writes that show no change. */
+function* showChangesByKey(changeList: ChangeList, printer: TablePrinter, cells: Cells): Generator<string> {
+  const { title, changes, events, lines, isFolded, namesOf } = changeList;
+  const histories = configHistories(
+    changes.filter((row) => !isFolded(row)),
+    events,
+  );
+  yield printer.text(cells.heading(title));
+  const isNew = ({ steps, events }: ConfigHistory) =>
+    steps.length === 1 && isInitial(steps[0]) && events.every(({ isDeletion }) => isDeletion);
+  for (const history of histories) if (!isNew(history)) yield `\n${printer.print(historyTable(history, namesOf, cells))}`;
+  if (histories.some(isNew)) yield `\n${printer.print(newTopicTable(histories.filter(isNew), events, namesOf, cells))}`;
+  const folded = lines.filter(([row]) => isFolded(row));
+  if (folded.length > 0) yield `\n${printer.print(foldedTable(folded, namesOf, cells))}`;
+  const requests = histories.flatMap(({ steps }) => steps.flatMap((step) => (isInitial(step) ? [] : [...step.by, ...step.inherited])));
+  for (const command of cells.showFirst(requests)) yield `\n${printer.text(command)}`;
 }
 
 function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf: NamesOf, cells: Cells): Table {
