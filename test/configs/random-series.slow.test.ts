@@ -28,7 +28,7 @@ const scenarios: readonly Scenario[] = [
   {
     name: 'a delayed broker',
     delaysBroker: true,
-    failedSeeds: [13, 14, 15, 17, 24, 38, 3000004, 3000015, 385752689, 385752743, 700000045],
+    failedSeeds: [13, 14, 15, 17, 24, 38, 3000004, 3000015, 385752689, 385752743, 700000045, 958372283],
   },
   {
     name: 'lost packets and a delayed broker',
@@ -36,7 +36,7 @@ const scenarios: readonly Scenario[] = [
     delaysBroker: true,
     failedSeeds: [
       385752606, 385752607, 385752676, 385752684, 385752696, 385752709, 385752789, 385752890, 385752966, 385752968, 385752992, 810000100,
-      813656406,
+      813656406, 958372283,
     ],
   },
 ];
