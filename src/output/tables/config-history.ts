@@ -123,6 +123,11 @@ export function isInitial(row: HistoryRow): boolean {
   return isOfNewTopic(row) && row.effect === 'unknown';
 }
 
+/** Like {@link isInitial}, but also if the topic did not get the value that its creation asked for. */
+export function isOfFirstCreation(row: HistoryRow): boolean {
+  return isInitial(row) || (isOfNewTopic(row) && row.from.isSet === null && row.from.value === null);
+}
+
 function rankOf({ steps }: ConfigHistory): number {
   const changes = steps.filter((step) => step.effect !== 'none' && !isInitial(step));
   if (changes.length === 0) return 2;

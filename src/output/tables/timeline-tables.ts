@@ -19,6 +19,7 @@ import {
   configHistories,
   foldedLines,
   isInitial,
+  isOfFirstCreation,
   type Line,
   otherEvents,
   resourceId,
@@ -147,7 +148,7 @@ function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf:
   const origin = originText(from);
   const equalsDefault = from.isSet && from.value !== null && steps.some(({ to }) => to.isDefault && to.value === from.value);
   const originCell = cells.muted(equalsDefault ? `${origin}, although the default is the same` : origin);
-  const before = isInitial(first) ? [] : [[cells.muted('before'), ...valueCells(from), originCell]];
+  const before = isOfFirstCreation(first) ? [] : [[cells.muted('before'), ...valueCells(from), originCell]];
   // The history begins with the first change, or with the deletion that led to it.
   const earlier = events.filter(({ time }) => (time ?? '') < (timeOf(first) ?? ''));
   const shown = events.slice(earlier.at(-1)?.isDeletion ? earlier.length - 1 : earlier.length);
@@ -235,7 +236,7 @@ function lineTable(title: string, lines: readonly Line[], isFolded: (row: Histor
         cells.clock(timeOf(row)),
         cells.subject(namesOf(line)),
         cells.plain(keysText(line)),
-        isInitial(row) || !isOneValue ? cells.muted('-') : valueCell(row, row.from),
+        isOfFirstCreation(row) || !isOneValue ? cells.muted('-') : valueCell(row, row.from),
         isOneValue ? valueCell(row, row.to) : cells.muted('-'),
         isFolded(row) ? foldedCell(line, `${verbsText(line)} ${isOneValue ? 'it' : 'them'}`, cells) : reasonCell(row, cells),
       ];
@@ -323,8 +324,8 @@ function unrequestedText(row: HistoryRow, cells: Cells): string {
   const between = `between ${cells.times.clock(row.notBefore)} and ${cells.times.clock(row.notAfter)}`;
   if (isStaticChange(row)) return `changed ${between}; such a value changes with the broker's file and a restart`;
   const when = row.evidence.includes('metadata-log') ? IN_LOG : between;
-  if (row.isOfNewTopic) return `the topic was created${isInitial(row) ? '' : ' again'}, ${when}`;
-  return `changed by a request that is not in the capture, ${when}`;
+  if (row.isOfNewTopic) return `the topic was created${isOfFirstCreation(row) ? '' : ' again'}, ${when}`;
+  return `changed by a request that is not in the capture or was not decoded, ${when}`;
 }
 
 function isRemoval({ op, value }: CauseMembers): boolean {
@@ -333,7 +334,7 @@ function isRemoval({ op, value }: CauseMembers): boolean {
 
 function actionText(cause: CauseMembers, config: string, row: HistoryRow): string {
   const { apiName, op, value } = cause;
-  if (apiName === 'CreateTopics') return isInitial(row) ? 'created the topic' : 'created the topic again';
+  if (apiName === 'CreateTopics') return isOfFirstCreation(row) ? 'created the topic' : 'created the topic again';
   const override = row.effect === 'unknown' ? 'the override, if there was one' : 'the override';
   return messageText(editMessage({ key: row.key, op, value }, literal(isRemoval(cause) && config === 'it' ? override : config)));
 }

@@ -94,11 +94,16 @@ export function listItems(value: string): string[] {
 /** Brokers report values as parsed (`ConfigDef.parseType`, `convertToString`): `TRUE` as `true`, `.50` as `0.5`, `a, b` as `a,b`. */
 export function canonical(value: string): string {
   const text = value.trim();
-  if (text.length > 32) return listItems(text).join(',');
+  if (text.length > 32) return canonicalList(text);
   if (/^[+-]?\d+$/.test(text)) return String(BigInt(text));
   if (/^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)) return String(Number(text));
   if (/^(true|false)$/i.test(text)) return text.toLowerCase();
-  const list = listItems(text).join(',');
+  return canonicalList(text);
+}
+
+/** Recent brokers accept a list with duplicates, and describe it without them. */
+function canonicalList(text: string): string {
+  const list = [...new Set(listItems(text))].join(',');
   return list === 'delete,compact' ? 'compact,delete' : list;
 }
 
