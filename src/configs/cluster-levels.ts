@@ -1,5 +1,6 @@
 import { getOrCreate } from '../base/collections.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
+import { listenerConfig } from '../protocol/schema/broker-configs.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
 import {
   BROKER,
@@ -12,7 +13,7 @@ import {
 import { compareTimes } from '../request/instants.ts';
 import type { Server } from '../request/server.ts';
 import { type Cause, type ConfigResource, LOOK_BACK, type ResourceDescription } from './facts.ts';
-import { justAfter, type Level, type Moment, valueIn } from './level.ts';
+import { justAfter, type Level, type Moment, NO_VALUE, valueIn } from './level.ts';
 import { LevelHistory, type Report } from './level-history.ts';
 import { BROKER_SOURCES, hasUnits, rankOf } from './levels.ts';
 import { changingKeys, type ReplayedKey, replay } from './replay.ts';
@@ -80,7 +81,8 @@ export class ClusterLevels {
 
   /** Whether any level that a config inherits from may have changed during the capture. */
   mayHaveChanged(resource: Resource, key: string): boolean {
-    const changes = (broker: string) => this.parents(resource, key, broker).some((level) => !level.isConstant);
+    const changes = (broker: string) =>
+      [...this.parents(resource, key, broker), ...this.#generalLevels(resource, key, broker)].some((level) => !level.isConstant);
     if (isOneBroker(resource)) return changes(resource.name);
     const byKey = getOrCreate(this.#changing, resource.type, () => new Map<string, boolean>());
     return getOrCreate(byKey, key, () => [...this.#brokerNames, CONTROLLER].some(changes));
@@ -178,14 +180,34 @@ export class ClusterLevels {
 
   #inheritedAt(resource: Resource, key: string, broker: string, isPast: Moment, prefersNew: boolean): ConfigValue | null {
     const found = valueIn(this.parents(resource, key, broker), isPast, prefersNew);
-    return found && this.withFileSource(resource, key, broker, { ...found, isSet: false }, isPast);
+    return found && this.withActualSource(resource, key, broker, { ...found, isSet: false }, isPast);
   }
 
-  /** A broker calls its `log.retention.ms` a default although the value comes from `log.retention.hours` in its file. */
-  withFileSource(resource: Resource, key: string, broker: string, state: ConfigValue, isPast: Moment): ConfigValue {
-    if (resource.type !== BROKER || state.source !== DEFAULT_CONFIG || state.value === null || !hasUnits(key)) return state;
+  /** Corrects a broker's value that seems to be Kafka's default, but comes from another key. */
+  withActualSource(resource: Resource, key: string, broker: string, state: ConfigValue, isPast: Moment): ConfigValue {
+    if (resource.type !== BROKER || state.source !== DEFAULT_CONFIG) return state;
+    const general = this.#generalLevels(resource, key, broker);
+    if (state.value === null && general.length > 0) return { ...UNSET, ...valueIn(general, isPast, true) };
+    // A broker calls its `log.retention.ms` a default although the value comes from `log.retention.hours` in its file.
+    if (state.value === null || !hasUnits(key)) return state;
     const isInFile = fallbackKeys(BROKER, key).some((name) => this.level(name, STATIC_BROKER_CONFIG, broker).at(isPast, true).isSet);
     return isInFile ? { ...state, source: STATIC_BROKER_CONFIG } : state;
+  }
+
+  /** Whether a key is that of a listener, and no level below the resource's own has it. */
+  fallsBackOnGeneralKey(resource: Resource, key: string, isPast: Moment): boolean {
+    if (resource.type !== BROKER || listenerConfig(key) === null) return false;
+    return this.brokersLike(resource, null).some((broker) => valueIn(this.parents(resource, key, broker), isPast) === NO_VALUE);
+  }
+
+  /**
+   * The levels of the key that a listener uses if its own is set nowhere (`AbstractConfig.valuesWithPrefixOverride`). Empty for keys without
+   * a listener's prefix.
+   */
+  #generalLevels(resource: Resource, key: string, broker: string): Level[] {
+    const generalKey = resource.type === BROKER ? listenerConfig(key) : null;
+    if (generalKey === null) return [];
+    return BROKER_SOURCES.filter((source) => source >= (ownSource(resource) ?? 0)).map((source) => this.level(generalKey, source, broker));
   }
 
   /** The levels below a resource's own that are set at one broker, in order of precedence: by source, then by key (KIP-226). */

@@ -131,7 +131,7 @@ export class KeyChanges {
   }
 
   #withSource(state: ConfigValue, report: Report): ConfigValue {
-    return this.#levels.withFileSource(this.#resource, this.#key, this.#brokerOf(report), state, justAfter(report.at));
+    return this.#levels.withActualSource(this.#resource, this.#key, this.#brokerOf(report), state, justAfter(report.at));
   }
 
   /** Fills in what applied while the resource's own level was not set. */

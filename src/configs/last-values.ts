@@ -73,7 +73,11 @@ export function lastConfigsOf(
   if (isOneBroker(resource)) addNewDefaults(resource, values, levels, isPast);
   const unanswered = resource.writes.filter((write) => mayBeApplied(write) && !isAccepted(write) && isPast(write.sentAt)).slice(-LOOK_BACK);
   const creation = resource.writes.findLast((write) => isCreation(write) && isAccepted(write) && isPast(write.sentAt));
-  return Array.from(values.values(), (known) => {
+  // A listener's key that is set nowhere no longer exists. The value in effect is listed under the general key.
+  const existing = [...values.values()].filter(
+    ({ key, isSet, broker }) => isSet !== false || broker !== null || !levels.fallsBackOnGeneralKey(resource, key, isPast),
+  );
+  return existing.map((known) => {
     const inherited =
       known.isSet === false && (known.source === null || levels.mayHaveChanged(resource, known.key))
         ? withParentChanges(resource, known, levels, isPast)

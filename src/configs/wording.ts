@@ -4,7 +4,7 @@ import { exactQuantity } from '../base/text/config-values.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { misplacedText } from '../protocol/schema/config-keys.ts';
 import { canonical, isSameValue } from '../protocol/schema/config-verdicts.ts';
-import { DYNAMIC_DEFAULT_BROKER_CONFIG } from '../protocol/schema/enums.ts';
+import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../protocol/schema/enums.ts';
 import { literal, type Message, message, term, typed } from '../wording/message.ts';
 import { reloadsFile } from './caveats.ts';
 import type { ConfigChange } from './facts.ts';
@@ -39,6 +39,7 @@ export function valueMessage(key: string, value: string): Message {
 /** What applies without an override. A broker's own properties file is not a default. */
 export function fallbackMessage(resource: Resource, state: ConfigValue): Message {
   if (state.source === DYNAMIC_DEFAULT_BROKER_CONFIG) return literal('the cluster-wide default');
+  if (resource.type === BROKER && state.source === DYNAMIC_BROKER_CONFIG) return literal('the broker-wide value');
   if (!isStaticValue(resource, state)) return literal('the default');
   // Each broker has a file of its own, and the capture may not show them all.
   return literal(isClusterDefault(resource) ? "a broker's static value" : 'its static value');
