@@ -146,22 +146,22 @@ test.serial('a tool that keeps writing and polling the same value takes two more
   ]);
 });
 
-const NOT_ABOVE = 'This request did not make the change. Its write is not above, and may not be in the capture.';
-const ABOVE = 'This request did not make the change. See the writes above.';
+const SEE_TIMELINE = 'This request did not make the change. To see who did, run kafka-dissect timeline.';
 const FILE = "No request changes a static value: it takes an edit of the broker's file and a restart.";
 const notes: readonly (readonly [title: string, script: ScriptedExchange[], expected: string, args?: string[]])[] = [
-  ['after its write', [read('1'), write('2'), read('2')], ABOVE],
-  ['after a write to all brokers', [read('1', DEFAULT), write('2', 'broker:'), read('2', FOR_BROKERS)], ABOVE],
-  ['after a write to another topic', [read('1'), write('2', 'topic:clicks'), read('2')], NOT_ABOVE],
+  ['that an earlier write did not make', [write('1'), read('1'), read('2')], SEE_TIMELINE],
+  ['after its write', [read('1'), write('2'), read('2')], SEE_TIMELINE],
+  ['after a write to all brokers', [read('1', DEFAULT), write('2', 'broker:'), read('2', FOR_BROKERS)], SEE_TIMELINE],
+  ['after a write to another topic', [read('1'), write('2', 'topic:clicks'), read('2')], SEE_TIMELINE],
   [
     'whose write the filter hides',
     [read('1'), write('2', 'topic:orders', { clientId: 'other' }), read('2')],
-    'This request did not make the change. To see who did, run kafka-dissect timeline.',
+    SEE_TIMELINE,
     ['--client-id', 'tool'],
   ],
   ['of a static value', [read('1', STATIC, 'broker:1'), read('2', STATIC, 'broker:1')], FILE],
   ['from a default to a static value', [read('1', DEFAULT), read('2', STATIC)], FILE],
-  ['from an override to a static value', [read('1'), read('2', STATIC)], NOT_ABOVE],
+  ['from an override to a static value', [read('1'), read('2', STATIC)], SEE_TIMELINE],
 ];
 
 for (const [title, script, expected, args] of notes) {

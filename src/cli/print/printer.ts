@@ -50,7 +50,7 @@ export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered
   if (format === 'csv' || parsed.rows !== undefined) return rowPrinter(format === 'csv' ? format : 'ndjson', parsed, run);
   if (format === 'ndjson') return ndjsonPrinter(parsed, run);
   const writes = shownWrites(parsed, isFiltered);
-  const printer = await printers[format](parsed, run, writes);
+  const printer = await printers[format](parsed, run);
   const showsNumbers = format === 'line' || (run.streams.terminal !== null && parsed.format !== 'tree');
   let firstNumber: number | null = null;
   return {
@@ -173,14 +173,14 @@ export async function treeOptions(parsed: PrintArguments, streams: Streams): Pro
   };
 }
 
-async function treePrinter(parsed: PrintArguments, { writer, streams, inputs }: Run, writes: ShownWrites): Promise<TextPrinter> {
+async function treePrinter(parsed: PrintArguments, { writer, streams, inputs }: Run): Promise<TextPrinter> {
   const options = await treeOptions(parsed, streams);
   if (parsed.format === 'tree') {
     const { TreePrinter } = await import('../../output/tree/tree.ts');
     return new TreePrinter(writer.buffer, options);
   }
   const { TerminalPrinter } = await import('../../output/exchanges/terminal-printer.ts');
-  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: false, writes });
+  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: false });
 }
 
 async function linePrinter(parsed: PrintArguments, { writer, streams, redactor }: Run): Promise<TextPrinter> {
@@ -201,5 +201,5 @@ async function configsPrinter(parsed: PrintArguments, { writer, streams, inputs 
     return new ConfigsPrinter(writer.buffer, { ...options, times: timeStyle(parsed, 'configs') });
   }
   const { TerminalPrinter } = await import('../../output/exchanges/terminal-printer.ts');
-  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: true, writes: 'none' });
+  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: true });
 }

@@ -8,7 +8,6 @@ import { nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts'
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
 import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../protocol/schema/api-keys.ts';
-import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
 import type { AcceptedWrite } from './accepted-writes.ts';
 
 /** A broker gives up forwarding a request after 60 s (`retryTimeoutMs` of its channel to the controller, in `BrokerServer`). */
@@ -27,7 +26,6 @@ export class SeenWrites {
   readonly #last = new Map<string, LastWrites>();
   readonly #requests = Recent.ofBytes<{ readonly isForwarded: boolean; readonly at: PacketTime }>();
   readonly #limit: MemoryLimit;
-  #hasBrokerWrite = false;
 
   constructor(limit: MemoryLimit) {
     this.#limit = limit;
@@ -41,7 +39,6 @@ export class SeenWrites {
     const { apiKey, clientId, connection } = decoded.exchange;
     const content = [apiKey, clientId && utf8Text(clientId), write.title, write.edits];
     if (this.#isCopy(digestOf([...content, decoded.exchange.correlationId]), decoded.exchange.request.first, isForwarded)) return 'copy';
-    this.#hasBrokerWrite ||= write.type === BROKER;
     const isIncremental = apiKey === INCREMENTAL_ALTER_CONFIGS;
     const keys = isIncremental ? write.edits.map(({ key }) => key) : [null];
     if (!this.#last.has(write.title) && !this.#limit.reserve(write.title)) return 'new';
@@ -60,14 +57,6 @@ export class SeenWrites {
   changed({ resource }: ConfigDifference): void {
     const last = this.#last.get(resource);
     if (last !== undefined) last.changes++;
-  }
-
-  /** Whether a write named the resource of a change, or a broker that the old or the new value is inherited from. */
-  mayExplain({ resource, before, after }: ConfigDifference): boolean {
-    const isOfBroker = [before?.source, after?.source].some(
-      (code) => code === DYNAMIC_BROKER_CONFIG || code === DYNAMIC_DEFAULT_BROKER_CONFIG,
-    );
-    return this.#last.has(resource) || (isOfBroker && this.#hasBrokerWrite);
   }
 
   #isCopy(id: string, at: PacketTime, isForwarded: boolean): boolean {
