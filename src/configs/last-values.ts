@@ -43,6 +43,8 @@ export interface LastConfig extends ReportedConfig {
   readonly isDescribed: boolean;
   /** A later change may have replaced the value, and the new one is not known. */
   readonly isOutdated: boolean;
+  /** A change and a later response disagree. This value is from one of them, and conflicts with the other. */
+  readonly conflictsWith?: 'change' | 'response';
   /** For a default that only a CreateTopics response described: whether this is the controller's value from there, or the brokers' own. */
   readonly defaultOf?: 'controller' | 'brokers';
 }
@@ -62,12 +64,17 @@ export function lastConfigsOf(
   for (const [key, ofKey] of groupBy(ownChanges, (change) => change.key)) {
     const described = values.get(key);
     const change = ofKey.findLast(mayHaveEffect) ?? (described ? undefined : ofKey.at(-1));
-    if (change === undefined || (described && !replaces(change, described))) continue;
+    if (change === undefined) continue;
+    if (described && isReadDespite(change, described)) {
+      values.set(key, { ...described, conflictsWith: 'change', isOutdated: replaces(change, described) });
+      continue;
+    }
+    if (described && !replaces(change, described)) continue;
     const { to, isSecret, at, shownAt } = change;
     // If no broker has ever listed the value, they may only be hiding it.
     const isOutdated = described === undefined && isUnlistedSince(resource, change, isPast);
     if (isOutdated && shownAt !== null) continue;
-    values.set(key, { key, ...to, isSecret, at, broker: null, isDescribed: shownAt !== null && isPast(shownAt), isOutdated });
+    values.set(key, { key, ...to, isSecret, at, broker: null, isOutdated, ...readBackOf(change, isPast) });
   }
   if (resource.type === BROKER) addInferredChanges(resource, values, levels, isPast);
   if (isOneBroker(resource)) addNewDefaults(resource, values, levels, isPast);
@@ -125,6 +132,18 @@ function completedEntry(entry: ConfigEntry, before: ReportedConfig | undefined):
   }
   // DescribeConfigs v0 gives no source, so that of an earlier response is kept while the value stays.
   return !entry.source && before && (before.value === entry.value || isSameValue(before.value, entry.value)) ? before : entry;
+}
+
+/** Whether a value was described after a change whose result no response has. */
+function isReadDespite({ conflictingRead, notAfter }: ConfigChange, known: LastConfig): boolean {
+  return conflictingRead !== undefined && known.broker !== null && isAfter(known.at, notAfter);
+}
+
+/** What the responses say of a value that is derived from a change. */
+function readBackOf(change: ConfigChange | undefined, isPast: Moment): Pick<LastConfig, 'isDescribed' | 'conflictsWith'> {
+  const { shownAt = null, conflictingRead } = change ?? {};
+  if (conflictingRead && isPast(conflictingRead.at)) return { isDescribed: false, conflictsWith: 'response' };
+  return { isDescribed: shownAt !== null && isPast(shownAt) };
 }
 
 /** Whether a change came after a description, or so shortly before it that the broker had not applied it yet. */
@@ -220,6 +239,6 @@ function withParentChanges(resource: ConfigResource, known: LastConfig, levels: 
   // On servers other than Apache Kafka, each topic may have a default of its own. So one that another resource showed is not taken over.
   const isUnsure = latest?.change.by === null && latest.level.source >= STATIC_BROKER_CONFIG;
   if (now === undefined || isUnsure) return { ...known, isOutdated: isLater || isInDoubt };
-  const shownAt = latest?.change.shownAt ?? null;
-  return { ...known, ...now, at: isLater ? changedAt : at, broker: null, isDescribed: shownAt !== null && isPast(shownAt) };
+  if (latest && isReadDespite(latest.change, known)) return { ...known, conflictsWith: 'change', isOutdated: true };
+  return { ...known, ...now, at: isLater ? changedAt : at, broker: null, ...readBackOf(latest?.change, isPast) };
 }

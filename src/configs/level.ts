@@ -2,7 +2,7 @@ import { countWhile, lastWhere } from '../base/collections.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { DEFAULT_CONFIG } from '../protocol/schema/enums.ts';
 import { compareTimes, isAfter } from '../request/instants.ts';
-import { type ConfigChange, LOOK_BACK, mayHaveEffect } from './facts.ts';
+import { type ConfigChange, type ConfigRead, LOOK_BACK, mayHaveEffect } from './facts.ts';
 import { type ConfigValue, UNKNOWN, UNSET } from './values.ts';
 
 /** A moment, as the test of whether a packet lies before it. */
@@ -25,6 +25,8 @@ export interface LevelChange extends ConfigChange {
   isInferred: boolean;
   /** The state that a broker reported instead of `to`, if the change was not applied. */
   contradiction: ConfigValue | null;
+  /** The last response between this change and the next. */
+  lastRead: ConfigRead | null;
   /** `notBefore` is when the reporting broker last showed the old state. This is set if another broker showed that state later. */
   oldStateAt: PacketPosition | null;
 }

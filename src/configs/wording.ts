@@ -114,3 +114,11 @@ export function readBackMessage({ key, edit, to, evidence, isSecret }: Change): 
   if (isPlaceholder(edit.value)) return message`${wrote}, a placeholder that the broker resolved to ${valueMessage(key, to.value)}`;
   return isSameValue(edit.value, to.value) ? message`${wrote}, and the broker describes it as ${quotedValue(to.value)}` : null;
 }
+
+/** What a response had instead of the result of a change: `still had 7 days`, `still had no override`. */
+export function conflictMessage({ key, from, to, isSecret }: Change, read: ConfigValue): Message {
+  const had = from.isSet === null && from.value === null ? 'had' : 'still had';
+  if (read.isSet === false) return message`${had} no override`;
+  if (read.value === null || isSecret) return message`${had} ${to.isSet ? 'another value' : 'the override'}`;
+  return message`${had} ${to.isSet ? '' : 'the override of '}${valueMessage(key, read.value)}`;
+}

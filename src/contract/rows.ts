@@ -491,6 +491,11 @@ export interface HistoryValue extends KnownValue {
   readonly isSet: boolean | null;
 }
 
+/** What a response had instead of the result of a change. Its value is null if it had no override. */
+export interface ConflictingRead extends HistoryValue {
+  readonly time: Time | null;
+}
+
 /** The evidence for a change: the response to its request, a record of the metadata log, or DescribeConfigs responses. */
 export type ConfigEvidence = 'accepted' | 'metadata-log' | 'described';
 
@@ -514,6 +519,11 @@ export interface HistoryRow extends ResourceMembers, Pick<ConfigMembers, 'key' |
   readonly isSensitive: boolean;
   readonly evidence: readonly ConfigEvidence[];
   readonly effect: ConfigEffect;
+  /**
+   * The last response before the next change. Present only if it has another state than `to`, no response has `to`, and `effect` is not
+   * `not-applied`. The broker may lag or ignore the change, or a request outside the capture may have undone it.
+   */
+  readonly conflictingRead?: ConflictingRead;
   /** The change came with the creation of the topic. Present only if the CreateTopics request is not in the capture. */
   readonly isOfNewTopic?: true;
   /** The deletion of the topic. Present only for a config that the topic was created with. */

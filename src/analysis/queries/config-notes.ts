@@ -77,6 +77,8 @@ function* notesOn(configured: Configured, changes: readonly ConfigChange[], opti
 function replacedMessage({ resource }: Configured, last: LastValue): Message | null {
   if (last.value === null || last.isSecret) return null;
   const value = () => sourcedMessage(resource, last.key, last);
+  if (last.conflictsWith === 'change') return message`it was still ${value()} after a change of the value that it inherits`;
+  if (last.conflictsWith === 'response') return message`a change would make it ${value()}, but a later response differs`;
   if (last.isOutdated) return message`it was ${value()}, but a later change may have replaced that`;
   if (last.defaultOf === 'brokers') return message`the CreateTopics response has the controller's default; on the brokers it is ${value()}`;
   return last.isDescribed ? null : message`after a change that was not read back, it is ${value()}`;

@@ -42,6 +42,8 @@ export interface Comparison {
   readonly outdated: number;
   /** Their keys, each once. */
   readonly outdatedKeys: readonly string[];
+  /** Some of them were described after their change, but without its result. */
+  readonly hasConflictingRead: boolean;
 }
 
 type DiffOptions = Omit<ConfigOptions, 'packets' | 'scope'>;
@@ -116,6 +118,7 @@ export function compare(left: Side, right: Side, options: DiffOptions): Comparis
     neverAsked,
     outdated: unique(outdated, ({ resource, key }) => `${resource.type} ${resource.name} ${key}`).length,
     outdatedKeys: unique(outdated, ({ key }) => key).sort(),
+    hasConflictingRead: outdated.some(({ isReadAgain }) => isReadAgain),
     onlyLeft: lefts.length - shared,
     onlyRight: rights.size - shared,
   };
@@ -204,13 +207,15 @@ function descriptionsOf(side: Side, resource: ConfigResource): ResourceDescripti
   return own.sort((one, other) => compareTimes(one.last, other.last));
 }
 
-type Config = Pick<ConfigChange, 'resource' | 'key'>;
+interface Config extends Pick<ConfigChange, 'resource' | 'key'> {
+  readonly isReadAgain: boolean;
+}
 
 /** The configs of a side whose last change none of its descriptions shows. */
 function alteredIn(side: Side): Config[] {
   if (side.side.kind === 'server') return [];
   const isOfSide = ({ resource, server, notAfter }: ConfigChange) => includes(side, resource, server, notAfter);
-  return chosenChanges(side.scope).filter((change) => {
+  const altered = chosenChanges(side.scope).filter((change) => {
     const { resource, key, op, next, shownAt } = change;
     if (!mayHaveEffect(change) || op === 'CREATE' || !isOfSide(change) || (next !== null && isOfSide(next))) return false;
     // The response that showed the change may be that of a topic which inherits the value.
@@ -222,6 +227,7 @@ function alteredIn(side: Side): Config[] {
       side.scope.overlaps(last);
     return !side.model.configs.get(resource.type, resource.name)?.descriptions.some(shows);
   });
+  return altered.map(({ resource, key, conflictingRead }) => ({ resource, key, isReadAgain: conflictingRead !== undefined }));
 }
 
 /** The configs of one broker or topic that inherit a value which has changed since they were described. */
@@ -238,7 +244,9 @@ function inheritedIn(side: Side): Config[] {
       return entry !== undefined && last.isSet === false && (last.isOutdated || (last.broker === null && hasChanged(entry, last)));
     };
     const values = model.configs.history.lastConfigs({ resource, server }, (at) => scope.overlaps(at, null));
-    return values.filter((last) => scope.hasKey(last.key) && isReplaced(last)).map(({ key }) => ({ resource, key }));
+    return values
+      .filter((last) => scope.hasKey(last.key) && isReplaced(last))
+      .map(({ key, conflictsWith }) => ({ resource, key, isReadAgain: conflictsWith === 'change' }));
   });
 }
 

@@ -75,7 +75,7 @@ function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
 }
 
 function historyRow(change: ConfigChange, model: Model, options: ConfigOptions): HistoryRow {
-  const { by: write, edit, inherited, isSecret } = change;
+  const { by: write, edit, inherited, isSecret, conflictingRead } = change;
   const shown = (state: ConfigChange['from']) =>
     Object.assign(sourced(change.resource.type, { key: change.key, ...state }, isSecret && !options.showSecrets), { isSet: state.isSet });
   const causes = causeMembers({ by: write && edit ? [{ write, edit }] : [], inherited }, isSecret, options);
@@ -94,6 +94,7 @@ function historyRow(change: ConfigChange, model: Model, options: ConfigOptions):
     ...causes,
     evidence: change.evidence,
     effect: change.effect,
+    ...(conflictingRead && { conflictingRead: { ...shown(conflictingRead.state), time: isoTime(conflictingRead.at) } }),
     ...(change.op === 'CREATE' && write === null ? { isOfNewTopic: true } : {}),
     ...deletionMembers(write, model, options),
     ...authorOf(causes),

@@ -38,7 +38,7 @@ export function configHistories(rows: readonly HistoryRow[], events: readonly To
   ]);
   const alike = groupByFields(single, (steps) => [
     eventsOf(steps[0]).map(({ isDeletion, time }) => [isDeletion, time]),
-    steps.map(({ resourceType, resourceName, key, broker, from, to, by, inherited, effect, notAfter }) => {
+    steps.map(({ resourceType, resourceName, key, broker, from, to, by, inherited, effect, notAfter, conflictingRead }) => {
       const requests = [...by, ...inherited].map(({ capture, packet }) => [capture, packet]);
       return [
         // The loggers of one broker that only followed an ancestor share a history.
@@ -49,6 +49,7 @@ export function configHistories(rows: readonly HistoryRow[], events: readonly To
         to.value,
         to.source,
         effect,
+        conflictingRead && [conflictingRead.value, conflictingRead.time?.slice(0, SECONDS)],
         by.length,
         requests.length > 0 ? requests : notAfter?.slice(0, SECONDS),
       ];
@@ -156,7 +157,7 @@ function foldOf(row: HistoryRow): string | null {
     by: [cause],
     clusterId,
   } = row;
-  if (cause === undefined || cause.apiName === 'CreateTopics') return null;
+  if (cause === undefined || cause.apiName === 'CreateTopics' || row.conflictingRead) return null;
   if (effect === 'none') return JSON.stringify([cause.clientId, hostOf(cause.client), cause.principal, clusterId, isReload(changeOf(row))]);
   return effect === 'unknown' && cause.op === 'DELETE' ? JSON.stringify([cause.capture, cause.packet]) : null;
 }

@@ -2,7 +2,7 @@ import { groupByFields, type NonEmpty, unique } from '../../base/collections.ts'
 import { configText, describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { isStaticChange } from '../../configs/values.ts';
-import { editMessage, effectMessage, readBackMessage } from '../../configs/wording.ts';
+import { conflictMessage, editMessage, effectMessage, readBackMessage } from '../../configs/wording.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
 import type { NotableTopicsRow } from '../../contract/notable-topics-row.ts';
@@ -129,7 +129,7 @@ function* showChangesByKey(changeList: ChangeList, printer: TablePrinter, cells:
   );
   yield printer.text(cells.heading(title));
   const isNew = ({ steps, events }: ConfigHistory) =>
-    steps.length === 1 && isInitial(steps[0]) && events.every(({ isDeletion }) => isDeletion);
+    steps.length === 1 && isInitial(steps[0]) && !steps[0].conflictingRead && events.every(({ isDeletion }) => isDeletion);
   for (const history of histories) if (!isNew(history)) yield `\n${printer.print(historyTable(history, namesOf, cells))}`;
   if (histories.some(isNew)) yield `\n${printer.print(newTopicTable(histories.filter(isNew), events, namesOf, cells))}`;
   const folded = lines.filter(([row]) => isFolded(row));
@@ -294,7 +294,7 @@ function valueText({ isSensitive }: HistoryRow, { value, source, isDefault, isSe
 }
 
 function reasonCell(row: HistoryRow, cells: Cells): Cell {
-  const { by, inherited, from, to, effect, evidence, broker } = row;
+  const { by, inherited, from, to, effect, evidence, broker, conflictingRead: read } = row;
   const request = (cause: CauseMembers, did: string) => requestText(cause, did, cells);
   const causes = [
     ...by.map((cause) => request(cause, actionText(cause, 'it', row))),
@@ -304,19 +304,20 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
   ];
   const isValueExplained = from.value !== to.value && [...by, ...inherited].some((cause) => !isRemoval(cause));
   const isSameValue = to.value !== null && from.value === to.value;
-  const showsNewSource = effect === 'changed' && to.sourceName !== null && from.source !== to.source && !isValueExplained;
+  const showsNewSource = effect === 'changed' && !read && to.sourceName !== null && from.source !== to.source && !isValueExplained;
   const text = [
     causes.length > 0 ? listText(causes) : unrequestedText(row, cells),
     by.length > 0 && !evidence.includes('accepted') && 'likely, but no response confirms the request',
     textOf(effectMessage(changeOf(row))),
     textOf(readBackMessage(changeOf(row))),
+    read && `not confirmed: the response at ${cells.times.clock(read.time)} ${textOf(conflictMessage(changeOf(row), read))}`,
     showsNewSource && `${isSameValue ? 'same value, ' : ''}new source: ${sourceText(to.sourceName, to.isDefault)}`,
     broker !== null && `on broker ${broker} only`,
   ]
     .filter(Boolean)
     .join('; ');
   if (effect === 'none') return cells.muted(text);
-  return causes.length === 0 || effect === 'not-applied' ? cells.notable(text) : cells.plain(text);
+  return causes.length === 0 || effect === 'not-applied' || read ? cells.notable(text) : cells.plain(text);
 }
 
 /** What is known of a change whose request is not in the capture. */

@@ -90,7 +90,8 @@ const removal = alter(5, 'topic:orders', [[LIMIT, 1, null]]);
 const hours = [read(0, 'log.retention.hours', '1', STATIC, 'broker:1'), read(1, 'retention.ms', '3600000', DEFAULT)];
 for (const [title, words, script, chain] of [
   ['synonyms', [LIMIT], [three(0)], [own, shared, fixed]],
-  ['a deleted override that a lagging broker still shows', [LIMIT], [three(0), removal, three(6)], [shared, fixed]],
+  ['a deleted override', [LIMIT], [three(0), removal], [shared, fixed]],
+  ['nothing is in effect for certain if the last response still has a deleted override', [LIMIT], [three(0), removal, three(6)], []],
   ['the end of the chosen time', [LIMIT, '--until', '+2s'], [three(0), removal], [own, shared, fixed]],
   ['a request to all brokers', [LIMIT], [read(0, LIMIT, '1', TOPIC), alter(1, 'broker:', [[BROKER_LIMIT, 0, '2']])], [own, shared]],
   [

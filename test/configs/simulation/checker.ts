@@ -250,6 +250,7 @@ class Checker {
     const isCredible = (row: Claim) =>
       range(lastState, truth.end).some((state) => brokers.some((broker) => this.#isCredible(row, state, config, broker)));
     if (given.length > 0) return fault('lastValue', given.every(isCredible) ? null : 'stale or wrong value', details);
+    if (rows.some((row) => this.#isLastDelayedRead(row, config))) return [];
     const isMentioned = truth.steps.some(({ missing }, step) => {
       const write = truth.appliedWrite(step);
       const isWritten = write?.resource === config.resource && write.edits.some(({ key }) => key === config.key);
@@ -265,6 +266,16 @@ class Checker {
     const isNeeded =
       isKnown && lastState === truth.end && !this.#seemsDeleted(config.resource) && (rows.length > 0 || (isMentioned && !mayBeDeleted));
     return fault('lastValue', isNeeded ? 'the value is known' : null, details);
+  }
+
+  /** Whether a row has the old value that a delayed broker gave in the last response. That looks the same as a write without effect. */
+  #isLastDelayedRead(row: Claim, config: Config): boolean {
+    const truth = this.#truth;
+    const last = range(0, truth.end - 1).findLast((step) => truth.step(step).missing === 'nothing' && truth.readOf(step, config));
+    if (last === undefined) return false;
+    const textAt = (state: number) => valueText(truth.value(state, config, truth.step(last).broker));
+    const answered = textAt(truth.answeredFrom(last));
+    return answered !== textAt(last) && valueText(row) === answered;
   }
 
   /** Whether the last that the capture shows of a topic is its deletion. A missing request may have created it again. */

@@ -1,9 +1,10 @@
 import { groupBy, unique } from '../../../base/collections.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
-import { actionMessage, isReload, listEditMessage, valueMessage, valuesMessage } from '../../../configs/wording.ts';
+import { actionMessage, conflictMessage, isReload, listEditMessage, valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted } from '../../../configs/writes.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { codeName, resourceTypes, TOPIC } from '../../../protocol/schema/enums.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message, typed } from '../../../wording/message.ts';
 import { type Batch, type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import type { Override } from '../../inference/configs/overrides.ts';
@@ -65,6 +66,21 @@ export function authorMessage({ by }: ConfigChange): Message {
 /** The sentence that explains the "may have" of {@link authorMessage}. */
 export function unconfirmedSentence({ by }: ConfigChange): Message | null {
   return by === null || isAccepted(by) ? null : literal('no response confirms the request');
+}
+
+/** `the last response for retention.ms, 3 s after the change, still had 7 days`; null if no response conflicts with the change. */
+export function conflictSentence(change: ConfigChange, which: 'the change' | 'the last change', config: Message): Message | null {
+  const { conflictingRead: read, notAfter } = change;
+  if (read === undefined) return null;
+  const millis = elapsed(notAfter, read.at);
+  const when = Number.isNaN(millis) ? '' : message`, ${say.duration(millis)} after ${which},`;
+  return message`the last response for ${config}${when} ${conflictMessage(change, read.state)}`;
+}
+
+/** Qualifies a title or a label that states the result of some changes, if responses conflict with it. */
+export function conflictSuffix(changes: readonly ConfigChange[]): Message {
+  const { length } = changes.filter(({ conflictingRead }) => conflictingRead);
+  return length === 0 ? [] : message`, but DescribeConfigs ${length < changes.length ? 'partly ' : ''}disagrees`;
 }
 
 /** "Changed" if the old values are known to have been different, otherwise "set". */

@@ -67,7 +67,7 @@ function resourceBlock(facts: PageFacts, { configured, values }: Described, isRe
   const { resource } = configured;
   const own = values.filter((last) => isOwn(configured, last));
   const others = values.filter((last) => !own.includes(last) && !isIdentity(resource, last));
-  const nonDefaults = others.filter((last) => isOverride(resource.type, last));
+  const nonDefaults = others.filter((last) => isOverride(resource.type, last) || (resource.type !== BROKER && last.conflictsWith));
   const settings = (all: readonly LastValue[]) => all.map((last) => settingText(facts, last));
   const most = facts.isFull ? Number.POSITIVE_INFINITY : MAX_LISTED_KEYS;
   const overrides = own.map((last) => say.joined(', which ', settingText(facts, last), overriddenText(facts, configured, last)));

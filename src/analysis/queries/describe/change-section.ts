@@ -21,6 +21,7 @@ import * as say from '../../findings/say.ts';
 import {
   caveatSentences,
   configsMessage,
+  conflictSentence,
   overriddenSentence,
   resourcesMessage,
   unconfirmedSentence,
@@ -107,12 +108,12 @@ type Actor = (request: RequestInfo) => Message;
 
 /** One event for equal changes of one client. A request that deletes keys which may never have been set often names dozens of them. */
 function changeEvents({ model }: PageFacts, changes: readonly ConfigChange[], actor: Actor): Event[] {
-  const sameAs = ({ by, resource, key, from, to, effect, op, edit }: ConfigChange) => {
+  const sameAs = ({ by, resource, key, from, to, effect, op, edit, conflictingRead }: ConfigChange) => {
     const mayDeleteNothing = op === 'DELETE' && (effect === 'none' || effect === 'unknown');
     // All loggers below a changed one follow it.
     const isFollowingLogger = resource.type === BROKER_LOGGER && by === null;
     const what = mayDeleteNothing ? 'any key' : [isFollowingLogger || key, from.value, to, edit?.value];
-    return [by?.client.serial, resource.type, effect, op, what];
+    return [by?.client.serial, resource.type, effect, op, what, conflictingRead?.state];
   };
   return groupByFields(changes, sameAs).map((alike) => ({
     ...spanOf(alike.map(({ at }) => at)),
@@ -133,8 +134,9 @@ function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: A
   const config = configsMessage(changes);
   const configs = groupByFields(changes, ({ resource, key }) => [resource.name, key]);
   const times = repeatsOf(changes.length, configs.length);
+  const conflict = conflictSentence(change, 'the change', say.configKey(change.key));
   if (by === null)
-    return [message`${config} changed${valuesMessage(change)}${inherited.length > 0 ? ', because it is inherited' : ''}${times}`];
+    return [message`${config} changed${valuesMessage(change)}${inherited.length > 0 ? ', because it is inherited' : ''}${times}`, conflict];
   const ofEachKey = groupByFields(changes.toReversed(), ({ key }) => key).map(([last]) => last);
   return [
     message`${actor(by)} ${actionMessage(change, config)}${times}`,
@@ -143,6 +145,7 @@ function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: A
     effect === 'unknown' && literal('what was set before was not seen'),
     unconfirmedSentence(change),
     readBackMessage(change),
+    conflict,
     ...caveatSentences([change], model),
     ...ofEachKey.flatMap((last) => overridesOf(last, model).map(overriddenSentence)),
   ];

@@ -92,11 +92,22 @@ function valueText({ options }: PageFacts, { key, value, isSecret }: Pick<LastVa
 }
 
 /** `retention.ms=30 days`, `log.retention.hours=72 (3 d)` */
-export function settingText(facts: PageFacts, last: Pick<LastValue, 'key' | 'value' | 'isSecret' | 'isOutdated'>): Message {
-  const { key, value, isSecret, isOutdated } = last;
+export function settingText(
+  facts: PageFacts,
+  last: Pick<LastValue, 'key' | 'value' | 'isSecret' | 'isOutdated' | 'conflictsWith'>,
+): Message {
+  const { key, value, isSecret } = last;
+  const doubt = doubtOf(last);
   const keepsNumber = value === null || isSecret || /\.(hours|minutes|seconds)$/.test(key);
   const shown = keepsNumber ? valueText(facts, last) : valueMessage(key, value);
-  return message`${literal(visibleText(key))}=${shown}${isOutdated ? ' (may have changed since)' : ''}`;
+  return message`${literal(visibleText(key))}=${shown}${doubt ? literal(` (${doubt})`) : ''}`;
+}
+
+/** Why a value may not be the one in effect. */
+function doubtOf({ isOutdated, conflictsWith }: Pick<LastValue, 'isOutdated' | 'conflictsWith'>): string | null {
+  if (conflictsWith === 'change') return 'despite a write';
+  if (conflictsWith === 'response') return 'but a later response differs';
+  return isOutdated ? 'may have changed since' : null;
 }
 
 /** `overrides the broker's log.retention.hours=72`, for a topic's or group's own value. Null if the capture doesn't show what it hides. */
@@ -116,10 +127,12 @@ export function overriddenText(facts: PageFacts, { resource, server }: Configure
   return message`overrides ${whose} ${settingText(facts, { ...first, isSecret: false, isOutdated: false })}`;
 }
 
-function sourceOf({ source, origin, isDescribed, isOutdated, isDeleted }: LastValue): string {
+function sourceOf(last: LastValue): string {
+  const { source, origin, isDescribed, isDeleted } = last;
   const text = sourceText(source ? codeName(configSources, source) : null, origin === 'default');
   if (isDeleted) return `${text}, until the topic was deleted`;
-  if (isOutdated) return `${text}, may have changed since`;
+  const doubt = doubtOf(last);
+  if (doubt !== null) return `${text}, ${doubt}`;
   return isDescribed ? text : `${text}, not read back`;
 }
 
@@ -158,7 +171,8 @@ export function configSection(
   if (configured === undefined || all.length === 0) return table(facts, title, [], [], { note: literal('not seen'), facts: explanations });
   const { resource } = configured;
   const { type } = resource;
-  const explaining = symptoms.flatMap(({ keys }) => keys);
+  const conflicting = all.filter(({ conflictsWith }) => conflictsWith).map(({ key }) => key);
+  const explaining = [...symptoms.flatMap(({ keys }) => keys), ...conflicting];
   const always = [...explaining, ...decidingKeysOf(type)];
   const rankOf = (last: LastValue) => {
     if (explaining.includes(last.key)) return Rank.explaining;
@@ -238,6 +252,10 @@ export function loggerSection(facts: PageFacts, configured: Configured, title = 
     if (!last?.value) return null;
     return LOG_LEVELS.test(last.value) ? literal(last.value) : name('value', last.value);
   };
+  const levelWithDoubt = (last: LastValue) => {
+    const doubt = doubtOf(last);
+    return doubt === null ? level(last) : message`${level(last) ?? '?'}, ${literal(doubt)}`;
+  };
   const counts = Array.from(groupBy(all, ({ value }) => value).values(), (same) => message`${same.length} at ${level(same[0]) ?? '?'}`);
   return table(
     facts,
@@ -245,7 +263,7 @@ export function loggerSection(facts: PageFacts, configured: Configured, title = 
     families.toSorted(([one], [other]) => parentLoggers(one.key).length - parentLoggers(other.key).length),
     [
       { heading: 'logger', of: ([head]) => literal(visibleText(head.key)) },
-      { heading: 'level', of: ([head]) => (head.isOutdated ? message`${level(head) ?? '?'}, may have changed since` : level(head)) },
+      { heading: 'level', of: ([head]) => levelWithDoubt(head) },
       { heading: 'descendants at that level', of: ([, family]) => (hasKey ? null : family.length - 1) },
       {
         heading: 'its parent',

@@ -14,7 +14,7 @@ import type { Band, Lane, LinkedText, Mark, OverviewFinding } from '../../../wor
 import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
-import { configsMessage, keysMessage, repeatsAction, resourcesMessage } from '../../findings/wording/config-changes.ts';
+import { configsMessage, conflictSuffix, keysMessage, repeatsAction, resourcesMessage } from '../../findings/wording/config-changes.ts';
 import { operationMessage } from '../../findings/wording/operations.ts';
 import { alikeIncreases, increaseMessage } from '../../findings/wording/partition-increases.ts';
 import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
@@ -71,8 +71,7 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
       label: () => message`${keysMessage(changes)}${resultOf(changes)}, ${resourcesMessage(changes)}`,
     };
   };
-  const changeMessage = (alike: Changes) =>
-    message`${actionMessage(alike[0], configsMessage(alike))}${alike[0].effect === 'not-applied' ? ', with no effect' : ''}`;
+  const changeMessage = (alike: Changes) => message`${actionMessage(alike[0], configsMessage(alike))}${effectSuffix(alike)}`;
   const problems = new Set(findings.flatMap(({ severity, at }) => (severity === 'problem' ? [at?.number] : [])));
   const events: Event[] = [
     ...groupByFields(effective, identity).map((alike) => eventOf(alike, changeMessage)),
@@ -126,7 +125,11 @@ function senderName(context: OverviewContext, by: RequestInfo): LinkedText {
 function resultOf(alike: Changes): Message {
   const [first] = alike;
   const values = alike.every(({ key }) => key === first.key) ? valuesMessage(first) : [];
-  return message`${first.effect === 'none' ? ' unchanged' : values}${first.effect === 'not-applied' ? ', with no effect' : ''}`;
+  return message`${first.effect === 'none' ? ' unchanged' : values}${effectSuffix(alike)}`;
+}
+
+function effectSuffix(alike: Changes): Message {
+  return alike[0].effect === 'not-applied' ? literal(', with no effect') : conflictSuffix(alike);
 }
 
 /** One lane for each changed config. Resources on which the config changed in the same way share a lane. */
@@ -141,7 +144,13 @@ export function configLanes(context: OverviewContext): Lane[] {
     key,
     broker,
   ]);
-  const stepKey = (step: ConfigChange) => [step.from.value, step.to.value, step.to.isSet, axis.indexOf((startOf(step) ?? 0) / 1000)];
+  const stepKey = (step: ConfigChange) => [
+    step.from.value,
+    step.to.value,
+    step.to.isSet,
+    step.conflictingRead !== undefined,
+    axis.indexOf((startOf(step) ?? 0) / 1000),
+  ];
   const chosen = new Set(chosenChanges(context.scope));
   const lanes = groupByFields(
     histories.filter((steps) =>
@@ -185,12 +194,14 @@ function bandsOf(context: OverviewContext, steps: Changes): Band[] {
   };
   const isRestored = (to: ConfigValue) =>
     to.value === null ? to.isSet === false && !original.isSet : isSameValue(to.value, original.value);
+  const stateAfter = ({ to, conflictingRead }: ConfigChange): Pick<Band, 'text' | 'tone'> => {
+    const written = state(to, !isRestored(to));
+    return conflictingRead ? { text: `not confirmed: ${written.text}`, tone: 'unknown' } : written;
+  };
   const states = [
     { ...state(original, false), start: millisOf(creation?.sentAt ?? null) ?? (edges[0] as number) },
     ...steps.slice(0, LANE_BANDS + 1).map((step, index) => ({
-      ...(index < LANE_BANDS
-        ? state(step.to, !isRestored(step.to))
-        : { text: `${steps.length - index} more changes`, tone: 'unknown' as const }),
+      ...(index < LANE_BANDS ? stateAfter(step) : { text: `${steps.length - index} more changes`, tone: 'unknown' as const }),
       start: startOf(step) ?? (edges[0] as number),
     })),
   ];
