@@ -3,7 +3,7 @@
 
 import type { Resource } from '../protocol/decode/resources.ts';
 import { listenerConfig } from '../protocol/schema/broker-configs.ts';
-import { configKey, misplacedText } from '../protocol/schema/config-keys.ts';
+import { configKey, dottedKeyOf, misplacedText } from '../protocol/schema/config-keys.ts';
 import { listItems, type OtherEntry } from '../protocol/schema/config-verdicts.ts';
 import {
   BROKER,
@@ -27,6 +27,8 @@ export function caveatOf(resource: Resource, config: Synonym, otherEntry: OtherE
   if (config.source === DEFAULT_CONFIG) return null;
   const reason = whyIgnored(resource, config, otherEntry);
   if (reason !== null) return `ignored because ${reason}`;
+  const dotted = dottedKeyOf(resource.type, config.key);
+  if (dotted !== null) return `Apache Kafka reads this setting only under the name ${dotted}`;
   if (resource.type === TOPIC) return topicCaveat(config, otherEntry);
   return resource.type === BROKER ? brokerCaveat(config, otherEntry) : null;
 }

@@ -98,6 +98,21 @@ export function misplacedText(resourceType: number, name: string): string | null
   return `a ${key.owner} config${meant ? `, which ${ownerOfType.get(resourceType)}s call ${meant}` : ''}`;
 }
 
+/**
+ * Kafka's name for a key that was written with underscores, as in Redpanda's `log_retention_ms` or a container's `KAFKA_LOG_RETENTION_MS`.
+ * Null if there is none.
+ */
+export function dottedKeyOf(resourceType: number, name: string): string | null {
+  if (!name.includes('_')) return null;
+  const dotted = name
+    .replace(/^KAFKA_(CFG_)?/, '')
+    .toLowerCase()
+    .replaceAll('_', '.');
+  if (configKey(resourceType, dotted) !== undefined) return dotted;
+  const [ofOtherType] = configKeys().get(dotted) ?? [];
+  return ofOtherType === undefined ? null : counterpartOf(ofOtherType, resourceType);
+}
+
 /** The name that the same setting has in a resource of another type. */
 function counterpartOf(key: ConfigKey, resourceType: number): string | null {
   if (resourceType === BROKER) return key.fallbacks[0] ?? null;

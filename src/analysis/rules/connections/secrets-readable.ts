@@ -1,5 +1,7 @@
 import { unique } from '../../../base/collections.ts';
 import { isSecretKey } from '../../../protocol/decode/secret-keys.ts';
+import { dottedKeyOf } from '../../../protocol/schema/config-keys.ts';
+import { BROKER } from '../../../protocol/schema/enums.ts';
 import { spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { message } from '../../../wording/message.ts';
@@ -37,7 +39,7 @@ export const secretsReadable: Rule = {
       ...(isCertain
         ? describeSecrets(clients, logins, exposures.length - logins)
         : describeUnknownKeys(clients, [...new Set(unknownKeys)])),
-      about: { clients, configKeys: isCertain ? [] : unknownKeys },
+      about: { clients, configKeys: isCertain ? [] : [...unknownKeys, ...dottedKeysOf(unknownKeys)] },
       count: exposures.length,
       ...spanOf(exposures.map((each) => each.first)),
       clientId: first.client.id,
@@ -61,11 +63,17 @@ function describeSecrets(clients: readonly Client[], logins: number, others: num
 }
 
 function describeUnknownKeys(clients: readonly Client[], keys: readonly string[]): OwnFields {
+  const dotted = dottedKeysOf(keys);
   return {
     title: message`${clientsInBrief(clients)} sent ${say.pluralize(keys.length, 'unknown broker config')} in plaintext`,
     text: [
       message`${say.clients(clients)} sent the value of ${say.list(keys.map(say.configKey))} in plaintext`,
-      message`Apache Kafka defines no such broker config, so the value may be a plugin's secret`,
+      message`Apache Kafka defines no such broker config${dotted.length < keys.length ? ", so the value may be a plugin's secret" : ''}`,
+      dotted.length > 0 && message`it has ${say.list(dotted.map(say.configKey))}, with dots instead of underscores`,
     ],
   };
+}
+
+function dottedKeysOf(keys: readonly string[]): string[] {
+  return keys.flatMap((key) => dottedKeyOf(BROKER, key) ?? []);
 }
