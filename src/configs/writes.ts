@@ -7,7 +7,7 @@ import type { ConfigResource, ConfigWrite, ResourceDescription } from './facts.t
 import type { ConfigEdit } from './values.ts';
 
 /** The controller may have applied a request even though its response is this error. */
-const REQUEST_TIMED_OUT = 7;
+export const REQUEST_TIMED_OUT = 7;
 
 export function isAccepted({ errorCode, validateOnly }: ConfigWrite): boolean {
   return errorCode === 0 && !validateOnly;

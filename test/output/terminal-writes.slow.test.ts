@@ -47,25 +47,82 @@ const edits = [
 const secret = (value: string) => alter(0, 'broker:1', [['ssl.key.password', SET, value]]);
 const SECRET = 'altered broker 1: ssl.key.password=<redacted, 7 bytes>';
 
+const REFUSED = 'refused with INVALID_CONFIG';
+
+/** A request that sets `x` of each topic. Those with a message get the error. */
+function refusal(messages: Readonly<Record<string, string | null>>, { error = 'INVALID_CONFIG', validateOnly = false } = {}) {
+  const topics = Object.keys(messages).map((resourceName) => ({ resourceType: 2, resourceName }));
+  const resources = topics.map((topic) => ({ ...topic, configs: [{ name: 'x', configOperation: SET, value: '1' }] }));
+  const responses = topics.map((topic) => {
+    const errorMessage = messages[topic.resourceName] ?? null;
+    return { ...topic, errorMessage, errorCode: errorMessage === null ? 0 : errorCodeOf(error) };
+  });
+  return write('1', 'topic:a', { request: { resources, validateOnly }, response: { throttleTimeMs: 0, responses } });
+}
+
 const cases: readonly (readonly [title: string, script: ScriptedExchange[], expected: string[], args?: string[]])[] = [
   ['each operation is named', [alter(0, 'topic:a', edits)], [line(0, 'altered topic a: retention.ms=3600000 (1 h), delete y, append z=a')]],
   ['AlterConfigs replaces all configs', [replaceAll(0, 'topic:a', { x: '1' })], [line(0, 'replaced all configs of topic a: x=1')]],
   ['a new topic is shown if it has configs', [create({}), create({ x: '1' })], [line(1, 'created topic orders: x=1')]],
   [
-    'refused, unanswered and validated writes have no line',
+    'a validation has a line only if it failed',
+    [write('2', 'topic:a', { validateOnly: true }), refusal({ a: 'No' }, { validateOnly: true })],
+    [line(1, 'tried to alter topic a: x=1'), 'only a validation, which failed with INVALID_CONFIG: No'],
+  ],
+  [
+    'a request may be refused in part',
+    [refusal({ a: null, b: 'No' })],
+    [line(0, 'altered topic a: x=1'), line(0, 'tried to alter topic b: x=1'), `${REFUSED}: No`],
+  ],
+  ['--topic applies to refusals', [refusal({ a: null, b: 'No' })], [line(0, 'altered topic a: x=1')], ['--topic', 'a']],
+  [
+    '--error selects refusals',
+    [write('1'), refusal({ b: 'No' })],
+    [line(1, 'tried to alter topic b: x=1'), `${REFUSED}: No`],
+    ['--error', 'INVALID_CONFIG'],
+  ],
+  [
+    'messages that differ only in the topic share a line',
+    [refusal({ t1: 'Bad t1', t2: 'Bad t2', t3: 'No' })],
     [
-      write('1', 'topic:a', { errorCode: errorCodeOf('TOPIC_AUTHORIZATION_FAILED') }),
-      write('2', 'topic:a', { validateOnly: true }),
-      write('3', 'topic:a', { response: null }),
+      line(0, 'tried to alter topic t1, topic t2: x=1'),
+      `${REFUSED}, for example: Bad t1`,
+      line(0, 'tried to alter topic t3: x=1'),
+      `${REFUSED}: No`,
     ],
-    [],
+  ],
+  [
+    'repeated refusals are counted, and a success after them is new',
+    [...Array(9).fill(refusal({ a: 'No' })), write('1', 'topic:a')],
+    [
+      line(0, 'tried to alter topic a: x=1'),
+      `${REFUSED}: No`,
+      '22:13:21 to 22:13:28 | "tool" tried the same values again, 8 times: topic a; from 10.0.0.9',
+      REFUSED,
+      line(9, 'altered topic a: x=1'),
+    ],
+  ],
+  [
+    'a timeout is no refusal, and the write after it is no repeat',
+    [write('2', 'topic:a'), refusal({ a: '' }, { error: 'REQUEST_TIMED_OUT' }), write('2', 'topic:a')],
+    [
+      line(0, 'altered topic a: x=2'),
+      line(1, 'tried to alter topic a: x=1'),
+      'REQUEST_TIMED_OUT, so the write may or may not have been applied',
+      line(2, 'altered topic a: x=2'),
+    ],
+  ],
+  ['messages are escaped', [refusal({ a: '\u001b[2J' })], [line(0, 'tried to alter topic a: x=1'), `${REFUSED}: \\u001b[2J`]],
+  [
+    'a forwarded refusal is printed once',
+    [{ ...refusal({ a: 'No' }), correlationId: 5 }, envelope(0, { ...refusal({ a: 'No' }), correlationId: 5 }, 'User:ops', [10, 0, 0, 9])],
+    [line(0, 'tried to alter topic a: x=1'), `${REFUSED}: No`],
   ],
   [
     'a secret is hidden, and another of the same length is no repeat',
     [secret('hunter2'), secret('hunter3')],
     [line(0, SECRET), line(1, SECRET)],
   ],
-  ['one error among the results for a resource refuses all its writes', [writeRepeatedly([...Array(30_000).fill(0), 42])], []],
   ['--show-secrets prints it', [secret('hunter2')], [line(0, 'altered broker 1: ssl.key.password=hunter2')], ['--show-secrets']],
   [
     'a topic that is created again is no repeat',
@@ -171,13 +228,50 @@ for (const [title, script, expected, args] of notes) {
   });
 }
 
-test.serial('the view points to timeline only for writes that it does not show', async (t) => {
-  t.notRegex(await screenOf(t, inTurn([read('1'), write('2'), write('3', 'topic:a', { validateOnly: true })])), /timeline/);
-  t.regex(
-    await screenOf(t, inTurn([read('1'), write('2', 'topic:a', { errorCode: errorCodeOf('TOPIC_AUTHORIZATION_FAILED') })])),
-    /refused or not confirmed.*\n.*timeline/,
-  );
+test.serial('one error among the results for a resource refuses all its writes', async (t) => {
+  const screen = await screenOf(t, inTurn([writeRepeatedly([...Array(30_000).fill(0), 42])]), [], 200);
+  t.regex(screen, /^.* tried to alter topic orders: .* and 29,989 more .*\n +refused with INVALID_REQUEST\n*$/);
 });
+
+test.serial('a long error message is shortened unless --full is given', async (t) => {
+  const connections = inTurn([refusal({ a: `${'word '.repeat(200)}end` })]);
+  t.regex(await screenOf(t, connections, [], 2000), /word … \(--full shows all\)/);
+  t.regex(await screenOf(t, connections, ['--full'], 2000), /word end/);
+});
+
+test.serial('the message of a refusal shows no secret, and no name with --redact', async (t) => {
+  const result = { errorCode: errorCodeOf('INVALID_CONFIG'), errorMessage: 'Invalid value hunter2', resourceType: 4, resourceName: '1' };
+  const echoes = ['ssl.key.password', 'plugin.pin'].map((key) =>
+    alter(0, 'broker:1', [[key, SET, 'hunter2']], { response: { throttleTimeMs: 0, responses: [result] } }),
+  );
+  const direct = [...echoes, refusal({ orders: 'Not for orders' })];
+  for (const script of [direct, direct.map((each) => envelope(0, each, 'User:ops', [10, 0, 0, 7]))]) {
+    t.is((await screenOf(t, inTurn(script))).match(/Invalid value \*{7}/g)?.length, 2);
+    const redacted = await screenOf(t, inTurn(script), ['--redact']);
+    t.is(redacted.match(/refused with INVALID_CONFIG/g)?.length, 3);
+    t.notRegex(redacted, /hunter2|orders|tool|ops/);
+  }
+});
+
+test.serial('no hint follows writes that all have a result', async (t) => {
+  const script = [read('1'), write('2'), refusal({ a: 'No' }), write('3', 'topic:a', { validateOnly: true, response: null })];
+  t.notRegex(await screenOf(t, inTurn(script)), /timeline|To see them/);
+});
+
+for (const [title, unanswered] of [
+  ['write', write('7')],
+  ['creation', create({ x: '7' })],
+  ['forwarded write', envelope(0, write('7'), 'User:ops', [10, 0, 0, 7])],
+] as const)
+  test.serial(`the hint for an unanswered ${title} lists it`, async (t) => {
+    const connections = inTurn([write('1'), { ...unanswered, response: null }]);
+    const screen = await screenOf(t, connections, [], 300);
+    t.notRegex(screen, /x=7/);
+    const words = /To see them:\n +kafka-dissect (.*) \S+/.exec(screen)?.[1]?.split(' ');
+    const listed = await screenOf(t, connections, words, 300);
+    t.regex(listed, /x=7/);
+    t.notRegex(listed, /x=1/);
+  });
 
 test.serial('write lines change neither the numbers of exchanges, nor the diagnostics, nor the exit code', async (t) => {
   const file = scratchFile(

@@ -1,4 +1,4 @@
-import type { ShownWrites } from '../../output/exchanges/change-notes.ts';
+import type { UnknownWrites } from '../../output/exchanges/terminal-printer.ts';
 import { safeText } from '../../output/safe-text.ts';
 import { commandText } from '../../output/shell.ts';
 import { paint } from '../../output/theme.ts';
@@ -17,14 +17,17 @@ const MAX_NAMED_CAPTURES = 3;
 /** The requests that change configs, and that `timeline` shows. */
 const writeApis = apiKeysOf('AlterConfigs', 'IncrementalAlterConfigs');
 
-/** Points to `timeline` for the writes that were not printed. If `shown` is `all`, these are the ones that no response confirms. */
-export async function printTimelineHint(shown: ShownWrites, parsed: PrintArguments, run: Run): Promise<void> {
+/** Points to `timeline` for the writes that were not printed. */
+export async function printTimelineHint(parsed: PrintArguments, run: Run): Promise<void> {
   if (run.streams.terminal === null || ![...writeApis].some((api) => run.totals?.apis.has(api))) return;
-  const lead =
-    shown === 'all'
-      ? 'Writes that were refused or not confirmed are not shown above. To see them:'
-      : 'The capture has requests that write configs. To see who changed what:';
-  await printHint(lead, ['timeline'], parsed, run);
+  await printHint('The capture has requests that write configs. To see who changed what:', ['timeline'], parsed, run);
+}
+
+/** Points to a list of the writes that have no line. `timeline` has such a write only if a later response shows its effect. */
+export async function printUnknownWritesHint({ apis, statuses }: UnknownWrites, parsed: PrintArguments, run: Run): Promise<void> {
+  if (apis.size === 0) return;
+  const words = ['-f', 'line', ...apiWords(apis), ...(statuses.has('complete') ? [] : ['--status', [...statuses].join()])];
+  await printHint('Writes whose values or result are unknown are not shown above. To see them:', words, parsed, run);
 }
 
 /**

@@ -2,7 +2,7 @@ import { pluralize } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { DecodedExchangeSink } from '../../dissection/interfaces.ts';
-import type { ShownWrites } from '../../output/exchanges/change-notes.ts';
+import type { UnknownWrites } from '../../output/exchanges/terminal-printer.ts';
 import { NdjsonPrinter } from '../../output/ndjson/ndjson.ts';
 import type { TreeOptions } from '../../output/tree/tree.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
@@ -34,7 +34,7 @@ export interface ExchangePrinter {
 interface TextPrinter {
   print(exchange: DecodedExchange): void;
   printWrite?(exchange: DecodedExchange, isForwarded: boolean): void;
-  readonly hasUnconfirmedWrites?: boolean;
+  readonly unknownWrites?: UnknownWrites;
   hasNews?(exchange: DecodedExchange): boolean;
   /** Prints any buffered output. */
   finish?(): void;
@@ -68,15 +68,18 @@ export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered
     },
     async finish() {
       printer.finish?.();
-      if (firstNumber === null || !showsNumbers) return;
-      const { printShowHint, printTimelineHint } = await import('./closing-hints.ts');
-      if (printer.hasNews && (writes !== 'all' || printer.hasUnconfirmedWrites)) await printTimelineHint(writes, parsed, run);
+      if (!showsNumbers) return;
+      const { printShowHint, printTimelineHint, printUnknownWritesHint } = await import('./closing-hints.ts');
+      if (printer.unknownWrites) await printUnknownWritesHint(printer.unknownWrites, parsed, run);
+      if (firstNumber === null) return;
+      if (printer.hasNews && writes !== 'all') await printTimelineHint(parsed, run);
       await printShowHint(firstNumber, parsed, run);
     },
   };
 }
 
-function shownWrites({ format, api }: PrintArguments, isFiltered: boolean): ShownWrites {
+/** The writes that the view prints: all that the capture has, those that match a filter, or none. */
+function shownWrites({ format, api }: PrintArguments, isFiltered: boolean): 'all' | 'some' | 'none' {
   if (format !== undefined || api !== undefined) return 'none';
   return isFiltered ? 'some' : 'all';
 }

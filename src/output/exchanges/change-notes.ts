@@ -5,9 +5,6 @@ import type { ConfigOrigin } from '../../protocol/schema/config-verdicts.ts';
 const READ_ONLY_NOTE = 'This request did not make the change. To see who did, run kafka-dissect timeline.';
 const STATIC_NOTE = "No request changes a static value: it takes an edit of the broker's file and a restart.";
 
-/** The writes that the view prints: all that the capture has, those that match a filter, or none. */
-export type ShownWrites = 'all' | 'some' | 'none';
-
 /** Says where to look for the cause of the changes in a response. Which write made a change is for `timeline` to say. */
 export function changeNotes(differences: readonly ConfigDifference[]): string[] {
   const changes = differences.filter(({ kind }) => kind === 'change');

@@ -15,8 +15,8 @@ import { bodyEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { ALTER_CONFIGS, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { askedKeys, hasAllAskedConfigs, isWhole, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
 import { configCount, hasManyConfigs } from '../tree/folded-configs.ts';
-import type { AcceptedWrite } from './accepted-writes.ts';
 import { MANY_RESOURCES } from './name-lists.ts';
+import type { ResourceWrite } from './resource-writes.ts';
 
 /** APIs that read or poll, whose repeats can be folded. A repeated write is always shown, because it may undo another write in between. */
 const READ_ONLY_APIS = /^(Describe|List|Fetch|Metadata|ApiVersions|FindCoordinator|OffsetFetch)|(Describe|Heartbeat)$/;
@@ -101,7 +101,7 @@ export class PrintedExchanges {
   }
 
   /** Remembers a write, so that its result counts as a change whichever server reports it. */
-  addWrite({ type, name, edits }: AcceptedWrite, { exchange: { apiKey, request, response }, cluster, leftOut }: DecodedExchange): void {
+  addWrite({ type, name, edits }: ResourceWrite, { exchange: { apiKey, request, response }, cluster, leftOut }: DecodedExchange): void {
     if (response === null) return;
     // With a filter, `edits` may lack keys that the request sets.
     const replacesAll = apiKey === ALTER_CONFIGS && !leftOut?.request?.size;

@@ -8,7 +8,7 @@ import { nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts'
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
 import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../protocol/schema/api-keys.ts';
-import type { AcceptedWrite } from './accepted-writes.ts';
+import type { ResourceWrite } from './resource-writes.ts';
 
 /** A broker gives up forwarding a request after 60 s (`retryTimeoutMs` of its channel to the controller, in `BrokerServer`). */
 const FORWARDING_NANOS = 60e9;
@@ -25,6 +25,7 @@ export class SeenWrites {
   /** By the title of the resource. */
   readonly #last = new Map<string, LastWrites>();
   readonly #requests = Recent.ofBytes<{ readonly isForwarded: boolean; readonly at: PacketTime }>();
+  readonly #failures = Recent.ofBytes<true>();
   readonly #limit: MemoryLimit;
 
   constructor(limit: MemoryLimit) {
@@ -33,17 +34,31 @@ export class SeenWrites {
 
   /**
    * - `copy`: the capture has this write twice, from the client to a broker and from there to the controller (KIP-590);
-   * - `repeat`: the same client wrote the same values before, and neither a write nor a response has shown others since.
+   * - `repeat`: the same client wrote the same values before, and neither a write nor a response has shown others since. A write that
+   *   failed is a repeat if it has failed with the same error and message before.
    */
-  add(write: AcceptedWrite, decoded: DecodedExchange, isForwarded: boolean): 'new' | 'copy' | 'repeat' {
+  add(write: ResourceWrite, decoded: DecodedExchange, isForwarded: boolean): 'new' | 'copy' | 'repeat' {
     const { apiKey, clientId, connection } = decoded.exchange;
-    const content = [apiKey, clientId && utf8Text(clientId), write.title, write.edits];
+    const content = [apiKey, clientId && utf8Text(clientId), write.title, write.edits, write.error?.name];
     if (this.#isCopy(digestOf([...content, decoded.exchange.correlationId]), decoded.exchange.request.first, isForwarded)) return 'copy';
+    const identity = [...content, hostOf(connection.proxiedFor ?? connection.client), decoded.cluster?.number ?? 0];
+    return write.error === null ? this.#addAccepted(write, apiKey, identity) : this.#addFailed(write, identity);
+  }
+
+  #addFailed({ title, error }: ResourceWrite, identity: readonly unknown[]): 'new' | 'repeat' {
+    if (error?.kind === 'timeout') this.changed({ resource: title });
+    const digest = digestOf([...identity, error]);
+    const isRepeat = this.#failures.get(digest);
+    this.#failures.set(digest, true);
+    return isRepeat ? 'repeat' : 'new';
+  }
+
+  #addAccepted(write: ResourceWrite, apiKey: number, identity: readonly unknown[]): 'new' | 'repeat' {
     const isIncremental = apiKey === INCREMENTAL_ALTER_CONFIGS;
     const keys = isIncremental ? write.edits.map(({ key }) => key) : [null];
     if (!this.#last.has(write.title) && !this.#limit.reserve(write.title)) return 'new';
     const { digests, changes } = getOrCreate(this.#last, write.title, () => ({ digests: new Map(), changes: 0 }));
-    const digest = digestOf([...content, hostOf(connection.proxiedFor ?? connection.client), decoded.cluster?.number ?? 0, changes]);
+    const digest = digestOf([...identity, changes]);
     // A topic that is created again was deleted in between.
     if (apiKey !== CREATE_TOPICS && keys.length > 0 && keys.every((key) => digests.get(key) === digest)) return 'repeat';
     const stored = keys.filter((key) => digests.has(key) || this.#limit.reserve(key + digest));
@@ -53,8 +68,8 @@ export class SeenWrites {
     return 'new';
   }
 
-  /** A response shows a change, so the next write to its resource is not a repeat. */
-  changed({ resource }: ConfigDifference): void {
+  /** A resource has changed, or may have, so the next write to it is not a repeat. */
+  changed({ resource }: Pick<ConfigDifference, 'resource'>): void {
     const last = this.#last.get(resource);
     if (last !== undefined) last.changes++;
   }

@@ -10,15 +10,17 @@ import { ALTER_CONFIGS, CREATE_TOPICS } from '../../protocol/schema/api-keys.ts'
 import { isGenericId } from '../../wording/service-name.ts';
 import { clockTime } from '../time.ts';
 import { clientIdText } from '../tree/headline.ts';
-import type { AcceptedWrite } from './accepted-writes.ts';
 import { settingText } from './config-rows.ts';
 import { MANY_RESOURCES, namesText } from './name-lists.ts';
+import type { ResourceWrite, WriteError } from './resource-writes.ts';
 import { fits, INDENT, textLines, type View } from './view.ts';
 
 /** The values of a write that are printed without `--full`. */
 const LISTED_EDITS = 12;
 /** With `--full` all resources are named, so a line ends after this many. */
 const MAX_NAMES = 10_000;
+/** The characters of an error message that are printed without `--full`. */
+const MAX_MESSAGE_LENGTH = 500;
 
 /** How the client of a write is printed. */
 export interface Writer {
@@ -42,35 +44,39 @@ export function writerOf({ exchange: { clientId, connection }, cluster }: Decode
 
 /**
  * Writes of one client that are printed as one line: either those that give the same values to several resources, or those that repeat
- * earlier writes.
+ * earlier writes. All were accepted, or all got the same error.
  */
 export class WriteRun {
   readonly #view: View;
   readonly #writer: Writer;
-  /** Null for repeats, whose values were printed before. */
-  readonly #action: { readonly apiKey: number; readonly edits: readonly ShownEdit[] } | null;
+  readonly #apiKey: number;
+  readonly #first: ResourceWrite;
+  /** The values and the error message of repeats were printed before. */
+  readonly #isRepeat: boolean;
   readonly #titles = new Set<string>();
   #count = 0;
   #firstTime = '';
   #lastTime = '';
 
-  constructor(decoded: DecodedExchange, write: AcceptedWrite | 'repeats', view: View) {
+  constructor(decoded: DecodedExchange, write: ResourceWrite, kind: 'new' | 'repeat', view: View) {
     this.#view = view;
     this.#writer = writerOf(decoded, view);
-    this.#action = write === 'repeats' ? null : { apiKey: decoded.exchange.apiKey, edits: write.edits };
+    this.#apiKey = decoded.exchange.apiKey;
+    this.#first = write;
+    this.#isRepeat = kind === 'repeat';
   }
 
   /** Whether a new write belongs in this line. */
-  accepts(decoded: DecodedExchange, { title, edits }: AcceptedWrite): boolean {
-    if (this.#count >= MAX_NAMES || this.#titles.has(title)) return false;
-    const other = [writerOf(decoded, this.#view), { apiKey: decoded.exchange.apiKey, edits }];
-    return JSON.stringify(other) === JSON.stringify([this.#writer, this.#action]);
+  accepts(decoded: DecodedExchange, write: ResourceWrite): boolean {
+    if (this.#count >= MAX_NAMES || this.#titles.has(write.title) || decoded.exchange.apiKey !== this.#apiKey) return false;
+    const isAlike = JSON.stringify([writerOf(decoded, this.#view), write.edits]) === JSON.stringify([this.#writer, this.#first.edits]);
+    return isAlike && haveSameResult(this.#first, write);
   }
 
-  add({ exchange, start }: DecodedExchange, { title }: AcceptedWrite): void {
+  add({ exchange, start }: DecodedExchange, { title }: ResourceWrite): void {
     this.#lastTime = clockTime(this.#view.times ?? 'utc', exchange.request.first, start) ?? 'time unknown';
     if (this.#count++ === 0) this.#firstTime = this.#lastTime;
-    if (this.#titles.size <= MANY_RESOURCES || (this.#view.full && this.#action !== null)) this.#titles.add(title);
+    if (this.#titles.size <= MANY_RESOURCES || (this.#view.full && !this.#isRepeat)) this.#titles.add(title);
   }
 
   /** `12:26:13  "terraform" altered topic orders: retention.ms=3600000 (1 h); from 10.0.0.8` */
@@ -81,23 +87,48 @@ export class WriteRun {
     const text = `${time}  ${name} ${this.#actionText()}`;
     const withHost = `${text}; ${nonBreaking(`from ${host}`)}`;
     const showsHost = host !== '' && (view.full || fits(withHost, view) || !fits(text, view));
-    return textLines(showsHost ? withHost : text, this.#action === null ? view.theme.about : view.theme.code, view, 0, INDENT);
+    const lines = textLines(showsHost ? withHost : text, this.#isRepeat ? view.theme.about : view.theme.code, view, 0, INDENT);
+    const { error } = this.#first;
+    return error === null ? lines : [...lines, ...textLines(this.#errorText(error), view.theme.bad, view, INDENT)];
   }
 
   #actionText(): string {
     const titles = [...this.#titles];
-    if (this.#action === null) {
+    const { edits, error } = this.#first;
+    if (this.#isRepeat) {
       const resources = titles.length > MANY_RESOURCES ? `more than ${MANY_RESOURCES} resources` : namesText(titles, this.#view);
-      return `wrote the same values again${this.#count > 1 ? `, ${pluralize(this.#count, 'time')}` : ''}: ${resources}`;
+      const times = this.#count > 1 ? `, ${pluralize(this.#count, 'time')}` : '';
+      return `${error === null ? 'wrote' : 'tried'} the same values again${times}: ${resources}`;
     }
-    const { apiKey, edits } = this.#action;
-    return `${verbOf(apiKey)} ${namesText(titles, this.#view, this.#count)}: ${editsText(edits, this.#view)}`;
+    const { done, tried } = verbsOf(this.#apiKey);
+    return `${error === null ? done : tried} ${namesText(titles, this.#view, this.#count)}: ${editsText(edits, this.#view)}`;
+  }
+
+  #errorText({ kind, name, message }: WriteError): string {
+    const result = {
+      refused: `refused with ${name}`,
+      timeout: `${name}, so the write may or may not have been applied`,
+      validation: `only a validation, which failed with ${name}`,
+    }[kind];
+    if (message === null || this.#isRepeat) return result;
+    const isExample = this.#count > 1 && message.includes(this.#first.name);
+    const isWhole = this.#view.full || message.length <= MAX_MESSAGE_LENGTH;
+    const shown = isWhole ? message : `${message.slice(0, MAX_MESSAGE_LENGTH)}… (--full shows all)`;
+    return `${result}${isExample ? ', for example' : ''}: ${shown}`;
   }
 }
 
-function verbOf(apiKey: number): string {
-  if (apiKey === CREATE_TOPICS) return 'created';
-  return apiKey === ALTER_CONFIGS ? 'replaced all configs of' : 'altered';
+/** The error messages of two writes may differ in the name of the resource. */
+function haveSameResult(one: ResourceWrite, other: ResourceWrite): boolean {
+  if (one.error?.kind !== other.error?.kind || one.error?.name !== other.error?.name) return false;
+  const withoutName = ({ error, name }: ResourceWrite) => error?.message?.replaceAll(name, '');
+  return one.error?.message === other.error?.message || withoutName(one) === withoutName(other);
+}
+
+function verbsOf(apiKey: number): { done: string; tried: string } {
+  if (apiKey === CREATE_TOPICS) return { done: 'created', tried: 'tried to create' };
+  if (apiKey === ALTER_CONFIGS) return { done: 'replaced all configs of', tried: 'tried to replace all configs of' };
+  return { done: 'altered', tried: 'tried to alter' };
 }
 
 /** `retention.ms=3600000 (1 h), delete segment.ms`. In a list that is shortened, deletions come last. */
