@@ -336,15 +336,17 @@ test.serial("--redact doesn't change which defaults are listed", async (t) => {
   t.regex(await screenOf(t, [{ script }], ['--redact']), /retention\.ms +value-\w+ +the broker's default\n +and 31 defaults/);
 });
 
-test.serial('the orders incident ends with its changes, and points to timeline', async (t) => {
-  const end = (await screen([ORDERS])).split('\n').slice(-24).join('\n');
+test.serial('the orders incident has its refused writes, and ends with its changes', async (t) => {
+  const text = await screen([ORDERS]);
+  const end = text.split('\n').slice(-24).join('\n');
   t.regex(end, /^Changes seen in these responses$/m);
   t.regex(
     end,
     /topic orders: retention\.ms\n +604800000 \(7 d\) → 3600000 \(1 h\) in #250 → 86400000 \(1 d\) in #622 → 604800000 \(7 d\) in #870/,
   );
   t.regex(end, /topic audit-log, topic clicks and 37 more: max\.message\.bytes/);
-  t.true(end.includes(`kafka-dissect timeline ${ORDERS}`));
+  t.deepEqual(text.match(/(?<=refused with )\w+/g), ['TOPIC_AUTHORIZATION_FAILED', 'INVALID_CONFIG', 'TOPIC_ALREADY_EXISTS']);
+  t.true((await screen(['--topic', 'orders', ORDERS])).includes(`kafka-dissect timeline ${ORDERS}`));
   t.notRegex(await screenOf(t, [{ script: inTurn(A, B) }]), /requests that write configs/);
 });
 
@@ -406,7 +408,7 @@ test.serial('of the 953 exchanges of a polled cluster, 27 are printed in full an
   const numbers = headings.flatMap(([, first, last = first]) => range(Number(last) + 1).slice(Number(first)));
   t.deepEqual(numbers, range(954).slice(1), 'each exchange is under exactly one heading');
   t.is(text.match(/^#\d+ {2}\d{4}-/gm)?.length, 27, 'exchanges in full');
-  t.is(headings.length, 49, 'exchanges in full and runs of folded ones');
+  t.is(headings.length, 51, 'exchanges in full and runs of folded ones');
   t.is(text.match(/^DescribeConfigsRequest message/gm)?.length, 13, 'exchanges with trees');
   const lineCount = text.split('\n').length;
   t.true(lineCount < 1200, `${lineCount} lines`);

@@ -1,7 +1,7 @@
 import { groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
 import { configText, describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
-import { isStaticChange } from '../../configs/values.ts';
+import { isStaticChange, ownSource } from '../../configs/values.ts';
 import { conflictMessage, editMessage, effectMessage, readBackMessage } from '../../configs/wording.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
@@ -9,6 +9,7 @@ import type { NotableTopicsRow } from '../../contract/notable-topics-row.ts';
 import type { CauseMembers, HistoryRow, HistoryValue, PacketRef, TimelineRow, UnseenRow } from '../../contract/rows.ts';
 import type { SynonymRow } from '../../contract/synonym-row.ts';
 import type { TopicEventRow } from '../../contract/topic-event-row.ts';
+import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
 import { literal, type Message, messageText } from '../../wording/message.ts';
 import { resourceText } from '../../wording/resources.ts';
 import { accessTable } from './access-tables.ts';
@@ -145,7 +146,7 @@ function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf:
   ];
   const [first] = steps;
   const { from } = first;
-  const origin = originText(from);
+  const origin = originText(first, from);
   const equalsDefault = from.isSet && from.value !== null && steps.some(({ to }) => to.isDefault && to.value === from.value);
   const originCell = cells.muted(equalsDefault ? `${origin}, although the default is the same` : origin);
   const before = isOfFirstCreation(first) ? [] : [[cells.muted('before'), ...valueCells(from), originCell]];
@@ -170,7 +171,10 @@ function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf:
   };
 }
 
-function originText({ sourceName, isDefault, value, isSet }: HistoryValue): string {
+function originText(row: HistoryRow, { source, sourceName, isDefault, value, isSet }: HistoryValue): string {
+  // Without the general key's name, the listener's own key would seem to be set.
+  const generalKey = isSet === false && source === ownSource(changeOf(row).resource) && listenerConfig(row.key);
+  if (generalKey) return `${generalKey}, ${sourceText(sourceName, isDefault)}`;
   if (sourceName !== null) return sourceText(sourceName, isDefault);
   return value === null && isSet === null ? 'not in the capture' : '';
 }
@@ -311,7 +315,7 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
     textOf(effectMessage(changeOf(row))),
     textOf(readBackMessage(changeOf(row))),
     read && `not confirmed: the response at ${cells.times.clock(read.time)} ${textOf(conflictMessage(changeOf(row), read))}`,
-    showsNewSource && `${isSameValue ? 'same value, ' : ''}new source: ${sourceText(to.sourceName, to.isDefault)}`,
+    showsNewSource && `${isSameValue ? 'same value, ' : ''}new source: ${originText(row, to)}`,
     broker !== null && `on broker ${broker} only`,
   ]
     .filter(Boolean)
