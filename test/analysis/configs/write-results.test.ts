@@ -13,6 +13,7 @@ import {
   nodes,
   OWN,
   oncall,
+  onePartition,
   ops,
   read,
   remove,
@@ -65,6 +66,12 @@ const twoKeys = (at: number, flush: string) => read(at, { 'flush.ms': flush, 'se
 
 /** The patterns are matched against the titles and texts of all findings. */
 const cases: readonly (readonly [about: string, connections: ScriptedConnection[], says: RegExp, neverSays: RegExp])[] = [
+  [
+    'a min.insync.replicas that fits the topic',
+    [ops(onePartition, set(3, 'min.insync.replicas', '2'), read(4, { 'min.insync.replicas': '1' }, OWN))],
+    /only 1 replica, .* still had 1/,
+    /replicas is 2/,
+  ],
   [
     'the old value',
     [ops(...cut, old(3), old(5))],

@@ -1,4 +1,5 @@
 import { groupByFields, unique } from '../../../base/collections.ts';
+import { mayHaveEffect } from '../../../configs/facts.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
@@ -8,7 +9,7 @@ import { topicOfConfig } from '../../entities/resources.ts';
 import { logsOf, type Topic } from '../../entities/topics.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { resourcesInShort } from '../../findings/wording/config-changes.ts';
+import { configsMessage, conflictSentence, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import type { Model } from '../../model/model.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
@@ -31,10 +32,15 @@ export const replicasShort: Rule = {
       const value = isOneSource ? sourcedMessage(resource, KEY, required) : valueMessage(KEY, required.value);
       const isWhole = topics.every((each) => hasReplicas(each, replicas));
       const has = message`${!isWhole || unique(topics, ({ name }) => name).length === 1 ? 'has' : 'have'} only ${say.pluralize(replicas, 'replica')}`;
+      const lastChanges = alike.flatMap(
+        (each) => model.configs.history.changesOf(each.resource, KEY, each.server).findLast(mayHaveEffect) ?? [],
+      );
+      const conflicting = lastChanges.find(({ conflictingRead }) => conflictingRead);
       yield {
         title: message`config ${say.configKey(KEY)} of ${resourcesInShort(alike)} exceeds the replication factor`,
         text: [
-          message`${isWhole ? '' : 'partition 0 of '}${say.topics(topics)} ${has}, but ${say.configKey(KEY)} is ${value}`,
+          message`${isWhole ? '' : 'partition 0 of '}${say.topics(topics)} ${has}, but ${say.configKey(KEY)} ${conflicting ? 'was set to' : 'is'} ${value}`,
+          conflicting && conflictSentence(conflicting, 'the change', configsMessage([conflicting])),
           alike.some((each) => acceptedAcksAll(model, each.topic, each.required.at))
             ? message`a write with acks=all was still accepted, with only ${say.pluralize(replicas, 'replica')}: since Kafka 3.7, a leader requires no more replicas than the partition has`
             : literal('brokers before Kafka 3.7 refuse writes with acks=all to such a topic'),
