@@ -42,7 +42,7 @@ export const changeRedundant: Rule = {
 
 function reasonOf(changes: Changes): Message {
   if (changes.some(({ previous }) => previous?.conflictingRead))
-    return literal('an earlier request had asked for the same, and no response confirms that either took effect');
+    return literal('an earlier request had asked for the same, and no response confirms that it took effect');
   const deletes = changes.filter(({ op }) => op === 'DELETE').length;
   const [{ resource, key, to, isSecret }] = changes;
   if (deletes === changes.length) {
