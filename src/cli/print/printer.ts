@@ -2,7 +2,7 @@ import { pluralize } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { DecodedExchangeSink } from '../../dissection/interfaces.ts';
-import type { ShownWrites } from '../../output/exchanges/change-notes.ts';
+import type { UnknownWrites } from '../../output/exchanges/terminal-printer.ts';
 import { NdjsonPrinter } from '../../output/ndjson/ndjson.ts';
 import type { TreeOptions } from '../../output/tree/tree.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
@@ -34,7 +34,7 @@ export interface ExchangePrinter {
 interface TextPrinter {
   print(exchange: DecodedExchange): void;
   printWrite?(exchange: DecodedExchange, isForwarded: boolean): void;
-  readonly hasUnconfirmedWrites?: boolean;
+  readonly unknownWrites?: UnknownWrites;
   hasNews?(exchange: DecodedExchange): boolean;
   /** Prints any buffered output. */
   finish?(): void;
@@ -50,7 +50,7 @@ export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered
   if (format === 'csv' || parsed.rows !== undefined) return rowPrinter(format === 'csv' ? format : 'ndjson', parsed, run);
   if (format === 'ndjson') return ndjsonPrinter(parsed, run);
   const writes = shownWrites(parsed, isFiltered);
-  const printer = await printers[format](parsed, run, writes);
+  const printer = await printers[format](parsed, run);
   const showsNumbers = format === 'line' || (run.streams.terminal !== null && parsed.format !== 'tree');
   let firstNumber: number | null = null;
   return {
@@ -68,15 +68,18 @@ export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered
     },
     async finish() {
       printer.finish?.();
-      if (firstNumber === null || !showsNumbers) return;
-      const { printShowHint, printTimelineHint } = await import('./closing-hints.ts');
-      if (printer.hasNews && (writes !== 'all' || printer.hasUnconfirmedWrites)) await printTimelineHint(writes, parsed, run);
+      if (!showsNumbers) return;
+      const { printShowHint, printTimelineHint, printUnknownWritesHint } = await import('./closing-hints.ts');
+      if (printer.unknownWrites) await printUnknownWritesHint(printer.unknownWrites, parsed, run);
+      if (firstNumber === null) return;
+      if (printer.hasNews && writes !== 'all') await printTimelineHint(parsed, run);
       await printShowHint(firstNumber, parsed, run);
     },
   };
 }
 
-function shownWrites({ format, api }: PrintArguments, isFiltered: boolean): ShownWrites {
+/** The writes that the view prints: all that the capture has, those that match a filter, or none. */
+function shownWrites({ format, api }: PrintArguments, isFiltered: boolean): 'all' | 'some' | 'none' {
   if (format !== undefined || api !== undefined) return 'none';
   return isFiltered ? 'some' : 'all';
 }
@@ -173,14 +176,14 @@ export async function treeOptions(parsed: PrintArguments, streams: Streams): Pro
   };
 }
 
-async function treePrinter(parsed: PrintArguments, { writer, streams, inputs }: Run, writes: ShownWrites): Promise<TextPrinter> {
+async function treePrinter(parsed: PrintArguments, { writer, streams, inputs }: Run): Promise<TextPrinter> {
   const options = await treeOptions(parsed, streams);
   if (parsed.format === 'tree') {
     const { TreePrinter } = await import('../../output/tree/tree.ts');
     return new TreePrinter(writer.buffer, options);
   }
   const { TerminalPrinter } = await import('../../output/exchanges/terminal-printer.ts');
-  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: false, writes });
+  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: false });
 }
 
 async function linePrinter(parsed: PrintArguments, { writer, streams, redactor }: Run): Promise<TextPrinter> {
@@ -201,5 +204,5 @@ async function configsPrinter(parsed: PrintArguments, { writer, streams, inputs 
     return new ConfigsPrinter(writer.buffer, { ...options, times: timeStyle(parsed, 'configs') });
   }
   const { TerminalPrinter } = await import('../../output/exchanges/terminal-printer.ts');
-  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: true, writes: 'none' });
+  return new TerminalPrinter(writer.buffer, { ...options, isLive: inputs.isLive, listsAll: true });
 }

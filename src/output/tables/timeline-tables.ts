@@ -1,14 +1,15 @@
 import { groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
 import { configText, describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
-import { isStaticChange } from '../../configs/values.ts';
-import { editMessage, effectMessage, readBackMessage } from '../../configs/wording.ts';
+import { isStaticChange, ownSource } from '../../configs/values.ts';
+import { conflictMessage, editMessage, effectMessage, readBackMessage } from '../../configs/wording.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
 import type { NotableTopicsRow } from '../../contract/notable-topics-row.ts';
 import type { CauseMembers, HistoryRow, HistoryValue, PacketRef, TimelineRow, UnseenRow } from '../../contract/rows.ts';
 import type { SynonymRow } from '../../contract/synonym-row.ts';
 import type { TopicEventRow } from '../../contract/topic-event-row.ts';
+import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
 import { literal, type Message, messageText } from '../../wording/message.ts';
 import { resourceText } from '../../wording/resources.ts';
 import { accessTable } from './access-tables.ts';
@@ -19,6 +20,7 @@ import {
   configHistories,
   foldedLines,
   isInitial,
+  isOfFirstCreation,
   type Line,
   otherEvents,
   resourceId,
@@ -26,7 +28,7 @@ import {
   withEvents,
 } from './config-history.ts';
 import { configId, noteTables } from './config-notes.ts';
-import { actorText, listedResource, listedText, listerKeeping, listText, type Sender } from './row-words.ts';
+import { actorText, listedResource, listedText, listerKeeping, listText, type ResourceLister, type Sender } from './row-words.ts';
 import { SynonymChains } from './synonym-tables.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
 import { UnchangedConfigs } from './unchanged-tables.ts';
@@ -41,13 +43,42 @@ const IN_LOG = 'seen in the metadata log';
 /** The resources of some rows, as a list. */
 type NamesOf = (rows: readonly (HistoryRow | TopicEventRow)[]) => string;
 
+type Row = TimelineRow | AccessChangeRow | SynonymRow | ConfigNoteRow | NotableTopicsRow | TopicEventRow | UnseenRow;
+
+/** The changes of configs, ready to be printed. */
+interface ChangeList {
+  readonly title: string;
+  readonly changes: readonly HistoryRow[];
+  readonly events: readonly TopicEventRow[];
+  /** The changes in order. Those that are folded share a line. */
+  readonly lines: readonly NonEmpty<HistoryRow>[];
+  readonly isFolded: (row: HistoryRow) => boolean;
+  readonly namesOf: NamesOf;
+}
+
 /** Each change once, then the configs that didn't change. Without a terminal, each change is one line. `type` is that of `--rows`. */
-export function* showTimeline(
-  rows: Iterable<TimelineRow | AccessChangeRow | SynonymRow | ConfigNoteRow | NotableTopicsRow | TopicEventRow | UnseenRow>,
-  printer: TablePrinter,
-  cells: Cells,
-  type?: string,
-): Generator<string> {
+export function* showTimeline(rows: Iterable<Row>, printer: TablePrinter, cells: Cells, type?: string): Generator<string> {
+  const { changes, events, unseen, values, chains, access, notes, list } = rowsByType(rows);
+  const changeList = changeListOf(changes, events, list, cells);
+  const mayHaveChanged = changes.filter((row) => !changeList.isFolded(row) || row.effect !== 'none');
+  const noted = (kind: ConfigNoteRow['kind']) => new Set(notes.filter((note) => note.kind === kind).map(configId));
+  const unchanged = [
+    ...noteTables(notes, list, cells),
+    ...values.tables(mayHaveChanged, noted('replaced'), printer.width === null, list, cells),
+    ...chains.tables(noted('caveat'), list, cells),
+  ];
+  const isEmpty = changes.length + access.length + unchanged.length === 0;
+  const nothing = type === undefined ? 'No change found in the configs that were read or written.' : `No rows of type ${type}.`;
+  if (isEmpty && unseen.length === 0) yield printer.text(cells.plain(nothing));
+  if (printer.width === null) yield* showChangesByTime(changeList, printer, cells);
+  else if (changes.length > 0) yield* showChangesByKey(changeList, printer, cells);
+  for (let at = 0; at < access.length; at += PART_ROWS)
+    yield (at + changes.length > 0 ? '\n' : '') + printer.print(accessTable(access.slice(at, at + PART_ROWS), cells));
+  for (const [index, table] of unchanged.entries()) yield (index + changes.length + access.length > 0 ? '\n' : '') + printer.print(table);
+  if (unseen.length > 0) yield (isEmpty ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
+}
+
+function rowsByType(rows: Iterable<Row>) {
   const changes: HistoryRow[] = [];
   const unseen: UnseenRow[] = [];
   const values = new UnchangedConfigs();
@@ -67,50 +98,45 @@ export function* showTimeline(
     else if (row.type === 'aclChange' || row.type === 'quotaChange') access.push(row);
     else if (row.type === 'notable-topics') list = listerKeeping(row.topics);
   }
+  return { changes, events, unseen, values, chains, access, notes, list };
+}
+
+function changeListOf(changes: readonly HistoryRow[], events: readonly TopicEventRow[], list: ResourceLister, cells: Cells): ChangeList {
   const folds = new Map(foldedLines(changes).flatMap((line) => line.map((row) => [row, line] as const)));
   const lines = changes.flatMap((row): NonEmpty<HistoryRow>[] => {
     const line = folds.get(row) ?? [row];
     return line[0] === row ? [line] : [];
   });
-  const isFolded = (row: HistoryRow) => folds.has(row);
-  const mayHaveChanged = changes.filter((row) => !isFolded(row) || row.effect !== 'none');
-  const noted = (kind: ConfigNoteRow['kind']) => new Set(notes.filter((note) => note.kind === kind).map(configId));
-  const unchanged = [
-    ...noteTables(notes, list, cells),
-    ...values.tables(mayHaveChanged, noted('replaced'), printer.width === null, list, cells),
-    ...chains.tables(noted('caveat'), list, cells),
-  ];
-  const isEmpty = changes.length + access.length + unchanged.length === 0;
-  const nothing = type === undefined ? 'No change found in the configs that were read or written.' : `No rows of type ${type}.`;
-  if (isEmpty && unseen.length === 0) yield printer.text(cells.plain(nothing));
-  const title = `Config changes, ${cells.times.day()}`;
   const hasClusters = changes.some(({ clusterId }) => clusterId !== changes[0]?.clusterId);
   const listed = (row: HistoryRow | TopicEventRow) =>
     listedResource(row, hasClusters && row.clusterId ? ` of cluster ${row.clusterId}` : '');
   const namesOf: NamesOf = (some) => list(groupByFields(some.map(listed), listedText).map(([first]) => first));
-  if (printer.width === null) {
-    const all = withEvents(lines, otherEvents(events, changes));
-    for (let at = 0; at < all.length; at += PART_ROWS)
-      yield printer.print(lineTable(title, all.slice(at, at + PART_ROWS), isFolded, namesOf, cells));
-  } else if (changes.length > 0) {
-    const histories = configHistories(
-      changes.filter((row) => !isFolded(row)),
-      events,
-    );
-    yield printer.text(cells.heading(title));
-    const isNew = ({ steps, events }: ConfigHistory) =>
-      steps.length === 1 && isInitial(steps[0]) && events.every(({ isDeletion }) => isDeletion);
-    for (const history of histories) if (!isNew(history)) yield `\n${printer.print(historyTable(history, namesOf, cells))}`;
-    if (histories.some(isNew)) yield `\n${printer.print(newTopicTable(histories.filter(isNew), events, namesOf, cells))}`;
-    const folded = lines.filter(([row]) => isFolded(row));
-    if (folded.length > 0) yield `\n${printer.print(foldedTable(folded, namesOf, cells))}`;
-    const requests = histories.flatMap(({ steps }) => steps.flatMap((step) => (isInitial(step) ? [] : [...step.by, ...step.inherited])));
-    for (const command of cells.showFirst(requests)) yield `\n${printer.text(command)}`;
-  }
-  for (let at = 0; at < access.length; at += PART_ROWS)
-    yield (at + changes.length > 0 ? '\n' : '') + printer.print(accessTable(access.slice(at, at + PART_ROWS), cells));
-  for (const [index, table] of unchanged.entries()) yield (index + changes.length + access.length > 0 ? '\n' : '') + printer.print(table);
-  if (unseen.length > 0) yield (isEmpty ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
+  return { title: `Config changes, ${cells.times.day()}`, changes, events, lines, isFolded: (row) => folds.has(row), namesOf };
+}
+
+function* showChangesByTime(changeList: ChangeList, printer: TablePrinter, cells: Cells): Generator<string> {
+  const { title, changes, events, lines, isFolded, namesOf } = changeList;
+  const all = withEvents(lines, otherEvents(events, changes));
+  for (let at = 0; at < all.length; at += PART_ROWS)
+    yield printer.print(lineTable(title, all.slice(at, at + PART_ROWS), isFolded, namesOf, cells));
+}
+
+/** A table for each key, then the new topics and the writes that show no change. */
+function* showChangesByKey(changeList: ChangeList, printer: TablePrinter, cells: Cells): Generator<string> {
+  const { title, changes, events, lines, isFolded, namesOf } = changeList;
+  const histories = configHistories(
+    changes.filter((row) => !isFolded(row)),
+    events,
+  );
+  yield printer.text(cells.heading(title));
+  const isNew = ({ steps, events }: ConfigHistory) =>
+    steps.length === 1 && isInitial(steps[0]) && !steps[0].conflictingRead && events.every(({ isDeletion }) => isDeletion);
+  for (const history of histories) if (!isNew(history)) yield `\n${printer.print(historyTable(history, namesOf, cells))}`;
+  if (histories.some(isNew)) yield `\n${printer.print(newTopicTable(histories.filter(isNew), events, namesOf, cells))}`;
+  const folded = lines.filter(([row]) => isFolded(row));
+  if (folded.length > 0) yield `\n${printer.print(foldedTable(folded, namesOf, cells))}`;
+  const requests = histories.flatMap(({ steps }) => steps.flatMap((step) => (isInitial(step) ? [] : [...step.by, ...step.inherited])));
+  for (const command of cells.showFirst(requests)) yield `\n${printer.text(command)}`;
 }
 
 function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf: NamesOf, cells: Cells): Table {
@@ -120,10 +146,10 @@ function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf:
   ];
   const [first] = steps;
   const { from } = first;
-  const origin = originText(from);
+  const origin = originText(first, from);
   const equalsDefault = from.isSet && from.value !== null && steps.some(({ to }) => to.isDefault && to.value === from.value);
   const originCell = cells.muted(equalsDefault ? `${origin}, although the default is the same` : origin);
-  const before = isInitial(first) ? [] : [[cells.muted('before'), ...valueCells(from), originCell]];
+  const before = isOfFirstCreation(first) ? [] : [[cells.muted('before'), ...valueCells(from), originCell]];
   // The history begins with the first change, or with the deletion that led to it.
   const earlier = events.filter(({ time }) => (time ?? '') < (timeOf(first) ?? ''));
   const shown = events.slice(earlier.at(-1)?.isDeletion ? earlier.length - 1 : earlier.length);
@@ -145,7 +171,10 @@ function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf:
   };
 }
 
-function originText({ sourceName, isDefault, value, isSet }: HistoryValue): string {
+function originText(row: HistoryRow, { source, sourceName, isDefault, value, isSet }: HistoryValue): string {
+  // Without the general key's name, the listener's own key would seem to be set.
+  const generalKey = isSet === false && source === ownSource(changeOf(row).resource) && listenerConfig(row.key);
+  if (generalKey) return `${generalKey}, ${sourceText(sourceName, isDefault)}`;
   if (sourceName !== null) return sourceText(sourceName, isDefault);
   return value === null && isSet === null ? 'not in the capture' : '';
 }
@@ -211,7 +240,7 @@ function lineTable(title: string, lines: readonly Line[], isFolded: (row: Histor
         cells.clock(timeOf(row)),
         cells.subject(namesOf(line)),
         cells.plain(keysText(line)),
-        isInitial(row) || !isOneValue ? cells.muted('-') : valueCell(row, row.from),
+        isOfFirstCreation(row) || !isOneValue ? cells.muted('-') : valueCell(row, row.from),
         isOneValue ? valueCell(row, row.to) : cells.muted('-'),
         isFolded(row) ? foldedCell(line, `${verbsText(line)} ${isOneValue ? 'it' : 'them'}`, cells) : reasonCell(row, cells),
       ];
@@ -269,7 +298,7 @@ function valueText({ isSensitive }: HistoryRow, { value, source, isDefault, isSe
 }
 
 function reasonCell(row: HistoryRow, cells: Cells): Cell {
-  const { by, inherited, from, to, effect, evidence, broker } = row;
+  const { by, inherited, from, to, effect, evidence, broker, conflictingRead: read } = row;
   const request = (cause: CauseMembers, did: string) => requestText(cause, did, cells);
   const causes = [
     ...by.map((cause) => request(cause, actionText(cause, 'it', row))),
@@ -279,19 +308,20 @@ function reasonCell(row: HistoryRow, cells: Cells): Cell {
   ];
   const isValueExplained = from.value !== to.value && [...by, ...inherited].some((cause) => !isRemoval(cause));
   const isSameValue = to.value !== null && from.value === to.value;
-  const showsNewSource = effect === 'changed' && to.sourceName !== null && from.source !== to.source && !isValueExplained;
+  const showsNewSource = effect === 'changed' && !read && to.sourceName !== null && from.source !== to.source && !isValueExplained;
   const text = [
     causes.length > 0 ? listText(causes) : unrequestedText(row, cells),
     by.length > 0 && !evidence.includes('accepted') && 'likely, but no response confirms the request',
     textOf(effectMessage(changeOf(row))),
     textOf(readBackMessage(changeOf(row))),
-    showsNewSource && `${isSameValue ? 'same value, ' : ''}new source: ${sourceText(to.sourceName, to.isDefault)}`,
+    read && `not confirmed: the response at ${cells.times.clock(read.time)} ${textOf(conflictMessage(changeOf(row), read))}`,
+    showsNewSource && `${isSameValue ? 'same value, ' : ''}new source: ${originText(row, to)}`,
     broker !== null && `on broker ${broker} only`,
   ]
     .filter(Boolean)
     .join('; ');
   if (effect === 'none') return cells.muted(text);
-  return causes.length === 0 || effect === 'not-applied' ? cells.notable(text) : cells.plain(text);
+  return causes.length === 0 || effect === 'not-applied' || read ? cells.notable(text) : cells.plain(text);
 }
 
 /** What is known of a change whose request is not in the capture. */
@@ -299,8 +329,8 @@ function unrequestedText(row: HistoryRow, cells: Cells): string {
   const between = `between ${cells.times.clock(row.notBefore)} and ${cells.times.clock(row.notAfter)}`;
   if (isStaticChange(row)) return `changed ${between}; such a value changes with the broker's file and a restart`;
   const when = row.evidence.includes('metadata-log') ? IN_LOG : between;
-  if (row.isOfNewTopic) return `the topic was created${isInitial(row) ? '' : ' again'}, ${when}`;
-  return `changed by a request that is not in the capture, ${when}`;
+  if (row.isOfNewTopic) return `the topic was created${isOfFirstCreation(row) ? '' : ' again'}, ${when}`;
+  return `changed by a request that is not in the capture or was not decoded, ${when}`;
 }
 
 function isRemoval({ op, value }: CauseMembers): boolean {
@@ -309,7 +339,7 @@ function isRemoval({ op, value }: CauseMembers): boolean {
 
 function actionText(cause: CauseMembers, config: string, row: HistoryRow): string {
   const { apiName, op, value } = cause;
-  if (apiName === 'CreateTopics') return isInitial(row) ? 'created the topic' : 'created the topic again';
+  if (apiName === 'CreateTopics') return isOfFirstCreation(row) ? 'created the topic' : 'created the topic again';
   const override = row.effect === 'unknown' ? 'the override, if there was one' : 'the override';
   return messageText(editMessage({ key: row.key, op, value }, literal(isRemoval(cause) && config === 'it' ? override : config)));
 }
