@@ -43,6 +43,11 @@ test('a pipe, Markdown, --rows and NDJSON have the lines of --full, and the titl
   }
 });
 
+test('in a pipe, a notice has its advice only with --full', async (t) => {
+  t.notRegex((await runCli(['summary', '-f', 'table', INCIDENT])).stdout, /• .* Do: /);
+  t.regex((await runCli(['summary', '-f', 'table', '--full', INCIDENT])).stdout, /• .* Do: .*config-changed/);
+});
+
 test('the CSV columns of the parts of a finding follow the released ones', async (t) => {
   const { stdout } = await runCli(['summary', '-f', 'csv', '--rows', 'finding', 'captures/incident-orders-retention.pcap.gz']);
   t.regex(stdout, /^type,code,severity,text,title,.*,cause,probableCause,advice\r\n/);

@@ -108,7 +108,7 @@ test('refused connections to advertised loopback addresses are one symptom of th
   t.like(cause, { code: 'advertised-unreachable', severity: 'problem' });
   t.regex(cause?.text ?? '', /78 connection attempts to 127\.0\.0\.1/);
   t.like(symptom, { code: 'connection-refused', causedBy: cause?.id, count: 78 });
-  t.regex(symptom?.text ?? '', /^The client's own host refused 26 connections/);
+  t.regex(symptom?.text ?? '', /^26 connections .*own host refused/);
   t.deepEqual(others, []);
 });
 
