@@ -17,18 +17,22 @@ export class LikelyBrokers {
   }
 
   answeredWithoutCopy({ apiKey, ordinal, connection, transport, route }: ComparedRequest): void {
-    const mayBeAnsweredByProxy = preLoginApis.has(apiKey) || apiKey === METADATA;
     // TCP reassembly holds back the first request of a connection without a handshake, and those that follow a lost packet.
     const mayFollowItsCopy = (ordinal === 0 && !connection.fromStart) || transport.lacksBytes;
-    if (mayBeAnsweredByProxy || mayFollowItsCopy) return;
+    if (mayBeAnsweredByProxy(apiKey) || mayFollowItsCopy) return;
     if (this.#unforwarded.size >= MAX_LISTENERS) this.#unforwarded.clear();
     const count = this.#unforwarded.get(route.listener) ?? 0;
     if (count < CONCLUSIVE_MATCHES) this.#unforwarded.set(route.listener, count + 1);
   }
 
-  forwarded(listener: string): void {
+  forwarded({ apiKey, route: { listener } }: ComparedRequest): void {
+    if (mayBeAnsweredByProxy(apiKey)) return;
     const count = this.#unforwarded.get(listener) ?? 0;
     if (count > 1) this.#unforwarded.set(listener, count - 1);
     else this.#unforwarded.delete(listener);
   }
+}
+
+function mayBeAnsweredByProxy(apiKey: number): boolean {
+  return preLoginApis.has(apiKey) || apiKey === METADATA;
 }

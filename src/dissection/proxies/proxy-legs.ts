@@ -3,7 +3,7 @@
 //
 // - The addresses allow a proxy between the two connections (`route.ts`, `requests-in-flight.ts`).
 // - An equal request is pending on the other connection, and has no copy yet (`compared-request.ts`).
-// - The copy is answered before that original.
+// - That original is not answered before the copy.
 // - The earlier requests of the connection don't contradict it (`leg.ts`).
 // - The supposed proxy doesn't answer other requests itself (`likely-brokers.ts`).
 //
@@ -130,18 +130,25 @@ export class ProxyLegs implements LegSink {
     reason: Reason | null,
   ): ComparedRequest | null {
     const fits = mayBeEqual(copy, tentative) && !isAnsweredFirst(tentative, response, reason);
-    // Of several similar requests, the wrong one may have been chosen.
-    const original = fits ? tentative : this.#possibleOriginals(copy)[0];
+    const original = fits ? tentative : this.#rematch(copy, tentative);
     if (original === undefined) {
-      tentative.hasCopy = false;
       leg.refuteMatch();
       return null;
     }
     const isInDoubt = leg.isRuledOut || this.#goesToBroker(leg, original) || lacksProof(leg, copy, original, response);
-    this.#brokers.forwarded(original.route.listener);
-    // If the broker closed the connection at this request, count it on this leg, whose API versions may differ from the client's and show why.
+    this.#brokers.forwarded(original);
+    // A Kafka proxy may offer an API version that the broker lacks. The broker then closes this leg, which must count for that to be found.
     const isRejected = response === null && isClosed(reason) && isRenumbered(copy, original) && this.#possibleOriginals(copy).length > 0;
     return isInDoubt || isRejected ? null : original;
+  }
+
+  /** The wrong one of several similar requests may have been chosen. Two identical requests may also have been given each other's copies. */
+  #rematch(copy: ComparedRequest, wrong: ComparedRequest): ComparedRequest | undefined {
+    wrong.hasCopy = false;
+    const possible = this.#possibleOriginals(copy).filter((other) => isRenumbered(copy, wrong) || !isRenumbered(copy, other));
+    const original = likeliestOriginal(copy, possible) ?? possible.find((other) => isInterchangeable(wrong, other));
+    if (original !== undefined) original.hasCopy = true;
+    return original;
   }
 
   #goesToBroker(leg: Leg, original: ComparedRequest): boolean {
@@ -180,6 +187,7 @@ function isAboutConfigs(apiKey: number): boolean {
 function mayLackOriginals(request: ComparedRequest, other: ComparedRequest, misses: number): boolean {
   if (misses === 0) return true;
   const isLossy = request.transport.lacksBytes || other.transport.lacksBytes || other.transport.isWaiting;
+  // Other correlation ids are weak evidence. Excuse only the first request without a handshake, which is delivered before its original.
   if (isRenumbered(request, other)) return misses === 1 && !request.connection.fromStart;
   return misses <= MAX_MISSES && (!other.connection.fromStart || isLossy);
 }
