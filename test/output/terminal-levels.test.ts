@@ -98,7 +98,7 @@ interface ListCase {
 
 const LIST_CASES: readonly ListCase[] = [
   {
-    title: 'keys in hours that are listed only below a key in milliseconds do not change',
+    title: 'only log.retention.ms changes, although log.retention.hours is listed and omitted along with it',
     connections: atOneServer(TOPIC_WITH_ONE_LEVEL, TOPIC_WITH_ALL_LEVELS, TOPIC_WITH_ONE_LEVEL),
     changes: [
       'topic orders: log.retention.ms (set for all brokers), which retention.ms overrides',
@@ -290,13 +290,13 @@ const TABLE_CASES: readonly TableCase[] = [
     cells: ['9', 'static', '(ignored because Apache Kafka uses this key only if it is set dynamically)'],
   },
   {
-    title: "the default of a later release is the broker's",
+    title: "on a broker before Kafka 4, a value that equals Kafka 4's default is called the broker's default",
     exchange: describeTopic([KAFKA_4_DEFAULT, byDefault('message.downconversion.enable', 'true')]),
     key: 'message.timestamp.after.max.ms',
     cells: ['3600000 (1 h)', "the broker's default"],
   },
   {
-    title: 'an override that outlasted an upgrade does not show the release',
+    title: 'an override of a key that Kafka 4 removed does not prove an older broker',
     exchange: describeTopic([KAFKA_4_DEFAULT, setOnTopic('message.downconversion.enable', 'true')]),
     key: 'message.timestamp.after.max.ms',
     cells: ['3600000 (1 h)', 'default'],

@@ -1,7 +1,7 @@
 // A partition's lag is its high watermark minus the group's committed offset. This file adds up the lags of partitions in three ways:
 //
 // - `firstLag` and `lag`: at the start and at the end of the time window.
-// - `lastKnown`: at an earlier time, if the capture would not show the group's later commits.
+// - `lastKnown`: at an earlier time, if the capture would not show the group's later commits, as when its coordinator has moved.
 // - `measuredLag`: at the group's first and last commit. Any lag rises between two commits, so only these two show a trend.
 //
 // All times are in seconds since 1970.
@@ -207,7 +207,7 @@ function isReported(offset: Offset): offset is ShareOffset {
   return !isCommitted(offset);
 }
 
-/** The lag of a share group. It is as old as the oldest of the latest reports. */
+/** The broker reports a share group's lag for each partition. The sum gets the time of the least recent of these reports. */
 function shareGroupLag(offsets: readonly ShareOffset[]): LagMembers {
   const lag = lagSum(offsets);
   if (lag === null) return { ...UNKNOWN_LAG, isShareGroup: true };

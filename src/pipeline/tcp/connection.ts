@@ -61,14 +61,20 @@ export class Connection {
     if (segment.payloadLength > 0 || (segment.flags & TcpFlag.syn) !== 0) this.lastDataSeconds = segment.packet.seconds;
     if (segment.packet.hasOtherTap) delivery.expectsLateCopies = true;
 
-    if (delivery.closed) this.#countAfterEnd(segment, direction, half);
-    else if (delivery.isIgnored) this.#followIgnored(segment, direction, half, other);
-    else if (half.isNext(segment.seq) && isPlainAndWhole(segment) && other.hasDelivered(segment.ack) && !this.lifetime.isUndecided) {
+    if (this.#isNextInOrder(segment, half, other)) {
       this.#deliverNow(segment, direction, half, other);
       if (!delivery.isWaiting) return false;
-    } else this.#queue(segment, direction, half, other);
+    } else if (delivery.closed) this.#countAfterEnd(segment, direction, half);
+    else if (delivery.isIgnored) this.#followIgnored(segment, direction, half, other);
+    else this.#queue(segment, direction, half, other);
     this.deliverReady(segment.packet);
     return true;
+  }
+
+  /** The ordinary case: the segment continues its direction, and all that it acknowledges has been delivered. */
+  #isNextInOrder(segment: Segment, half: HalfStream, other: HalfStream): boolean {
+    if (this.delivery.closed || this.delivery.isIgnored || this.lifetime.isUndecided) return false;
+    return half.isNext(segment.seq) && isPlainAndWhole(segment) && other.hasDelivered(segment.ack);
   }
 
   /** See {@link Delivery.deliverReady}. */
