@@ -123,10 +123,18 @@ export class RequestSigns {
     if (size > MAX_FRAME_BYTES || !isLikelyHead(bytes, at, available, size)) return true;
     const idLength = size < FIXED_HEAD_BYTES - 4 ? 0 : int16(bytes, at + 12);
     const isNamed = idLength > 0 && hasTextClientId(bytes, at, available);
-    if (isNamed && !isFinal && available < Math.min(4 + size, FIXED_HEAD_BYTES + idLength + RESPONSE_TEST_BYTES)) return false;
+    if (!isFinal && available < 4 + size && this.#needsMoreBytes(at, available, isNamed)) return false;
     if (isNamed) this.#examineNamed(at, available);
     if (!this.isProven && this.#buffer.isMark(at)) this.#examineDoubtful(at, available);
     return true;
+  }
+
+  /** For an incomplete request. Without a client id, only its body can prove it, so a small one is awaited while that is plausible. */
+  #needsMoreBytes(at: number, available: number, isNamed: boolean): boolean {
+    const { bytes } = this.#buffer;
+    if (isNamed) return available < FIXED_HEAD_BYTES + int16(bytes, at + 12) + RESPONSE_TEST_BYTES;
+    if (!this.#buffer.isMark(at) || int32(bytes, at) > EVIDENCE_BYTES) return false;
+    return this.#validator.bodyEvidence(bytes, at, at + available) !== 'none';
   }
 
   #examineNamed(at: number, available: number): void {
@@ -165,14 +173,15 @@ export class RequestSigns {
     const { bytes } = this.#buffer;
     const end = at + 4 + int32(bytes, at);
     const fillsSegments = this.#buffer.isMark(end);
-    if (fillsSegments && this.#validator.isRequest(bytes, at, end)) this.isProven = true;
+    const mayBePipelined = end <= this.#buffer.end && !this.#hasEmbeddedRequests && this.#mayBeginRequest(end);
+    if ((fillsSegments || mayBePipelined) && this.#validator.isRequest(bytes, at, end)) this.isProven = true;
     if (!this.#hasRequestBody(at, available, fillsSegments)) return;
     if (!isConvincingRequest(bytes, at, available, true, this.#validator)) return;
     if (this.#doubtfulIds.push(int32(bytes, at + 8)) > MAX_DOUBTFUL_IDS) this.#doubtfulIds.shift();
     if (mayBeResponse(bytes, at, available)) return;
     const namesSubject = this.#namesSubject(at, available);
     if (namesSubject || int16(bytes, at + 12) !== 0) this.#hasLikelyRequest = true;
-    if (namesSubject && end <= this.#buffer.end && !this.#hasEmbeddedRequests && this.#mayBeginRequest(end)) this.isProven = true;
+    if (namesSubject && mayBePipelined) this.isProven = true;
   }
 
   #beginChain(at: number, end: number): void {
