@@ -63,6 +63,8 @@ export class RecordSplitter {
     }
     // The stream offset that corresponds to `bytes[0]`.
     const origin = this.#streamOffset - start;
+    // A display filter may have removed the SYN and kept the ClientHello. `#emit` verifies that.
+    if (this.#streamOffset === 0 && bytes[start] === ContentType.handshake) this.#isDesynced = false;
     this.#streamOffset += end - start;
     while (at < end) {
       if (this.#held > 0) at = this.#continueRecord(bytes, at, end, position);
@@ -71,8 +73,7 @@ export class RecordSplitter {
         const length = at + RECORD_HEADER_BYTES <= end ? RECORD_HEADER_BYTES + uint16(bytes, at + 3) : 0;
         if (length > 0 && !isRecordHeader(bytes, at)) this.#isDesynced = true;
         else if (length > 0 && at + length <= end) {
-          this.#isAtCaptureStart = false;
-          this.#sink.record(bytes.subarray(at, at + length), new SingleRecordPacket(position, origin + at));
+          this.#emit(bytes.subarray(at, at + length), new SingleRecordPacket(position, origin + at));
           at += length;
         } else if (at < end) {
           this.#packets = new RecordPacketList(origin + at);
@@ -81,6 +82,13 @@ export class RecordSplitter {
         }
       }
     }
+  }
+
+  /** The peer has sent a ClientHello, so this direction's first byte begins a record. */
+  expectReply(): void {
+    if (this.#streamOffset > 0) return;
+    this.#isDesynced = false;
+    this.#isAtCaptureStart = false;
   }
 
   /** Call before any data, for the bytes that passed before the connection was recognised as TLS. */
@@ -117,6 +125,17 @@ export class RecordSplitter {
     return part;
   }
 
+  /** A handshake that began before the capture is skipped: its records may be encrypted, and its keys need the ClientHello. */
+  #emit(record: Uint8Array, packets: RecordPackets): void {
+    if (this.#isAtCaptureStart && record[0] === ContentType.handshake && !beginsClientHello(record)) {
+      this.#skip(record.length, packets.position(0));
+      this.#isDesynced = true;
+      return;
+    }
+    this.#isAtCaptureStart = false;
+    this.#sink.record(record, packets);
+  }
+
   /** Accounts for bytes that were skipped in the search for a record. */
   #skip(length: number, position: PacketPosition): void {
     if (this.#isAtCaptureStart) {
@@ -146,8 +165,7 @@ export class RecordSplitter {
     const taken = Math.min(end - at, this.#recordBytes() - this.#held);
     if (taken > 0 && !this.#hold(bytes, at, at + taken, position)) return at + taken;
     if (this.#held < this.#recordBytes()) return end;
-    this.#isAtCaptureStart = false;
-    this.#sink.record((this.#buffer as Buffer).subarray(0, this.#held), this.#packets);
+    this.#emit((this.#buffer as Buffer).subarray(0, this.#held), this.#packets);
     this.#drop();
     return at + taken;
   }
@@ -192,6 +210,12 @@ function isRecordHeader(bytes: Uint8Array, at: number): boolean {
   const type = bytes[at] as number;
   const isKnown = type >= ContentType.changeCipherSpec && type <= ContentType.applicationData;
   return isKnown && bytes[at + 1] === RECORD_VERSION >> 8 && uint16(bytes, at + 3) <= MAX_BODY_BYTES;
+}
+
+/** Whether a handshake record begins with message type 1, a 24-bit length below 64 KiB, and major version 3 (RFC 8446, section 4). */
+function beginsClientHello(record: Uint8Array): boolean {
+  const message = record.subarray(RECORD_HEADER_BYTES);
+  return message[0] === 1 && message[1] === 0 && message[4] === RECORD_VERSION >> 8;
 }
 
 /** Whether the bytes at `at` look like the header of an application data record, or its beginning. */

@@ -97,6 +97,8 @@ export class TlsStream implements StreamSink {
   #lacksCertificate = false;
   #alert: TlsAlert | null = null;
   #isReported = false;
+  /** `Session.client` doesn't tell this, since a secret that was found by trial sets it too. */
+  #hasClientHello = false;
   #hasData = false;
   #hasGap = false;
   /** False once a wait was ended by the memory limit. */
@@ -382,11 +384,12 @@ export class TlsStream implements StreamSink {
     const tcp = this.#tcp;
     const { suite, version } = this.#session;
     const isWhole = this.#session.client !== null;
+    const lacksOnlySyn = tcp.opener === null && this.#hasClientHello;
     const certificateName = this.#certificateName;
     const serverName = this.#session.client?.serverName;
     return {
       stream: tcp.stream,
-      opener: tcp.opener,
+      opener: lacksOnlySyn ? this.#client : tcp.opener,
       natDuplicateOf: tcp.natDuplicateOf ?? null,
       lifetime: tcp.lifetime,
       redirected: tcp.redirected ?? null,
@@ -403,7 +406,7 @@ export class TlsStream implements StreamSink {
         return streamOffset === null ? null : tcp.seqAt(direction, streamOffset);
       },
       endpoint: (direction) => tcp.endpoint(direction),
-      hasKnownStart: (direction) => isWhole && tcp.hasKnownStart(direction),
+      hasKnownStart: (direction) => lacksOnlySyn || (isWhole && tcp.hasKnownStart(direction)),
       hasPackets: (direction) => tcp.hasPackets(direction),
     };
   }
@@ -428,6 +431,8 @@ export class TlsStream implements StreamSink {
     const side = this.#sides[direction];
     if (type === Message.clientHello) {
       this.#client = direction;
+      this.#hasClientHello = true;
+      this.#splitters[opposite(direction)].expectReply();
       session.client = readClientHello(body) ?? session.client;
     } else if (type === Message.serverHello) {
       const hello = readServerHello(body);
