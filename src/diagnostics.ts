@@ -23,6 +23,10 @@ export const diagnosticCodes = {
   'capture-truncated': lostError,
   /** A packet record or pcapng block has an invalid length. `bytes` were skipped to reach the next plausible one. */
   'capture-corrupt': lostError,
+  /** The packets of a connection are far out of order in the file, as when its parts were joined in the wrong order. */
+  'capture-unsorted': warning,
+  /** The timestamps of a file go back, but no connection is seen to be out of order. */
+  'time-goes-back': info,
   /** The capturing program or the kernel reports that it dropped packets. */
   'packets-dropped': lostWarning,
   /** A pcapng packet refers to an interface that the file does not describe. */
@@ -117,7 +121,12 @@ export function isLossCode(code: DiagnosticCode): code is LossCode {
   return diagnosticCodes[code].lost;
 }
 
-const OTHER_UNREAD_CODES = ['not-kafka', 'tunnel-unreadable', 'version-unsupported'] as const satisfies DiagnosticCode[];
+const OTHER_UNREAD_CODES = [
+  'capture-unsorted',
+  'not-kafka',
+  'tunnel-unreadable',
+  'version-unsupported',
+] as const satisfies DiagnosticCode[];
 
 /** The codes in the account of unread data. Those that are no losses count only if they give an `unreadReason`, and not for `--strict`. */
 export type UnreadCode = LossCode | (typeof OTHER_UNREAD_CODES)[number];

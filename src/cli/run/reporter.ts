@@ -8,6 +8,7 @@ import type { ClosingNote } from './closing-note.ts';
 const URGENT: ReadonlySet<DiagnosticCode> = new Set(['capture-unreadable', 'key-log-unreadable', 'key-log-found']);
 /** `summary` has rows for these. */
 const IN_SUMMARY: ReadonlySet<DiagnosticCode> = new Set([
+  'capture-unsorted',
   'not-kafka',
   'requests-not-captured',
   'responses-not-captured',
@@ -15,8 +16,8 @@ const IN_SUMMARY: ReadonlySet<DiagnosticCode> = new Set([
   'api-versions-fallback',
 ]);
 
-/** Warnings that say how to correct the command. They are printed in full even on a terminal. */
-const ACTIONABLE: ReadonlySet<DiagnosticCode> = new Set(['topic-id-unnamed', 'key-log-damaged']);
+/** Warnings that say how to correct the command or its input. They are printed in full even on a terminal. */
+const ACTIONABLE: ReadonlySet<DiagnosticCode> = new Set(['topic-id-unnamed', 'key-log-damaged', 'capture-unsorted']);
 
 /** Settings of a {@link Reporter}. */
 export interface ReporterOptions {

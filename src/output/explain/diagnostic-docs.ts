@@ -18,6 +18,16 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     routineWhen: null,
     action: 'Copy the file again, in binary mode.',
   },
+  'capture-unsorted': {
+    what: 'The packets of a file are not in time order, as when mergecap -a or cat joined its parts in the wrong order. Exchanges may be missing, and gaps or network faults may be false.',
+    routineWhen: null,
+    action: 'Sort the file with reordercap IN.pcap OUT.pcap, or give the parts as separate files.',
+  },
+  'time-goes-back': {
+    what: 'The timestamps of a file go back by a second or more, but no connection was seen to be out of order. Durations across that packet are wrong.',
+    routineWhen: 'The clock was set back, or unrelated captures were joined.',
+    action: "Sort joined captures with reordercap. Don't sort a file whose clock was set back.",
+  },
   'packets-dropped': {
     what: 'The kernel or the capturing program dropped packets.',
     routineWhen: null,

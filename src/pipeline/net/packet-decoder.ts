@@ -6,6 +6,7 @@
 // - `fragments.ts` and `datagram.ts` reassemble IP fragments.
 // - `header-details.ts` (TTL, TCP options) and `icmp.ts` read what network analysis needs.
 // - `other-traffic.ts` and `unsupported-link-types.ts` report packets that yield no segment.
+// - `packet-order.ts` reports a file whose packets are not in order of time.
 
 import { uint16 } from '../../base/wire/bytes.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
@@ -20,6 +21,7 @@ import { Layer, PayloadIdKind } from './layer.ts';
 import * as link from './link.ts';
 import { MislabelledPackets } from './mislabelled.ts';
 import { OtherTraffic } from './other-traffic.ts';
+import { PacketOrder } from './packet-order.ts';
 import { ParsedSegment } from './parsed-segment.ts';
 import * as pseudo from './pseudo-headers.ts';
 import type { IcmpSink, SegmentSink } from './segment.ts';
@@ -54,6 +56,7 @@ export class PacketDecoder {
   readonly #exported = new ExportedPdus();
   readonly #mislabelled = new MislabelledPackets();
   readonly #others: OtherTraffic;
+  readonly #order: PacketOrder;
   #hasTcp = false;
 
   constructor(sink: SegmentSink, diagnostics: DiagnosticSink, dns: DnsSink | null = null) {
@@ -63,6 +66,7 @@ export class PacketDecoder {
     this.#fragments = new Fragments(diagnostics);
     this.#unsupported = new UnsupportedLinkTypes(diagnostics);
     this.#others = new OtherTraffic(diagnostics);
+    this.#order = new PacketOrder(diagnostics);
   }
 
   /**
@@ -85,6 +89,7 @@ export class PacketDecoder {
     if (layer !== Layer.segment && layer !== Layer.fragment && packet.linkType === LINKTYPE_ETHERNET) layer = this.#parseAgain(layer);
     if (layer === Layer.segment) {
       this.#hasTcp = true;
+      this.#order.segment(segment);
       this.#sink.segment(segment);
     } else if (layer === Layer.malformed) this.#reportMalformed(packet);
     else if (layer === Layer.unsupported) this.#unsupported.count(packet, segment.problem);
@@ -99,6 +104,7 @@ export class PacketDecoder {
   end(): void {
     this.#fragments.end();
     this.#unsupported.end();
+    this.#order.end();
     if (!this.#hasTcp) this.#others.reportAll();
   }
 

@@ -1,0 +1,156 @@
+// Detects a file whose packets are not in order of time, as after `mergecap -a` or `cat` with the parts in the wrong order.
+//
+// Time also goes back in a file if the clock was set back, if unrelated captures were joined, or if a second interface has copies of the
+// packets. None of these harms reassembly, and sorting would damage the first. So the warning needs proof from TCP: a segment that
+// belongs before earlier packets of the file, both by its sequence number and by its time.
+
+import { durationText } from '../../base/text/quantities.ts';
+import type { Diagnostic, DiagnosticSink } from '../../diagnostics.ts';
+import { MAX_WINDOW_BYTES, type Segment, TcpFlag } from './segment.ts';
+
+/** Packets of different CPUs and queues are written slightly out of order, which reassembly tolerates. */
+const MIN_MISPLACED_MILLIS = 10;
+/** dumpcap writes the packets of several interfaces in batches, so a shorter step back is routine. */
+const MIN_STEP_MILLIS = 1000;
+/** The first sender for each hash of this many bits is followed. A sample is enough, since a misplaced part affects all connections. */
+const SAMPLE_BITS = 10;
+const SORT_COMMAND = 'reordercap IN.pcap OUT.pcap';
+
+/** Reports at most one diagnostic for each capture. It has no time, so that `--since` and `--until` don't hide it. */
+export class PacketOrder {
+  readonly #diagnostics: DiagnosticSink;
+  readonly #files: (FileOrder | undefined)[] = [];
+
+  constructor(diagnostics: DiagnosticSink) {
+    this.#diagnostics = diagnostics;
+  }
+
+  segment(segment: Segment): void {
+    const { capture } = segment.packet;
+    this.#files[capture] ??= new FileOrder(this.#diagnostics);
+    this.#files[capture].segment(segment);
+  }
+
+  end(): void {
+    for (const file of this.#files) file?.end();
+  }
+}
+
+class FileOrder {
+  readonly #diagnostics: DiagnosticSink;
+  readonly #senders = new Map<number, SentRange>();
+  #previousMillis = Number.NaN;
+  #firstStep: Diagnostic | null = null;
+  #isReported = false;
+
+  constructor(diagnostics: DiagnosticSink) {
+    this.#diagnostics = diagnostics;
+  }
+
+  segment(segment: Segment): void {
+    if (this.#isReported) return;
+    const millis = millisOf(segment);
+    if (this.#previousMillis - millis >= MIN_STEP_MILLIS) this.#firstStep ??= stepDiagnostic(segment, this.#previousMillis - millis);
+    this.#previousMillis = millis;
+    // The sequence number of a reset may be 0 (RFC 9293, section 3.10.7.1).
+    if ((segment.flags & TcpFlag.rst) !== 0) return;
+    const hash = senderHash(segment);
+    const slot = hash >>> (32 - SAMPLE_BITS);
+    const sent = this.#senders.get(slot);
+    if (sent === undefined) this.#senders.set(slot, new SentRange(hash, segment));
+    else if (sent.hash === hash) this.#check(segment, sent);
+  }
+
+  end(): void {
+    if (!this.#isReported && this.#firstStep !== null) this.#diagnostics.report(this.#firstStep);
+  }
+
+  #check(segment: Segment, sent: SentRange): void {
+    const lateMillis = sent.lastMillis - millisOf(segment);
+    this.#isReported = lateMillis >= MIN_MISPLACED_MILLIS && sent.lacks(segment);
+    if (this.#isReported) this.#diagnostics.report(misplacedDiagnostic(segment, lateMillis));
+    else sent.add(segment);
+  }
+}
+
+/** Sequence numbers that the file has skipped, and the times of the segments on either side of them. */
+interface Hole {
+  readonly seq: number;
+  readonly bytes: number;
+  readonly fromMillis: number;
+  readonly untilMillis: number;
+}
+
+/** What the file has had so far of one direction of a connection. */
+class SentRange {
+  readonly hash: number;
+  lastMillis = Number.NaN;
+  #nextSeq: number;
+  /** What was sent before the first segment; null if that is the SYN. */
+  readonly #beginning: Hole | null = null;
+  #largestHole: Hole | null = null;
+
+  constructor(hash: number, first: Segment) {
+    this.hash = hash;
+    this.lastMillis = millisOf(first);
+    this.#nextSeq = (first.seq + lengthOf(first)) | 0;
+    if ((first.flags & TcpFlag.syn) !== 0) return;
+    this.#beginning = { seq: first.seq - MAX_WINDOW_BYTES, bytes: MAX_WINDOW_BYTES, fromMillis: 0, untilMillis: this.lastMillis };
+  }
+
+  add(segment: Segment): void {
+    const skipped = (segment.seq - this.#nextSeq) | 0;
+    if (skipped < 0) return;
+    const millis = millisOf(segment);
+    if (skipped > (this.#largestHole?.bytes ?? 0))
+      this.#largestHole = { seq: this.#nextSeq, bytes: skipped, fromMillis: this.lastMillis, untilMillis: millis };
+    this.#nextSeq = (segment.seq + lengthOf(segment)) | 0;
+    this.lastMillis = millis;
+  }
+
+  lacks(segment: Segment): boolean {
+    // A keep-alive repeats one byte (RFC 9293, section 3.8.4).
+    if (segment.payloadLength < 2 && (segment.flags & TcpFlag.syn) === 0) return false;
+    return fits(segment, this.#beginning) || fits(segment, this.#largestHole);
+  }
+}
+
+/** A retransmission doesn't fit, because it is later than the segment after the hole. */
+function fits(segment: Segment, hole: Hole | null): boolean {
+  const millis = millisOf(segment);
+  return hole !== null && (segment.seq - hole.seq) >>> 0 < hole.bytes && millis >= hole.fromMillis && millis <= hole.untilMillis;
+}
+
+function lengthOf({ payloadLength, flags }: Segment): number {
+  return (flags & (TcpFlag.syn | TcpFlag.fin)) === 0 ? payloadLength : payloadLength + 1;
+}
+
+function millisOf({ packet }: Segment): number {
+  return packet.seconds * 1e3 + packet.nanos / 1e6;
+}
+
+/** Fibonacci hashing, whose high bits are the best mixed. */
+function senderHash({ source3, destination3, sourcePort, destinationPort }: Segment): number {
+  const multiplier = 0x9e3779b1;
+  const addresses = Math.imul(Math.imul(source3, multiplier) ^ destination3, multiplier);
+  return Math.imul(addresses ^ ((sourcePort << 16) | destinationPort), multiplier);
+}
+
+function misplacedDiagnostic({ packet }: Segment, millis: number): Diagnostic {
+  return {
+    code: 'capture-unsorted',
+    message: `the packets are not in time order (this one belongs ${durationText(millis)} earlier), so exchanges may be missing and gaps may be false; sort the file: ${SORT_COMMAND}`,
+    capture: packet.capture,
+    packet: packet.number,
+    unreadReason: 'file-damaged',
+  };
+}
+
+function stepDiagnostic({ packet }: Segment, millis: number): Diagnostic {
+  return {
+    code: 'time-goes-back',
+    message: `the time goes back by ${durationText(millis)}: either the clock was set back, or captures were joined and can be sorted with ${SORT_COMMAND}`,
+    capture: packet.capture,
+    packet: packet.number,
+  };
+}
