@@ -2,6 +2,8 @@ import { countLines, errorAt, type Paste } from './paste.ts';
 
 /** A frame begins with a zero byte, so its base64 begins with `A` and a letter near `A`. In hex it would begin with `0`. */
 const WHOLE_TEXT = /^"?A[A-F][\w+/\n-]{10,}={0,2}"?$/;
+/** A line break with the indentation after it, or the space that `echo $VARIABLE` puts after a full line of 64 or 76 characters. */
+const LINE_BREAK = /\n +| (?<=(?:^| )(?:[\w+/]{64}|[\w+/]{76}) )/g;
 /** Base64 inside other text. Encoders wrap at 64 or 76 characters, so a long word may continue on a line that has nothing else. */
 const WORD = /(?<![\w+/-])A[A-F][\w+/-]{10,}(?:(?<=[\w+/-]{60})[\n\u2028] *[\w+/-]+(?==*$))*={0,2}/gm;
 /** Kafka prints UUIDs in base64, and its reserved ones, such as the zero topic id, would look like the start of a frame. */
@@ -14,7 +16,8 @@ const MIN_ZEROS = 3;
 
 /** Reads base64, alone or inside a sentence or log line, as Go and Jackson write bytes in JSON. Null if the text has none. */
 export function readBase64(text: string): Paste | null {
-  if (WHOLE_TEXT.test(text.trim())) return { form: 'base64', pieces: [Buffer.from(text, 'base64')], lines: countLines(text) };
+  if (WHOLE_TEXT.test(text.trim().replaceAll(LINE_BREAK, '\n')))
+    return { form: 'base64', pieces: [Buffer.from(text, 'base64')], lines: countLines(text) };
   const words = [...text.matchAll(WORD)].filter(([word]) => !RESERVED_UUID.test(word) && /[^\dA-F]/.test(word) && beginsLikeFrame(word));
   if (words.length === 0) return null;
   const pieces = words.map(({ 0: word, index }) => {

@@ -70,6 +70,7 @@ function plain(text: string): string {
     .replaceAll(/\r\n?/g, '\n')
     .replaceAll(/\u001b\[[\d;]*m|[\u200b\ufeff]|^ *(?:```|~~~)[a-z]* *$|^>[> ]*/gm, '')
     .replaceAll(/[\t\p{Zs}]/gu, ' ')
+    .replaceAll(/(?<! ) +$/gm, '')
     .replaceAll(/[│┃┊┆║]/g, '|')
     .replaceAll(/[‘’]/g, "'")
     .replaceAll(/[“”]/g, '"')

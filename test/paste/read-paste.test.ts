@@ -93,6 +93,19 @@ for (const command of ['xxd', 'xxd -a -u -g1', 'xxd -c32 -g4', 'xxd -p', 'xxd -i
   });
 }
 
+for (const [change, columns, separator] of [
+  ['trailing spaces', 76, '  \n'],
+  ['trailing tabs and CRLF', 64, '\t\r\n'],
+  ['indented short lines', 40, '\n    '],
+  ['spaces for line breaks', 76, ' '],
+] as const) {
+  test(`reads wrapped base64 with ${change}`, (t) => {
+    const bytes = Buffer.concat([FRAME, Buffer.alloc(150, 'value')]);
+    const text = bytes.toString('base64').replaceAll(new RegExp(`.{1,${columns}}`, 'g'), `$&${separator}`);
+    t.deepEqual(piecesOf(text), [bytes.toString('hex')]);
+  });
+}
+
 const TIME = '2026-03-03T10:00:03.250123456Z';
 const NOISE = 'Connected to broker 1234 at 10.0.0.1:9092, topic id AAAAAAAAAAAAAAAAAAAAAA, correlation 00000007 took 0150 ms';
 const eachLine = (write: (line: string) => string) => (text: string) => text.split('\n').map(write).join('\n');
