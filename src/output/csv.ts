@@ -1,4 +1,5 @@
 import { SENSITIVE } from '../base/text/config-values.ts';
+import { replaceCharacters } from '../base/text/replace-characters.ts';
 import { MAX_SHEET_COLUMNS } from '../limits.ts';
 import { safeText } from './safe-text.ts';
 
@@ -101,5 +102,5 @@ function valueAt(row: Row, path: readonly string[]): Value {
 function csvCell(value: Value): string {
   const text = safeText(String(value ?? ''));
   const shown = FORMULA.test(text) && !NUMBER.test(text) ? `'${text}` : text;
-  return /[",]/.test(shown) ? `"${shown.replaceAll('"', '""')}"` : shown;
+  return /[",]/.test(shown) ? `"${replaceCharacters(shown, /"/g, () => '""')}"` : shown;
 }

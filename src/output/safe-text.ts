@@ -1,3 +1,5 @@
+import { replaceCharacters } from '../base/text/replace-characters.ts';
+
 /**
  * Characters that could control a terminal or reorder its text: C0, DEL, C1, line and paragraph separators, the bidi controls of UAX #9,
  * the byte order mark, and unpaired surrogates.
@@ -11,7 +13,7 @@ const NOT_PRINTABLE_ASCII = /[^ -~]/;
  * Backslashes are not escaped, so that paths look as they were typed.
  */
 export function safeText(text: string): string {
-  return isPrintableAscii(text) ? text : text.replace(UNSAFE, escapeUnit);
+  return isPrintableAscii(text) ? text : replaceCharacters(text, UNSAFE, escapeUnit);
 }
 
 export function isPrintableAscii(text: string): boolean {

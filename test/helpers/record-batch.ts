@@ -5,12 +5,14 @@ import { concat } from './packets.ts';
 export interface PlainRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
+  readonly headers?: readonly PlainRecord[];
 }
 
 /** Builds an uncompressed record batch with magic 2 (Kafka's documentation, "Record Batch"), in base64 as `encodeFrame` expects. */
 export function recordBatch(baseOffset: number, timestamp: number, records: readonly PlainRecord[]): string {
-  const bodies = records.flatMap(({ key, value }, index) => {
-    const body = concat([0, 0], varint(index), ...field(key), ...field(value), [0]);
+  const bodies = records.flatMap(({ key, value, headers = [] }, index) => {
+    const headerFields = headers.flatMap((header) => [...field(header.key), ...field(header.value)]);
+    const body = concat([0, 0], varint(index), ...field(key), ...field(value), varint(headers.length), ...headerFields);
     return [new Uint8Array(varint(body.length)), body];
   });
   const header = Buffer.alloc(61);

@@ -8,6 +8,7 @@ import { codeName } from '../../protocol/schema/enums.ts';
 import { inReadPart } from '../../wording/unread.ts';
 import { recordAction } from '../line/record-line.ts';
 import { binaryContent } from '../record-content.ts';
+import { safeText } from '../safe-text.ts';
 import { quoteText } from '../text.ts';
 import { readableTime } from '../time.ts';
 import type { Occupant, Transfer } from './offset-history.ts';
@@ -15,6 +16,8 @@ import { INDENT, labelledLines, textLines, type View } from './view.ts';
 
 /** The characters shown of a key, value or header, unless `--full` is given. */
 const SHOWN_LENGTH = 1000;
+/** Longer contents are neither wrapped nor split into bytes, which would take gigabytes of memory for the largest records. */
+const MAX_FORMATTED_LENGTH = 4 << 20;
 const LABEL_COLUMNS = 12;
 
 const MARKER_VERBS: ReadonlyMap<string, string> = new Map([
@@ -43,12 +46,14 @@ export function recordParagraphs(occupants: readonly Occupant[], start: Instant 
       ...[...all.filter(isWrite), ...all.filter((each) => !isWrite(each))].map((each) => transferLine(each, controlType, start, view)),
       ...(controlType === null && all.every(({ first }) => first.role === 'producer' || first.role === 'follower') ? [noReader] : []),
     ];
-    return [
-      ...textLines(title, view.theme.heading, view, 0),
-      ...lines.flatMap(([label, text]) => labelledLines(' '.repeat(INDENT) + label.padEnd(LABEL_COLUMNS), text, view.theme.name, view)),
-    ];
+    return [...textLines(title, view.theme.heading, view, 0), ...lines.flatMap((line) => wrapped(line, view))];
   });
   return occupants.length > 1 ? [textLines(severalRecordsText(occupants.length), view.theme.bad, view, 0, 0), ...paragraphs] : paragraphs;
+}
+
+function wrapped([label, text]: Line, view: View): string[] {
+  const padded = ' '.repeat(INDENT) + label.padEnd(LABEL_COLUMNS);
+  return text.length > MAX_FORMATTED_LENGTH ? [padded + safeText(text)] : labelledLines(padded, text, view.theme.name, view);
 }
 
 export function severalRecordsText(count: number): string {
@@ -89,9 +94,14 @@ function contentText(struct: KeyAndValue, member: 'key' | 'value', { full }: Vie
   const content = struct[member];
   if (typeof content !== 'string') return 'null';
   const binary = binaryContent(struct, member);
-  const text = binary?.toString('hex').replace(/..(?!$)/g, '$& ') ?? content;
+  const text = binary === null ? content : hexText(full ? binary : binary.subarray(0, SHOWN_LENGTH));
   const shown = full || text.length <= SHOWN_LENGTH ? text : `${text.slice(0, SHOWN_LENGTH)}…`;
   return `${shown} (${pluralizeRaw(binary?.length ?? Buffer.byteLength(content), 'byte')}${binary === null ? '' : ', in hex'})`.trimStart();
+}
+
+function hexText(bytes: Buffer): string {
+  const digits = bytes.toString('hex');
+  return digits.length > MAX_FORMATTED_LENGTH ? digits : digits.replace(/..(?!$)/g, '$& ');
 }
 
 function isWrite({ first }: Transfer): boolean {

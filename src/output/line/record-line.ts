@@ -20,6 +20,8 @@ const HOST_COLUMNS = '255.255.255.255'.length;
 const VERB_COLUMNS = 'fetched'.length;
 /** The contents keep this many columns, even if the line then wraps. */
 const MIN_CONTENT_COLUMNS = 16;
+/** UTF-16 code units. Emoji sequences and combining marks have several in one column. */
+const MAX_UNITS_PER_COLUMN = 8;
 
 const SKIP_REASONS = { aborted: 'aborted', 'before-fetch-offset': 'before the fetch offset', 'not-acquired': 'not acquired' } as const;
 const READ_VERBS = { consumer: 'read', follower: 'copied' } as const;
@@ -62,10 +64,17 @@ export class RecordLines implements RecordSink {
     ] as const;
     const shown = cells.filter(([, text]) => text !== '');
     const room = shown.reduce((left, [, text]) => left - columnsOf(text) - 1, width);
-    const content = cutText(safeText(contentsText(row)), Math.max(MIN_CONTENT_COLUMNS, room));
+    const content = fitted(contentsText(row), Math.max(MIN_CONTENT_COLUMNS, room));
     this.#out.utf8(`${shown.map(([style, text]) => paint(style, text)).join(' ')} ${content}\n`);
     this.#out.spill();
   }
+}
+
+/** A record may have many megabytes, so only the part that can be shown is escaped and measured. */
+function fitted(text: string, columns: number): string {
+  if (columns === Number.POSITIVE_INFINITY) return safeText(text);
+  const length = columns * MAX_UNITS_PER_COLUMN;
+  return cutText(safeText(text.length > length ? `${text.slice(0, length)}…` : text), columns);
 }
 
 /** `key=k1 value={"id":1} header trace=7f`, or the sizes. A null key is left out. */
