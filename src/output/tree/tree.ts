@@ -29,6 +29,7 @@ const notDecoded = 'not decoded: no schema for this version';
 type Kind = 'Request' | 'Response';
 type Api = Pick<Exchange, 'apiKey' | 'apiVersion'>;
 type FrameBytes = Pick<Frame, 'bytes' | 'size' | 'damage'>;
+type SideFacts = Pick<MessageFacts, 'leftOut' | 'isShortened' | 'context'>;
 
 /** The tape entries of array elements that a shortened tree omits. */
 export type HiddenEntries = Omit<LeftOut, 'count'>;
@@ -40,8 +41,6 @@ export interface TreeOptions {
   readonly full: boolean;
   /** Print the field descriptions. */
   readonly about: boolean;
-  /** Truncate a description that doesn't fit, instead of omitting it. Defaults to true. */
-  readonly truncatesAbout?: boolean;
   /** Print each config in one line where a response has many. */
   readonly foldsConfigs?: boolean;
   /** How many levels to show below each message's own line. Deeper levels are collapsed. Null for all. */
@@ -57,10 +56,7 @@ export interface TreeOptions {
   readonly times?: TimeStyle;
 }
 
-/**
- * Prints exchanges as trees: a headline, the request, and the response. Empty lines occur only between exchanges. Appends to `out`; the
- * caller flushes it.
- */
+/** Prints exchanges as trees. Appends to `out`; the caller flushes it. */
 export class TreePrinter {
   private readonly out: ByteBuffer;
   private readonly options: TreeOptions;
@@ -68,13 +64,12 @@ export class TreePrinter {
   private isFirst = true;
 
   constructor(out: ByteBuffer, options: TreeOptions) {
-    const { full, width, about, depth, theme, showSecrets, showRecords = false, truncatesAbout = true, foldsConfigs = false } = options;
+    const { full, width, about, depth, theme, showSecrets, showRecords = false, foldsConfigs = false } = options;
     this.out = out;
     this.options = { ...options, width: full ? null : width };
     this.tree = new MessageTree(out, {
       width: this.options.width,
       about,
-      truncatesAbout,
       foldsConfigs,
       depth,
       theme,
@@ -83,28 +78,35 @@ export class TreePrinter {
     });
   }
 
+  /** A headline, the request, and the response. Empty lines occur only between exchanges. */
   print(decoded: DecodedExchange): void {
     if (!this.isFirst) this.line('');
     this.isFirst = false;
     for (const line of headlines(decoded, this.options)) this.line(line);
-    this.messages(decoded);
+    this.request(decoded, null);
+    this.response(decoded, null);
   }
 
-  /** The trees of an exchange without its headline. `hidden` replaces what the filter leaves out. */
+  /** The trees of an exchange without its headline, with an empty line between them. `hidden` replaces what the filter leaves out. */
   messages(decoded: DecodedExchange, hidden: HiddenEntries | null = null): void {
-    const { exchange, request, response, forwarded, context } = decoded;
-    const facts = (side: keyof HiddenEntries) => ({
-      leftOut: (hidden ?? decoded.leftOut)?.[side] ?? null,
-      isShortened: hidden !== null,
-      context,
-    });
-    this.message(exchange, 'Request', exchange.request, request, facts('request'));
+    this.request(decoded, hidden);
+    this.line('');
+    this.response(decoded, hidden);
+  }
+
+  private request(decoded: DecodedExchange, hidden: HiddenEntries | null): void {
+    const { exchange, request, forwarded, context } = decoded;
+    this.message(exchange, 'Request', exchange.request, request, factsOf(decoded, 'request', hidden));
     if (forwarded !== null) {
       for (const line of forwardedHeadlines(forwarded, this.options)) this.line(line);
       this.embedded(forwarded, 'Request', forwarded.request, context);
     }
+  }
+
+  private response(decoded: DecodedExchange, hidden: HiddenEntries | null): void {
+    const { exchange, response, forwarded, context } = decoded;
     if (exchange.response === null) this.line(missingResponseLine(decoded, this.options.theme));
-    else this.message(exchange, 'Response', exchange.response, response, facts('response'));
+    else this.message(exchange, 'Response', exchange.response, response, factsOf(decoded, 'response', hidden));
     if (forwarded !== null && response !== null) this.embedded(forwarded, 'Response', forwarded.response, context);
   }
 
@@ -121,13 +123,7 @@ export class TreePrinter {
     if (forwarded) this.embedded(forwarded, kind, forwarded[side], context);
   }
 
-  private message(
-    exchange: Api,
-    kind: Kind,
-    frame: FrameBytes,
-    decoded: Decoded | null,
-    facts: Pick<MessageFacts, 'leftOut' | 'isShortened' | 'context'>,
-  ): void {
+  private message(exchange: Api, kind: Kind, frame: FrameBytes, decoded: Decoded | null, facts: SideFacts): void {
     const { context } = facts;
     const { theme, showSecrets, showRecords = false } = this.options;
     const redacted = decoded && secretEntries(decoded, showSecrets);
@@ -158,6 +154,10 @@ export class TreePrinter {
     this.out.spill();
     this.out.utf8(`${text}\n`);
   }
+}
+
+function factsOf({ leftOut, context }: DecodedExchange, side: keyof HiddenEntries, hidden: HiddenEntries | null): SideFacts {
+  return { leftOut: (hidden ?? leftOut)?.[side] ?? null, isShortened: hidden !== null, context };
 }
 
 function missingResponseLine(decoded: DecodedExchange, theme: Theme): string {
