@@ -8,6 +8,7 @@ import type { MessageContext } from '../protocol/decode/message-context.ts';
 import { forEachSecretField, type SecretField } from '../protocol/decode/secret-fields.ts';
 import { API_VERSIONS, apiNames, ENVELOPE, SASL_AUTHENTICATE } from '../protocol/schema/api-keys.ts';
 import type { MessageSide } from '../protocol/schema/schemas.ts';
+import { knownVersionsText } from '../wording/reasons.ts';
 
 /** Reports what decoding finds wrong with an exchange, as diagnostics with its packet and offset. */
 export class DecodeReports {
@@ -88,7 +89,7 @@ export class DecodeReports {
     const name = apiNames.get(exchange.apiKey) ?? `API ${exchange.apiKey}`;
     // A client may probe with any version of ApiVersions (KIP-511), and no result depends on the APIs that Apache Kafka lacks.
     const hidesTraffic = apiNames.has(exchange.apiKey) && exchange.apiKey !== API_VERSIONS;
-    const message = `${name} version ${exchange.apiVersion} has no schema: not decoded`;
+    const message = `${name} version ${exchange.apiVersion} has no schema: not decoded (${knownVersionsText(exchange.apiKey)})`;
     this.#report(
       exchange,
       exchange.request,

@@ -2,6 +2,7 @@ import { durationText } from '../base/text/quantities.ts';
 import type { SummaryRecord } from '../contract/records.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Frame, Reason } from '../pipeline/kafka/exchange.ts';
+import { apiFacts } from '../protocol/schema/api-keys.ts';
 
 const reasonWords: Readonly<Record<Reason, string>> = {
   'connection-reset': 'connection reset',
@@ -22,6 +23,13 @@ const reasonWords: Readonly<Record<Reason, string>> = {
 /** Why an exchange isn't complete, in words. */
 export function reasonText(reason: Reason): string {
   return reasonWords[reason];
+}
+
+/** What to say once about an API version that has no schema. */
+export function knownVersionsText(apiKey: number): string {
+  const api = apiFacts(apiKey);
+  const known = api === null ? `does not know API ${apiKey}` : `knows ${api.name} up to version ${api.lastVersion}`;
+  return `kafka-dissect ${known}; an update may help`;
 }
 
 /** What became of a request without a response: `no response: connection reset`, `in flight when the capture ended`. */

@@ -91,6 +91,8 @@ function likenessOf({ resource: { name, error, errorMessage }, differences }: Re
 }
 
 function descriptionLines(decoded: DecodedExchange, view: View): string[] {
+  // The heading already says that neither message was decoded.
+  if (decoded.reason === 'version-unsupported' && decoded.request === null && decoded.response === null) return [];
   const { theme, showSecrets } = view;
   const { api, request, response, isBad } = new Describer({ showSecrets }).describe(decoded);
   const indent = ' '.repeat(INDENT);
