@@ -5,7 +5,7 @@ import { elapsed, isAfter } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Connection, carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { lacksOneDirection } from '../coverage.ts';
+import { lacksOneDirection, wouldShowClosing } from '../coverage.ts';
 import { proxyFailures } from './proxy-failures.ts';
 import { lacksUsualServerName } from './server-names.ts';
 
@@ -83,9 +83,11 @@ function mergeRefusedLogins(endings: Map<Ending | null, NonEmpty<Connection>>): 
 
 /** `older` is the earlier connection of the same peer that the server kept open longest. */
 function endingOf(model: Model, connection: Connection, older: Connection | null): Ending | null {
-  const { attempts, answer, first, ended, outcome, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
-  const millis = elapsed(first, ended);
-  const isShort = attempts > 0 && answer === 'accepted' && millis < TIMEOUT_MILLIS;
+  const { attempts, answer, first, last, ended, outcome, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
+  // An export without FINs still shows an aborted handshake. The other endings depend on who closed.
+  const millis = elapsed(first, wouldShowClosing(model) ? ended : last);
+  const hasStart = attempts > 0 || isTls(clientFirstBytes);
+  const isShort = hasStart && answer === 'accepted' && millis < TIMEOUT_MILLIS;
   if (!isShort || proxyFailures(model).has(connection) || lacksOneDirection(model, connection)) return null;
   if (serverBytes === 0)
     return older !== null && isRejected(connection, older) && beginsValidly(model, connection, older) ? 'rejected' : null;
