@@ -45,7 +45,7 @@ function from(number: number, text: string): string[] {
   const rest = text
     .slice(text.search(new RegExp(`^#${number} `, 'm')))
     .replace(/\n(Changes seen|Differences seen|The capture has requests|To see one exchange).*/s, '');
-  const lines = rest.replace(/^DescribeConfigsRequest message.*(\n.+)*/gm, 'TREES').split('\n');
+  const lines = rest.replace(/^DescribeConfigsRequest message.*(\n.+)*\n(\n.+)+/gm, 'TREES').split('\n');
   return lines
     .filter((line) => line !== '' && !/^#\d+ {2}\d{4}-|^ {4}(client |This request did not)/.test(line))
     .map((line) => line.trim().replace(/ {2,}/g, ' | '));
@@ -407,7 +407,7 @@ test.serial('of the 953 exchanges of a polled cluster, 27 are printed in full an
   t.deepEqual(numbers, range(954).slice(1), 'each exchange is under exactly one heading');
   t.is(text.match(/^#\d+ {2}\d{4}-/gm)?.length, 27, 'exchanges in full');
   t.is(headings.length, 49, 'exchanges in full and runs of folded ones');
-  t.is(text.match(/^DescribeConfigsRequest message/gm)?.length, 13, 'exchanges with trees');
+  t.is(text.match(/^DescribeConfigsRequest message/gm)?.length, 12, 'exchanges with trees; the request of version 5 has none');
   const lineCount = text.split('\n').length;
   t.true(lineCount < 1200, `${lineCount} lines`);
   t.regex(text, /^ +retention\.ms +604800000 \(7 d\) → 3600000 \(1 h\) /m);
