@@ -4,7 +4,7 @@ import { type Run, runsOf, varyingKeys } from '../../../configs/series.ts';
 import { isOfFile } from '../../../configs/values.ts';
 import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
-import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
@@ -13,8 +13,10 @@ import { type Broker, isOneCluster } from '../../entities/brokers.ts';
 import { descriptionsByBroker, topicOfConfig } from '../../entities/resources.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
 import { resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
+import { inSentences } from '../../findings/wording/sentences.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 export const brokersDisagree: Rule = {
@@ -52,6 +54,12 @@ export const brokersDisagree: Rule = {
           message`${alike.length > 1 ? message`for ${say.topic(topic)}, ` : ''}${report(one)}, and ${report(other)}`,
           changed.length > 0 && message`${say.brokers(changed)} later reported another value`,
         ],
+        action: inSentences(
+          sides.every(({ entry }) => entry.source !== DYNAMIC_TOPIC_CONFIG)
+            ? message`decide which value is right, and set it on the topic or as the default of all brokers`
+            : message`check whether ${say.brokers(sides.map(({ broker }) => broker))} both still receive metadata from the controller`,
+          mayDeleteRecords(key) && message`a shorter retention or another cleanup.policy deletes records`,
+        ),
         about: { topics, brokers: sides.map(({ broker }) => broker), configKeys: [key] },
         count: alike.length,
         ...spanOf(sides.map(({ first }) => first)),

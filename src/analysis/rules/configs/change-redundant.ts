@@ -14,8 +14,8 @@ export const changeRedundant: Rule = {
     what: 'A client set configs to the values that they already had, or deleted overrides that did not exist.',
     routineWhen: "A reconciler writes its desired state in every round, or a keystore's path is set again to make a broker reload it.",
     action:
-      'If it fills the audit log, make the client compare before it writes, and spell each value as the broker describes it. If a ' +
-      'change was intended, check the resource and the key.',
+      'If a change was intended, check the resource and the key. Otherwise make the client compare before it writes, and spell each ' +
+      'value as the broker describes it.',
   },
   *find(model) {
     for (const changes of repeatsAmong(model.configs.changes(), model)) {
@@ -34,6 +34,7 @@ export const changeRedundant: Rule = {
           readBack,
           readBack && literal('a tool that compares them as text always sees a difference'),
         ],
+        action: reloads.length > 0 ? 'Nothing needs to be done if the reload was intended.' : undefined,
         evidence: { ...finding.evidence, clients: finding.about.clients },
       };
     }

@@ -2,13 +2,13 @@ import { groupByFields } from '../../../base/collections.ts';
 import { whyIgnored } from '../../../configs/caveats.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { valueMessage } from '../../../configs/wording.ts';
-import { misplacedText } from '../../../protocol/schema/config-keys.ts';
+import { configKey, configKeys, isClientKey, misplacedText } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
-import { BROKER, STATIC_BROKER_CONFIG } from '../../../protocol/schema/enums.ts';
+import { BROKER, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import type { Finding, OwnFields, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import {
   authorMessage,
@@ -21,6 +21,7 @@ import {
   unconfirmedSentence,
 } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
+import { inSentences } from '../../findings/wording/sentences.ts';
 import { type Changes, senderKeyOf } from '../../inference/configs/batches.ts';
 import { isMissing } from '../../inference/configs/outcomes.ts';
 import { interruptionAfter } from '../../inference/interruptions.ts';
@@ -44,9 +45,9 @@ export const changeWithoutEffect: Rule = {
     ],
     routineWhen: 'A plugin reads the key, a managed service hides it, or a request outside the capture restored the value.',
     action:
-      'Run explain with the key. Before setting the right key on brokers, check that the value suits every topic without an ' +
-      "override. If the key is right, check the broker's log and metadata lag, and whether a reconciler or a managed service " +
-      'overrides it.',
+      "Check the key's name and where it belongs. Before setting the right key on brokers, check that the value suits every topic " +
+      "without an override. If the key is right, check the broker's log and metadata lag, and whether a reconciler or a managed " +
+      'service overrides it.',
   },
   *find(model) {
     const all = model.configs.changes();
@@ -90,16 +91,20 @@ function* ignoredValues(model: Model, reported: readonly ConfigChange[]): Genera
     yield {
       ...changeFinding(model, alike),
       title: message`the value of ${keysInShort(alike)} ${where} ${resourcesInShort(alike)} has no effect`,
-      text: [message`${resourcesMessage(alike)} reported a value for ${keysMessage(alike)}, which is ignored because ${literal(reason)}`],
+      cause: message`the value is ignored because ${literal(reason)}`,
+      seen: [message`${resourcesMessage(alike)} reported a value for ${keysMessage(alike)}`],
+      action: 'If the value should apply, set it where brokers read it, after checking that it suits the cluster. Otherwise remove it.',
     };
   }
 }
 
 /** Brokers ignore a key that belongs to topics or clients. */
-function describeIgnored(changes: Changes) {
+function describeIgnored(changes: Changes): OwnFields {
   return {
     title: message`setting ${keysInShort(changes)} on ${resourcesInShort(changes)} had no effect`,
-    text: [message`${actionOf(changes)}, with no effect`, misplacedSentence(changes[0]), unconfirmedSentence(changes[0])],
+    cause: misplacedSentence(changes[0]),
+    seen: [inSentences(writeSentence(changes), unconfirmedSentence(changes[0]))],
+    action: keyAdvice(changes[0]),
   };
 }
 
@@ -109,7 +114,7 @@ function mayBeUndoneUnseen(model: Model, { server, notAfter, contradictedAt }: C
 }
 
 /** Describes changes after which a broker kept reporting the old value. */
-function describeContradicted(changes: Changes, model: Model) {
+function describeContradicted(changes: Changes, model: Model): OwnFields {
   const { configs } = model;
   const isDoubtful = mayBeUndoneUnseen(model, changes[0]);
   const [{ resource, key, from, to, isSecret, notAfter, contradictedAt, server }] = changes;
@@ -122,38 +127,45 @@ function describeContradicted(changes: Changes, model: Model) {
   const times = changes.length > 1 ? message` ${say.times(changes.length)}` : '';
   return {
     title: message`config ${configsInShort(changes)} still had its old value after a change`,
-    text: [
-      message`${actionOf(changes)}${wanted}`,
-      message`the change was accepted${times}, but ${say.duration(elapsed(notAfter, contradictedAt))} later the value was still ${old}`,
-      isDoubtful && literal('the capture lacks part of that time, in which another request may have undone the change'),
-      end && isOneResource && hasChangedSince && message`at the end of the capture, the value was ${valueMessage(key, end.value)}`,
+    seen: [
+      message`${writeSentence(changes)}${wanted}`,
+      inSentences(
+        message`the change was accepted${times}, but ${say.duration(elapsed(notAfter, contradictedAt))} later the value was still ${old}`,
+        isDoubtful && literal('the capture lacks part of that time, in which another request may have undone the change'),
+      ),
     ],
+    outcome: end && isOneResource && hasChangedSince && message`at the end of the capture, the value was ${valueMessage(key, end.value)}`,
+    action: hasChangedSince
+      ? 'Check that the last value is the intended one.'
+      : "Read the value again. If it is still the old one, look for a reconciler or a managed service that restores it, and for errors in the broker's log.",
     probableCause: !hasChangedSince && !isDoubtful && message`the change had no effect`,
   };
 }
 
-function describeMissing(changes: Changes) {
+function describeMissing(changes: Changes): OwnFields {
   const isOneKey = changes.every(({ key }) => key === changes[0].key);
   if (changes[0].op === 'CREATE')
     return {
       title: message`DescribeConfigs did not list ${configsInShort(changes)}, which CreateTopics asked for`,
-      text: [
+      seen: [
         message`${authorMessage(changes[0])} created ${resourcesMessage(changes)}, and asked for ${keysMessage(changes)}`,
         message`a later response to a request for all configs lacks ${isOneKey ? 'that key' : 'those keys'}`,
       ],
+      action: keyAdvice(changes[0]),
     };
   return {
     title: message`DescribeConfigs did not list ${configsInShort(changes)} after a change`,
-    text: [
-      actionOf(changes),
+    seen: [
+      writeSentence(changes),
       message`the change was accepted, but ${isOneKey ? 'the key is' : 'the keys are'} missing from a later description of all configs`,
-      misplacedSentence(changes[0]),
     ],
+    cause: misplacedSentence(changes[0]),
+    action: keyAdvice(changes[0]),
     probableCause: message`the broker ignores ${isOneKey ? 'the key' : 'the keys'}, so the change had no effect`,
   };
 }
 
-function actionOf(changes: Changes): Message {
+function writeSentence(changes: Changes): Message {
   const [first] = changes;
   return message`${authorMessage(first)} ${first.to.isSet ? 'set' : 'deleted'} ${configsMessage(changes)}`;
 }
@@ -161,4 +173,14 @@ function actionOf(changes: Changes): Message {
 function misplacedSentence({ resource, key }: ConfigChange): Message | null {
   const kind = misplacedText(resource.type, key);
   return kind === null ? null : message`the key ${say.configKey(key)} is ${literal(kind)}`;
+}
+
+function keyAdvice({ resource, key }: ConfigChange): Message {
+  const [brokerKey] = (resource.type === BROKER && configKey(TOPIC, key)?.fallbacks) || [];
+  if (brokerKey !== undefined && brokerKey !== key)
+    return message`set ${say.configKey(key)} on the topics that need it. Only if the value suits every topic without an override, set ${literal(brokerKey)} on the brokers instead`;
+  if (configKeys().get(key)?.every(isClientKey)) return message`set ${say.configKey(key)} in the clients instead`;
+  return misplacedText(resource.type, key) === null
+    ? message`check the spelling of ${say.configKey(key)}, and whether this release or service supports it`
+    : message`delete ${say.configKey(key)} here, and set it where it belongs`;
 }

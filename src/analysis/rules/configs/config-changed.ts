@@ -6,6 +6,7 @@ import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { batchSentences, caveatSentences, configsInShort, keysInShort, verbOf } from '../../findings/wording/config-changes.ts';
+import { inSentences } from '../../findings/wording/sentences.ts';
 import { type Batch, batches, type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import { alterations, conflictingWrites, cutsRetention, isHarmful, riskOf } from '../../inference/configs/config-harm.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
@@ -30,12 +31,14 @@ export const configChanged: Rule = {
     const dynamic = batches(model, harmless).map((batch) =>
       findingWithOutcome(model, batch.changes, {
         title: titleOf(batch),
-        text: [
-          ...batchSentences(batch),
-          remarkOn(batch.changes, model),
-          batch.changes.map(readBackMessage).find(Boolean),
-          batch.changes.filter(isReload).map(effectMessage)[0],
-          ...caveatSentences(batch.changes, model),
+        seen: [
+          inSentences(...batchSentences(batch)),
+          inSentences(
+            remarkOn(batch.changes, model),
+            batch.changes.map(readBackMessage).find(Boolean),
+            batch.changes.filter(isReload).map(effectMessage)[0],
+            ...caveatSentences(batch.changes, model),
+          ),
         ],
       }),
     );

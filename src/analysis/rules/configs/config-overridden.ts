@@ -4,10 +4,11 @@ import { isClusterDefault } from '../../../configs/values.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
-import { literal, message } from '../../../wording/message.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
 import {
   authorMessage,
   configsMessage,
@@ -62,7 +63,7 @@ function describe(model: Model, changes: readonly ConfigChange[], overrides: rea
   const wanted = change.to.value ?? '';
   const needsOverride =
     key === 'cleanup.policy' && listItems(wanted).includes('delete') && overrides.some(({ value }) => value === 'compact');
-  const action = isDeleted
+  const write = isDeleted
     ? message`deleted ${configsMessage(changes)}`
     : message`set ${configsMessage(changes)} to ${valueMessage(change.key, wanted)}`;
   return {
@@ -70,10 +71,18 @@ function describe(model: Model, changes: readonly ConfigChange[], overrides: rea
     evidence: { view: 'timeline', configKey: key },
     title: message`${isDeleted ? 'deleting the' : 'the new'} default of ${say.configKey(change.key)} has no effect on ${resourcesInShort(overrides)}`,
     text: [
-      message`${authorMessage(change)} ${action}`,
+      message`${authorMessage(change)} ${write}`,
       unconfirmedSentence(change),
       overriddenSentence(overrides),
       needsOverride && literal('keep the override of a compacted topic, or retention will delete even the latest record of a key'),
     ],
+    action: needsOverride ? 'Keep the overrides of the compacted topics.' : removalAdvice(key, overrides),
   };
+}
+
+function removalAdvice(key: string, overrides: readonly Override[]): Message {
+  const remove = message`only if the default should apply to ${resourcesInShort(overrides)}, delete the override of ${say.configKey(key)} there`;
+  return mayDeleteRecords(key)
+    ? message`${remove}. That may delete records, so keep it on the internal topics of Connect, Streams and Schema Registry`
+    : remove;
 }

@@ -4,6 +4,7 @@ import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { literal, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { mayDeleteRecords, undoMessage } from '../../findings/wording/config-advice.ts';
 import {
   authorMessage,
   configsInShort,
@@ -11,6 +12,7 @@ import {
   replacementAction,
   unconfirmedSentence,
 } from '../../findings/wording/config-changes.ts';
+import { inSentences } from '../../findings/wording/sentences.ts';
 import { batches } from '../../inference/configs/batches.ts';
 import { alterations, cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
@@ -33,15 +35,17 @@ export const configsReset: Rule = {
       const isMeant = changes.every((change) => isDeliberateUndo(change, named));
       const lost = parts ? say.list(parts.map(lostMessage)) : keysMessage(changes);
       const fallback = changes.length === 1 ? fallbackMessage(first.resource, first.to) : literal('the default');
+      const cost = !isCut && !risk && changes.some(({ key }) => mayDeleteRecords(key)) ? ', which may delete records' : '';
       yield {
         ...findingWithOutcome(model, changes, {
           title: message`AlterConfigs reset ${configsInShort(changes)} to ${fallback}`,
-          text: [
+          cause: inSentences(
             message`${authorMessage(first)} ${replacementAction(changes, named)}`,
             message`that API replaces all configs, so this reset ${lost} to ${fallback}`,
             unconfirmedSentence(first),
-            isCut ? literal('records are then deleted sooner') : risk?.consequence,
-          ],
+          ),
+          impact: isCut ? literal('records are then deleted sooner') : risk?.consequence,
+          action: message`unless the reset was intended, ${undoMessage(changes)}${cost}. Move the client to IncrementalAlterConfigs, which leaves other configs alone`,
           keys: named.map(({ key }) => key),
           afterUndo:
             'The lost values are back. Move the client to IncrementalAlterConfigs (KIP-339), so that it does not reset them again.',

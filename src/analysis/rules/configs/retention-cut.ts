@@ -2,13 +2,15 @@ import { valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
+import { undoMessage } from '../../findings/wording/config-advice.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
+import { inSentences } from '../../findings/wording/sentences.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { alterations, cutsRetention, DELETION_MILLIS } from '../../inference/configs/config-harm.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
-import { staticFinding } from './shared/static-finding.ts';
+import { staticFinding, staticUndoMessage } from './shared/static-finding.ts';
 
 export const retentionCut: Rule = {
   code: 'retention-cut',
@@ -30,7 +32,9 @@ export const retentionCut: Rule = {
       yield {
         ...findingWithOutcome(model, changes, {
           title: titleOf(batch),
-          text: [...batchSentences(batch, 'cut'), consequenceOf(changes)],
+          cause: inSentences(...batchSentences(batch, 'cut')),
+          impact: consequenceOf(changes),
+          action: adviceTo(undoMessage(changes)),
           afterUndo: AFTER_UNDO,
         }),
         ...harmOf(changes),
@@ -41,7 +45,8 @@ export const retentionCut: Rule = {
       if (!changes.some((change) => cutsRetention(change, model))) continue;
       const titleOf = (brokers: Message) => message`default retention of ${brokers} was cut${valuesMessage(changes[0])}`;
       const consequence = consequenceOf([changes[0]]);
-      yield { ...staticFinding(model, [value], { titleOf, consequence, afterUndo: AFTER_UNDO }), ...harmOf(changes) };
+      const action = adviceTo(staticUndoMessage(value));
+      yield { ...staticFinding(model, [value], { titleOf, consequence, action, afterUndo: AFTER_UNDO }), ...harmOf(changes) };
     }
   },
 };
@@ -49,6 +54,10 @@ export const retentionCut: Rule = {
 const AFTER_UNDO =
   'The old value is back. To see whether records were deleted in the meantime, look at the earliest offsets of the ' +
   "partitions, or at the brokers' logs.";
+
+function adviceTo(undo: Message): Message {
+  return message`if this was a mistake, ${undo}. Do it at once: the check runs every 5 minutes by default, and deleted records cannot be restored`;
+}
 
 function consequenceOf(changes: Changes): Message {
   return changes.every(({ next }) => next !== null)

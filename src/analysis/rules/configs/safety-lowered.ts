@@ -1,13 +1,17 @@
 import { groupBy } from '../../../base/collections.ts';
+import type { ConfigChange } from '../../../configs/facts.ts';
+import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { undoMessage } from '../../findings/wording/config-advice.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
+import { inSentences } from '../../findings/wording/sentences.ts';
 import { batches } from '../../inference/configs/batches.ts';
 import { alterations, riskOf } from '../../inference/configs/config-harm.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
 import { blamedChanges, remedies } from '../../inference/requests/blame.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
-import { staticFinding } from './shared/static-finding.ts';
+import { staticFinding, staticUndoMessage } from './shared/static-finding.ts';
 
 const AFTER_UNDO = 'The old value is back. Ask whoever made the change, and check whether records were lost while it applied.';
 
@@ -20,8 +24,8 @@ export const safetyLowered: Rule = {
       'cleanup.policy that removes more records, or disables remote storage.',
     routineWhen: 'Durability was traded for availability on purpose, for the length of an outage.',
     action:
-      'Ask whoever made the change. Restore cleanup.policy at once if it was a mistake. Before raising min.insync.replicas again, ' +
-      'check that every ISR is that large, or writes will fail.',
+      'Ask whoever made the change. Restore cleanup.policy at once if it was a mistake. Disable unclean leader election once every ' +
+      'partition has a leader. Before raising min.insync.replicas again, check that every ISR is that large, or writes will fail.',
   },
   causedBy: ['change-broke-requests', 'records-refused'],
   *find(model) {
@@ -34,7 +38,9 @@ export const safetyLowered: Rule = {
         yield {
           ...findingWithOutcome(model, changes, {
             title: message`${risk.title} for ${resourcesInShort(changes)}`,
-            text: [...batchSentences(batch), risk.consequence],
+            cause: inSentences(...batchSentences(batch)),
+            impact: risk.consequence,
+            action: adviceTo(undoMessage(changes), changes[0]),
             afterUndo: AFTER_UNDO,
           }),
           explainedBy: changes.every((change) => related.has(change)) ? changes : [],
@@ -48,9 +54,25 @@ export const safetyLowered: Rule = {
       if (risk === null) continue;
       const titleOf = (brokers: Message) => message`${risk.title} for ${brokers}`;
       yield {
-        ...staticFinding(model, [value], { titleOf, consequence: risk.consequence, afterUndo: AFTER_UNDO }),
+        ...staticFinding(model, [value], {
+          titleOf,
+          consequence: risk.consequence,
+          action: adviceTo(staticUndoMessage(value), changes[0]),
+          afterUndo: AFTER_UNDO,
+        }),
         harm: { kind: 'data-at-risk', count: changes.length },
       };
     }
   },
 };
+
+function adviceTo(undo: Message, { key }: ConfigChange): Message {
+  switch (topicKeyOf(key) ?? key) {
+    case 'min.insync.replicas':
+      return message`once all replicas are in sync, ${undo}, unless fewer copies are intended. While the ISR is smaller than that, writes with acks=all fail`;
+    case 'unclean.leader.election.enable':
+      return message`once every partition has a leader, ${undo}, unless availability matters more than the records`;
+    default:
+      return message`if this was a mistake, ${undo}. Do it at once, since deleted records cannot be restored`;
+  }
+}

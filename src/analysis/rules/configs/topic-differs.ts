@@ -15,8 +15,10 @@ import { topicOfConfig } from '../../entities/resources.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
 import { resourcesInShort, resourcesMessage } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
+import { inSentences } from '../../findings/wording/sentences.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -78,6 +80,7 @@ export const topicDiffers: Rule = {
           further.length > 0 && message`there were also differences in ${say.list(further.map((each) => each.setting))}`,
           losesRecords && literal('retention deletes records that compaction would keep'),
         ],
+        action: adviceFor(topics, differences),
         harm: losesRecords ? { kind: 'data-at-risk', count: unique(writes, ({ resource }) => resource.name).length } : null,
         ...(keys.length === 0 && { evidence: requestsLike(first) }),
       };
@@ -85,6 +88,18 @@ export const topicDiffers: Rule = {
     yield* controllerDefaultFindings(model);
   },
 };
+
+function adviceFor(topics: Message, differences: readonly Difference[]): Message {
+  if (differences.some(({ losesRecords }) => losesRecords))
+    return message`if only the latest record of each key is needed, set cleanup.policy=compact on ${topics} before retention deletes records. Do not delete the topic`;
+  return inSentences(
+    message`if the requested values are right, alter ${topics}; otherwise correct the client`,
+    differences.some(({ key }) => key !== null && mayDeleteRecords(key)) &&
+      message`a shorter retention or another cleanup.policy deletes records`,
+    differences.some(({ setting }) => messageText(setting) === 'partition count') &&
+      message`more partitions move keys, and cannot be removed`,
+  );
+}
 
 /** The CreateTopics requests whose topics differ from what was requested, grouped by client and by the differences. */
 function mismatches(model: Model) {

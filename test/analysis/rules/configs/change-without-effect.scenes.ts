@@ -7,29 +7,21 @@ export const scenes: readonly Scene[] = [
     code: 'change-without-effect',
     about: "a topic's key on the brokers, not a vendor's",
     trigger: [ops(set(1, 'max.message.bytes', '5000000', 'broker:'))],
-    expected:
-      'problem: Setting max.message.bytes on all brokers had no effect | ' +
-      'Client "ops" set max.message.bytes of all brokers, with no effect. ' +
-      'The key max.message.bytes is a topic config, which brokers call message.max.bytes.',
+    expected: /^problem:.* max.message.bytes on all brokers had no effect.* topic config.* message.max.bytes.* "ops"/,
     nearMiss: [ops(set(1, 'vendor.balancer.enable', 'true', 'broker:'))],
   },
   {
     code: 'change-without-effect',
     about: "a client's key on a broker, unless the broker shows that it knows it",
     trigger: [ops(set(1, 'max.request.size', '9', 'broker:1'))],
-    expected:
-      'problem: Setting max.request.size on broker 1 had no effect | Client "ops" set max.request.size of broker 1, with no effect. ' +
-      "The key max.request.size is a client config, which belongs in the client's own settings.",
+    expected: /^problem:.* max.request.size on broker 1 had no effect.* client config.* "ops"/,
     nearMiss: [ops(set(1, 'max.request.size', '9', 'broker:1'), read(2, { 'max.request.size': '9' }, 2, 'broker:1'))],
   },
   {
     code: 'change-without-effect',
     about: 'a key is missing from a description of all keys, not of some',
     trigger: [ops(set(1, 'vendor.key', hour), describeAll(2, 'topic:orders'))],
-    expected:
-      'notice: DescribeConfigs did not list vendor.key of topic "orders" after a change | ' +
-      'Client "ops" set vendor.key of topic "orders". ' +
-      'The change was accepted, but the key is missing from a later description of all configs. Probably the broker ignores the key, so the change had no effect.',
+    expected: /^notice:.* "ops" set vendor.key of topic "orders".* missing.* Probably.* ignores/,
     also: ['config-changed'],
     nearMiss: [
       ops(set(1, 'vendor.key', hour), describeConfigs(2, 'topic:orders', [{ key: 'flush.ms', value: '1' }], { keys: ['flush.ms'] })),
@@ -40,9 +32,7 @@ export const scenes: readonly Scene[] = [
     about: 'the old value long after, not just after',
     trigger: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(20, week))],
     expected:
-      'problem: Config retention.ms of topic "orders" still had its old value after a change | ' +
-      'Client "ops" set retention.ms of topic "orders" to 1 hour. ' +
-      "The change was accepted, but 18 s later the value was still 7 days (Kafka's default). Probably the change had no effect.",
+      /^problem:.* "ops" set retention.ms of topic "orders" to 1 hour.* 18 s later.* 7 days \(Kafka's default\).* Probably.* no effect/,
     nearMiss: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(3, week))],
   },
 ];

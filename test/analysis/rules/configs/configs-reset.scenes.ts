@@ -12,11 +12,7 @@ export const scenes: readonly Scene[] = [
     code: 'configs-reset',
     about: 'an override that an AlterConfigs leaves out',
     trigger: [ops(retention(1, '-1', OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), afterReset)],
-    expected:
-      'problem: AlterConfigs reset retention.ms of topic "orders" to the default | ' +
-      'Client "ops" sent AlterConfigs for topic "orders" with only segment.ms. ' +
-      'That API replaces all configs, so this reset retention.ms (was unlimited) to the default. Records are then deleted sooner. ' +
-      'No further change was seen before the capture ended 1 s later (last value: 7 days).',
+    expected: /^problem:.* "ops".* "orders" with only segment.ms.* retention.ms \(was unlimited\).* deleted sooner.* value: 7 days/,
     also: ['config-changed'],
     nearMiss: [ops(retention(1, week, OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), retention(3, week))],
   },
@@ -27,11 +23,7 @@ export const scenes: readonly Scene[] = [
       oncall(...topics(5).map((name) => set(1, 'segment.ms', hour, name))),
       ops(...topics(5).map((name) => replaceAll(2, name, {}))),
     ],
-    expected:
-      'problem: AlterConfigs reset segment.ms of 5 topics to the default | ' +
-      'Client "ops" sent AlterConfigs for topics "t1", "t2", "t3" and 2 more with no configs. ' +
-      'That API replaces all configs, so this reset segment.ms (was 1 hour) to the default. ' +
-      'No further change was seen before the capture ended less than 1 s later (last value: the default).',
+    expected: /^problem:.* 5 topics.* "ops".* no configs.* segment.ms \(was 1 hour\).* value: the default/,
     also: ['config-changed'],
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
   },

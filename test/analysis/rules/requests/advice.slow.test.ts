@@ -55,7 +55,7 @@ testAdvice([
     'records-refused',
     'blames no broker for a low replication factor',
     [oneReplica, shop(write(3, TOO_FEW_REPLICAS))],
-    /^Add replicas.* Only if one copy.* min.insync.replicas=1/,
+    /^Add replicas.* Only if fewer copies.* min.insync.replicas=1/,
   ],
   ['records-refused', 'is prevention once the ISR is back', /^a retry that/, /prevent/, /Bring back/],
   ['records-refused', 'does not ask whether a lasting error lasts', /^retries that go/, /own broker/, /If it lasts|succeeded/],

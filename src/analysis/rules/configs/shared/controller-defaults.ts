@@ -45,6 +45,7 @@ export function controllerDefaultFindings(model: Model): Finding[] {
           message`for such a request, the controller uses its own ${name}`,
           message`for ${resourcesMessage([broker])}, ${name} was ${sourcedMessage(broker.resource, key, broker.state)}, which counts only for automatically created topics`,
         ],
+        action: message`name the ${literal(setting)} when you create topics, or set ${name} on the controllers and restart them one at a time. Existing topics keep what they have`,
         evidence: requestsLike(write),
       };
     });

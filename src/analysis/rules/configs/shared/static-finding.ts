@@ -5,6 +5,7 @@ import { entitiesOfConfigs } from '../../../entities/resources.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
 import { keysMessage, resourcesMessage } from '../../../findings/wording/config-changes.ts';
+import { inSentences } from '../../../findings/wording/sentences.ts';
 import type { StaticChange } from '../../../inference/configs/static-changes.ts';
 import type { Model } from '../../../model/model.ts';
 import { findingWithOutcome } from './change-finding.ts';
@@ -15,6 +16,7 @@ const MAX_DETAILED = 2;
 interface Words {
   readonly titleOf: (brokers: Message) => Message;
   readonly consequence?: Message;
+  readonly action?: Message;
   readonly afterUndo?: string;
 }
 
@@ -30,15 +32,24 @@ export function staticFinding(model: Model, values: readonly StaticChange[], { t
   const finding = findingWithOutcome(model, firsts, {
     ...advice,
     title: titleOf(say.brokers(brokers)),
-    text: [
-      message`${say.brokers(brokers)} changed ${say.list(details)}`,
-      others.length > 0 && message`the values of ${keysMessage(others)} changed too`,
-      literal('on Apache Kafka, a static value changes only when the broker restarts, with another properties file or release'),
-      inheriting.length > 0 && message`this changed the value of ${resourcesMessage(inheriting)}`,
-      all.some(({ broker }) => broker !== null) && literal('another broker reported a different value afterwards'),
-      consequence,
+    seen: [
+      inSentences(
+        message`${say.brokers(brokers)} changed ${say.list(details)}`,
+        others.length > 0 && message`the values of ${keysMessage(others)} changed too`,
+        literal('on Apache Kafka, a static value changes only when the broker restarts, with another properties file or release'),
+      ),
+      inSentences(
+        inheriting.length > 0 && message`this changed the value of ${resourcesMessage(inheriting)}`,
+        all.some(({ broker }) => broker !== null) && literal('another broker reported a different value afterwards'),
+      ),
     ],
+    impact: consequence,
     keys: inheriting.map(({ key }) => key),
   });
   return { ...finding, about: { ...finding.about, ...entitiesOfConfigs(model, all), brokers } };
+}
+
+/** For advice, like `undoMessage`. */
+export function staticUndoMessage({ changes, brokers }: StaticChange): Message {
+  return message`restore ${say.configKey(changes[0].key)} in the properties file of ${say.brokers(brokers)}, and restart one broker at a time`;
 }

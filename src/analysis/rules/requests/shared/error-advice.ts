@@ -4,7 +4,7 @@ import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import * as say from '../../../findings/say.ts';
 import { clientSetting } from '../../../findings/wording/client-settings.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import { withMinIsrAdvice } from '../../../findings/wording/min-isr-advice.ts';
 import { shortIsrs } from '../../../inference/requests/short-isrs.ts';
 import type { Model } from '../../../model/model.ts';
 import type { ErrorSummary } from './error-findings.ts';
@@ -57,16 +57,11 @@ function minIsrAdvice(model: Model, { failure, failures, resources, hasRecovered
   if (topic === null) return null;
   if (hasRecovered)
     return message`to prevent this, give ${resources.brief} more replicas than min.insync.replicas, and stop a broker only while all replicas are in sync`;
-  const lowerTo = (count: number) =>
-    message`only if ${count === 1 ? 'one copy' : message`${count} copies`} of acknowledged records ${count === 1 ? 'is' : 'are'} enough, set min.insync.replicas=${count} on ${resources.brief}`;
   const outOfSync = failures.flatMap((each) => shortIsrs(model).get(each) ?? []);
-  if (outOfSync.length > 0) {
-    const inSync = outOfSync.reduce((least, { state }) => Math.min(least, state.isr.length), Number.POSITIVE_INFINITY);
-    return inSentences(message`bring back ${say.brokers(outOfSync.map(({ broker }) => broker))}`, inSync > 0 && lowerTo(inSync));
-  }
+  if (outOfSync.length > 0) return withMinIsrAdvice(message`bring back ${say.brokers(outOfSync.map(({ broker }) => broker))}`, outOfSync);
   const replicas = topic.stateOf(0)?.replicas.length ?? 0;
   const required = Number(model.configs.valueAt({ type: TOPIC, name: topic.name }, 'min.insync.replicas', first, request.server)?.value);
   if (replicas > 0 && replicas < required)
-    return inSentences(message`add replicas to ${say.topic(topic)}, which has ${replicas} and needs ${required}`, lowerTo(replicas));
+    return message`add replicas to ${say.topic(topic)}, which has ${replicas} and needs ${required}. Only if fewer copies of acknowledged records are enough, set min.insync.replicas=${replicas} on it`;
   return message`bring back any broker that is missing from the ISR of ${resources.brief} (kafka-topics --describe). Only if fewer copies of acknowledged records are enough, lower its min.insync.replicas`;
 }
