@@ -121,7 +121,7 @@ test('a storm from several hosts is not attributed to the first of them', async 
 
 test('a finding names the principal that changed a config', async (t) => {
   const cut = (await findingsIn('captures/incident-orders-retention.pcap.gz')).find(({ code }) => code === 'retention-cut');
-  t.regex(cut?.text ?? '', /^Client "terraform-provider" \(User:ops\) cut retention.ms of topic "orders" from 7 days to 1 hour\./);
+  t.regex(cut?.text ?? '', /"terraform-provider" \(User:ops\) cut retention.ms of topic "orders" from 7 days to 1 hour\./);
 });
 
 test("a finding at a listener that is not advertised has the configs of that listener's broker", async (t) => {

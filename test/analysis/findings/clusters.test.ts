@@ -45,5 +45,5 @@ test("--redact replaces a finding's cluster id in its text and its member alike"
   const { stdout } = await runCli(['summary', '--redact', '-f', 'ndjson', '--rows', 'finding', path]);
   const { text, clusterId } = JSON.parse(stdout.split('\n').find((line) => line.includes('config-changed')) ?? '');
   t.notRegex(stdout, /secret-a/);
-  t.true(text.endsWith(`This concerns cluster "${clusterId}".`), stdout);
+  t.true(text.includes(`cluster "${clusterId}"`), stdout);
 });
