@@ -62,6 +62,6 @@ function minIsrAdvice(model: Model, { failure, failures, resources, hasRecovered
   const replicas = topic.stateOf(0)?.replicas.length ?? 0;
   const required = Number(model.configs.valueAt({ type: TOPIC, name: topic.name }, 'min.insync.replicas', first, request.server)?.value);
   if (replicas > 0 && replicas < required)
-    return message`add replicas to ${say.topic(topic)}, which has ${replicas} and needs ${required}. Only if fewer copies of acknowledged records are enough, set min.insync.replicas=${replicas} on it`;
+    return message`add replicas to ${say.topic(topic)}, which has only ${replicas}. Only if fewer copies of acknowledged records are enough, set min.insync.replicas=${replicas} on it`;
   return message`bring back any broker that is missing from the ISR of ${resources.brief} (kafka-topics --describe). Only if fewer copies of acknowledged records are enough, lower its min.insync.replicas`;
 }
