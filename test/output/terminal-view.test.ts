@@ -411,7 +411,7 @@ test.serial('of the 953 exchanges of a polled cluster, 27 are printed in full an
   t.is(headings.length, 51, 'exchanges in full and runs of folded ones');
   t.is(text.match(/^DescribeConfigsRequest message/gm)?.length, 12, 'exchanges with trees; the request of version 5 has none');
   const lineCount = text.split('\n').length;
-  t.true(lineCount < 1200, `${lineCount} lines`);
+  t.true(lineCount < 1210, `${lineCount} lines`);
   t.regex(text, /^ +retention\.ms +604800000 \(7 d\) → 3600000 \(1 h\) /m);
 });
 

@@ -19,6 +19,11 @@ export function configSymptom(linked: Linked): Linked | undefined {
   return newSymptoms(linked).find(({ rule, finding }) => REFUSALS.has(rule.code) && finding.harm && finding.showValuesOf?.length);
 }
 
+/** A symptom that needs a remedy of its own, such as a producer that stays stopped. */
+export function lastingSymptom(linked: Linked): Linked | undefined {
+  return allSymptoms(linked).find(({ rule }) => rule.outlastsCause);
+}
+
 export interface ListedSymptoms {
   /** What the finding led to. */
   readonly effects: readonly Finding[];

@@ -27,7 +27,7 @@ export async function printTimelineHint(parsed: PrintArguments, run: Run): Promi
 export async function printUnknownWritesHint({ apis, statuses }: UnknownWrites, parsed: PrintArguments, run: Run): Promise<void> {
   if (apis.size === 0) return;
   const words = ['-f', 'line', ...apiWords(apis), ...(statuses.has('complete') ? [] : ['--status', [...statuses].join()])];
-  await printHint('Writes whose values or result are unknown are not shown above. To see them:', words, parsed, run);
+  await printHint('Config writes whose values or result are unknown are not shown above. To see them:', words, parsed, run);
 }
 
 /**

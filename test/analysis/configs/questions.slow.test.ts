@@ -167,11 +167,11 @@ for (const [about, earlier, isSuspected] of [
     );
     t.regex(text, /closed 2 connections/);
     t.is(text.includes('Each request was DescribeConfigs version 4'), isSuspected);
-    t.is(text.includes('does not support that version'), isSuspected);
+    t.is(text.includes('does not support DescribeConfigs version'), isSuspected);
   });
 
 test('a version is not suspected if the snapshot length cut the ApiVersions response short', async (t) => {
   const text = await findingsOf('test/data/findings/plain-client-cut-short.pcap.gz', 'closed-unanswered');
   t.regex(text, /closed 9 connections/);
-  t.notRegex(text, /does not support that version/);
+  t.notRegex(text, /does not support DescribeConfigs version/);
 });

@@ -74,7 +74,7 @@ const attempts: readonly (readonly [about: string, connections: readonly Scripte
   ['while another client on its host uses the new one', [...stuck, ...tries('ignored', 32, 42, 52), from('new', '10.0.1.1', FIRST, [told(35, { leaderId: 3, leaderEpoch: 2 })]), from('new', '10.0.1.1', NEW, [write(36)])],
     /^problem: (?!.*then connected).* kept trying .* moved to 10.0.0.33:9092.* Probably/],
   ['and then asks a bootstrap address', [...stuck, ...tries('ignored', 32, 42, 52), from('stuck', '10.0.1.1', '10.96.0.7:9092', [told(56, { leaderId: 3, leaderEpoch: 2 })])],
-    /^problem: (?!.*then connected).* no longer responded at that address.* Probably/],
+    /^problem: (?!.*then connected).* no longer responded at its previous address.* Probably/],
   ['for half a minute, and then the new one', [...stuck, ...healthy, ...tries('ignored', 32, 42, 52), ...switches(62)],
     /^notice: Host 10.0.1.1 first tried the old address of broker 3 \| .* Host 10.0.1.1 then connected to 10.0.0.33:9092\./],
   ['for two minutes, and then the new one', [...stuck, ...healthy, ...tries('ignored', 32, 90, 150), ...switches(160)],

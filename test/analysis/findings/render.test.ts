@@ -3,6 +3,7 @@ import type { Linked } from '../../../src/analysis/findings/link.ts';
 import { render } from '../../../src/analysis/findings/render.ts';
 import type { Finding } from '../../../src/analysis/findings/rule.ts';
 import { brokerStopped } from '../../../src/analysis/rules/brokers/broker-stopped.ts';
+import { producerStopped } from '../../../src/analysis/rules/producers/producer-stopped.ts';
 import { recordsRefused } from '../../../src/analysis/rules/requests/records-refused.ts';
 import { linesInForm } from '../../../src/wording/finding-lines.ts';
 import { literal, messageText } from '../../../src/wording/message.ts';
@@ -81,4 +82,13 @@ test('of five symptoms, the three worst are shown and the others counted', (t) =
 test('the text of a finding with slots has its title and its details', (t) => {
   const { text } = render(linked('a broker stopped', { probableCause: literal('it crashed'), more: [literal('it led nothing')] }));
   t.is(messageText(text), 'A broker stopped. Probably it crashed. It led nothing.');
+});
+
+test('a cause also gives the advice of a symptom that outlasts it', (t) => {
+  const stopped = { ...linked('the producer stopped', { action: 'Restart the producer.' }), rule: producerStopped };
+  t.deepEqual(linesOf(linked('writes failed', {}, stopped)), [
+    'Led to: The producer stopped.',
+    'Do: Start it.',
+    'Do: Restart the producer.',
+  ]);
 });

@@ -23,7 +23,7 @@ export const logDirOffline: Rule = {
     causes: ['The disk failed or is full.', 'The volume was unmounted, or the broker lost its permission to write there.'],
     routineWhen: 'The disk is being replaced.',
     action:
-      "Find the I/O error in the broker's log, fix it, and restart the broker. Keep a failed disk until every partition has a leader " +
+      "Find the I/O error in the broker's log, fix it, and restart the broker. Do not wipe a failed disk until every partition has a leader " +
       'elsewhere, since it may hold the only current copy. In KRaft mode, format a new disk with kafka-storage format ' +
       "--ignore-formatted and this cluster's id, or the broker will not start.",
   },
@@ -54,7 +54,7 @@ function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): 
     ],
     action:
       back === null
-        ? message`fix the I/O error that ${say.broker(broker)} logged, and restart it. Keep a failed disk until every partition has a leader elsewhere. In KRaft mode, a new disk needs kafka-storage format --ignore-formatted with this cluster's id`
+        ? message`fix the I/O error that ${say.broker(broker)} logged, and restart it. Do not wipe a failed disk until every partition has a leader elsewhere. In KRaft mode, a new disk needs kafka-storage format --ignore-formatted with this cluster's id`
         : message`find the I/O error in the log of ${say.broker(broker)}, and check the disk's health and free space`,
     about: { brokers: [broker], topics: unique(states, ({ partition }) => partition.topic), errors: [KAFKA_STORAGE_ERROR] },
     count: sumOf(dirs, ({ count }) => count),

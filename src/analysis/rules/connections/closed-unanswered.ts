@@ -161,7 +161,7 @@ function commonVersion(model: Model, oldest: readonly Closing[], isRepeated: boo
       message`${oldest.length === 1 ? 'the' : 'each'} request was ${say.api(apiKey)} version ${first.apiVersion}`,
       isSuspect && message`the broker responded to other requests, but the capture has no ApiVersions response that lists its versions`,
     ],
-    probableCause: isSuspect && message`the broker does not support that version`,
+    probableCause: isSuspect && message`the broker does not support ${say.api(apiKey)} version ${first.apiVersion}`,
     action: isSuspect ? olderVersionAdvice(oldest.map(({ request }) => request.client)) : undefined,
   };
 }

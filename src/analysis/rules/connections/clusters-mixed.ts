@@ -40,7 +40,7 @@ export const clustersMixed: Rule = {
           message`client ${say.clientId(client.id)} on ${say.host(client.host)} got metadata from clusters ${clusters}`,
           written.length > 0 && message`it wrote to ${say.topics(written.map(([{ topic }]) => topic))} in more than one of them`,
         ],
-        probableCause: choosesAtStart && message`its bootstrap.servers has addresses of different clusters`,
+        probableCause: choosesAtStart && message`the client's bootstrap.servers has addresses of different clusters`,
         about: { servers, clients: [client], hosts: [client.host], topics: written.flat().map(({ topic }) => topic) },
         count: ids.length,
         ...spanOf(ids.map(({ request }) => request.answeredAt)),

@@ -26,7 +26,7 @@ export const connectionLimit: Rule = {
         message`it kept older connections from the same address open`,
         serverNameSentence(model, group),
       ],
-      probableCause: message`that address reached a connection limit (max.connections.per.ip)`,
+      probableCause: message`the client's address reached a connection limit (max.connections.per.ip)`,
       action: message`look for a client on ${briefHosts} that leaks connections. If all are needed, raise the limit for that address in max.connections.per.ip.overrides; the broker's log confirms which limit was reached`,
       showValuesOf: decidingConfigs.connectionLimit,
     })),

@@ -76,7 +76,10 @@ function describeUnknownKeys(clients: readonly Client[], keys: readonly string[]
       message`Apache Kafka defines no such broker config${dotted.length < keys.length ? ", so the value may be a plugin's secret" : ''}`,
       dotted.length > 0 && message`it has ${say.list(dotted.map(say.configKey))}, with dots instead of underscores`,
     ],
-    action: 'If the value is a secret, replace it over a TLS listener, and share the capture only through --redact.',
+    action:
+      dotted.length === keys.length
+        ? message`if the server is Apache Kafka, write ${say.list(dotted.map(say.configKey))} instead, and delete the ${say.plural(keys.length, 'key')} with underscores`
+        : 'If the value is a secret, replace it over a TLS listener, and share the capture only through --redact.',
   };
 }
 

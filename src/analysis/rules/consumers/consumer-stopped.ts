@@ -188,7 +188,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
       abandoned &&
         message`the client let the broker hold a Fetch for up to ${say.duration(abandoned.allowedMillis)}, but closed the connection after ${say.duration(abandoned.millis)} without a response`,
     ],
-    probableCause: abandoned && message`its request timeout is shorter than its maximum fetch wait`,
+    probableCause: abandoned && message`the consumer's request timeout is shorter than its maximum fetch wait`,
     doubt: doubtOf(model, stall),
     action: adviceFor(model, stall),
     about: {

@@ -71,7 +71,12 @@ function describe(
       refusedRenewal && mayRenew !== 'true'
         ? message`if the application should renew its locks, set ${say.configKey(RENEW_KEY)}=true for ${say.group(group)}. Otherwise raise its ${say.configKey(LOCK_KEY)}`
         : message`raise ${say.configKey(LOCK_KEY)} of ${say.group(group)} above the processing time, or take fewer records at a time (in Java, max.poll.records with share.acquire.mode=record_limit)`,
-    about: { groups: [group], topics: [topic], configKeys: refusedRenewal ? [LOCK_KEY, RENEW_KEY] : [LOCK_KEY] },
+    about: {
+      groups: [group],
+      topics: [topic],
+      errors: ownErrors.length > 0 ? [INVALID_RECORD_STATE] : [],
+      configKeys: refusedRenewal ? [LOCK_KEY, RENEW_KEY] : [LOCK_KEY],
+    },
     count: records,
     last: spanOf(expiries.map(({ lastRequest }) => lastRequest)).last,
     resource: group,

@@ -24,6 +24,7 @@ export const producerStopped: Rule = {
       'Remove the cause of the error, and then restart the producer: after one fatal error, some libraries fail every send. Look in ' +
       'its log for the records that were not sent.',
   },
+  outlastsCause: true,
   causedBy: ['clients-fenced', 'change-broke-requests', 'records-refused', 'right-missing'],
   *find(model) {
     for (const group of groupByFields(silencesAfterErrors(model), ({ failure, topic }) => [
@@ -45,6 +46,7 @@ export const producerStopped: Rule = {
           message`the last ${say.duration(millis)} of the capture show no further write`,
           message`before the error, the longest pause between writes was about ${say.duration(pause)}`,
         ],
+        action: message`once the cause is removed, restart ${say.clientsInBrief(clients)} if writing should go on: some libraries fail every send after such an error`,
         about: { topics, errors: [failure.code] },
         first: failure.last,
         last: model.capture.end,

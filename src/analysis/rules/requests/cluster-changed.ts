@@ -53,6 +53,8 @@ function increaseFinding(model: Model, alike: NonEmpty<PartitionIncrease>): Find
       ...increaseSourceSentences(alike),
       newPartitionsSentence(topics.flatMap((each) => writtenPartitions(model, each, from.count, to.count))),
     ],
+    action:
+      'If the order of each key matters, check the records around that time: a key may continue in another partition. Partitions cannot be removed.',
     about: { topics },
     ...aboutResource(topic),
     count: alike.length,

@@ -41,7 +41,7 @@ testAdvice([
   ['broker-unresponsive', 'suspects no pause if another listener responds', /another listener/, /network/, /garbage/],
   ['leader-changed', 'warns of an unclean election', /no leader is/, /back broker 1.* unclean .* loses/],
   ['leader-changed', 'adds replicas where there is only one', recording('group-has-no-coordinator'), /back broker 2.* add replicas/, /unclean/],
-  ['log-dir-offline', 'keeps the disk, and formats a new one', /storage error/, /Keep a failed disk.* --ignore-formatted/],
+  ['log-dir-offline', 'keeps the disk, and formats a new one', /storage error/, /Do not wipe a failed disk.* --ignore-formatted/],
   ['log-dir-offline', 'has no restart once it works', /works again/, /I\/O error/, /restart/],
   ['answers-slow', 'includes the followers for acks=all', /five late/, /follower/],
   ['answers-slow', 'leaves out followers that do not exist', recording('slow-broker-without-followers'), /disks/, /follower/],

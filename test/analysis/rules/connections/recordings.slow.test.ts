@@ -30,5 +30,8 @@ test('the connections that a proxy closes in turn are a symptom of its rejected 
 
 test('a client that reaches another cluster from start to start probably has both in its bootstrap.servers', async (t) => {
   const [finding] = await findingsOf('two-clusters-in-bootstrap');
-  t.regex(finding?.text ?? '', /wrote to topic "readings" in more than one of them\. Probably its bootstrap.servers has addresses/);
+  t.regex(
+    finding?.text ?? '',
+    /wrote to topic "readings" in more than one of them\. Probably the client's bootstrap.servers has addresses/,
+  );
 });
