@@ -7,7 +7,7 @@ import { API_VERSIONS } from '../protocol/schema/api-keys.ts';
 import { type DissectOptions, skipsDuplicates, type TrafficObserver } from './interfaces.ts';
 import { COMPARED_REQUESTS, ProxyLegs } from './proxies/proxy-legs.ts';
 
-export const HOW_TO_SEE_COPIES = '`kafka-dissect --api all -f ndjson CAPTURE` prints them, with duplicateOf';
+export const HOW_TO_SEE_COPIES = 'to see them, look for duplicateOf in: kafka-dissect --api all -f ndjson FILE';
 
 type Options = Pick<DissectOptions, 'filter' | 'observer' | 'skipsDuplicates'>;
 

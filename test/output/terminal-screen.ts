@@ -22,6 +22,8 @@ export async function screenOf(
 
 /** The lines of a screen without trees, empty lines and the closing list. A heading is only its number, and ` | ` separates columns. */
 export function rowsOf(screen: string): string[] {
-  const text = screen.replace(/^(DescribeConfigsRequest message|Changes seen).*(\n.+)*/gm, '').replace(/^(#\d+) {2}\d{4}-.*\n.*/gm, '$1');
+  const text = screen
+    .replace(/^(DescribeConfigs(Request|Response) message|Changes seen).*(\n.+)*/gm, '')
+    .replace(/^(#\d+) {2}\d{4}-.*\n.*/gm, '$1');
   return text.split('\n').flatMap((line) => line.trim().replace(/ {2,}/g, ' | ') || []);
 }

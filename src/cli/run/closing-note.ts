@@ -53,7 +53,7 @@ export class ClosingNote {
   /** Says that copies were left out, and how to see them; empty if none were. */
   copyLines(): string[] {
     const isDue = this.#skipsDuplicates && this.#warnings.has('exchanges-translated') && !this.#reported.has('exchanges-translated');
-    return isDue ? ['left out the copies of requests that a proxy or NAT forwarded', `  ${HOW_TO_SEE_COPIES}`] : [];
+    return isDue ? ["requests count once: a proxy's or NAT's copies are left out", `  ${HOW_TO_SEE_COPIES}`] : [];
   }
 
   /** The totals that were read, and the unprinted warnings. Null if there are neither. */

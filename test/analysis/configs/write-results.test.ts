@@ -50,7 +50,7 @@ for (const [name, topic, key, value, had] of [
     const file = recording(name);
     t.regex(
       await screenOf('summary', file),
-      new RegExp(`DescribeConfigs disagrees .* still had ${had}.* ${key}=[\\w ]+\\(despite a write`),
+      new RegExp(`DescribeConfigs disagrees .* still had ${had}.* Do Read the config again.* ${key}=[\\w ]+\\(despite a write`),
     );
     t.regex(await screenOf('timeline', file), new RegExp(`not confirmed: the response at \\S+ still had ${had}`));
     t.regex(await screenOf('describe', '--topic', topic, file), new RegExp(`still had ${had}.* ${key} ${value} [^,]*, despite a write`));
