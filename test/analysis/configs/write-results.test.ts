@@ -50,7 +50,7 @@ for (const [name, topic, key, value, had] of [
     const file = recording(name);
     t.regex(
       await screenOf('summary', file),
-      new RegExp(`DescribeConfigs disagrees .* still had ${had}.* Do Read the config again.* ${key}=[\\w ]+\\(despite a write`),
+      new RegExp(`DescribeConfigs disagrees .* still had ${had}.* ${key}=[\\w ]+\\(despite a write`),
     );
     t.regex(await screenOf('timeline', file), new RegExp(`not confirmed: the response at \\S+ still had ${had}`));
     t.regex(await screenOf('describe', '--topic', topic, file), new RegExp(`still had ${had}.* ${key} ${value} [^,]*, despite a write`));
@@ -233,4 +233,10 @@ test('a key with underscores is matched with a key of its resource type', (t) =>
     t.is(dottedKeyOf(TOPIC, key), KEY);
   }
   for (const key of ['log.retention.ms', 'my_plugin_pin', 'listener.name.sasl_ssl.max.connections']) t.is(dottedKeyOf(BROKER, key), null);
+});
+
+test.serial('the advice on a reset that the last response contradicts is to read the config again', async (t) => {
+  const screen = await screenOf('summary', recording('reset-is-restored'));
+  t.regex(screen, /Do Read the config again/);
+  t.notRegex(screen, /back to 30 days/);
 });

@@ -179,7 +179,7 @@ const cases: Record<string, [code: string, connections: ScriptedConnection[], co
   'the same port in the other address family': [
     'connection-refused',
     [overIpv4, overIpv6(stays)],
-    'Client "new" had a working connection to the same port ([2001:db8::1]:9092); it used IPv6, while host 10.0.0.8 used IPv4.',
+    'Client "new" had a working connection to the same port ([2001:db8::1]:9092). It used IPv6, while host 10.0.0.8 used IPv4.',
   ],
   'a connection that ended before': ['connection-refused', [overIpv4, overIpv6(stays.slice(0, 2))], null],
   'a connection to another broker': ['connection-refused', [syns('refused', '10.0.0.8:50000', '10.0.0.2:9092'), peer(stays)], null],
