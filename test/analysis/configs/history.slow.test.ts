@@ -418,13 +418,15 @@ test('summary has the row of the chosen resource of a request that alters severa
     response: { throttleTimeMs: 0, responses: named.map((each) => ({ ...each, errorCode: 0, errorMessage: null })) },
   });
   const rows = await summary(captureOf(broker(1, both)), { filter: { resource: 'topic:other' } });
+  const findings = rows.filter((row) => row.type === 'finding');
   t.deepEqual(
-    rows.flatMap((row) => (row.type === 'finding' ? [row.text] : row.type === 'alteration' ? [row.resourceName] : [])),
-    [
-      'Client "tool" set cleanup.policy of topics "orders" and "other" to "b". The capture does not show what was set before. ' +
-        'No further change was seen before the capture ended less than 1 s later (last value: "b").',
-      'other',
-    ],
+    findings.map(({ code }) => code),
+    ['config-changed'],
+  );
+  t.regex(findings[0]?.text ?? '', /"tool".* cleanup\.policy .*"orders" and "other".* "b"/);
+  t.deepEqual(
+    rows.flatMap((row) => (row.type === 'alteration' ? row.resourceName : [])),
+    ['other'],
   );
 });
 

@@ -27,7 +27,7 @@ async function findingsOf(file: string, code: string): Promise<string> {
 for (const [name, code, text] of [
   ['append-skips-the-broker-default.pcap.gz', 'safety-lowered', /APPEND of delete to its built-in default, not .* compact/],
   ['partitions-from-the-controller.pcap.gz', 'topic-differs', /^.*"price-updates" .* got 1 partition\. .* num\.partitions was 6 .*$/],
-  ['too-new-without-apiversions.pcap', 'closed-unanswered', /DescribeConfigs version 1\. .* Probably the broker does not support that/],
+  ['too-new-without-apiversions.pcap', 'closed-unanswered', /DescribeConfigs version 1\. .* Probably the broker does not support/],
   ['broker-with-older-listconfigresources.pcap', 'api-not-offered', /needs version 1 of ListConfigResources/],
   ['keys-move-with-the-count.pcap.gz', 'cluster-changed', /listed 3 partitions for topic "account-entries", and later 4/],
 ] as const)

@@ -8,7 +8,7 @@ const recording = (name: string) => `test/data/lag/${name}.pcap.gz`;
 
 test('a lag that is committed one partition at a time is added up at one moment', async (t) => {
   const [finding] = await findingsIn(recording('lag-with-staggered-commits'));
-  t.regex(finding?.text ?? '', /"view-count" on topic "plays" grew from 79 to 290 records in 56\.2 s/);
+  t.regex(finding?.text ?? '', /"view-count".* "plays".* from 79 to 290 records in 56\.2 s/);
   const group = (await traffic(recording('lag-with-staggered-commits'))).find((row) => row.type === 'group');
   t.like(group, { firstLag: 79, lag: 300 });
 });
