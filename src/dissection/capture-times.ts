@@ -1,6 +1,6 @@
 import { nanosBetween, type Packet, type PacketPosition } from '../pipeline/capture/packet.ts';
 import type { ClockAlignment } from './clock-alignment.ts';
-import type { AlignedTimes } from './interfaces.ts';
+import type { AlignedTimes, OffsetChange } from './interfaces.ts';
 import { TimeSpan } from './time-span.ts';
 
 /** Rotated files may overlap for a moment, because packets of different CPUs are not written in order of time. */
@@ -32,6 +32,10 @@ export class CaptureTimes implements AlignedTimes {
 
   get shiftsNanos(): number[] {
     return Array.from(this.alignment?.clocks ?? [], (clock) => clock?.shiftNanos ?? 0);
+  }
+
+  get offsetChanges(): readonly OffsetChange[] {
+    return this.alignment?.offsetChanges ?? [];
   }
 
   get hasUnalignedClocks(): boolean {

@@ -90,10 +90,38 @@ test('summary says that an offset is corrected in files, but not in pipes', asyn
   t.regex(piped.join('\n'), /^The clocks of captures 1 and 2 are 3 s apart.*may be in the wrong order\.$/);
 });
 
+/** Two captures of two connections. The second clock is ahead by `before` during the first, and by `after` during the second. */
+function withStep(before: number, after: number, laterTravel = 0): Uint8Array[] {
+  const later = { from: 40, to: 60, step: 5 };
+  return [
+    captureOf(seen(40_001, 0), seen(40_002, 0, later), writer(40_003, 110)),
+    captureOf(seen(40_001, before), seen(40_002, after, { ...later, travel: laterTravel })),
+  ];
+}
+
+for (const [before, after, words] of [
+  [2, 9, /changed by 7 s.* capture 2 was 2 s ahead at one time, and 9 s ahead at another/],
+  [8, 0, /changed by 8 s.* was the same at one time, and 8 s ahead/],
+  [15, 15.5, /changed by 500 ms/],
+  [-3, 3, /changed by 6 s/],
+] as const)
+  test(`an offset that steps from ${before} s to ${after} s is not called corrected`, async (t) => {
+    const [notice = '', ...others] = await noticesOn(withStep(before, after));
+    t.regex(notice, words);
+    t.notRegex(notice, /corrected/);
+    t.deepEqual(others, []);
+  });
+
+test('a path that becomes slow is not taken for a clock that steps', async (t) => {
+  t.notRegex((await noticesOn(withStep(0, 0, 2))).join(), /changed/);
+  t.regex((await noticesOn(withStep(3, 3, 2))).join(), /^The clocks of captures 1 and 2 are 3 s apart/);
+});
+
 test('timeline says that the order of changes depends on clocks that could not be aligned', async (t) => {
   const tableOf = async (captures: readonly Uint8Array[]) =>
     (await runCli(['timeline', '-f', 'table', ...captures.map((bytes, index) => scratchFile(t, `${index}.pcap`, bytes))])).stdout;
   t.regex(await tableOf(unrelated), /clocks could not be aligned/);
+  t.regex(await tableOf(withStep(2, 9)), /clocks could not be aligned/);
   t.notRegex(await tableOf(rotated), /clocks/);
 });
 

@@ -13,6 +13,7 @@
 // A Server (server.ts) is an address, a port and a TLS server name. A Client (clients.ts) is a client id on a host; that host is the source
 // in the PROXY header, if there is one.
 
+import type { OffsetChange } from '../../dissection/interfaces.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { Instant } from '../../contract/time.ts';
 import { Bootstraps } from './bootstraps.ts';
@@ -56,6 +57,7 @@ export interface CaptureState {
   readonly shiftsNanos: readonly number[];
   /** Captures overlap in time, but their clocks could not be aligned. */
   readonly hasUnalignedClocks: boolean;
+  readonly offsetChanges: readonly OffsetChange[];
 }
 
 /** How much later than on the aligned clock a packet's time can be in its file. */
@@ -65,7 +67,7 @@ export function maxShiftMillis({ shiftsNanos }: CaptureState): number {
 
 /** All that captures show of a cluster and its clients. Handlers write it; rules and queries only read it. */
 export class Model {
-  capture: CaptureState = { record: null, start: null, end: null, shiftsNanos: [], hasUnalignedClocks: false };
+  capture: CaptureState = { record: null, start: null, end: null, shiftsNanos: [], hasUnalignedClocks: false, offsetChanges: [] };
   readonly limits = new Limits();
   readonly directory = new ServerDirectory(this.limits);
   readonly brokers = new Brokers(this.limits);

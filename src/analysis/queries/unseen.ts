@@ -55,7 +55,7 @@ export function unconfirmedWriteRows(scope: Scope): UnseenRow[] {
 export function unalignedClockRows({ capture }: Model): UnseenRow[] {
   const explanation =
     "The captures' clocks could not be aligned. If they differ, changes may be in the wrong order and have wrong old values";
-  return capture.hasUnalignedClocks ? [unseen('clocks', 0, explanation)] : [];
+  return capture.hasUnalignedClocks || capture.offsetChanges.length > 0 ? [unseen('clocks', 0, explanation)] : [];
 }
 
 /** A `no-configs` row if the capture has Kafka traffic, but no client read or wrote a config that matches the filter. */

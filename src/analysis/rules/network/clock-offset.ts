@@ -1,6 +1,7 @@
+import type { OffsetChange } from '../../../dissection/interfaces.ts';
 import type { ClockOffset } from '../../../pipeline/tcp/connection-facts.ts';
-import { message } from '../../../wording/message.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 
 /** NTP keeps hosts closer than this. */
@@ -15,15 +16,18 @@ export const clockOffset: Rule = {
     what:
       'Two captures hold the same packets, at times that differ by more than the travel between them explains. ' +
       'Files are then analysed on one clock, but each time is printed as its file has it. ' +
-      'Also reported if captures overlap in time and their clocks could not be compared.',
+      'Also reported if the offset changes, or if captures overlap in time and their clocks could not be compared.',
     routineWhen: 'The offset was corrected, or NTP keeps the clocks of the hosts in step.',
     action: 'Check NTP on the hosts. Correct a known offset with editcap -t SECONDS.',
   },
   *find({ connections, capture }) {
     // No command prints both copies of a packet.
     const whole = { about: {}, count: 1, first: capture.start, last: capture.end, evidence: null };
+    for (const change of capture.offsetChanges) yield { ...whole, ...changeWords(change) };
+    const isConstant = ({ ahead, behind }: ClockOffset) =>
+      !capture.offsetChanges.some(({ captures }) => captures.every((ofTap) => ofTap.includes(ahead) || ofTap.includes(behind)));
     const measured = connections.watched.clockOffsets();
-    const offsets = measured.filter(({ millis, errorMillis }) => millis - errorMillis >= MIN_OFFSET_MILLIS);
+    const offsets = measured.filter(({ millis, errorMillis }) => millis - errorMillis >= MIN_OFFSET_MILLIS).filter(isConstant);
     const isCorrected = ({ ahead, behind }: ClockOffset) => (capture.shiftsNanos[ahead] ?? 0) > (capture.shiftsNanos[behind] ?? 0);
     for (const each of offsets) {
       const { ahead, behind, millis, errorMillis } = each;
@@ -55,3 +59,19 @@ export const clockOffset: Rule = {
     };
   },
 };
+
+function changeWords({ captures: [[one = 0], [other = 0]], lowMillis, highMillis }: OffsetChange): Pick<Finding, 'title' | 'text' | 'action'> {
+  const change = say.duration(highMillis - lowMillis);
+  return {
+    title: message`the offset between two clocks changed by ${change}, so events may be out of order`,
+    text: [
+      message`compared with capture ${one + 1}, the clock of capture ${other + 1} was ${leadText(lowMillis)} at one time, and ${leadText(highMillis)} at another`,
+      message`durations may be wrong by ${change}, and events that are less far apart may be in the wrong order`,
+    ],
+    action: 'Check NTP on both hosts: a clock was set or is drifting. Confirm other findings by reading each capture alone.',
+  };
+}
+
+function leadText(millis: number): Message {
+  return Math.abs(millis) < 1 ? message`the same` : message`${say.duration(Math.abs(millis))} ${millis > 0 ? 'ahead' : 'behind'}`;
+}
