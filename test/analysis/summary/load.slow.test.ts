@@ -81,7 +81,7 @@ test('summary shows the shares of the load only for many clients', async (t) => 
   const screen = await screenOf('many.pcap', busy);
   t.regex(screen, /Busiest clients {2}33 clients seen; replication \([\d.]+ kB\) is not counted\n/);
   t.regex(screen, /"producer-1" .* mostly 10\.0\.1\.100\s+received [\d.]+ kB of Metadata,\s+\d+\s+%\s+of\s+all\s+response\s+bytes\n/);
-  t.notRegex(screen, /unusual ones first/);
+  t.notRegex(screen, /Unusual clients/);
   t.notRegex(await screenOf('few.pcap', [...shops(20), flood]), /Busiest clients/);
 });
 

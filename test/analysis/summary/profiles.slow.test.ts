@@ -527,7 +527,7 @@ test('without a problem, summary names the one client of 5,000 that is unlike th
   const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
   const [screen = ''] = String(stdout).split(/\n\nTopics/);
   t.regex(screen, /No fault check matched.*\n\nBusiest clients {2}5,000 clients seen/s);
-  t.regex(screen, /\n\nClients unlike the others\n {2}• {2}app on 10.0.0.9: did not commit$/);
+  t.regex(screen, /\n\nUnusual clients\n {2}• {2}app on 10.0.0.9: did not commit\n[^•]*$/);
 });
 
 test('without a problem, summary shows the unusual clients of 24 on one screen', async (t) => {
@@ -538,26 +538,19 @@ test('without a problem, summary shows the unusual clients of 24 on one screen',
   const path = scratchFile(t, 'a.pcap', captureOf(neverCommits, ...steady, ...brief));
   const { stdout } = await runInProcess(['summary', '--no-color', path], { columns: 80, rows: 24 });
   const [screen = ''] = String(stdout).split(/\n\nTopics/);
-  t.regex(
-    screen,
-    /No fault check matched.*\n\nClients, unusual ones first\n {2}• {2}app on 10.0.0.9: did not commit\n.*never\s+committed.*• {2}job-/s,
-  );
-  t.regex(screen, /and \d+ more clients, \d+ of them unusual\n.*trace\s[\s\\]*--client-id app\s/);
+  t.regex(screen, /No fault check matched.*\n\nUnusual clients\n {2}• {2}app on 10.0.0.9: did not commit\n.*never\s+committed.*• {2}job-/s);
+  t.regex(screen, /and 14 more with --rows profile\n.*trace\s[\s\\]*--client-id app\s/);
   t.notRegex(screen, /steady-/);
   t.true(screen.split('\n').length <= 24, screen);
 });
 
-test('summary shows steady clients only where there are few', async (t) => {
-  const screenOf = async (count: number) => {
-    const path = scratchFile(
-      t,
-      `${count}.pcap`,
-      captureOf(...range(count).map((n) => connectionOnPort(`steady-${n}`, n, write(0), write(1)))),
-    );
-    return (await runCli(['summary', '-f', 'table', path])).stdout;
-  };
-  t.regex(await screenOf(3), /steady-2 on 10.0.0.9 .*One Produce every 1.0 s \(mean\): 1.0+ ms at the broker, 999 ms until the next one/);
-  t.notRegex(await screenOf(4), /^Clients/m);
+test('summary leaves an ordinary client to its page and its profile row', async (t) => {
+  const path = scratchFile(t, 'a.pcap', captureOf(connectionOnPort('steady', 1, write(0), write(1))));
+  const screenOf = async (...args: string[]) => (await runCli([...args, '-f', 'table', path])).stdout;
+  const timing = /One Produce every 1.0 s \(mean\): 1.0+ ms at the broker, 999 ms until the next one/;
+  t.notRegex(await screenOf('summary'), /Unusual clients|One Produce every/);
+  t.regex(await screenOf('summary', '--rows', 'profile'), timing);
+  t.regex(await screenOf('describe', 'client', 'steady'), timing);
 });
 
 test('the verdict does not take the largest topics and groups for all of them', async (t) => {
