@@ -109,6 +109,7 @@ export const diagnosticCodes = {
   'sensitive-value-exposed': warning,
   /** The names of some topic ids are unknown, so the ids are shown, and a filter by name can't match them. */
   'topic-id-unnamed': warning,
+  'topic-name-inferred': warning,
 } as const satisfies Record<string, CodeFacts>;
 
 /** What a diagnostic is about. */

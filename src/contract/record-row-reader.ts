@@ -199,7 +199,7 @@ export class RecordRowReader {
       principal: principalOf(connection, exchange.apiKey),
       client: connection.client,
       server: connection.server,
-      topic: shown('topic', name ?? context.topics.shown(id ?? '')),
+      topic: shown('topic', id === null ? (name ?? '') : context.topics.shown(id)),
       topicId: id && shown('topic', id),
       isTopicInferred: id !== null && context.topics.isInferred(id),
       partition,

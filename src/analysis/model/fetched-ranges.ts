@@ -1,4 +1,5 @@
 import { MAX_TOPIC_NAMES } from '../../limits.ts';
+import type { Instant } from '../../request/instants.ts';
 import type { Flow } from './traffic.ts';
 import type { Fetched } from './traffic-events.ts';
 
@@ -8,6 +9,8 @@ const SAMPLED_PARTITIONS = 8;
 /** The first offset that a consumer got from a partition, and the offset after the last one. */
 interface FetchedRange {
   readonly partition: number;
+  /** When the first records arrived. */
+  readonly since: Instant | null;
   from: number;
   to: number;
 }
@@ -17,7 +20,7 @@ export class FetchedRanges {
   readonly #byFlow = new Map<Flow, FetchedRange[]>();
   #count = 0;
 
-  fetched(flow: Flow, { partition, batches: { firstOffset: from, nextOffset: to } }: Fetched): void {
+  fetched(flow: Flow, { request, partition, batches: { firstOffset: from, nextOffset: to } }: Fetched): void {
     const ranges = this.of(flow);
     for (let i = 0; i < ranges.length; i++) {
       const range = ranges[i] as FetchedRange;
@@ -27,7 +30,7 @@ export class FetchedRanges {
       return;
     }
     if (ranges.length === SAMPLED_PARTITIONS || this.#count === MAX_TOPIC_NAMES) return;
-    this.#byFlow.set(flow, [...ranges, { partition, from, to }]);
+    this.#byFlow.set(flow, [...ranges, { partition, since: request.answeredAt, from, to }]);
     this.#count++;
   }
 

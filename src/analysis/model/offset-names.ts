@@ -2,6 +2,7 @@
 // show which id belongs to which name.
 
 import { getOrCreate, groupBy, maxOf } from '../../base/collections.ts';
+import { elapsed } from '../../request/instants.ts';
 import type { Client } from '../../request/request-info.ts';
 import type { Model } from './model.ts';
 import type { GroupOffset } from './offsets.ts';
@@ -26,9 +27,9 @@ interface Consumer {
 const MAX_COMPARISONS = 10_000;
 
 /**
- * Infers the names of topic ids, and replaces those that were inferred earlier. An id has a name if a client committed, under that name, an offset that it had
- * fetched under that id. Failing that, a client that fetches one unnamed id and uses one name without an id means the same topic. Either
- * match must be the only one for both the id and the name.
+ * Infers the names of topic ids, and replaces those that were inferred earlier. An id has a name if a client committed, under that name, an
+ * offset that it had fetched under that id. Failing that, a client's only unnamed id has its only name without an id, if it subscribed to
+ * that name or committed under it after it got records. Either match must be the only one for both the id and the name.
  */
 export function inferTopicNames(model: Model): void {
   for (const { topic, isId } of model.traffic.topics()) if (isId) model.topics.forgetInferredName(topic);
@@ -38,7 +39,7 @@ export function inferTopicNames(model: Model): void {
   const matches = consumers.flatMap((consumer) => matchingPairs(model, consumer)).filter(isPossible);
   const matched = new Set(matches.flatMap(({ id, name }) => [id, name]));
   const isUnmatched = ({ id, name }: Pair) => !matched.has(id) && !matched.has(name);
-  const onlyChoices = consumers.flatMap(onlyPair).filter((pair) => isPossible(pair) && isUnmatched(pair));
+  const onlyChoices = consumers.flatMap((consumer) => onlyPair(model, consumer)).filter((pair) => isPossible(pair) && isUnmatched(pair));
   for (const { id, name } of unambiguous([...matches, ...onlyChoices])) model.topics.inferred(id, name, 'offsets');
 }
 
@@ -83,10 +84,17 @@ function refutedPairs({ traffic }: Model, consumer: Consumer): Pair[] {
   });
 }
 
-function onlyPair({ flows, commits, subscribed }: Consumer): Pair[] {
+function onlyPair({ fetchedRanges }: Model, { flows, commits, subscribed }: Consumer): Pair[] {
   const [flow, ...otherFlows] = flows;
   const [name, ...otherNames] = new Set([...commits.map(({ nameOrId }) => nameOrId), ...subscribed]);
-  return flow === undefined || name === undefined || otherFlows.length + otherNames.length > 0 ? [] : [{ id: flow.nameOrId, name }];
+  if (flow === undefined || name === undefined || otherFlows.length + otherNames.length > 0) return [];
+  // librdkafka commits only the offsets that have advanced. So its commits may all be of another topic, which it reads from another broker.
+  const hasCommitAfterRecords = fetchedRanges
+    .of(flow)
+    .some(({ partition, since }) =>
+      commits.some(({ index, committer }) => index === partition && elapsed(since, committer?.sentAt ?? null) > 0),
+    );
+  return subscribed.length > 0 || hasCommitAfterRecords ? [{ id: flow.nameOrId, name }] : [];
 }
 
 /** The pairs whose id and name occur in no different pair. */

@@ -17,7 +17,7 @@ const IN_SUMMARY: ReadonlySet<DiagnosticCode> = new Set([
 ]);
 
 /** Warnings that say how to correct the command or its input. They are printed in full even on a terminal. */
-const ACTIONABLE: ReadonlySet<DiagnosticCode> = new Set(['topic-id-unnamed', 'key-log-damaged', 'capture-unsorted']);
+const ACTIONABLE: ReadonlySet<DiagnosticCode> = new Set(['topic-id-unnamed', 'topic-name-inferred', 'key-log-damaged', 'capture-unsorted']);
 
 /** Settings of a {@link Reporter}. */
 export interface ReporterOptions {

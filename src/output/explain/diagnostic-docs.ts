@@ -210,6 +210,11 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
       'Look up the id with kafka-topics --describe, and filter with --resource topic:ID. To have the names filled in, ' +
       'capture on the host where that command runs, since it may ask any broker, and read both files together.',
   },
+  'topic-name-inferred': {
+    what: 'A printed topic name is not in the message, which has only a topic id. A consumer that fetched this id committed offsets under the name, or subscribed to it.',
+    routineWhen: 'The capture has no Metadata response for the topic.',
+    action: 'To be sure, compare the id with that in the output of kafka-topics --describe.',
+  },
   'trailing-bytes': {
     what: "Bytes follow the end of a message's body.",
     routineWhen: 'A client pads its requests, which brokers accept.',

@@ -269,7 +269,8 @@ class TapeWalk {
     row.value = isOnTape ? aux : numberText(this.#decoded, index);
     if (names !== null && isOnTape) row.code = aux === 0 ? zeroName(names) : (names.get(aux) ?? UNKNOWN_CODE);
     const topic = kind === Kind.uuid ? this.#context?.topicName(this.#decoded, index) : null;
-    if (typeof topic === 'string') row.note = ` (${safeText(topic)})`;
+    if (typeof topic === 'string')
+      row.note = ` (${safeText(topic)}${this.#context?.isNameInferred(this.#decoded, index) ? ', name inferred' : ''})`;
     if (this.#options.sample && row.start === 0 && kind === Kind.int32) row.remark = `${about}, patched after encoding`;
   }
 

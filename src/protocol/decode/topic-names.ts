@@ -25,6 +25,8 @@ export type NameSource = 'batches' | 'offsets';
 export class TopicNames implements NameListener {
   /** Ids that were {@link shown} without a name. */
   readonly shownIds = new Set<string>();
+  /** Names that were {@link shown} for an id, and that rest only on consumers' commits and subscriptions. */
+  readonly shownInferredNames = new Set<string>();
   readonly #names = new Map([[METADATA_TOPIC_ID, METADATA_TOPIC]]);
   /** Of the inferred names, by id. */
   readonly #sources = new Map<string, NameSource>();
@@ -95,6 +97,7 @@ export class TopicNames implements NameListener {
   shown(id: string): string {
     const name = this.get(id);
     if (name === null && this.shownIds.size < MAX_TOPIC_NAMES) this.shownIds.add(id);
+    if (name !== null && this.#sources.get(id) === 'offsets') this.shownInferredNames.add(name);
     return name ?? id;
   }
 

@@ -20,6 +20,7 @@ const capture = (script: ScriptedExchange[]) => captureOf(consumerConnection(scr
 
 const orders = fetchesById(1, 'orders', 100);
 const refunds = fetchesById(2, 'refunds', 500);
+const noRecords = fetchExchange(1, { 'audit-0': { fetchOffset: 900 } }, { 'audit-0': { highWatermark: 900 } }, { version: 13 });
 const cases: Record<string, [script: ScriptedExchange[], topics: string[]]> = {
   'commits within the fetched offsets name two ids': [
     [orders, refunds, commits(3, 'orders', 110), commits(4, 'refunds', 505)],
@@ -31,6 +32,12 @@ const cases: Record<string, [script: ScriptedExchange[], topics: string[]]> = {
   ],
   'an id that fits two names gets neither': [[orders, commits(3, 'orders', 110), commits(4, 'refunds', 105)], [idOf('orders')]],
   'the only id of a client has its only name': [[orders, commits(3, 'orders', 50)], ['orders']],
+  'an id without records does not get the name of a commit': [[noRecords, commits(3, 'orders', 50)], [idOf('audit')]],
+  'a commit before the first records may be of another topic': [[commits(0.5, 'refunds', 50), orders], [idOf('orders')]],
+  'a commit of another partition may be of another topic': [
+    [orders, commit(3, 'billing', { 'refunds-1': { committedOffset: 50 } })],
+    [idOf('orders')],
+  ],
   'a commit beyond the end of the log is of another topic': [[orders, commits(3, 'refunds', 5000)], [idOf('orders')]],
   'an id in OffsetCommit is not a name': [[orders, commits(3, 'refunds', 105, 10)], [idOf('orders')]],
 };
@@ -57,6 +64,26 @@ test('a topic with an inferred name has a lag, matches a filter, and is not repo
     t.false(codes.includes('topic-id-unnamed'));
   }
 });
+
+for (const [command, mark] of [
+  ['traffic -f table --rows topic', /orders \(name inferred\)/],
+  ['traffic -f table --rows flow', /orders \(name inferred\)/],
+  ['traffic -f table --rows group', /orders \(name inferred\)/],
+  ['traffic -f table --rows lag', /orders-0 \(name inferred\)/],
+  ['traffic -f table --rows partition', /orders-0 \(name inferred\)/],
+  ['--api Fetch -f tree', /\(orders, name inferred\)/],
+  ['--api Fetch -f line', /1 topic name is inferred .*"orders"/],
+  ['trace -f table', /1 topic name is inferred .*"orders"/],
+] as const)
+  test(`${command} marks an inferred name, and --redact hides it`, async (t) => {
+    const file = scratchFile(t, 'a.pcap', capture([orders, commits(3, 'orders', 110)]));
+    const printed = async (...options: string[]) => {
+      const { stdout, stderr } = await runCli([...command.split(' '), ...options, file]);
+      return stdout + stderr;
+    };
+    t.regex(await printed(), mark);
+    t.notRegex(await printed('--redact=k'), /orders/);
+  });
 
 test('the page of a topic says that its name is inferred', async (t) => {
   const file = scratchFile(t, 'inferred-name.pcap', capture([orders, commits(3, 'orders', 110)]));

@@ -10,11 +10,7 @@ export interface PartitionOffset {
 
 /** `offset 0 in partitions 0 and 1 of topic "a"`, `offset 23 in partition 0 and 13 in partition 1 of topic "a"` */
 export function offsetsInPartitions(all: readonly PartitionOffset[]): Message {
-  return say.list(
-    groupByFields(all, ({ partition }) => partition.topic).map(
-      (same) => message`${inOneTopic(same)}${same[0].partition.topic.isNameInferred ? ' (name inferred)' : ''}`,
-    ),
-  );
+  return say.list(groupByFields(all, ({ partition }) => partition.topic).map(inOneTopic));
 }
 
 function inOneTopic(all: readonly [PartitionOffset, ...PartitionOffset[]]): Message {

@@ -1,4 +1,5 @@
 import type { Server } from '../../../request/server.ts';
+import { inferredMark } from '../../../wording/inferred-name.ts';
 import { type Message, typed } from '../../../wording/message.ts';
 import type { LinkedText, Series, SubjectKey } from '../../../wording/overview.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
@@ -64,7 +65,7 @@ export class Labels {
 
   topicLabel(topic: Topic): Label {
     const label = this.label('topic', topic.name, topic.clusterId);
-    return topic.isUnnamed ? { ...label, name: `topic id ${label.name}` } : label;
+    return { ...label, name: topic.isUnnamed ? `topic id ${label.name}` : label.name + inferredMark(topic) };
   }
 
   groupLabel({ id, clusterId }: Group): Label {

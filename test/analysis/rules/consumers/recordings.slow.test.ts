@@ -60,11 +60,7 @@ const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[
     /session timeout is 6 s/,
     /offset 27 in partitions 0 and 1/,
   ],
-  [
-    'record-librdkafka.client',
-    /"billing" is stuck at offset 32 in partition 1 of topic "charges" \(name inferred\)/,
-    /fails on (a|the) record/,
-  ],
+  ['record-librdkafka.client', /"billing" is stuck at offset 32 in partition 1 of topic "charges"/, /fails on (a|the) record/],
   ['record-kafka-python.coordinator', /"mailing" is stuck at offset 17 in partition 0 of topic "newsletters"/, /fails on (a|the) record/],
   ['record-kip848.client', /"routing" is stuck at offset 30 in partition 2\b/, /fails on (a|the) record/],
   [

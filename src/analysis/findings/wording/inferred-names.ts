@@ -1,0 +1,11 @@
+import { message } from '../../../wording/message.ts';
+import type { Topic } from '../../entities/topics.ts';
+import type { Line } from '../rule.ts';
+import * as say from '../say.ts';
+
+/** Says which of the topics have an inferred name, if any. */
+export function inferredNamesSentence(topics: readonly Topic[]): Line {
+  const inferred = [...new Set(topics)].filter(({ isNameInferred }) => isNameInferred);
+  const names = inferred.length === 1 ? 'name is' : 'names are';
+  return inferred.length > 0 && message`reads and writes of ${say.topics(inferred)} have only a topic id, so the ${names} inferred`;
+}
