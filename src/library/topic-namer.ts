@@ -6,6 +6,7 @@ import type { Handler } from '../analysis/read/handler.ts';
 import { ModelBuilder } from '../analysis/read/model-builder.ts';
 import { produces } from '../analysis/read/produce.ts';
 import { Scope } from '../analysis/scope/scope.ts';
+import { isSampled } from '../base/sampling.ts';
 import type { TopicNamer } from '../dissection/interfaces.ts';
 import type { Outline } from '../protocol/decode/outline.ts';
 import { FETCH, PRODUCE } from '../protocol/schema/api-keys.ts';
@@ -20,8 +21,6 @@ const ALWAYS_READ_EXCHANGES = 256;
  */
 const ALWAYS_READ_BY_NAME = 4096;
 const SAMPLED_SHARE = 1 / 8;
-/** Its multiples, modulo 1, are spread evenly and never repeat, so the samples can't fall into step with periodic requests. */
-const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
 /** Ignores requests that weren't decoded: their headers name no topic, and tracking them would take time. */
 class ExchangesOnlyBuilder extends ModelBuilder {
@@ -71,7 +70,7 @@ export function createTopicNamer(): TopicNamer {
       if ((apiKey !== PRODUCE && apiKey !== FETCH) || mayInfer()) return false;
       if (apiVersion >= FIRST_VERSION_WITH_IDS) return true;
       requestsByName++;
-      return requestsByName > ALWAYS_READ_BY_NAME && (requestsByName * GOLDEN_RATIO) % 1 >= SAMPLED_SHARE;
+      return requestsByName > ALWAYS_READ_BY_NAME && !isSampled(requestsByName, SAMPLED_SHARE);
     },
     *names() {
       inferTopicNames(scope.model);

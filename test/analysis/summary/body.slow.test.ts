@@ -48,6 +48,25 @@ test('the sample of keys says its size, and has records from the end of a long c
   t.regex(text, /writer till +2,000 records \(1\/s\) · 2 distinct keys in 1\d\d sampled records/);
 });
 
+const distinctKeys = (batch: number, count: number) => range(count).map((index) => `${batch} ${index}`);
+
+for (const [title, batches, keysOf] of [
+  ['only the first records have', 4000, (index: number) => [`key ${Math.floor(index / 160)}`]],
+  ['only the small batches have', 300, (index: number) => (index % 50 === 49 ? distinctKeys(index, 900) : ['ping'])],
+  ['only the start of each batch has', 30, (index: number) => [...Array(16).fill('header'), ...distinctKeys(index, 100)]],
+  ['every fourth record of a batch has', 30, () => range(64).map((index) => `key ${index % 4}`)],
+] as const)
+  test(`the sample of keys states no share for a key that ${title}`, async (t) => {
+    const text = await summaryOf(t, [writer('till', batches, keysOf)]);
+    t.regex(text, /distinct keys? in \d+ sampled records/);
+    t.notRegex(text, /the same (one|key)/);
+  });
+
+test('the sample of keys states the share of a key that is frequent throughout', async (t) => {
+  const text = await summaryOf(t, [writer('till', 500, (index) => [...Array(8).fill('hot'), ...distinctKeys(index, 2)])]);
+  t.regex(text, /sampled records \(80 % have the same one\)/);
+});
+
 test('the sample of keys includes requests that are too large to be kept whole by default', async (t) => {
   const text = await summaryOf(t, [writer('till', 30, () => Array(300).fill('same'))]);
   t.regex(text, /9,000 records .* · the same key in all \d+ sampled records/);

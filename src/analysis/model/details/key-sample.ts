@@ -1,3 +1,4 @@
+import { getOrCreate } from '../../../base/collections.ts';
 import { MAX_SAMPLED_BYTES, MAX_SAMPLED_RECORDS } from '../../../limits.ts';
 
 /** A schedule takes an item whenever the count of items seen has grown by this factor: about 24 for each power of ten. */
@@ -20,22 +21,52 @@ export class Schedule {
   }
 }
 
-/** The keys of some of the records that one client wrote to one topic. */
+/** How often a key is in a sample. */
+export interface KeyCount {
+  sampled: number;
+  /** The written records that the sampled ones stand for. */
+  weight: number;
+}
+
+/**
+ * The keys of some of the records that one client wrote to one topic. Early records and small batches are overrepresented. So each sampled
+ * batch gets the weight of all batches of a similar size since the previous such sample.
+ */
 export class KeySample {
-  records = 0;
-  /** The records with each key, by a digest of the key that is never printed. Records without a key are not in it. */
-  readonly counts = new Map<string, number>();
+  /** By a digest of the key that is never printed; null for the records without a key. */
+  readonly counts = new Map<string | null, KeyCount>();
+  #records = 0;
   readonly #schedule = new Schedule();
+  /** The written records that no sampled batch stands for yet, by the {@link sizeClass} of their batches. */
+  readonly #unrepresented: number[] = [];
 
-  /** Counts a batch, and returns whether it belongs to the sample. */
+  /** Call this for each batch, even if its records can't be read. */
+  written(records: number): void {
+    const index = sizeClass(records);
+    this.#unrepresented[index] = (this.#unrepresented[index] ?? 0) + records;
+  }
+
+  /** Counts a readable batch, and returns whether it belongs to the sample. */
   takesBatch(): boolean {
-    return this.#schedule.takes() || this.records < FIRST_RECORDS;
+    return this.#schedule.takes() || this.#records < FIRST_RECORDS;
   }
 
-  add(digests: readonly (string | null)[]): void {
-    this.records += digests.length;
-    for (const digest of digests) if (digest !== null) this.counts.set(digest, (this.counts.get(digest) ?? 0) + 1);
+  add(digests: readonly (string | null)[], recordsInBatch: number): void {
+    const index = sizeClass(recordsInBatch);
+    const weight = (this.#unrepresented[index] ?? 0) / digests.length;
+    this.#unrepresented[index] = 0;
+    this.#records += digests.length;
+    for (const digest of digests) {
+      const count = getOrCreate(this.counts, digest, () => ({ sampled: 0, weight: 0 }));
+      count.sampled++;
+      count.weight += weight;
+    }
   }
+}
+
+/** 0 for 1 to 3 records, 1 for 4 to 15, 2 for 16 to 63, and so on. */
+function sizeClass(records: number): number {
+  return (31 - Math.clz32(records)) >> 1;
 }
 
 /** Bounds the work and the memory of all key samples together. */

@@ -1,4 +1,4 @@
-import { groupBy, maxOf, sumOf } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { millisText } from '../../../base/text/quantities.ts';
 import type { Clause, TopicUser } from '../../../contract/block-rows.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
@@ -17,10 +17,8 @@ import { oncePerCapture } from '../describe/lookups.ts';
 import type { PageFacts } from '../describe/page-facts.ts';
 import { flowKey } from '../traffic.ts';
 import { type Clauses, clause, recordsText, roughly, statement } from './clauses.ts';
+import { keyClause } from './keys.ts';
 
-/** With fewer records, one key may have most of them by chance. */
-const MIN_RECORDS_FOR_SKEW = 20;
-const SKEWED_SHARE = 0.5;
 /** Requests follow a timer if 95 % of the intervals are at most this many times the median. */
 const STEADY_RATIO = 1.1;
 /** An interval of more than this many times the median is a pause. */
@@ -46,7 +44,7 @@ export function writerOf(facts: PageFacts, service: Service<Flow>): TopicUser {
   const clauses = [
     !isAllRefused && clause(records ? recordsText(facts, records, sum.bytes) : literal('records not counted')),
     refusalClause(sum),
-    keyClause(writers, sum),
+    keyClause(writers, sum.records),
     ...batchingClauses(writers, sum, flows.length),
     acksClause(sum),
     ...ageClauses(facts, writers),
@@ -60,33 +58,6 @@ function refusalClause({ recordsRefused, recordsInRefusedAttempts, errors }: Flo
   return clause(
     message`${say.pluralize(recordsRefused, 'record')} refused${recordsInRefusedAttempts > recordsRefused ? ' despite retries' : ''}${names.length > 0 ? message` (${say.list(names, 1)})` : ''}`,
     true,
-  );
-}
-
-/** Only counts: a key is never printed. */
-function keyClause(writers: readonly Writer[], { records: written }: Flow): Clause | null {
-  const samples = writers.flatMap(({ keys }) => keys ?? []);
-  const records = sumOf(samples, (each) => each.records);
-  if (records === 0) return null;
-  const byKey = new Map<string, number>();
-  for (const { counts } of samples) for (const [key, count] of counts) byKey.set(key, count + (byKey.get(key) ?? 0));
-  const counts = [...byKey.values()];
-  const withoutKey = records - sumOf(counts, (count) => count);
-  const commonest = maxOf(counts, (count) => count);
-  const isSkewed = records >= MIN_RECORDS_FOR_SKEW && commonest > SKEWED_SHARE * records;
-  const sample = records < written ? message`${say.number(records)} sampled ${say.plural(records, 'record')}` : null;
-  const inSample = sample ? message` in ${sample}` : [];
-  if (withoutKey === records) return clause(message`no keys${inSample}`);
-  if (commonest === records && records > 1)
-    return clause(sample ? message`the same key in all ${sample}` : literal('all with the same key'), isSkewed);
-  const remarks = say.joined(
-    ', ',
-    isSkewed && message`${Math.floor((100 * commonest) / records)} % have the same one`,
-    withoutKey > 0 && message`${say.number(withoutKey)} without a key`,
-  );
-  return clause(
-    message`${say.pluralize(byKey.size, 'distinct key')}${inSample}${remarks.length > 0 ? message` (${remarks})` : ''}`,
-    isSkewed,
   );
 }
 

@@ -58,7 +58,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
     partitions: {
       produced(event, exchange) {
         const { request, decoded } = exchange;
-        if (counts.isFull || decoded.request === null || !hasWrittenRecords(event, exchange)) return;
+        if (counts.isFull || decoded.request === null || !isWritten(event) || !hasKeptRecords(exchange)) return;
         if (!scope.overlaps(request.sentAt) || !choice.hasTopic(event.topic)) return;
         hasWrites = true;
         const tally = counts.of(scope.model.topics.name(event.topic), request.server, 'written');
@@ -68,9 +68,13 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
   };
 }
 
-/** Whether a request kept its records, and the broker accepted them or wasn't asked to say so. */
-export function hasWrittenRecords({ errorCode, acks }: Produced, { decoded }: ReadExchange): boolean {
-  return (errorCode === 0 || acks === 0) && !decoded.exchange.request.omittedBytes;
+/** Whether the broker accepted the records, or wasn't asked to say so. */
+export function isWritten({ errorCode, acks }: Produced): boolean {
+  return errorCode === 0 || acks === 0;
+}
+
+export function hasKeptRecords({ decoded }: ReadExchange): boolean {
+  return !decoded.exchange.request.omittedBytes;
 }
 
 /** The tape entry of a record's key or value; NO_ENTRY if it is null. */

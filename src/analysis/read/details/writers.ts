@@ -1,4 +1,5 @@
 import { getOrCreate } from '../../../base/collections.ts';
+import { isSampled } from '../../../base/sampling.ts';
 import type { KafkaConnection } from '../../../pipeline/kafka/exchange.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import type { Details } from '../../model/details/details.ts';
@@ -6,7 +7,7 @@ import { KeySample, SampleBudget, Schedule } from '../../model/details/key-sampl
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import type { Handler } from '../handler.ts';
-import { hasWrittenRecords, keyDigestOf } from './records.ts';
+import { hasKeptRecords, isWritten, keyDigestOf } from './records.ts';
 
 const SAMPLED_RECORDS_PER_BATCH = 16;
 
@@ -31,21 +32,25 @@ export function keySamples({ writers }: Details, _choice: SubjectChoice, scope: 
 
     partitions: {
       produced(event, exchange) {
-        if (budget.isUsedUp || event.batches.records === 0 || !hasWrittenRecords(event, exchange)) return;
+        const { records } = event.batches;
+        if (budget.isUsedUp || records === 0 || !isWritten(event)) return;
         const writer = scope.overlaps(event.request.sentAt) ? writers.of(event) : null;
         if (writer === null) return;
         writer.keys ??= new KeySample();
-        if (!writer.keys.takesBatch()) return;
+        writer.keys.written(records);
+        if (!hasKeptRecords(exchange) || !writer.keys.takesBatch()) return;
         const { context, request } = exchange.decoded;
         const [batch] = (request && context?.records(request, event.recordsEntry)?.batches()) ?? [];
         if (!batch?.holdsRecords) return;
         const digests: (string | null)[] = [];
         let bytes = event.batches.bytes;
+        let index = 0;
         for (const { decoded: record } of batch.records()) {
           if (batch.codec !== 0) bytes = record.bytes.length;
+          if (!isSampled(index++, SAMPLED_RECORDS_PER_BATCH / records)) continue;
           if (digests.push(keyDigestOf(record)) === SAMPLED_RECORDS_PER_BATCH) break;
         }
-        writer.keys.add(digests);
+        writer.keys.add(digests, records);
         budget.spend(digests.length, bytes);
       },
     },
