@@ -31,6 +31,8 @@ export interface CarriedPartition {
   readonly partition: number;
   /** 0 if there is no response. */
   readonly errorCode: number;
+  /** The timestamp that the broker gave to written records; null unless the topic has LogAppendTime. */
+  readonly appendTime: number | null;
   /** The first packet of the message. */
   readonly at: PacketPosition;
   readonly start: PacketPosition | null;
@@ -45,6 +47,8 @@ export interface RecordRowReaderOptions extends RecordsShown {
 }
 
 export interface RecordSink {
+  /** Called before the records of each chosen partition of a message. */
+  partition?(carried: CarriedPartition, apiKey: number): void;
   /** `batch` is one object for all records of a batch. `record` is valid only during the call. `isShown`: its contents may be printed. */
   record(batch: BatchMembers, members: RecordMembers, record: Decoded, isShown: boolean): void;
   /** A record that Kafka wrote and no application gets. `type` is one of `controlRecordTypes`, such as ABORT. */
@@ -113,11 +117,13 @@ export class RecordRowReader {
       for (const data of topic.partitions) {
         if (data.records === NO_ENTRY || contentBytes(message, data.records) === 0) continue;
         const result = results?.get(`${data.partition} ${topic.topic}`);
+        const appendTime = result?.logAppendTimeMs ?? -1;
         const carried: CarriedPartition = {
           name: topic.isId ? context.topics.get(topic.topic) : topic.topic,
           id: topic.isId ? topic.topic : null,
           partition: data.partition,
           errorCode: result?.errorCode ?? 0,
+          appendTime: appendTime < 0 ? null : appendTime,
           at: frame.first,
           start: decoded.start,
         };
@@ -141,6 +147,7 @@ export class RecordRowReader {
   #partition(carrier: Carrier, carried: CarriedPartition, field: RecordsField, placement: Placement): void {
     const { context, message } = carrier;
     const { baseOffset, aborted } = placement;
+    this.#sink.partition?.(carried, message.plan.apiKey);
     let recordsBefore = 0;
     for (const batch of field.batches()) {
       const members = this.#batchMembers(carrier, carried, batch);

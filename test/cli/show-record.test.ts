@@ -1,14 +1,14 @@
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import type { RecordRow } from '../../src/contract/record-row.ts';
 import type { FindingRow } from '../../src/contract/rows.ts';
 import { readPackets } from '../helpers/dissect-packets.ts';
-import { alter, captureOf } from '../helpers/lab.ts';
+import { alter, captureOf, type ScriptedExchange } from '../helpers/lab.ts';
 import { pcapFile } from '../helpers/packets.ts';
 import { recordBatch } from '../helpers/record-batch.ts';
 import { firstMistake } from '../helpers/record-schema.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
-import { batch, fetchExchange } from '../helpers/traffic-lab.ts';
+import { batch, fetchExchange, idOf, legacyMessage, produce } from '../helpers/traffic-lab.ts';
 
 const CAPTURE = 'test/data/findings/record-in-another-format.pcap.gz';
 const show = (...words: string[]) => runCli(['show', '-f', 'tree', ...words, CAPTURE]);
@@ -133,4 +133,62 @@ for (const [role, expected] of [
 test('--rows record names its three APIs if the capture has none of them', async (t) => {
   const file = scratchFile(t, 'admin.pcap', captureOf({ script: [alter(1, 'topic:orders', [])] }));
   t.regex((await runCli(['--rows', 'record', file])).stderr, /No Produce, Fetch or ShareFetch in this capture/);
+});
+
+/** A batch with the value of {@link legacyMessage} at offset 5. */
+function oneRecord({ timestamp = 1000, header = '', value = 'v'.repeat(40) } = {}): Buffer {
+  const headers = header === '' ? [] : [{ key: Buffer.from('trace'), value: Buffer.from(header) }];
+  return Buffer.from(recordBatch(5, timestamp, [{ key: null, value: Buffer.from(value), headers }]), 'base64');
+}
+const writes = (at: number, record: Buffer, logAppendTimeMs = -1) =>
+  produce(at, { 'orders-0': { records: [record], baseOffset: 5, logAppendTimeMs } });
+const reads = (at: number, record: Buffer, version = 12) =>
+  fetchExchange(at, { 'orders-0': { fetchOffset: 5 } }, { 'orders-0': { records: [record] } }, { version });
+
+async function shownFor(t: ExecutionContext, script: ScriptedExchange[], topic = 'orders', format = 'tree'): Promise<string> {
+  const file = scratchFile(t, 'a.pcap', captureOf({ script }));
+  const { stdout, stderr } = await runCli(['show', '-f', format, '--show-records', `record:${topic}-0@5`, file]);
+  return stdout + stderr;
+}
+
+const readsById = reads(2, oneRecord({ timestamp: 2000 }), 13);
+
+const HISTORIES: Record<string, [script: ScriptedExchange[], expected: RegExp]> = {
+  'one record if the broker converted it to a newer format': [
+    [writes(1, legacyMessage(1, 0)), reads(2, oneRecord())],
+    /^Record at offset 5 of orders-0\n.*"writer".*"reader"/s,
+  ],
+  'one record with its headers if the broker dropped them for an old client': [
+    [reads(1, legacyMessage(1, 5), 3), writes(2, oneRecord({ header: 'a' }))],
+    /^Record at offset 5 of orders-0\n.*header +trace/s,
+  ],
+  'two records that differ only in a header': [
+    [reads(1, legacyMessage(1, 5), 3), writes(2, oneRecord({ header: 'a' })), writes(3, oneRecord({ header: 'b' }))],
+    /^2 different records/,
+  ],
+  'the timestamp that a consumer got': [
+    [writes(1, oneRecord()), reads(2, oneRecord({ timestamp: 2000 }))],
+    /timestamp +\S+:02.000Z in the log \(the producer sent \S+:01.000Z\)/,
+  ],
+  'the append time of a record that nobody read': [[writes(1, oneRecord(), 3000)], /timestamp +\S+:03.000Z in the log/],
+  'a possible reader that used an unnamed id': [
+    [writes(1, oneRecord()), readsById],
+    /read by +possibly "reader" .* of topic id \S+, which may be the same topic\n$/,
+  ],
+  'no reader if an unnamed id has another record at the offset': [
+    [writes(1, oneRecord({ value: 'other' })), readsById],
+    /no consumer in this capture/,
+  ],
+  'the unnamed id that has the offset, if the name does not': [[readsById], /a record is at this offset of topic id/],
+};
+
+for (const [title, [script, expected]] of Object.entries(HISTORIES))
+  test(`show prints ${title}`, async (t) => {
+    t.regex(await shownFor(t, script), expected);
+  });
+
+test('show prints a possible writer of an unnamed id, and NDJSON warns of a possible reader', async (t) => {
+  const script = [writes(1, oneRecord()), readsById];
+  t.regex(await shownFor(t, script, idOf('orders')), /written by +possibly "writer" .* of topic orders,/);
+  t.regex(await shownFor(t, script, 'orders', 'ndjson'), /readers may be missing\s+an equal record is at this offset of topic id/);
 });

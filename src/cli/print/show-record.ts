@@ -1,10 +1,12 @@
+import { unique } from '../../base/collections.ts';
 import { pluralize } from '../../base/text/quantities.ts';
 import { type CarriedPartition, RecordRowReader } from '../../contract/record-row-reader.ts';
 import type { Instant } from '../../contract/time.ts';
-import { OffsetHistory } from '../../output/exchanges/offset-history.ts';
+import { type Occupant, OffsetHistory } from '../../output/exchanges/offset-history.ts';
 import { Paragraphs } from '../../output/exchanges/paragraphs.ts';
-import { controlText, recordParagraphs, severalRecordsText } from '../../output/exchanges/record-lines.ts';
+import { controlText, recordParagraphs, severalRecordsText, topicText } from '../../output/exchanges/record-lines.ts';
 import { appendJson } from '../../output/ndjson/value-json.ts';
+import { shortList } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { TopicNames } from '../../protocol/decode/topic-names.ts';
 import { apiNames, recordRowApis } from '../../protocol/schema/api-keys.ts';
@@ -16,6 +18,9 @@ import { UsageError } from '../usage-error.ts';
 import { chosenFormat, type PrintArguments, treeOptions } from './printer.ts';
 import { missingNotes, missingRecordNotes, readerOptions } from './record-printer.ts';
 import { notFoundError, ShowOutput } from './show-output.ts';
+
+/** Kafka's text form of a topic id: 16 bytes in URL-safe base64, without padding (`Uuid.toString`). */
+const TOPIC_ID = /^[\w-]{21}[AQgw]$/;
 
 /**
  * `show record:`. It reads the captures to their end, since another record may get the offset later. NDJSON has the first exchange that
@@ -30,13 +35,18 @@ export async function showRecord(address: RecordAddress, parsed: PrintArguments,
   const isChosen = ({ name, id, partition }: CarriedPartition) =>
     partition === address.partition && (id === address.topic || name === (topics?.get(address.topic) ?? address.topic));
   const reader = new RecordRowReader({ ...readerOptions(parsed, run), isChosen }, history);
+  const isUnnamedId = () => TOPIC_ID.test(address.topic) && !topics?.get(address.topic);
+  const mayBeChosen = (carried: CarriedPartition) =>
+    carried.partition === address.partition && !isChosen(carried) && (carried.name === null || (carried.id === null && isUnnamedId()));
+  const unlinked = new OffsetHistory(address.offset);
+  const unlinkedReader = new RecordRowReader({ ...readerOptions(parsed, run), showRecords: false, isChosen: mayBeChosen }, unlinked);
   const firstFetch = { isUnique: true, isOfAnyApi: true, matches: () => history.wasFetched, notFoundMessage: () => '' };
   const output = format === 'tree' ? null : await ShowOutput.create(firstFetch, parsed, run);
   const exchange = (decoded: DecodedExchange) => {
     topics = decoded.context?.topics;
     start = decoded.start;
-    history.apiKey = decoded.exchange.apiKey;
     reader.read(decoded);
+    unlinkedReader.read(decoded);
     output?.exchange(decoded);
   };
   // `--api` decides the number of the printed exchange, and a tree prints none.
@@ -56,15 +66,35 @@ export async function showRecord(address: RecordAddress, parsed: PrintArguments,
   const apiNotes = skipped.length > 0 ? [`--api leaves out ${skipped.join(', ')}`] : [];
   const gaps = [...apiNotes, ...recordUnreadTexts(run.unread), ...missingRecordNotes(reader)];
   if (occupants.length === 0 && !run.hasFailed)
-    throw notFoundError(run, [absenceText(address, history), ...apiNotes, ...missingNotes(reader)].join(';\n'));
+    throw notFoundError(
+      run,
+      [absenceText(address, history), ...unlinkedNotes('a record', unlinked.occupants), ...apiNotes, ...missingNotes(reader)].join(';\n'),
+    );
   await output?.finish();
-  if (format === 'ndjson') printRows(history, run);
-  else if (format === 'tree') {
+  if (format === 'ndjson') {
+    printRows(history, run);
+    gaps.push(
+      ...unlinkedNotes(
+        'an equal record',
+        occupants.flatMap((each) => unlinked.find(each) ?? []),
+      ),
+    );
+  } else if (format === 'tree') {
     const paragraphs = new Paragraphs(run.writer.buffer);
-    for (const lines of recordParagraphs(occupants, start, gaps.length > 0, await treeOptions(parsed, run.streams))) paragraphs.add(lines);
+    const found = { occupants, unlinked, hasUnreadPart: gaps.length > 0 };
+    for (const lines of recordParagraphs(found, start, await treeOptions(parsed, run.streams))) paragraphs.add(lines);
   }
   if (gaps.length > 0) note('warning: writers or readers may be missing', run, gaps);
   if (leftOut > 0) note(`left out ${pluralize(leftOut, 'further transfer')} of this offset; --rows record prints all`, run);
+}
+
+/** Where else the offset was seen, if the capture doesn't show which name a topic id has. */
+function unlinkedNotes(record: string, occupants: readonly Occupant[]): string[] {
+  const topics = unique(
+    occupants.flatMap(({ transfers }) => [...transfers.values()]),
+    ({ first }) => topicText(first),
+  );
+  return topics.length === 0 ? [] : [`${record} is at this offset of ${shortList(topics, (each) => each)}, which may be the same topic`];
 }
 
 function printRows({ occupants }: OffsetHistory, run: Run): void {

@@ -1,11 +1,12 @@
+import { getOrCreate } from '../../base/collections.ts';
 import { sha256 } from '../../base/platform/digest.ts';
 import { splitEndpoint } from '../../base/text/endpoint.ts';
 import type { BatchMembers, RecordMembers, RecordRow } from '../../contract/record-row.ts';
-import { type RecordSink, recordRow } from '../../contract/record-row-reader.ts';
+import { type CarriedPartition, type RecordSink, recordRow } from '../../contract/record-row-reader.ts';
 import { MAX_REMEMBERED_BYTES } from '../../limits.ts';
-import type { Integer } from '../../protocol/decode/content.ts';
+import { contentBuffer, type Integer } from '../../protocol/decode/content.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
-import { contentsValue } from '../../protocol/decode/records/record-values.ts';
+import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
 
 /** The estimated memory of a transfer, without the record's contents. */
 const TRANSFER_BYTES = 2000;
@@ -14,11 +15,20 @@ const TRANSFER_BYTES = 2000;
 export interface Transfer {
   readonly first: RecordRow;
   readonly apiKey: number;
+  /** The timestamp that the broker gave to a write, if it replaced the producer's. */
+  readonly appendTime: number | null;
   count: number;
 }
 
+/** What tells records apart. Their timestamps don't, since a broker may change them. */
+interface Digests {
+  readonly keyAndValue: string;
+  /** Null in the message formats 0 and 1, which have no headers. A broker drops them when it converts a record for an old client (KIP-82). */
+  headers: string | null;
+}
+
 /** One of the records that had an offset. */
-export interface Occupant {
+export interface Occupant extends Digests {
   /** Of a control record, such as ABORT; null for an application's record. */
   readonly controlType: string | null;
   readonly transfers: Map<string, Transfer>;
@@ -26,8 +36,8 @@ export interface Occupant {
 
 /** Collects the records that had one offset of a partition, with their writers and readers. */
 export class OffsetHistory implements RecordSink {
-  /** Of the exchange that is being read. */
-  apiKey = -1;
+  /** In the order in which they were found. */
+  readonly occupants: Occupant[] = [];
   /** The lowest and the highest offset that were seen in the partition. */
   readonly seen = { first: Number.POSITIVE_INFINITY, last: -1 };
   /** Whether a Fetch or ShareFetch response had the offset. */
@@ -35,27 +45,32 @@ export class OffsetHistory implements RecordSink {
   /** The writes and reads that didn't fit into {@link MAX_REMEMBERED_BYTES}. */
   leftOut = 0;
   readonly #offset: number;
-  readonly #occupants = new Map<string, Occupant>();
+  /** By the digest of the key and the value, and then by that of the headers. */
+  readonly #byDigests = new Map<string, Map<string | null, Occupant>>();
+  #current: Pick<Transfer, 'apiKey' | 'appendTime'> = { apiKey: -1, appendTime: null };
   #bytes = 0;
 
   constructor(offset: number) {
     this.#offset = offset;
   }
 
-  /** In the order in which they were found. */
-  get occupants(): Occupant[] {
-    return [...this.#occupants.values()];
+  /** The record with these digests, in any message format. */
+  find({ keyAndValue, headers }: Digests): Occupant | undefined {
+    const similar = this.#byDigests.get(keyAndValue);
+    return headers === null ? similar?.values().next().value : (similar?.get(headers) ?? similar?.get(null));
+  }
+
+  partition({ appendTime }: CarriedPartition, apiKey: number): void {
+    this.#current = { apiKey, appendTime };
   }
 
   record(batch: BatchMembers, members: RecordMembers, record: Decoded, isShown: boolean): void {
-    if (!this.#isWanted(members.offset)) return;
-    // A broker may change a record's timestamp, but not its contents.
-    const contents = sha256(Buffer.from(JSON.stringify(contentsValue(record, true))));
-    this.#add(contents, null, recordRow(batch, members, record, isShown));
+    if (this.#isWanted(members.offset)) this.#add(digestsOf(record), null, recordRow(batch, members, record, isShown));
   }
 
   control(batch: BatchMembers, members: RecordMembers, type: string): void {
-    if (this.#isWanted(members.offset)) this.#add(`${type} ${batch.producerId}`, type, { ...batch, ...members });
+    if (this.#isWanted(members.offset))
+      this.#add({ keyAndValue: `${type} ${batch.producerId}`, headers: null }, type, { ...batch, ...members });
   }
 
   #isWanted(offset: Integer | null): boolean {
@@ -65,17 +80,31 @@ export class OffsetHistory implements RecordSink {
     return Number(offset) === this.#offset;
   }
 
-  #add(identity: string, controlType: string | null, row: RecordRow): void {
+  #add(digests: Digests, controlType: string | null, row: RecordRow): void {
     this.wasFetched ||= row.role !== 'producer';
-    const occupant = this.#occupants.get(identity) ?? { controlType, transfers: new Map<string, Transfer>() };
+    const occupant = this.find(digests) ?? { ...digests, controlType, transfers: new Map<string, Transfer>() };
     const key = JSON.stringify([row.role, row.clientId, splitEndpoint(row.client)[0], row.server, row.skipReason]);
     const known = occupant.transfers.get(key);
     if (known !== undefined) known.count++;
     else if (this.#bytes >= MAX_REMEMBERED_BYTES) this.leftOut++;
     else {
       this.#bytes += TRANSFER_BYTES + JSON.stringify([row.key, row.value, row.headers]).length;
-      occupant.transfers.set(key, { first: row, apiKey: this.apiKey, count: 1 });
-      this.#occupants.set(identity, occupant);
+      if (occupant.transfers.size === 0) this.occupants.push(occupant);
+      occupant.transfers.set(key, { first: row, ...this.#current, count: 1 });
+      const similar = getOrCreate(this.#byDigests, digests.keyAndValue, () => new Map());
+      similar.delete(null);
+      occupant.headers ??= digests.headers;
+      similar.set(occupant.headers, occupant);
     }
   }
+}
+
+function digestsOf(record: Decoded): Digests {
+  const member = (name: string) => memberEntry(record, bodyEntry(record), name);
+  const digestOf = (entries: Iterable<number>) =>
+    Array.from(entries, (entry) => (auxAt(record, entry) < 0 ? '' : sha256(contentBuffer(record, entry)))).join();
+  const headers = member('headers');
+  const eachHeader =
+    headers === NO_ENTRY ? null : Array.from(childEntries(record, headers), (each) => digestOf(childEntries(record, each)));
+  return { keyAndValue: digestOf([member('key'), member('value')]), headers: eachHeader && sha256(Buffer.from(eachHeader.join())) };
 }

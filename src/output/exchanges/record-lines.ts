@@ -11,7 +11,7 @@ import { binaryContent } from '../record-content.ts';
 import { safeText } from '../safe-text.ts';
 import { quoteText } from '../text.ts';
 import { readableTime } from '../time.ts';
-import type { Occupant, Transfer } from './offset-history.ts';
+import type { Occupant, OffsetHistory, Transfer } from './offset-history.ts';
 import { INDENT, labelledLines, textLines, type View } from './view.ts';
 
 /** The characters shown of a key, value or header, unless `--full` is given. */
@@ -27,23 +27,44 @@ const MARKER_VERBS: ReadonlyMap<string, string> = new Map([
 
 type Line = readonly [label: string, text: string];
 
+/** What `show record:` found at an offset. */
+export interface FoundRecords {
+  readonly occupants: readonly Occupant[];
+  /** The same offset under the names and ids that may be of the same topic. */
+  readonly unlinked: OffsetHistory;
+  readonly hasUnreadPart: boolean;
+}
+
 /** The paragraphs of `show record:`: each record that had the offset, with its contents, its writer and its readers. */
-export function recordParagraphs(occupants: readonly Occupant[], start: Instant | null, hasUnreadPart: boolean, view: View): string[][] {
+export function recordParagraphs({ occupants, unlinked, hasUnreadPart }: FoundRecords, start: Instant | null, view: View): string[][] {
   const where = inReadPart(hasUnreadPart);
   const noWriter: Line = ['written by', `unknown: the capture has no acknowledged write of it${where}`];
   const noReader: Line = ['read by', hasUnreadPart ? `unknown: no consumer${where}` : 'no consumer in this capture'];
-  const paragraphs = occupants.map(({ controlType, transfers }, index) => {
-    const all = [...transfers.values()];
-    const { first: row } = all[0] as Transfer;
-    const inferred = row.isTopicInferred ? ` (name inferred for the id ${row.topicId})` : '';
+  const paragraphs = occupants.map((occupant, index) => {
+    const { controlType, transfers } = occupant;
+    const own = [...transfers.values()];
+    const possible = new Set(unlinked.find(occupant)?.transfers.values());
+    const all = [...own, ...possible];
+    const lineOf = (transfer: Transfer): Line => {
+      const [label, text] = transferLine(transfer, controlType, start, view);
+      return [
+        label,
+        possible.has(transfer)
+          ? `possibly ${text}: an equal record at this offset of ${topicText(transfer.first)}, which may be the same topic`
+          : text,
+      ];
+    };
+    const { first: row } = own.find(({ first }) => first.headers !== undefined) ?? (own[0] as Transfer);
+    const inferredId = own.find(({ first }) => first.isTopicInferred)?.first.topicId;
+    const inferred = inferredId ? ` (name inferred for the id ${inferredId})` : '';
     const ordinal = occupants.length > 1 ? ` (${index + 1} of ${occupants.length})` : '';
     const kind = controlType === null ? 'Record' : controlName(controlType);
     const title = `${kind} at offset ${row.offset} of ${row.topic}-${row.partition}${inferred}${ordinal}`;
     const lines: Line[] = [
-      ...timestampLines(row),
+      ...timestampLines(own),
       ...(controlType === null ? contentLines(row, view) : [controlLine(controlType, row)]),
       ...(controlType === null && !all.some(isWrite) ? [noWriter] : []),
-      ...[...all.filter(isWrite), ...all.filter((each) => !isWrite(each))].map((each) => transferLine(each, controlType, start, view)),
+      ...[...all.filter(isWrite), ...all.filter((each) => !isWrite(each))].map(lineOf),
       ...(controlType === null && all.every(({ first }) => first.role === 'producer' || first.role === 'follower') ? [noReader] : []),
     ];
     return [...textLines(title, view.theme.heading, view, 0), ...lines.flatMap((line) => wrapped(line, view))];
@@ -74,9 +95,23 @@ function controlLine(type: string, row: RecordRow): Line {
   return [type, controlText(type, row)];
 }
 
-function timestampLines({ timestamp }: RecordRow): Line[] {
-  const time = new Date(Number(timestamp ?? -1));
-  return time.getTime() >= 0 ? [['timestamp', time.toISOString()]] : [];
+export function topicText({ topic, topicId }: RecordRow): string {
+  return `topic ${topic === topicId ? 'id ' : ''}${topic}`;
+}
+
+/** The timestamp in the log. With LogAppendTime, the broker replaces the producer's, and returns the new one to it (KIP-32). */
+function timestampLines(transfers: readonly Transfer[]): Line[] {
+  const write = transfers.find(isWrite);
+  const read = transfers.find((each) => !isWrite(each) && each.first.timestamp !== null);
+  const sent = timestampText(write?.first.timestamp);
+  const inLog = timestampText(read?.first.timestamp ?? write?.appendTime) ?? sent;
+  if (inLog === null) return [];
+  return [['timestamp', sent === null || sent === inLog ? inLog : `${inLog} in the log (the producer sent ${sent})`]];
+}
+
+function timestampText(millis: RecordRow['timestamp'] | undefined): string | null {
+  const time = new Date(Number(millis ?? -1));
+  return time.getTime() >= 0 ? time.toISOString() : null;
 }
 
 function contentLines(row: RecordRow, view: View): Line[] {
