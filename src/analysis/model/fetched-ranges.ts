@@ -1,5 +1,5 @@
+import type { Instant } from '../../contract/time.ts';
 import { MAX_TOPIC_NAMES } from '../../limits.ts';
-import type { Instant } from '../../request/instants.ts';
 import type { Flow } from './traffic.ts';
 import type { Fetched } from './traffic-events.ts';
 

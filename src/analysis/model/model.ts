@@ -13,9 +13,9 @@
 // A Server (server.ts) is an address, a port and a TLS server name. A Client (clients.ts) is a client id on a host; that host is the source
 // in the PROXY header, if there is one.
 
-import type { OffsetChange } from '../../dissection/interfaces.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { Instant } from '../../contract/time.ts';
+import type { OffsetChange } from '../../dissection/interfaces.ts';
 import { Bootstraps } from './bootstraps.ts';
 import { Limits } from './bounded.ts';
 import { Brokers } from './brokers.ts';

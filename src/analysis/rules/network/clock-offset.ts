@@ -60,7 +60,11 @@ export const clockOffset: Rule = {
   },
 };
 
-function changeWords({ captures: [[one = 0], [other = 0]], lowMillis, highMillis }: OffsetChange): Pick<Finding, 'title' | 'text' | 'action'> {
+function changeWords({
+  captures: [[one = 0], [other = 0]],
+  lowMillis,
+  highMillis,
+}: OffsetChange): Pick<Finding, 'title' | 'text' | 'action'> {
   const change = say.duration(highMillis - lowMillis);
   return {
     title: message`the offset between two clocks changed by ${change}, so events may be out of order`,
