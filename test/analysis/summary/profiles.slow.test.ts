@@ -550,7 +550,7 @@ test('summary leaves an ordinary client to its page and its profile row', async 
   const timing = /One Produce every 1.0 s \(mean\): 1.0+ ms at the broker, 999 ms until the next one/;
   t.notRegex(await screenOf('summary'), /Unusual clients|One Produce every/);
   t.regex(await screenOf('summary', '--rows', 'profile'), timing);
-  t.regex(await screenOf('describe', 'client', 'steady'), timing);
+  t.regex(await screenOf('describe', 'client', 'steady'), /acks +all/);
 });
 
 test('the verdict does not take the largest topics and groups for all of them', async (t) => {
@@ -581,8 +581,8 @@ for (const [name, version, expected] of [
   test(`the settings of ${name} have keys that it accepts, or say whose keys they are`, async (t) => {
     const connection = app(1, apiVersions(0, name, version), read(1, 0, { fields: { maxWaitMs: 321 } }));
     const path = scratchFile(t, 'a.pcap', captureOf(connection));
-    for (const rows of [[], ['--rows', 'profile']])
-      t.regex(/Settings.*/.exec((await runCli(['summary', ...rows, '-f', 'table', path])).stdout)?.[0] ?? '', expected);
+    for (const command of [['trace'], ['summary', '--rows', 'profile']])
+      t.regex(/Settings.*/.exec((await runCli([...command, '-f', 'table', path])).stdout)?.[0] ?? '', expected);
     t.is((await profileOf(connection)).configs['fetch.max.wait.ms'], '321');
   });
 }
