@@ -345,7 +345,7 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
   return {
     title: say.broker(broker),
     introduction: brokerIntroduction(facts, broker),
-    caveats: sentences(brokerCaveats(facts, broker)),
+    caveats: sentences([...brokerCaveats(facts, broker), ...inferredNameCaveats(facts.brokers.logs.get(broker) ?? [])]),
     sections: [
       ...problemSections(facts, { ...NO_SUBJECTS, brokers: [broker] }, {}, clusterId),
       availabilitySection(facts, broker),
