@@ -2,6 +2,7 @@ import { valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
 import { undoMessage } from '../../findings/wording/config-advice.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
@@ -45,7 +46,9 @@ export const retentionCut: Rule = {
       if (!changes.some((change) => cutsRetention(change, model))) continue;
       const titleOf = (brokers: Message) => message`default retention of ${brokers} was cut${valuesMessage(changes[0])}`;
       const consequence = consequenceOf([changes[0]]);
-      const action = adviceTo(staticUndoMessage(value));
+      // Of the three keys for the time, only log.retention.ms can be changed without a restart.
+      const dynamicKey = changes[0].key.replace(/\.(hours|minutes)$/, '.ms');
+      const action = message`if this was a mistake, set ${say.configKey(dynamicKey)} to the old retention with kafka-configs at once, since deleted records cannot be restored. Then ${staticUndoMessage(value)}`;
       yield { ...staticFinding(model, [value], { titleOf, consequence, action, afterUndo: AFTER_UNDO }), ...harmOf(changes) };
     }
   },
