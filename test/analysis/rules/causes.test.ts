@@ -28,6 +28,7 @@ const has = (key: string, value: string) => describeConfigs(0, 'topic:orders', [
 const write = (at: number, errorCode = 0, more: Partial<ScriptedExchange> = {}) =>
   produce(at, { 'orders-0': { records: [batch(1)], errorCode, baseOffset: at } }, more);
 const read = (at: number, errorCode = 0) => fetchExchange(at, { 'orders-0': { fetchOffset: 1 } }, { 'orders-0': { errorCode } }, BY_ID);
+const readsRecord = fetchExchange(1, { 'orders-0': { fetchOffset: 0 } }, { 'orders-0': { records: [batch(1)] } }, BY_ID);
 const committed = commit(1.5, 'billing', { 'orders-0': { committedOffset: 1 } });
 
 const monitor = connectionFrom('monitor', [ordersMetadata(0), ordersMetadata(60)]);
@@ -67,7 +68,7 @@ const userQuota = exchange(2, 'AlterClientQuotas', 1, { entries }, { entries });
 const throttled = shop(write(1), changed(write(4), { throttleTimeMs: 900 }));
 const minIsr = (value: string) => [set(2, 'min.insync.replicas', '3'), set(20, 'min.insync.replicas', value)];
 const underMinIsr = shop(write(1), write(11, TOO_FEW_REPLICAS), write(19, TOO_FEW_REPLICAS), write(21));
-const overtaken = connectionFrom('reader', [read(1), committed, read(200, OUT_OF_RANGE)]);
+const overtaken = connectionFrom('reader', [readsRecord, committed, read(200, OUT_OF_RANGE)]);
 const steadyWriter = shop(...during(1, 40, write));
 
 /** The findings that stand under no other, in order, each as `code: text`. */
@@ -143,7 +144,7 @@ const cases: Readonly<Record<string, readonly [readonly ScriptedConnection[], ..
   ],
   'not if it was set afterwards': [[ops(set(210, 'retention.ms', '1000')), overtaken], /^records-passed-over/, /^config-changed/],
   'a consumer that fetches by id and commits by name hangs': [
-    [steadyWriter, connectionFrom('reader', [read(1), committed])],
+    [steadyWriter, connectionFrom('reader', [readsRecord, committed])],
     /^consumer-stopped/,
   ],
   'a backlog is a symptom of late responses that began after the producer did': [

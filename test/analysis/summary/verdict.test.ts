@@ -33,7 +33,7 @@ const cases: readonly (readonly [about: string, connection: ScriptedConnection, 
   [
     'lists a client whose connection the broker closed',
     connectionFrom('app', [write(1)], { closedBy: 'server', closedAt: 5 }),
-    /a problem\.\n\nClients.*\n.*app on .*: ended/,
+    /a problem\.\n\nUnusual clients\n.*app on .*: ended/,
   ],
   [
     'lists no client for a routine coordinator error',

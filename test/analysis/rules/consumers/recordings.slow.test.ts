@@ -101,6 +101,11 @@ test('a consumer that exits at one record is stuck there, although its other par
   t.regex(findings.find(({ code }) => code === 'consumer-stuck')?.title ?? '', /offset 30 in partition 0 of topic "transfers"/);
 });
 
+test('a finding says that the name of its topic is inferred', async (t) => {
+  const [first] = await findingsIn(pathOf('record-librdkafka.client'));
+  t.regex(first?.text ?? '', /topic "charges" have only a topic id, so the name is inferred/);
+});
+
 test('a single poll timeout is reported, also if the consumer fetches and commits in the background', async (t) => {
   const [first] = await findingsIn(pathOf('poll-once-librdkafka.coordinator'));
   t.regex(first?.title ?? '', /"resizing".*poll.*\(10 s\)/);
