@@ -1,12 +1,14 @@
 /** The exit codes. Scripts depend on them, and the output contract documents them. */
 export const ExitCode = {
-  /** Every capture was read to its end, or the reader of stdout closed the pipe. */
+  /** The command finished, whatever it found, or the reader of stdout closed the pipe. */
   ok: 0,
-  /** A capture couldn't be read, or only in part. The readable part was printed. */
+  /** An input is missing or damaged, or lacks what was asked for. The readable part was printed. */
   unreadable: 1,
   usage: 2,
-  /** With `--strict`: something was lost or malformed. */
+  /** With `--strict`: data was missing, cut off or malformed. */
   lossy: 3,
+  /** A condition of `--fail-on` holds. */
+  conditionHolds: 4,
   /** A bug (EX_SOFTWARE of sysexits.h). */
   internal: 70,
   /** The output can't be written (EX_IOERR of sysexits.h). */

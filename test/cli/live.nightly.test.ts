@@ -157,6 +157,14 @@ while :; do /bin/sleep 0.05; done`;
   t.is(stdout.trimEnd().split('\n').length, 2);
 });
 
+linuxTest('with --fail-on, the conditions decide the exit code after SIGINT ends the capturing', async (t) => {
+  const script = `trap 'exit 0' INT; /bin/cat "$capture"; /bin/sleep 1; kill -INT $PPID; while :; do /bin/sleep 0.05; done`;
+  const environment = fakeProgram(t, 'tcpdump', script, sampleCapture(2));
+  const args = ['summary', '-i', 'eth7', '--fail-on', 'incomplete'];
+  t.is((await runCli(args, { environment })).code, 0);
+  t.is((await runCli([...args, '--client-id', 'absent'], { environment })).code, 4);
+});
+
 linuxTest('a second SIGINT ends a live capture at once', async (t) => {
   const script = `trap '' INT
 /bin/cat "$capture"

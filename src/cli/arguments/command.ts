@@ -17,6 +17,8 @@ export interface Option extends Options {
   readonly valueName?: string;
   /** The value is a comma-separated list. Repeating the option appends to the list. */
   readonly isList?: boolean;
+  /** The items that the list may have, for shell completion. */
+  readonly listChoices?: readonly string[];
   /** The spaces that stand for a comma in the list. npm's launcher for PowerShell passes `a,b` on as `a b`. */
   readonly listSpaces?: RegExp;
   /** The options that this one is short for, each as `--name=value`. */

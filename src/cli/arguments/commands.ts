@@ -41,6 +41,7 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 summary capture.pcap', 'the findings, topics and latency'],
       ['$0 summary --client-id kafka-ui capture.pcap', 'only what concerns one client'],
       ['$0 summary --rows client capture.pcap | jq "select(.storm)"', 'who floods the brokers with DescribeConfigs'],
+      ['$0 summary --fail-on "problem,incomplete" capture.pcap', 'for scripts: exit with 4 on a problem or unread data'],
     ],
     options: options.summaryOptions,
     load: () => import('../commands/summary.ts'),

@@ -69,7 +69,7 @@ function valuesOf(option: NamedOption | undefined, current: string): readonly st
     case 'resource':
       return [...resourceTypes].filter(([code]) => code !== UNKNOWN).map(([, name]) => `${name.toLowerCase().replaceAll('_', '-')}:`);
     default:
-      return option?.choices?.map(String) ?? [];
+      return option?.choices?.map(String) ?? listCompletions(current, option?.listChoices ?? []);
   }
 }
 

@@ -16,10 +16,11 @@ Usage: kafka-dissect [options] CAPTURE..
        kafka-dissect COMMAND [options] CAPTURE..`;
 
 export const EXIT_CODES: readonly (readonly [codes: string, meaning: string])[] = [
-  ['0', 'All input was read'],
-  ['1', 'A capture could not be read to its end'],
-  ['2', 'The command line is wrong'],
-  ['3', 'With --strict: something was lost or malformed'],
+  ['0', 'The command finished. It may still have found problems, or data that it could not read'],
+  ['1', 'An input is missing, unreadable or damaged, or describe NAME, without a kind, found no such name'],
+  ['2', 'The command line is wrong, show found no match, or diff has nothing to compare'],
+  ['3', 'With --strict: data was missing, cut off or malformed'],
+  ['4', 'With --fail-on, in summary and diff: one of its conditions holds'],
   ['70', 'A bug in kafka-dissect'],
   ['74', "The output can't be written"],
   ['130, 143', 'Ended by SIGINT (Ctrl-C) or SIGTERM'],

@@ -41,6 +41,15 @@ function rowsOption<Type extends string>(types: readonly Type[]) {
   return outputChoice('TYPE', types, 'Print all rows of one type, as NDJSON names it, and no others');
 }
 
+function failOnOption<const Condition extends string>(conditions: readonly Condition[], describe: string) {
+  return {
+    ...value('Diagnostics', 'CONDITIONS', `Exit with 4 if one of these holds: ${describe}`),
+    isList: true,
+    listChoices: conditions,
+    coerce: (text: string) => parseChoices('--fail-on', conditions, text),
+  };
+}
+
 const pagerOptions = { 'no-pager': flag('Output', "Don't open long output in a pager (PAGER, or less)") };
 const secretOptions = { 'show-secrets': flag('Privacy', 'Print sensitive values instead of their lengths') };
 
@@ -60,7 +69,10 @@ export const captureOptions = {
     ...value('Input', 'SIZE', 'Skip larger Kafka frames (default: 100MiB)'),
     coerce: (text: string) => parseByteSize('--max-frame', text),
   },
-  strict: flag('Diagnostics', 'Exit with 3 if anything was lost or malformed'),
+  strict: flag(
+    'Diagnostics',
+    "Exit with 3 if data was missing, cut off or malformed, even at the capture's start or end. TLS without keys doesn't count",
+  ),
   quiet: { ...flag('Diagnostics', 'Print only errors on stderr'), alias: 'q', conflicts: 'verbose' },
   verbose: flag('Diagnostics', 'Print every diagnostic as it occurs, including repeats and notices, and the full closing summary'),
   ...pagerOptions,
@@ -192,6 +204,10 @@ export const answerOptions = {
 
 export const summaryOptions = {
   ...answerOptions,
+  'fail-on': failOnOption(
+    ['problem', 'incomplete'],
+    'problem (a finding is a problem), incomplete (data that may be Kafka was not read, or there is no matching request)',
+  ),
   full: flag('Output', 'Print the long form: each finding separately and in full, and longer tables. --rows prints all rows of one type'),
   rows: rowsOption<SummaryRow['type']>([
     'capture',
@@ -279,6 +295,7 @@ export const diffOptions = {
   left: value('Comparison', 'SIDE', 'One side: @TIME, topic:NAME, broker:ID, server:ADDRESS:PORT or a capture'),
   right: value('Comparison', 'SIDE', 'The other side, of the same kind'),
   ...answerOptions,
+  'fail-on': failOnOption(['difference', 'incomplete'], 'difference (a config differs), incomplete (the captures may hide a difference)'),
   rows: rowsOption<(DifferenceRow | UnseenRow)['type']>(['difference', 'unseen']),
 };
 
@@ -307,7 +324,7 @@ export const decodeOptions = {
   ...treeOrNdjson,
   ...messageOptions,
   hex: flag('Trees', 'Add the byte layout, as decode always does'),
-  strict: captureOptions.strict,
+  strict: flag('Diagnostics', 'Exit with 3 if a frame is cut off or malformed'),
   quiet: captureOptions.quiet,
   ...pagerOptions,
 };
@@ -316,6 +333,14 @@ function parseApi(name: string): number {
   const key = apiKeyNamed(name);
   if (key === null) throw new UsageError(`--api: Kafka has no API ${name}; use one name or key, as in Metadata or 3`);
   return key;
+}
+
+/** Parses a list of choices, separated by commas or spaces. Throws {@link UsageError} for anything else. */
+function parseChoices<Choice extends string>(option: string, choices: readonly Choice[], text: string): Choice[] {
+  const words = text.trim().split(/[ ,]+/);
+  const unknown = words.find((word) => !choices.some((choice) => choice === word));
+  if (unknown !== undefined) throw new UsageError(`${option} takes one or more of ${choices.join()}, not ${unknown || 'an empty word'}`);
+  return choices.filter((choice) => words.includes(choice));
 }
 
 /** Parses a whole number. Throws {@link UsageError} for anything else. */

@@ -24,7 +24,10 @@ import { Progress } from './progress.ts';
 import { NOTE_PREFIX, noteText, Reporter } from './reporter.ts';
 import { FLUSH_WAIT_MILLIS, StopSignals } from './stop-signals.ts';
 
-type RunArguments = Arguments<typeof captureOptions> & { readonly showSecrets?: boolean | undefined };
+type RunArguments = Arguments<typeof captureOptions> & {
+  readonly showSecrets?: boolean | undefined;
+  readonly failOn?: readonly string[] | undefined;
+};
 
 /** Shows intermediate results on the terminal while packets are read. */
 export interface LiveDisplay {
@@ -84,12 +87,10 @@ export class Run {
     }
     if (run.#closingNote === null) for (const reporter of run.#reporters) reporter.close();
     else run.#closeBriefly(run.#closingNote);
-    run.#adviseOnFilter();
+    run.note(run.#wrapped(run.takeFilterAdvice()));
     if (run.#keyLogHint !== undefined)
       run.note([`there is a key log in the same folder; to use it, add ${unwrapped(commandText(['--keylog', run.#keyLogHint]))}`]);
-    streams.stderr(run.#conclusion);
-    if (run.#failedChecks.size > 0) return reportFailedChecks(run.#failedChecks, streams, run.redactor !== null);
-    return run.#signalCode ?? run.#exitCode;
+    return run.#finish();
   }
 
   private constructor(parsed: RunArguments, streams: Streams, inputs: Inputs, redactor: Redactor | null) {
@@ -210,7 +211,9 @@ export class Run {
       return await work();
     } finally {
       signals.dispose();
-      this.#signalCode = signals.exitCode ?? this.#signalCode;
+      // Only a signal ends the capture of an interface, so its code would always hide that of `--fail-on`.
+      const isNormalEnd = this.inputs.isInterface && this.#parsed.failOn !== undefined;
+      if (!isNormalEnd) this.#signalCode = signals.exitCode ?? this.#signalCode;
     }
   }
 
@@ -231,16 +234,31 @@ export class Run {
     return this.#filterAdvice.splice(0).map((sentence) => `${sentence}.`);
   }
 
-  #adviseOnFilter(): void {
+  /** The lines of a note, wrapped if stderr is a terminal. */
+  #wrapped(sentences: readonly string[]): string[] {
     const columns = this.streams.errorTerminal?.columns || Number.POSITIVE_INFINITY;
-    const lines = this.takeFilterAdvice().flatMap((sentence) => wrapText(sentence, columns - NOTE_PREFIX.length));
-    this.note(lines.map((line, at) => (at === 0 ? line : `  ${line}`)));
+    const lines = sentences.flatMap((sentence) => wrapText(sentence, columns - NOTE_PREFIX.length));
+    return lines.map((line, at) => (at === 0 ? line : `  ${line}`));
   }
 
   /** Sets the last line on stderr, and the exit code if that line is an error. */
   conclude(line: string, exitCode = this.#exitCode): void {
     this.#conclusion = noteText([line]);
     this.#exitCode = exitCode;
+  }
+
+  /** Records that a condition of `--fail-on` holds, if there are `reasons`. Call this before printing, which a closed pipe may end. */
+  failOn(condition: string, reasons: readonly string[]): void {
+    if (reasons.length === 0) return;
+    this.#conclusion += noteText(this.#wrapped([`--fail-on ${condition}: ${[...new Set(reasons)].join('. ')}`]));
+    if (this.#exitCode !== ExitCode.unreadable) this.#exitCode = ExitCode.conditionHolds;
+  }
+
+  /** Prints the last lines on stderr, and returns the exit code. */
+  #finish(): ExitCode {
+    this.streams.stderr(this.#conclusion);
+    if (this.#failedChecks.size > 0) return reportFailedChecks(this.#failedChecks, this.streams, this.redactor !== null);
+    return this.#signalCode ?? this.#exitCode;
   }
 
   #announceCapture(printsAtEnd: boolean): void {
@@ -270,7 +288,8 @@ export class Run {
     else this.#closeBriefly(this.#closingNote, false);
     const at = this.#current?.reading.position;
     const code = reportFailure(error, this.streams, at && `${this.#current?.names[at.capture]} packet ${at.number}`);
-    return error instanceof OutputError && error.readerGone ? (this.#signalCode ?? code) : code;
+    if (!(error instanceof OutputError && error.readerGone)) return code;
+    return this.#parsed.failOn === undefined ? (this.#signalCode ?? code) : this.#finish();
   }
 
   /** Writes to stderr. Flushes stdout first, to keep the order on a terminal that shows both streams. */
