@@ -3,6 +3,8 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build, type OutputOptions, type Plugin, rolldown } from 'rolldown';
+import { packageVersion } from '../src/base/platform/version.ts';
+import { inlineVersion } from './inline-version.ts';
 
 // Builds dist/page.html, the single file without data that `kafka-dissect report` fills. The page's worker runs the same stages as the
 // command. It uses pako for gzip, because `DecompressionStream` doesn't report where a gzip member ends.
@@ -32,7 +34,7 @@ async function bundled(input: string, format: NonNullable<OutputOptions['format'
   const bundle = await rolldown({
     input,
     platform: 'browser',
-    plugins: [browser],
+    plugins: [browser, inlineVersion],
     transform: { inject: { Buffer: [join(platform, 'browser', 'buffer.ts'), 'Buffer'] }, target: 'es2022' },
     logLevel: 'warn',
   });
@@ -49,7 +51,6 @@ function hash(text: string): string {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 }
 
-const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly version: string };
 const style = textOf('src/page/page.css');
 const script = await bundled('src/page/main.tsx', 'esm');
 const worker = await bundled('src/page/worker.ts', 'iife');
@@ -69,7 +70,7 @@ const parts: Readonly<Record<string, string>> = {
   '/* script */': script,
   LICENSES: BUNDLED.map((path) => `${dirname(path)}\n${textOf(join('node_modules', path))}`).join('\n\n'),
   POLICY: policy,
-  VERSION: version,
+  VERSION: packageVersion(),
   WORKER: gzipSync(worker).toString('base64'),
 };
 const places = /\/\* (?:style|script) \*\/|\b(?:LICENSES|POLICY|VERSION|WORKER)\b/g;

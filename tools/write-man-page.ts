@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageVersion } from '../src/cli/version.ts';
+import { packageVersion } from '../src/base/platform/version.ts';
 import { manPage } from './man-page.ts';
 
 export const MAN_PAGE = join('bin', 'kafka-dissect.1');

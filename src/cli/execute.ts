@@ -10,10 +10,10 @@
 //
 // A command receives its `Streams` as an argument, so most tests call `execute` in process.
 
+import { packageVersion } from '../base/platform/version.ts';
 import { readCommandLine } from './arguments/command-line.ts';
 import { ExitCode } from './exit-code.ts';
 import { print, type Streams } from './io/streams.ts';
-import { packageVersion } from './version.ts';
 
 /** The argument with which the shell completion scripts ask for completions. */
 const COMPLETION_FLAG = '--get-yargs-completions';

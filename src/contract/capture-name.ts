@@ -5,3 +5,7 @@ export const CAPTURE_NAME = /\.p?cap(?:ng)?[._-]?\d*(?:\.gz|\.zst)?$/i;
 export function captureName(captures: readonly string[], index: number): string {
   return captures[index] ?? `capture ${index}`;
 }
+
+export function withoutFolders(path: string): string {
+  return path.replace(/^.*[/\\]/s, '');
+}

@@ -12,6 +12,7 @@ import type { CaptureProblem, DiagnosticCode, Severity, Side } from '../diagnost
 import type { KafkaConnection, Reason, Status } from '../pipeline/kafka/exchange.ts';
 import type { DecodeError } from '../protocol/decode/decoded.ts';
 import type { StructValue } from '../protocol/decode/values.ts';
+import type { Provenance } from './provenance.ts';
 import type { Count, Integer, Principal, Time } from './scalars.ts';
 import type { Unread } from './unread.ts';
 
@@ -189,7 +190,7 @@ export interface DiagnosticRecord {
 }
 
 /** Totals of a run: what was read, what was found, and what was lost. */
-export interface SummaryRecord {
+export interface SummaryRecord extends Provenance {
   readonly type: 'summary';
   readonly packets: Count;
   /** The size of the captures, after decompression. */

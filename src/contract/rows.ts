@@ -7,6 +7,7 @@ import type { LoadRow } from './load-row.ts';
 import type { OpenConnectionsRow } from './open-connections-row.ts';
 import type { PathRow } from './path-row.ts';
 import type { ProfileRow, Software } from './profile-row.ts';
+import type { Provenance } from './provenance.ts';
 import type { RebalanceRow } from './rebalance-row.ts';
 import type { Losses } from './records.ts';
 import type { Count, Integer, Principal, Time } from './scalars.ts';
@@ -53,7 +54,7 @@ export interface Percentiles {
 }
 
 /** Totals of the captures that were read. There is one such row. */
-export interface CaptureRow {
+export interface CaptureRow extends Provenance {
   readonly type: 'capture';
   readonly packets: Count;
   readonly bytes: Count;

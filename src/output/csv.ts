@@ -17,6 +17,7 @@ const LAST_TYPES: readonly unknown[] = ['history', 'unseen', 'aclChange', 'quota
 /** These columns come last, in this order, so that the others keep their released positions. */
 const LAST_COLUMNS = [
   /^capture unread$/,
+  /^capture (version|files|filter)$/,
   /^finding clusterId$/,
   /^finding (cause|probableCause|advice)$/,
   /^group (isUnsubscribed|resumedAfter)$/,

@@ -43,7 +43,7 @@ async function read(files: readonly File[]): Promise<PageData> {
   const sample = new ExchangeSample();
   const source = { captures, dependsOn: topicKeyDependencies, clockOf: pageClock, read: reader(0), readAgain };
   const { record, contents } = await readReport(source, sample);
-  return pageData({ captures, record, inputArguments: captures, isRedacted: false, isFiltered: false, caveats: [] }, contents, sample);
+  return pageData({ record, checksums: [], inputArguments: captures, isRedacted: false, isFiltered: false, caveats: [] }, contents, sample);
 }
 
 function withProgress(size: number, pass: 0 | 1): ReadSettings {

@@ -15,6 +15,8 @@ const CONFIGS_BY_KEY = 'configs';
 const SOFTWARE = 'software';
 /** The arguments of a command. */
 const ARGUMENTS = 'see';
+/** These members of the `capture` row are redacted when they are made. */
+const PROVENANCE_MEMBERS: ReadonlySet<string> = new Set(['files', 'filter']);
 /** Matches the placeholder of a secret, which reveals only its length. */
 const SECRET_PLACEHOLDER = /^<redacted, \d+ bytes>$/;
 const NUMBER = /^\d+$/;
@@ -36,6 +38,7 @@ function redactStruct(struct: JsonObject, pseudonyms: Pseudonyms): JsonObject {
 }
 
 function redactMember(member: string, value: Json, parent: JsonObject, pseudonyms: Pseudonyms): Json {
+  if (parent['type'] === 'capture' && PROVENANCE_MEMBERS.has(member)) return value;
   if (typeof value === 'string') return redactText(member, value, parent, pseudonyms);
   if (typeof value !== 'object' || value === null || member === SOFTWARE) return value;
   if (member === ARGUMENTS) {

@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { withVersionPlaceholder } from '../helpers/provenance.ts';
 import { runCli } from '../helpers/run-cli.ts';
 
 const incident = 'captures/incident-orders-retention.pcap.gz';
@@ -46,8 +47,8 @@ for (const [file, words] of goldens) {
     const path = join(FOLDER, file);
     if (process.env['UPDATE_GOLDEN'] === '1') {
       mkdirSync(FOLDER, { recursive: true });
-      writeFileSync(path, stdout);
+      writeFileSync(path, withVersionPlaceholder(stdout));
     }
-    t.is(stdout, readFileSync(path, 'utf8'));
+    t.is(withVersionPlaceholder(stdout), readFileSync(path, 'utf8'));
   });
 }

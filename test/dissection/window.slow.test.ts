@@ -10,6 +10,7 @@ import { summaryRecord } from '../../src/dissection/summary-record.ts';
 import { Filter } from '../../src/filters/filter.ts';
 import type { DiagnosticRecord, ExchangeRecord, FilterOptions, SummaryRecord } from '../../src/index.ts';
 import { MAX_FRAME_BYTES } from '../../src/limits.ts';
+import { PROVENANCE } from '../helpers/provenance.ts';
 import { sameValue } from '../helpers/same-value.ts';
 
 /** Reading may end wherever more bytes are needed: small reads make many such places. */
@@ -39,7 +40,7 @@ async function read(paths: readonly string[], filter: FilterOptions = {}): Promi
   );
   await dissection.run();
   const { totals } = dissection;
-  return { exchanges, diagnostics, summary: summaryRecord(totals, log.unread), inputBytes: totals.inputBytes };
+  return { exchanges, diagnostics, summary: summaryRecord(totals, log.unread, PROVENANCE), inputBytes: totals.inputBytes };
 }
 
 const INCIDENT = 'captures/incident-orders-retention.pcap.gz';

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import test from 'ava';
 import { goldenRuns } from '../helpers/golden-captures.ts';
+import { withVersionPlaceholder } from '../helpers/provenance.ts';
 import { runCli } from '../helpers/run-cli.ts';
 
 const FOLDER = 'test/golden/captures';
@@ -21,7 +22,7 @@ for (const { path, words } of goldenRuns()) {
   test.serial(`prints ${basename(path)}`, async (t) => {
     const { code, stdout, stderr } = await runCli(words);
     t.is(code, 0, stderr);
-    const difference = firstDifference(readFileSync(path, 'utf8'), stdout);
+    const difference = firstDifference(readFileSync(path, 'utf8'), withVersionPlaceholder(stdout));
     t.is(difference, null, difference ?? '');
   });
 }

@@ -1,4 +1,4 @@
-import { close, constants, fstat, open, readlinkSync, type Stats, stat } from 'node:fs';
+import { close, constants, fstat, open, readlinkSync, type Stats, stat, statSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import type { CaptureProblem } from '../../diagnostics.ts';
@@ -30,6 +30,17 @@ export function bufferInput(bytes: Uint8Array): CaptureInput {
   const stream = Readable.from([bytes]);
   buffers.set(stream, bytes);
   return { name: 'buffer', stream };
+}
+
+/** The size of a file or buffer; null for a stream, a pipe, or a file that can't be examined. */
+export function inputSize(input: CaptureInput): number | null {
+  if (typeof input !== 'string') return buffers.get(input.stream)?.length ?? null;
+  try {
+    const stats = input === '-' ? null : statSync(input);
+    return stats?.isFile() ? stats.size : null;
+  } catch {
+    return null;
+  }
 }
 
 /** An input with the same bytes, for an extra pass; null if they can be read only once. */

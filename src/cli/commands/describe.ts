@@ -77,7 +77,7 @@ function missingSubjectLines(run: Run, given: Parsed, answer: DescribeAnswer, re
 async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, record: SummaryRecord): Promise<void> {
   if (isUnreadable(record)) return;
   const isFull = parsed.full === true || formatOf(parsed, run.streams) === 'markdown';
-  const { printer, cells: cellsOf } = await tablesOf(parsed, run, isFull ? 'kept' : 'named');
+  const { printer, cells: cellsOf, footer } = await tablesOf(parsed, run, isFull ? 'kept' : 'named');
   answer.observer.snapshot(record);
   const cells = cellsOf(record, answer.scope);
   const pages = answer.pages(record, {
@@ -93,7 +93,7 @@ async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, reco
   };
   const missing = pages.length === 0 ? missingSubjectLines(run, parsed, answer, record) : [];
   const texts = pages.map((page) => showDescription(page, view, printer, cells));
-  run.writer.buffer.utf8(texts.join('\n') + missing.map((line) => printer.text(cells.plain(line))).join(''));
+  run.writer.buffer.utf8(texts.join('\n') + missing.map((line) => printer.text(cells.plain(line))).join('') + footer(cells));
   run.writer.recordEnded();
 }
 

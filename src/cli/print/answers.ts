@@ -14,6 +14,7 @@ import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
 import { UsageError } from '../usage-error.ts';
 import { filterHeading, recordKeyHints, shownOptions, undecryptedNote } from './filter-notes.ts';
+import { markdownFooter } from './markdown-footer.ts';
 import { noMatchLines } from './no-match.ts';
 import { noRowsText, type RowType } from './no-rows.ts';
 import { timeStyle } from './time-style.ts';
@@ -55,6 +56,8 @@ interface Tables {
   readonly printer: TablePrinter;
   /** `span` is the time range of all input. */
   cells(span: TimeSpan, scope: Scope): Cells;
+  /** The text that ends the output. Empty unless the format is Markdown. */
+  footer(cells: Cells): string;
 }
 
 type RowTables<Row> = Tables & { readonly show: ShowRows<Row> };
@@ -75,8 +78,11 @@ export async function tablesOf(parsed: AnswerArguments, run: Run, extras?: Extra
     keyLogs: inputs.keyLogs,
     isRedacted: redactor !== null,
   };
+  const isMarkdown = format === 'markdown';
+  const printer = isMarkdown ? new MarkdownPrinter(null, theme, extras) : new TablePrinter(terminalWidth(streams), theme, extras);
   return {
-    printer: format === 'markdown' ? new MarkdownPrinter(null, theme, extras) : new TablePrinter(terminalWidth(streams), theme, extras),
+    printer,
+    footer: (cells) => (isMarkdown ? markdownFooter(run, printer, cells) : ''),
     cells(span, { filter, span: { start, end } }) {
       const chosen = filter?.window && start && end ? { firstTime: isoTime(start), lastTime: isoTime(end) } : span;
       return new Cells(theme, new RowTimes(style, span, chosen), { ...files, filters: shownOptions(filter, run) });
@@ -132,7 +138,10 @@ export class RowPrinter<Row extends object> {
   }
 
   *#texts(found: Iterable<Row>, span: TimeSpan, answer: Answered): Generator<string> {
-    if (this.#tables !== null) return yield* this.#tableTexts(this.#tables, found, span, answer);
+    if (this.#tables !== null) {
+      yield* this.#tableTexts(this.#tables, found, span, answer);
+      return yield this.#tables.footer(this.#tables.cells(span, answer.scope));
+    }
     if (this.#sheet !== null) {
       // A generator can be read only once.
       const rows = 'next' in found ? [...found] : found;

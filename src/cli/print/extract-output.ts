@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { packageVersion } from '../../base/platform/version.ts';
 import { pluralizeRaw } from '../../base/text/quantities.ts';
 import { ExtractedPackets } from '../../extract/extracted-packets.ts';
 import { PcapngWriter } from '../../extract/pcapng-writer.ts';
@@ -10,7 +11,6 @@ import { OutputFile } from '../io/output-file.ts';
 import type { StdoutWriter } from '../io/stdout-writer.ts';
 import type { Run } from '../run/run.ts';
 import { UsageError } from '../usage-error.ts';
-import { packageVersion } from '../version.ts';
 
 /**
  * Implements `-w`: writes the packets of the exchanges that `pass` selects to a file, or to `-`. A second pass copies the captured packets.

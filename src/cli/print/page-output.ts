@@ -2,6 +2,7 @@ import { gzipSync } from 'node:zlib';
 import { hiddenProblems } from '../../analysis/queries/findings.ts';
 import type { Scope } from '../../analysis/scope/scope.ts';
 import { pluralize } from '../../base/text/quantities.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
 import type { Filter } from '../../filters/filter.ts';
 import type { Pass } from '../../library/reading.ts';
 import { readReport } from '../../library/report.ts';
@@ -12,6 +13,7 @@ import { pageClock, pageData } from '../../output/page/page-data.ts';
 import type { PageData, Report } from '../../output/page/report.ts';
 import type { SubjectPage } from '../../wording/overview.ts';
 import { emptyPage, fillPage } from '../empty-page.ts';
+import { fileSha256 } from '../io/file-digest.ts';
 import type { OutputFile } from '../io/output-file.ts';
 import type { Run } from '../run/run.ts';
 import { filterHeading } from './filter-notes.ts';
@@ -57,9 +59,24 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
     filter && heading,
   ].filter((caveat) => typeof caveat === 'string');
   const inputArguments = inputs.canReadAgain && redactor === null ? inputs.words : null;
-  const facts = { captures: inputs.names, record, caveats, inputArguments, isRedacted: redactor !== null, isFiltered: filter !== null };
+  const checksums = run.isInterrupted ? [] : await checksumsOf(record, run);
+  const facts = { record, checksums, caveats, inputArguments, isRedacted: redactor !== null, isFiltered: filter !== null };
   file.write(fittedPage((pages) => pageData(facts, { ...contents, pages }, sample), contents.pages, sample));
   if (!run.isQuiet && run.streams.errorTerminal !== null) run.conclude(`wrote ${file.name}: ${findingsText(contents.findings)}`);
+}
+
+/** A signal skips the remaining files, and the report is written without their checksums. */
+function checksumsOf({ files }: SummaryRecord, run: Run): Promise<Report['checksums']> {
+  const controller = new AbortController();
+  const hashAll = async () => {
+    const checksums: (string | null)[] = [];
+    for (const [index, path] of run.inputs.names.entries()) {
+      const bytes = files[index]?.bytes ?? null;
+      checksums.push(bytes === null ? null : await fileSha256(path, bytes, controller.signal));
+    }
+    return checksums;
+  };
+  return run.interruptible(() => controller.abort(), hashAll);
 }
 
 /** `1 problem, 3 notices` */

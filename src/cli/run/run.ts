@@ -10,8 +10,9 @@ import { commandText } from '../../output/shell.ts';
 import { wrapText } from '../../output/wrap.ts';
 import type { Redactor } from '../../redact/redactor.ts';
 import { oneWayAdvice } from '../../wording/unread.ts';
-import type { Arguments } from '../arguments/command.ts';
-import type { captureOptions } from '../arguments/options.ts';
+import type { Arguments, Parsed } from '../arguments/command.ts';
+import { filterOptionsOf } from '../arguments/filter-options.ts';
+import type { captureOptions, dissectOptions } from '../arguments/options.ts';
 import { ExitCode } from '../exit-code.ts';
 import { reportFailedChecks, reportFailure } from '../failure.ts';
 import { StdoutWriter } from '../io/stdout-writer.ts';
@@ -24,10 +25,10 @@ import { Progress } from './progress.ts';
 import { NOTE_PREFIX, noteText, Reporter } from './reporter.ts';
 import { FLUSH_WAIT_MILLIS, StopSignals } from './stop-signals.ts';
 
-type RunArguments = Arguments<typeof captureOptions> & {
-  readonly showSecrets?: boolean | undefined;
-  readonly failOn?: readonly string[] | undefined;
-};
+type RunArguments = Arguments<typeof captureOptions> &
+  Pick<Parsed<typeof dissectOptions>, 'showSecrets' | 'api' | 'count' | 'local'> & {
+    readonly failOn?: readonly string[] | undefined;
+  };
 
 /** Shows intermediate results on the terminal while packets are read. */
 export interface LiveDisplay {
@@ -56,6 +57,8 @@ export class Run {
   readonly redactor: Redactor | null;
   /** Writes to stdout. Flushed before each wait for input, and at the end. */
   readonly writer: StdoutWriter;
+  /** The closing record of each pass that has ended, without repeats. */
+  readonly records: SummaryRecord[] = [];
   readonly #parsed: RunArguments;
   /** One per pass. They buffer their diagnostics until the output is complete. */
   readonly #reporters: Reporter[] = [];
@@ -148,7 +151,8 @@ export class Run {
     };
     const live = await startCapture(this.#parsed);
     const wired = { ...pass, onWait, diagnostics: { report }, redactor: this.redactor, countsAll: false };
-    const reading = new Reading(live ? [live.input] : names, { keyLogs, showSecrets, maxFrameBytes }, wired);
+    const selection = { filter: filterOptionsOf(this.#parsed), apis: this.#parsed.api, count: this.#parsed.count };
+    const reading = new Reading(live ? [live.input] : names, { keyLogs, showSecrets, maxFrameBytes, ...selection }, wired);
     const stop = () => {
       display?.stop();
       live?.stop();
@@ -177,7 +181,9 @@ export class Run {
       await live?.report(reading.log);
     }).finally(() => {
       // Also after a failure, such as the user quitting the pager: losses may affect the output already shown.
-      if (!pass.isRepeat) this.#closingNote?.addPass(reading.record, !printsAtEnd, skipsDuplicates(pass));
+      if (pass.isRepeat) return;
+      this.records.push(reading.record);
+      this.#closingNote?.addPass(reading.record, !printsAtEnd, skipsDuplicates(pass));
     });
 
     const { record, log } = reading;

@@ -1,5 +1,7 @@
 import { getOrCreate } from '../../base/collections.ts';
 import type { BlocksRow } from '../../contract/block-rows.ts';
+import { withoutFolders } from '../../contract/capture-name.ts';
+import type { CaptureFile } from '../../contract/provenance.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { PageSteps } from '../../contract/step-row.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
@@ -12,17 +14,14 @@ import { type PooledFrame, unpooled } from './frame-pool.ts';
 import { KeyLists } from './key-lists.ts';
 import { type ExchangeLine, type PageData, type Report, type StoredFrame, withSafeText } from './report.ts';
 
-export interface RunFacts extends Pick<Report, 'record' | 'inputArguments' | 'isRedacted' | 'isFiltered' | 'caveats'> {
-  /** The paths as they were given. */
-  readonly captures: readonly string[];
-}
+export type RunFacts = Pick<Report, 'record' | 'checksums' | 'inputArguments' | 'isRedacted' | 'isFiltered' | 'caveats'>;
 
 type Contents = Overview & Pick<Report, 'pages'>;
 
 const TOPIC_ID = /[\w-]{22}/g;
 
 export function pageData(
-  { captures, ...run }: RunFacts,
+  { record, ...run }: RunFacts,
   { steps, stepsNote, body, ...overview }: Contents & PageSteps & { readonly body: readonly BlocksRow<LinkedText>[] },
   sample: ExchangeSample,
 ): PageData {
@@ -54,8 +53,9 @@ export function pageData(
     response: response === undefined ? null : indexOf(response, 'response'),
   }));
   const { pages, ...shown } = run.isRedacted ? withoutOriginals(overview) : overview;
+  const files = withShortNames(record.files);
   const report = {
-    ...withSafeStrings({ ...run, ...shown, files: fileNames(captures) }),
+    ...withSafeStrings({ ...run, ...shown, record: { ...record, files }, files: files.map(({ name }) => name) }),
     // The contents are large, and are made safe when they are opened.
     pages: pages.map(({ content, ...page }) => ({ ...withSafeStrings(page), content })),
     body: withSafeStrings(body.map(bodySection)),
@@ -88,10 +88,14 @@ function compareLines(one: ExchangeLine, other: ExchangeLine): number {
   return one.first[0] - other.first[0] || one.first[1] - other.first[1] || one.correlationId - other.correlationId;
 }
 
-/** The base names of the captures. Duplicate names get their position in the list as a suffix. */
-function fileNames(captures: readonly string[]): string[] {
-  const names = captures.map((path) => (path === '-' ? 'standard input' : path.replace(/^.*[/\\]/s, '')));
-  return names.map((name, index) => (names.indexOf(name) === names.lastIndexOf(name) ? name : `${name} (${index + 1})`));
+/** Removes the folders. Duplicate names get their position in the list as a suffix. */
+function withShortNames(files: readonly CaptureFile[]): CaptureFile[] {
+  const shortName = (file: CaptureFile) => (file.name === '-' ? 'standard input' : withoutFolders(file.name));
+  const names = files.map(shortName);
+  return files.map((file, index) => {
+    const name = shortName(file);
+    return { ...file, name: names.indexOf(name) === names.lastIndexOf(name) ? name : `${name} (${index + 1})` };
+  });
 }
 
 function withSafeStrings<Data>(data: Data): Data {

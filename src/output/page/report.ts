@@ -17,6 +17,8 @@ export interface Report extends Overview, PageSteps {
   readonly body: readonly BodySection[];
   /** The captures' names, without their folders. */
   readonly files: readonly string[];
+  /** The SHA-256 of each of `files`, in hex. Null or missing where it was not calculated, as for a pipe or in the browser. */
+  readonly checksums: readonly (string | null)[];
   /** The arguments with which a command reads the same input. Null if the input can't be read again, or the report is redacted. */
   readonly inputArguments: readonly string[] | null;
   readonly isRedacted: boolean;

@@ -22,6 +22,7 @@ import {
   timeAt,
 } from '../../helpers/lab.ts';
 import { pcapFile, tcpConversation } from '../../helpers/packets.ts';
+import { PROVENANCE } from '../../helpers/provenance.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { sampleMessages } from '../../helpers/sample-capture.ts';
 import { produce } from '../../helpers/traffic-lab.ts';
@@ -37,7 +38,7 @@ async function summarise(captures: readonly (string | Uint8Array)[], { filter, s
   const names = captures.map((capture, index) => (typeof capture === 'string' ? capture : `lab-${index}.pcap`));
   const answer = summaryAnswer(names, { filter: filter ?? {}, showSecrets });
   const { totals } = await observe(captures, answer.observer, undefined, answer.filter);
-  return [...answer.rows(summaryRecord(totals, []))];
+  return [...answer.rows(summaryRecord(totals, [], PROVENANCE))];
 }
 
 function of<Type extends SummaryRow['type']>(rows: readonly SummaryRow[], type: Type): RowOf<Type>[] {

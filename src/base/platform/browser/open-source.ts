@@ -13,6 +13,10 @@ export function inputName({ name }: CaptureInput): string {
   return name;
 }
 
+export function inputSize({ blob }: CaptureInput): number {
+  return blob.size;
+}
+
 /** A blob needs no cleanup. */
 export function release(): void {}
 
