@@ -209,6 +209,8 @@ export interface SummaryRecord extends Provenance {
   readonly withoutFault?: { readonly inFlight: Count; readonly notCaptured: Count; readonly notExpected: Count };
   /** The number of exchanges that filters excluded; absent if there are none. */
   readonly filteredOut?: Count;
+  /** The number of exchanges that were left out because a proxy or NAT forwarded them; absent if there are none. */
+  readonly duplicatesSkipped?: Count;
   /** Everything that was skipped, truncated or missing, by diagnostic code. */
   readonly lost: Losses;
   /**

@@ -4,10 +4,8 @@ import type { DiagnosticSink } from '../diagnostics.ts';
 import { copyPosition, type PacketPosition, packetDiagnosticFields } from '../pipeline/capture/packet.ts';
 import type { Call, Exchange, KafkaConnection, RequestHead, TrafficSink } from '../pipeline/kafka/exchange.ts';
 import { API_VERSIONS } from '../protocol/schema/api-keys.ts';
-import { type DissectOptions, skipsDuplicates, type TrafficObserver } from './interfaces.ts';
+import type { DissectOptions, TrafficObserver } from './interfaces.ts';
 import { COMPARED_REQUESTS, ProxyLegs } from './proxies/proxy-legs.ts';
-
-export const HOW_TO_SEE_COPIES = 'to see them, look for duplicateOf in: kafka-dissect --api all -f ndjson FILE';
 
 type Options = Pick<DissectOptions, 'filter' | 'observer' | 'skipsDuplicates'>;
 
@@ -29,7 +27,7 @@ export class DuplicateConnections {
 
   constructor(options: Options) {
     this.#options = options;
-    this.#skipsDuplicates = skipsDuplicates(options);
+    this.#skipsDuplicates = options.observer === undefined ? options.skipsDuplicates === true : !options.observer.wantsDuplicates;
   }
 
   /** Whether the connection is a duplicate that must not be passed on, because its original is. */
@@ -114,13 +112,16 @@ export class DuplicateConnections {
     this.#reason = `before and after address translation (NAT): ${translation}`;
   }
 
+  /** The number of exchanges that were left out as duplicates. */
+  get skipped(): number {
+    return this.#skipsDuplicates ? this.#exchanges : 0;
+  }
+
   /** Reports how many exchanges are in the capture twice. */
   report(diagnostics: DiagnosticSink): void {
     if (this.#first === null) return;
     const exchanges = this.#exchanges === 1 ? '1 exchange is' : `${this.#exchanges} exchanges are`;
-    const result = this.#skipsDuplicates
-      ? `the copies are left out; ${HOW_TO_SEE_COPIES}`
-      : 'in NDJSON and CSV, duplicateOf marks the copies';
+    const result = this.#skipsDuplicates ? 'each counts once' : 'in NDJSON and CSV, duplicateOf marks the copies';
     diagnostics.report({
       code: 'exchanges-translated',
       message: `${exchanges} there twice, ${this.#reason}; ${result}`,

@@ -73,7 +73,7 @@ type Contents = Overview & PageSteps & { readonly pages: readonly SubjectPage[];
  */
 export async function readReport(source: ReportSource, sample: Sample): Promise<{ record: SummaryRecord; contents: Contents }> {
   const { filter = null, readAgain } = source;
-  const sampling = { apis: 'all', filter, exchanges: sample } as const;
+  const sampling = { apis: 'all', filter, exchanges: sample, skipsDuplicates: true } as const;
   const topicNames = new Map<string, string>();
   const nameListener = { named: (id: string, name: string) => topicNames.set(id, name) };
   const preview: Handler = {

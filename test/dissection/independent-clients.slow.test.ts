@@ -4,10 +4,11 @@ import test from 'ava';
 import { execute } from '../../src/cli/execute.ts';
 import { dissect, summary } from '../../src/index.ts';
 import { alter, captureOnHost, describeConfigs, frame, type Raw, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';
-import { withStreams } from '../helpers/run-cli.ts';
+import { runCli, withStreams } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { fc } from '../helpers/seeded.ts';
 import { batch, produce } from '../helpers/traffic-lab.ts';
+import { pageOf } from '../page/incident.ts';
 
 const CAPTURING_HOST = ['10.0.0.2', '10.0.0.90', '127.0.0.1'];
 const CLIENT_HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.9', '10.244.0.5', '10.244.0.6'];
@@ -197,3 +198,19 @@ for (const args of [
     }
   });
 }
+
+const proxyCapture = () => captureOnHost(CAPTURING_HOST, nested([write('orders'), records]));
+
+test.serial('the command that shows the copies keeps --redact and --keylog, on stderr and in Markdown', async (t) => {
+  const inputs = ['--keylog', 'captures/kafka4.1-java-tls1.3-client-certificate.keys', scratchFile(t, 'proxy.pcap', proxyCapture())];
+  const { stdout, stderr } = await runCli(['summary', '-f', 'markdown', '--redact=secret', ...inputs]);
+  for (const text of [stdout, stderr]) t.true(text.includes(`kafka-dissect --api all -f ndjson --redact ${inputs.join(' ')}`), text);
+  t.is((await runCli(['summary', '-q', ...inputs])).stderr, '');
+  t.notRegex((await runCli(['--api', 'all', ...inputs])).stderr, /left out/);
+});
+
+test.serial('the report leaves out copies, and says so', async (t) => {
+  const { html, report } = await pageOf('--redact', scratchFile(t, 'proxy.pcap', proxyCapture()));
+  t.true(/left out[^<]*<code>kafka-dissect --api all -f ndjson --redact CAPTURE/.test(html));
+  t.is(report.exchangeCount, 2);
+});

@@ -19,9 +19,6 @@ import { noMatchLines } from './no-match.ts';
 import { noRowsText, type RowType } from './no-rows.ts';
 import { timeStyle } from './time-style.ts';
 
-/** No table says that copies were left out, so the closing note still must. */
-const COVERED_BY_LOSS_ROW = (Object.keys(diagnosticCodes) as DiagnosticCode[]).filter((code) => code !== 'exchanges-translated');
-
 /** Each command has its own choices of `--rows`. */
 export type AnswerArguments = Parsed<typeof answerOptions> & { readonly rows?: RowType | undefined };
 
@@ -183,7 +180,7 @@ export class RowPrinter<Row extends object> {
     if (noRows.length > 0) return;
     if ('inParts' in show) yield* show.inParts(joined(read, rest), printer, cells);
     else yield show([...read, ...rest], printer, cells);
-    if (this.#hasLossRow && this.#run.streams.terminal !== null) this.#run.markReported(COVERED_BY_LOSS_ROW);
+    if (this.#hasLossRow && this.#run.streams.terminal !== null) this.#run.markReported(Object.keys(diagnosticCodes) as DiagnosticCode[]);
   }
 
   *#chosen(found: Iterable<Row>): Generator<Row> {

@@ -1,6 +1,4 @@
 import type { UnknownWrites } from '../../output/exchanges/terminal-printer.ts';
-import { safeText } from '../../output/safe-text.ts';
-import { commandText } from '../../output/shell.ts';
 import { paint } from '../../output/theme.ts';
 import { wrapCommand, wrapText } from '../../output/wrap.ts';
 import { apiKeysOf, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
@@ -8,11 +6,9 @@ import type { Parsed } from '../arguments/command.ts';
 import type { dissectOptions } from '../arguments/options.ts';
 import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
+import { suggestedCommand } from '../run/suggested-command.ts';
 
 type PrintArguments = Parsed<typeof dissectOptions>;
-
-/** With more captures than this, the suggested command has the placeholder CAPTURE instead of their names. */
-const MAX_NAMED_CAPTURES = 3;
 
 /** The requests that change configs, and that `timeline` shows. */
 const writeApis = apiKeysOf('AlterConfigs', 'IncrementalAlterConfigs');
@@ -41,10 +37,8 @@ export async function printShowHint(number: number, parsed: PrintArguments, run:
 }
 
 async function printHint(lead: string, words: readonly string[], parsed: PrintArguments, run: Run): Promise<void> {
-  const { streams, inputs, writer } = run;
-  const isNamed = inputs.isInterface || (inputs.canReadAgain && inputs.captureWords.length <= MAX_NAMED_CAPTURES);
-  const captures = isNamed ? inputs.words : [...inputs.keyLogs.flatMap((name) => ['--keylog', name]), 'CAPTURE'];
-  const command = safeText(commandText(['kafka-dissect', ...words, ...(run.redactor ? ['--redact'] : []), ...captures]));
+  const { streams, inputs, redactor, writer } = run;
+  const command = suggestedCommand(words, inputs, redactor !== null);
   if (streams.terminal === null) {
     run.note([[lead, ...wrapCommand(command, Number.POSITIVE_INFINITY)].join(' ')]);
     return;

@@ -1,7 +1,6 @@
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticCode } from '../../diagnostics.ts';
-import { HOW_TO_SEE_COPIES } from '../../dissection/duplicate-connections.ts';
 import { withoutResponseCounts } from '../../wording/reasons.ts';
 import { recordUnreadTexts } from '../../wording/unread.ts';
 
@@ -23,11 +22,9 @@ export class ClosingNote {
   readonly #warnings = new Set<DiagnosticCode>();
   readonly #reported = new Set<DiagnosticCode>();
   #totals: string | null = null;
-  #skipsDuplicates = false;
 
   /** `listsExchanges`: the pass printed exchanges, as opposed to the result of an analysis such as `summary`. */
-  addPass(record: SummaryRecord, listsExchanges: boolean, skipsDuplicates = false): void {
-    this.#skipsDuplicates = skipsDuplicates;
+  addPass(record: SummaryRecord, listsExchanges: boolean): void {
     this.#records.push(record);
     this.#totals = listsExchanges && record.lost['capture-unreadable'] === undefined ? totalsText(record) : null;
   }
@@ -50,16 +47,9 @@ export class ClosingNote {
     return losses.length === 0 ? [] : ['warning: the output may be incomplete (details: --verbose)', ...losses.map((loss) => `  ${loss}`)];
   }
 
-  /** Says that copies were left out, and how to see them; empty if none were. */
-  copyLines(): string[] {
-    const isDue = this.#skipsDuplicates && this.#warnings.has('exchanges-translated') && !this.#reported.has('exchanges-translated');
-    return isDue ? ["requests count once: a proxy's or NAT's copies are left out", `  ${HOW_TO_SEE_COPIES}`] : [];
-  }
-
   /** The totals that were read, and the unprinted warnings. Null if there are neither. */
   statusLine(): string | null {
-    const unreported = [...this.#warnings].filter((code) => !this.#reported.has(code));
-    const codes = unreported.filter((code) => !(code === 'exchanges-translated' && this.#skipsDuplicates));
+    const codes = [...this.#warnings].filter((code) => !this.#reported.has(code));
     const warnings = codes.length === 0 ? null : `warning: ${codes.map(warningText).join('; ')} (see --verbose)`;
     return [this.#totals, warnings].filter((part) => part !== null).join('; ') || null;
   }

@@ -2,13 +2,14 @@ import { unwrapped } from '../../base/text/no-break.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { undecryptedConnections } from '../../contract/unread.ts';
 import { type Diagnostic, type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
-import { skipsDuplicates, type Totals } from '../../dissection/interfaces.ts';
+import type { Totals } from '../../dissection/interfaces.ts';
 import { type Pass, Reading } from '../../library/reading.ts';
 import { MAX_FRAME_BYTES } from '../../limits.ts';
 import { summaryLines } from '../../output/closing-lines.ts';
 import { commandText } from '../../output/shell.ts';
-import { wrapText } from '../../output/wrap.ts';
+import { wrapCommand, wrapText } from '../../output/wrap.ts';
 import type { Redactor } from '../../redact/redactor.ts';
+import { DUPLICATES_NOTE, SHOW_DUPLICATES } from '../../wording/duplicates.ts';
 import { oneWayAdvice } from '../../wording/unread.ts';
 import type { Arguments, Parsed } from '../arguments/command.ts';
 import { filterOptionsOf } from '../arguments/filter-options.ts';
@@ -24,6 +25,7 @@ import type { InterfaceCapture } from './interface-capture.ts';
 import { Progress } from './progress.ts';
 import { NOTE_PREFIX, noteText, Reporter } from './reporter.ts';
 import { FLUSH_WAIT_MILLIS, StopSignals } from './stop-signals.ts';
+import { suggestedCommand } from './suggested-command.ts';
 
 type RunArguments = Arguments<typeof captureOptions> &
   Pick<Parsed<typeof dissectOptions>, 'showSecrets' | 'api' | 'count' | 'local'> & {
@@ -88,6 +90,7 @@ export class Run {
     } catch (error) {
       return run.#fail(error);
     }
+    run.#noteDuplicates();
     if (run.#closingNote === null) for (const reporter of run.#reporters) reporter.close();
     else run.#closeBriefly(run.#closingNote);
     run.note(run.#wrapped(run.takeFilterAdvice()));
@@ -118,6 +121,10 @@ export class Run {
     return this.isInterrupted || this.#exitCode !== ExitCode.ok;
   }
 
+  get hasSkippedDuplicates(): boolean {
+    return this.records.some(({ duplicatesSkipped }) => duplicatesSkipped !== undefined);
+  }
+
   /** The totals of the latest pass. */
   get totals(): Totals | undefined {
     return this.#current?.reading.totals;
@@ -142,8 +149,7 @@ export class Run {
     const report = (diagnostic: Diagnostic) => {
       pass.diagnostics?.report(diagnostic);
       reporter.report(diagnostic);
-      const isSaidInFull = diagnosticCodes[diagnostic.code].severity === 'error' || (isLive && diagnostic.code === 'exchanges-translated');
-      if (isSaidInFull) this.#closingNote?.markReported([diagnostic.code]);
+      if (diagnosticCodes[diagnostic.code].severity === 'error') this.#closingNote?.markReported([diagnostic.code]);
     };
     const onWait = () => {
       this.writer.flush();
@@ -183,7 +189,7 @@ export class Run {
       // Also after a failure, such as the user quitting the pager: losses may affect the output already shown.
       if (pass.isRepeat) return;
       this.records.push(reading.record);
-      this.#closingNote?.addPass(reading.record, !printsAtEnd, skipsDuplicates(pass));
+      this.#closingNote?.addPass(reading.record, !printsAtEnd);
     });
 
     const { record, log } = reading;
@@ -240,10 +246,21 @@ export class Run {
     return this.#filterAdvice.splice(0).map((sentence) => `${sentence}.`);
   }
 
+  /** Says that duplicates were left out. Unlike a {@link note}, it doesn't replace the status line. */
+  #noteDuplicates(): void {
+    if (this.isQuiet || !this.hasSkippedDuplicates) return;
+    this.markReported(['exchanges-translated']);
+    const command = wrapCommand(suggestedCommand(SHOW_DUPLICATES, this.inputs, this.redactor !== null), this.#stderrColumns - 2);
+    this.streams.stderr(noteText([...this.#wrapped([DUPLICATES_NOTE]), ...command.map((line) => `  ${line}`)]));
+  }
+
+  get #stderrColumns(): number {
+    return this.streams.errorTerminal?.columns || Number.POSITIVE_INFINITY;
+  }
+
   /** The lines of a note, wrapped if stderr is a terminal. */
   #wrapped(sentences: readonly string[]): string[] {
-    const columns = this.streams.errorTerminal?.columns || Number.POSITIVE_INFINITY;
-    const lines = sentences.flatMap((sentence) => wrapText(sentence, columns - NOTE_PREFIX.length));
+    const lines = sentences.flatMap((sentence) => wrapText(sentence, this.#stderrColumns - NOTE_PREFIX.length));
     return lines.map((line, at) => (at === 0 ? line : `  ${line}`));
   }
 
@@ -280,7 +297,7 @@ export class Run {
     const losses = note.lossLines();
     const isStatusWanted = isComplete && printed.length + losses.length === 0 && !this.#hasNotes && this.#conclusion === '';
     const status = isStatusWanted ? note.statusLine() : null;
-    this.streams.stderr(noteText(note.copyLines()) + noteText(status === null ? losses : [status]));
+    this.streams.stderr(noteText(status === null ? losses : [status]));
   }
 
   /** Reports an error, after flushing the output and the diagnostics collected so far. */
@@ -290,6 +307,7 @@ export class Run {
     } catch {
       // Report the original error, not this one.
     }
+    this.#noteDuplicates();
     if (this.#closingNote === null) for (const reporter of this.#reporters) reporter.flush();
     else this.#closeBriefly(this.#closingNote, false);
     const at = this.#current?.reading.position;

@@ -4,17 +4,17 @@ import type { BodyRow } from '../../contract/block-rows.ts';
 import type { SummaryRow } from '../../contract/rows.ts';
 import { hidesTraffic } from '../../contract/unread.ts';
 import { clauses } from '../../phrases/words.ts';
-import { inReadPart } from '../../wording/unread.ts';
+import { noFaultText } from '../../wording/verdict.ts';
 import type { Cells } from './cells.ts';
 import type { Cell } from './table.ts';
 
 /** Several checks need this long to see a trend, or to rule out a normal pause such as a session timeout. */
 const ENOUGH_SECONDS = 60;
 
-/** The first line of a summary without findings. The rules detect only known faults, so it must not read as a healthy cluster. */
+/** The first line of a summary without findings. */
 export function verdictText(rows: readonly (SummaryRow | BodyRow)[], cells: Cells): Cell {
   const hasUnread = rows.some((row) => row.type === 'capture' && row.unread.some(hidesTraffic));
-  return cells.plain(`No fault check matched${inReadPart(hasUnread)}, but that does not rule out a problem.`);
+  return cells.plain(noFaultText(hasUnread));
 }
 
 /** The last lines of a summary without findings: what was checked, and how to go on. `hasPage`: a page has been suggested above. */

@@ -8,6 +8,7 @@ import { OTHER_FAILURES } from '../../wording/description.ts';
 import { literal, messageText } from '../../wording/message.ts';
 import { type OverviewFailure, type OverviewFinding, unlinked } from '../../wording/overview.ts';
 import { routineLine } from '../../wording/routine.ts';
+import { noFaultText } from '../../wording/verdict.ts';
 import { highlightOf, usePage, withSymptoms } from '../context.ts';
 import { commandOf, spanText } from '../format.ts';
 import { fragmentOf } from '../view.ts';
@@ -51,9 +52,7 @@ export function Findings() {
     <section id="findings" aria-label="Findings">
       {!hasProblem && !(isComplete && report.failures.length > 0) && (
         <p class={isComplete ? 'verdict complete' : 'verdict'}>
-          {isComplete
-            ? 'No fault check found a problem. That does not mean that all is well: look at the topic, group or client that you care about.'
-            : 'Incomplete: this page shows no problem, but it does not cover all traffic.'}
+          {isComplete ? noFaultText(false) : 'Incomplete: this page shows no problem, but it does not cover all traffic.'}
         </p>
       )}
       <FindingList findings={above} opened={opened} />
