@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { linuxTest } from '../helpers/linux.ts';
+import { withVersionPlaceholder } from '../helpers/provenance.ts';
 import { cliPath, runScript } from '../helpers/run-cli.ts';
 
 const CAPTURE = 'captures/kafka2.8-franz-v4.pcap';
@@ -15,6 +16,6 @@ const machines: readonly (readonly [string, string])[] = [
 for (const [name, script] of machines) {
   linuxTest(`on a machine ${name} the same is printed`, async (t) => {
     const { stdout, stderr } = await runScript(script);
-    t.is(stdout, readFileSync(`test/golden/${CAPTURE}.ndjson`, 'utf8'), stderr);
+    t.is(withVersionPlaceholder(stdout), readFileSync(`test/golden/${CAPTURE}.ndjson`, 'utf8'), stderr);
   });
 }

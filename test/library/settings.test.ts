@@ -26,7 +26,7 @@ for (const [words, call] of calls) {
     async (t) => {
       const diagnostics: object[] = [];
       const rows = await call({ redact: 'key', filter: { topic: 'inv*' }, onDiagnostic: (each) => diagnostics.push(each) });
-      const { stdout } = await runCli([...words, '--redact=key', '--resource', 'topic:inv*', SAMPLE]);
+      const { stdout } = await runCli([...words, '--redact=key', '--topic', 'inv*', SAMPLE]);
       t.deepEqual(
         rows,
         stdout
