@@ -1,6 +1,7 @@
 import { nanosBetween, type Packet, type PacketPosition } from '../pipeline/capture/packet.ts';
+import type { OffsetChange } from '../pipeline/tcp/connection-facts.ts';
 import type { ClockAlignment } from './clock-alignment.ts';
-import type { AlignedTimes, OffsetChange } from './interfaces.ts';
+import type { AlignedTimes } from './interfaces.ts';
 import { TimeSpan } from './time-span.ts';
 
 /** Rotated files may overlap for a moment, because packets of different CPUs are not written in order of time. */

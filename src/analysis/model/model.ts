@@ -15,7 +15,7 @@
 
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { Instant } from '../../contract/time.ts';
-import type { OffsetChange } from '../../dissection/interfaces.ts';
+import type { OffsetChange } from '../../pipeline/tcp/connection-facts.ts';
 import { Bootstraps } from './bootstraps.ts';
 import { Limits } from './bounded.ts';
 import { Brokers } from './brokers.ts';

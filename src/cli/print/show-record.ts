@@ -6,7 +6,6 @@ import { type Occupant, OffsetHistory } from '../../output/exchanges/offset-hist
 import { Paragraphs } from '../../output/exchanges/paragraphs.ts';
 import { controlText, recordParagraphs, severalRecordsText, topicText } from '../../output/exchanges/record-lines.ts';
 import { appendJson } from '../../output/ndjson/value-json.ts';
-import { shortList } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { TopicNames } from '../../protocol/decode/topic-names.ts';
 import { apiNames, recordRowApis } from '../../protocol/schema/api-keys.ts';
@@ -90,11 +89,12 @@ export async function showRecord(address: RecordAddress, parsed: PrintArguments,
 
 /** Where else the offset was seen, if the capture doesn't show which name a topic id has. */
 function unlinkedNotes(record: string, occupants: readonly Occupant[]): string[] {
-  const topics = unique(
+  const [topic, ...others] = unique(
     occupants.flatMap(({ transfers }) => [...transfers.values()]),
     ({ first }) => topicText(first),
   );
-  return topics.length === 0 ? [] : [`${record} is at this offset of ${shortList(topics, (each) => each)}, which may be the same topic`];
+  const more = others.length > 0 ? ` (and of ${pluralize(others.length, 'other')})` : '';
+  return topic === undefined ? [] : [`${record} is at this offset of ${topic}${more}, which may be the same topic`];
 }
 
 function printRows({ occupants }: OffsetHistory, run: Run): void {

@@ -93,7 +93,8 @@ function* ignoredValues(model: Model, reported: readonly ConfigChange[]): Genera
       title: message`the value of ${keysInShort(alike)} ${where} ${resourcesInShort(alike)} has no effect`,
       cause: message`the value is ignored because ${literal(reason)}`,
       seen: [message`${resourcesMessage(alike)} reported a value for ${keysMessage(alike)}`],
-      action: 'If the value should apply and suits the cluster, correct the name of its key or the place where it is set. Otherwise remove it.',
+      action:
+        'If the value should apply and suits the cluster, correct the name of its key or the place where it is set. Otherwise remove it.',
     };
   }
 }

@@ -1,5 +1,4 @@
-import type { OffsetChange } from '../../../dissection/interfaces.ts';
-import type { ClockOffset } from '../../../pipeline/tcp/connection-facts.ts';
+import type { ClockOffset, OffsetChange } from '../../../pipeline/tcp/connection-facts.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
