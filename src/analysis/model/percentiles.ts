@@ -132,3 +132,8 @@ function startOf(step: number): number {
 function millis(nanos: number): number {
   return Math.round(nanos / NANOS_PER_MICRO) / 1e3;
 }
+
+/** Whether a percentile is at the end of a histogram, whose last step also counts all longer times. */
+export function isOffScale(millis: number): boolean {
+  return millis * 1e6 >= startOf(stepOf(HIGHEST_NANOS) - 1);
+}

@@ -13,7 +13,7 @@ import { ResponseCounts } from '../requests.ts';
 const MAX_VERSIONS = 8;
 /** The Java client has at most 5 Produce requests in flight by default, and 100 others. */
 const MAX_IN_FLIGHT = 100;
-const DAMAGES: ReadonlySet<Call['reason']> = new Set(['gap', 'snaplen', 'malformed', 'not-decrypted', 'frame-too-large']);
+export const DAMAGES: ReadonlySet<Call['reason']> = new Set(['gap', 'snaplen', 'malformed', 'not-decrypted', 'frame-too-large']);
 const SUMS = [
   'requests',
   'answered',

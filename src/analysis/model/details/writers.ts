@@ -1,5 +1,8 @@
+import { sumOf } from '../../../base/collections.ts';
 import type { Percentiles } from '../../../contract/rows.ts';
 import { MAX_WRITER_DETAILS } from '../../../limits.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
 import { ageWhenSentMillis } from '../producers.ts';
@@ -10,6 +13,12 @@ import { RequestIntervals } from './request-intervals.ts';
 /** Timestamps are rounded to milliseconds, so one may be this far ahead of its request although the clocks agree. */
 const ROUNDING_MILLIS = 1;
 
+/** The intervals on one connection are measured for this many topics. */
+const TIMED_TOPICS = 64;
+
+/** When each writer last sent a request on one connection. */
+export type LastWrites = Map<Writer, PacketPosition>;
+
 /** How one client writes to one topic. */
 export class Writer {
   /** The latest request. */
@@ -17,6 +26,11 @@ export class Writer {
   /** A name or an id, as the messages have it. */
   readonly topic: string;
   readonly intervals = new RequestIntervals();
+  /** It alternates between connections to one server, as several processes with one client id do. `intervals` then mixes their requests. */
+  hasParallelConnections = false;
+  /** The number and the sum of the intervals between requests on the same connection. */
+  #connectionIntervals = 0;
+  #connectionMillis = 0;
   keys: KeySample | null = null;
   /** For each batch, the time from its first record's timestamp to its Produce request. */
   readonly #recordAges = new SparseTimeHistogram();
@@ -33,7 +47,21 @@ export class Writer {
     return all.some((each) => each.#isClockAhead) ? null : SparseTimeHistogram.percentilesOf(all.map((each) => each.#recordAges));
   }
 
-  sent({ request, errorCode, batches: { baseTimestamp } }: Produced): void {
+  /** The mean time between requests on the same connection. */
+  static millisPerConnection(all: readonly Writer[]): number {
+    return sumOf(all, (each) => each.#connectionMillis) / sumOf(all, (each) => each.#connectionIntervals);
+  }
+
+  sent({ request, errorCode, batches: { baseTimestamp } }: Produced, lastWrites: LastWrites): void {
+    const previous = lastWrites.get(this);
+    if (previous !== undefined || lastWrites.size < TIMED_TOPICS) lastWrites.set(this, request.sentAt);
+    if (previous !== undefined && request !== this.request) {
+      this.#connectionIntervals++;
+      this.#connectionMillis += elapsed(previous, request.sentAt);
+      // The times decide, because the unanswered requests of a closed connection are reported late.
+      const { server, sentAt } = this.request;
+      this.hasParallelConnections ||= server === request.server && isAfter(sentAt, previous) && isAfter(request.sentAt, sentAt);
+    }
     if (request !== this.request) this.intervals.add(request.sentAt);
     this.request = request;
     // A batch that is refused again and again would outweigh those that were written.

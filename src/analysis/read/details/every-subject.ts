@@ -8,7 +8,7 @@ import { memberDetails } from './members.ts';
 import { nodeDetails, serverErrors } from './nodes.ts';
 import { partitionDetails } from './partitions.ts';
 import { replicaDetails } from './replicas.ts';
-import { requestDetails } from './requests.ts';
+import { damagedRequests, requestDetails } from './requests.ts';
 import { keySamples, writerDetails } from './writers.ts';
 
 /** Reads the details of all subjects, for the HTML report. It leaves out the counts of keys, which need the records. */
@@ -31,7 +31,7 @@ export function everySubjectHandlers(details: Details, scope: Scope): Handler[] 
 /** Reads the few details that the body of `summary` shows. */
 export function summaryBodyHandlers(details: Details, scope: Scope): Handler[] {
   const choice = new EverySubject(scope.model);
-  return [writerDetails, keySamples, oldRecordDetails].map((handlerOf) => handlerOf(details, choice, scope));
+  return [damagedRequests, writerDetails, keySamples, oldRecordDetails].map((handlerOf) => handlerOf(details, choice, scope));
 }
 
 /** Reads the details of all subjects, and the samples of keys that only the body of `summary` shows. */

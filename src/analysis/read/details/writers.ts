@@ -4,8 +4,10 @@ import type { KafkaConnection } from '../../../pipeline/kafka/exchange.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import type { Details } from '../../model/details/details.ts';
 import { KeySample, SampleBudget, Schedule } from '../../model/details/key-sample.ts';
+import type { LastWrites } from '../../model/details/writers.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import type { ConnectionState } from '../connection-state.ts';
 import type { Handler } from '../handler.ts';
 import { hasKeptRecords, isWritten, keyDigestOf } from './records.ts';
 
@@ -13,10 +15,13 @@ const SAMPLED_RECORDS_PER_BATCH = 16;
 
 /** Reads when the chosen clients send their batches. */
 export function writerDetails({ writers }: Details, choice: SubjectChoice, scope: Scope): Handler {
+  const lastWrites = new WeakMap<ConnectionState, LastWrites>();
   return {
     partitions: {
-      produced(event) {
-        if (choice.hasClient(event.request.client) && scope.overlaps(event.request.sentAt)) writers.of(event)?.sent(event);
+      produced(event, { connectionState }) {
+        if (!choice.hasClient(event.request.client) || !scope.overlaps(event.request.sentAt)) return;
+        const onConnection = getOrCreate(lastWrites, connectionState, () => new Map());
+        writers.of(event)?.sent(event, onConnection);
       },
     },
   };
