@@ -37,6 +37,8 @@ export function groupStartsOf(model: Model): GroupStart[] {
   return model.groupStarts.all().map((start) => ({ ...inPartition(model, start), group: groupOfConsumer(model, start) }));
 }
 
+export const fetchersByClient = memoized((model) => groupBy(model.fetchers.all(), ({ latest }) => latest.request.client));
+
 /** The connections that fetch from each broker. */
 export function fetchersByBroker(model: Model) {
   return groupBy(model.fetchers.all(), ({ latest }) => brokerAt(model, latest.request.server));

@@ -3,10 +3,11 @@ import type { Client } from '../../../request/request-info.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { isMemberOf } from '../../entities/memberships.ts';
-import { positionsOf } from '../../entities/positions.ts';
+import { fetchersByClient, positionsOf } from '../../entities/positions.ts';
 import type { Flow, Partition, Topic } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
+import { hasDropped } from '../blind-spots.ts';
 import { isCapturedAtServer, wouldShowAllBrokers } from '../capture-point.ts';
 import { wouldShow } from '../coverage.ts';
 import { groupsOfFlow } from './consumer-groups.ts';
@@ -21,7 +22,6 @@ export interface PartialConsumer {
 }
 
 const positionsByTopic = memoized((model) => groupBy(positionsOf(model), ({ topic }) => topic));
-const fetchersByClient = memoized((model) => groupBy(model.fetchers.all(), ({ latest }) => latest.request.client));
 const knownConsumers = memoized(() => new Map<Topic, ReadonlyMap<Client, PartialConsumer>>());
 
 /**
@@ -49,7 +49,7 @@ export function partialConsumersOf(model: Model, topic: Topic): ReadonlyMap<Clie
 function omittedPartitions(model: Model, { topic, request, first }: Flow, fetched: ReadonlySet<Partition>): Partition[] {
   const from = secondsOf(first);
   const to = secondsOf(request.answeredAt);
-  if (fetched.size === 0 || to - from < STARTUP_SECONDS) return [];
+  if (fetched.size === 0 || to - from < STARTUP_SECONDS || hasDropped(model, 'positions')) return [];
   const fetchers = groupBy(fetchersByClient(model).get(request.client) ?? [], ({ latest }) => brokerAt(model, latest.request.server));
 
   // A capture at one broker has requests to the other brokers too, but only those of its followers.

@@ -1,0 +1,137 @@
+import { getOrCreate, groupBy } from '../../base/collections.ts';
+import { hidesTraffic } from '../../contract/unread.ts';
+import type { Client } from '../../request/request-info.ts';
+import { unreadData } from '../entities/connections.ts';
+import type { Group } from '../entities/groups.ts';
+import { membersOf } from '../entities/memberships.ts';
+import { offsetsByGroup } from '../entities/offsets.ts';
+import { fetchersByClient } from '../entities/positions.ts';
+import { type Flow, flowsByClient, flowsOf, type Topic } from '../entities/topics.ts';
+import type { Member } from '../model/members.ts';
+import { type Model, memoized } from '../model/model.ts';
+import { groupsOfFlow } from './consumers/consumer-groups.ts';
+import { wouldShow } from './coverage.ts';
+
+// Decides whether the model would have a write, a read, a commit or a member under the name of its topic and group, if the captured hosts
+// had one. Ask here before you say that there was none. capture-point.ts says which hosts were captured, and coverage.ts at which times.
+
+const TRAFFIC_STORES = ['Produce and Fetch results of further flows', 'Produce and Fetch results of further partitions'];
+
+/** The stores that hold each kind of fact, by their keys in `Limits.dropped`. */
+const STORES = {
+  writes: TRAFFIC_STORES,
+  reads: TRAFFIC_STORES,
+  positions: ['fetching connections', 'fetch offsets of further partitions'],
+  commits: ['committed offsets', 'offsets in open transactions'],
+  members: ['group members', 'clients of groups', 'subscriptions'],
+} as const;
+
+/** Whether some facts of a kind were dropped at a limit. It is unknown whose they were. */
+export function hasDropped({ limits }: Model, kind: keyof typeof STORES): boolean {
+  return STORES[kind].some((store) => limits.dropped.has(store));
+}
+
+/** Whose activity is in question. Without `group` and `clients`, it is anybody's. `clients` narrows a group to some of its members. */
+export interface Subject {
+  readonly topics?: readonly Topic[];
+  readonly group?: Group;
+  readonly clients?: readonly Client[];
+}
+
+/**
+ * Why the model may lack an activity that took place.
+ *
+ * - `limit`: a store has dropped entries.
+ * - `topic-id`: there is such activity in what may be the same topic, once known only by its name and once only by its id.
+ * - `group`: there are reads that may be the group's, since a Fetch names no group.
+ * - `fetch-session`: a session began before the capture, so its messages name only the partitions that have changed (KIP-227).
+ * - `unread`: some of the traffic is missing or unreadable.
+ */
+export type BlindSpot = 'limit' | 'topic-id' | 'group' | 'fetch-session' | 'unread';
+
+export type Activity = 'writes' | 'reads' | 'commits';
+
+/** Null if the activity may be denied, provided that the model has none of it for the subject. */
+export function blindSpotOf(model: Model, activity: Activity, subject: Subject): BlindSpot | null {
+  if (hasDropped(model, activity)) return 'limit';
+  if (activity === 'commits') return blindSpotOfCommits(model, subject);
+  const { group, topics = [] } = subject;
+  const clients = subject.clients ?? (group ? clientsOf(model, group) : null);
+  const role = activity === 'writes' ? 'producer' : 'consumer';
+  const flows = clients?.flatMap((client) => flowsByClient(model).get(client) ?? []).filter((flow) => flow.role === role);
+  if (hasPossibleAlias(topics, flows ?? sampleFlows(model).get(role) ?? [])) return 'topic-id';
+  if (activity === 'reads') {
+    if (group && mayReadUnattributed(model, group, topics, flows ?? [])) return 'group';
+    if (clients?.some((client) => hasEarlierSession(model, client))) return 'fetch-session';
+  }
+  return hasUnreadTraffic(model) ? 'unread' : null;
+}
+
+/** Whether two topics of the model may be one, because no message relates the name of one to the id of the other (KIP-516). */
+function mayBeAliases(one: Topic, other: Topic): boolean {
+  return one.clusterId === other.clusterId && ((one.isUnnamed && other.id === null) || (other.isUnnamed && one.id === null));
+}
+
+function hasPossibleAlias(topics: readonly Topic[], facts: readonly { readonly topic: Topic }[]): boolean {
+  return topics.some((topic) => facts.some((fact) => mayBeAliases(topic, fact.topic)));
+}
+
+/** One flow for each kind of topic that {@link mayBeAliases} tells apart, so that a question needn't go through all flows. */
+function onePerKindOfTopic(flows: readonly Flow[]): Flow[] {
+  const kindOf = ({ role, topic }: Flow) => `${role} ${topic.clusterId} ${topic.isUnnamed} ${topic.id === null}`;
+  return Array.from(groupBy(flows, kindOf).values(), ([first]) => first);
+}
+
+const sampleFlows = memoized((model) => groupBy(onePerKindOfTopic(flowsOf(model)), ({ role }) => role));
+
+const hasUnreadTraffic = memoized((model) => unreadData(model).some(hidesTraffic));
+
+function blindSpotOfCommits(model: Model, { group, topics = [] }: Subject): BlindSpot | null {
+  if (group && hasPossibleAlias(topics, offsetsByGroup(model).get(group) ?? [])) return 'topic-id';
+  const members = group ? membersOf(model, group) : [];
+  if (members.length === 0) return hasUnreadTraffic(model) ? 'unread' : null;
+  return members.every((member) => !member.hasLostCoordinator && wouldShowCommitsOf(model, member)) ? null : 'unread';
+}
+
+/** A member commits on its connection to the coordinator, so only what that connection lacks matters. */
+export function wouldShowCommitsOf(model: Model, { request, lastRequest }: Member): boolean {
+  return [request, lastRequest].every((place) => wouldShow(model, place, request.sentAt, lastRequest.answeredAt));
+}
+
+const clientsByGroup = memoized(() => new Map<Group, Client[]>());
+
+/** The clients that are members of a group, or commit for it. */
+function clientsOf(model: Model, group: Group): Client[] {
+  return getOrCreate(clientsByGroup(model), group, () => {
+    const requests = [
+      ...membersOf(model, group).flatMap(({ request, lastRequest }) => [request, lastRequest]),
+      ...(offsetsByGroup(model).get(group) ?? []).flatMap(({ committer }) => committer ?? []),
+    ];
+    return [...new Set(requests.map(({ client }) => client))];
+  });
+}
+
+const readsWithoutGroup = memoized((model) => {
+  const flows = flowsOf(model).filter((flow) => flow.role === 'consumer' && groupsOfFlow(model, flow).length === 0);
+  return { topics: new Set(flows.map(({ topic }) => topic)), sample: onePerKindOfTopic(flows) };
+});
+
+/** `flows` are the reads of the group's clients. If its members are unknown, any reader without a known group may be one. */
+function mayReadUnattributed(model: Model, group: Group, topics: readonly Topic[], flows: readonly Flow[]): boolean {
+  const isOnlyOfGroup = (flow: Flow) => flow.group === group && groupsOfFlow(model, flow).length === 1;
+  if (flows.some((flow) => (topics.length === 0 || topics.includes(flow.topic)) && !isOnlyOfGroup(flow))) return true;
+  if (membersOf(model, group).length > 0 && !hasDropped(model, 'members')) return false;
+  const others = readsWithoutGroup(model);
+  return topics.some((topic) => others.topics.has(topic)) || hasPossibleAlias(topics, others.sample);
+}
+
+function hasEarlierSession(model: Model, client: Client): boolean {
+  return (fetchersByClient(model).get(client) ?? []).some(({ reusesSessions, sessionsAdded }) => reusesSessions && sessionsAdded === 0);
+}
+
+const clientsInGroups = memoized((model) => new Set(Array.from(model.groups.members(), ({ lastRequest }) => lastRequest.client)));
+
+/** Whether the capture may have the group of a consumer whose reads can't be attributed to one. */
+export function mayHaveGroupOf(model: Model, client: Client): boolean {
+  return clientsInGroups(model).has(client) || hasDropped(model, 'members') || hasDropped(model, 'commits');
+}
