@@ -10,6 +10,7 @@ import type { Topic } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Participant } from '../../model/participants.ts';
 import { secondsOf } from '../../model/series.ts';
+import { hasDropped } from '../blind-spots.ts';
 import { isCapturedAtServer } from '../capture-point.ts';
 
 // Decides whether a group has stopped consuming a topic. That needs the subscriptions of all its members, also of those outside the
@@ -39,6 +40,7 @@ export function isUnsubscribed(model: Model, offsets: readonly CommittedOffset[]
 /** Whether the capture shows all present members of a group. One taken on a client's host may have only those on that host. */
 export function showsAllMembers(model: Model, group: Group): boolean {
   if (currentDescription(model, group) !== undefined) return true;
+  if (hasDropped(model, 'members')) return false;
   const listed = membersListedToLeader(model, group);
   const coordinator = memberships(model).get(group)?.lastRequest.server;
   return listed.length > 0 ? listed.every(({ member }) => member) : coordinator !== undefined && isCapturedAtServer(model, coordinator);

@@ -8,8 +8,8 @@ import { type FetchPosition, positionsByClient } from '../../entities/positions.
 import { abortedRecordsRead } from '../../entities/producers.ts';
 import { shareDeliveriesIn, totalDeliveries } from '../../entities/shares.ts';
 import { type Flow, flowsByClient, type Topic } from '../../entities/topics.ts';
+import { hasDropped, wouldShowCommitsOf } from '../../inference/blind-spots.ts';
 import { type Departure, departuresWithoutLeaving } from '../../inference/connections/departures.ts';
-import { wouldShow } from '../../inference/coverage.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -117,11 +117,9 @@ function readsOf(model: Model, profile: Profile, members: readonly Member[], use
  */
 function wouldShowCommit(model: Model, profile: Profile, members: readonly Member[], flow: Flow, group: string | null): boolean {
   const own = members.filter(({ groupId }) => groupId === group);
-  if (own.length === 0 || profile.isPartial || flow.shareGroup !== null) return false;
+  if (own.length === 0 || profile.isPartial || flow.shareGroup !== null || hasDropped(model, 'commits')) return false;
   if (committingHosts(model).has(`${profile.client.host} ${flow.topic.serial} ${group}`)) return false;
-  return own.every(({ request, lastRequest }) =>
-    [request, lastRequest].every((place) => wouldShow(model, place, request.sentAt, lastRequest.answeredAt)),
-  );
+  return own.every((member) => wouldShowCommitsOf(model, member));
 }
 
 /**

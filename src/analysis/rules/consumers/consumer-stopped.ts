@@ -12,6 +12,7 @@ import { aboutResource, type Finding, lastRequestAt, type Rule } from '../../fin
 import * as say from '../../findings/say.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
+import { hasDropped } from '../../inference/blind-spots.ts';
 import { fixedDelay, isMuchShorter, lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
 import { type CommitStall, stallsOf } from '../../inference/consumers/commit-stalls.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
@@ -248,7 +249,7 @@ function evidenceStart({ state, committedOffset, from }: CommitStall, proof: Ins
 function membersConcerned(model: Model, stalls: NonEmpty<CommitStall>): Member[] {
   const [{ owner, committedOffset, group, state }] = stalls;
   if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);
-  if (committedOffset.committer !== null || state === 'overtaken') return [];
+  if (committedOffset.committer !== null || state === 'overtaken' || hasDropped(model, 'commits')) return [];
   const committers = new Set((offsetsByGroup(model).get(group) ?? []).map(({ member }) => member));
   const neverCommits = (member: Member) => !committers.has(member) && wouldShow(model, member.lastRequest, member.request.answeredAt, null);
   return membersOf(model, group).filter((member) => member.assignment === null && neverCommits(member));

@@ -5,6 +5,7 @@ import { message } from '../../../wording/message.ts';
 import { type Flow, flowsOf } from '../../entities/topics.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { hasDropped } from '../../inference/blind-spots.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { isFatalToProducer, reportedErrors } from '../../inference/requests/triage.ts';
 import type { Model } from '../../model/model.ts';
@@ -63,7 +64,7 @@ function* silencesAfterErrors(model: Model) {
   const failures = reportedErrors(model)
     .map(({ failure }) => failure)
     .filter((failure) => isFatalToProducer(model, failure));
-  if (failures.length === 0) return;
+  if (failures.length === 0 || hasDropped(model, 'writes')) return;
   const hosts = new Set(failures.map(({ request }) => request.client.host));
   const flows = flowsOf(model).filter(({ role, request }) => role === 'producer' && hosts.has(request.client.host));
   const byRequest = groupBy(flows, ({ request }) => request);
