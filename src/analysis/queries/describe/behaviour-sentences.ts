@@ -1,4 +1,5 @@
 import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
+import type { Percentiles } from '../../../contract/rows.ts';
 import { DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
@@ -7,6 +8,7 @@ import * as say from '../../findings/say.ts';
 import { type ClientBehaviour, RIGHT_AFTER_MILLIS } from '../../model/details/client-behaviour.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import { Writer } from '../../model/details/writers.ts';
+import { isOffScale } from '../../model/percentiles.ts';
 import type { PageFacts } from './page-facts.ts';
 import { count, quantityText } from './quantity.ts';
 import { millis } from './table.ts';
@@ -25,7 +27,7 @@ export function behaviourSentences(facts: PageFacts, usages: readonly ApiUsage[]
   const forAllTopics = sum('forAllTopics') > 0 ? message`; ${share(sum('forAllTopics'), METADATA)} were for all topics` : [];
   return [
     waitingSentence(facts, usages, all),
-    age && message`when sent, a batch's first record was ${millis(age.p50) ?? ''} old (median; at most ${millis(age.max) ?? ''})`,
+    age && ageSentence(age),
     sum('sharedConnections') > 0 &&
       message`${say.pluralize(sum('sharedConnections'), 'connection')} carried both Produce requests and Fetch requests that waited up to ${say.duration(maxOf(all, (each) => each.sharedWaitMillis))}`,
     sum('sharedConnections') > 0 &&
@@ -63,4 +65,9 @@ function waitingSentence(facts: PageFacts, usages: readonly ApiUsage[], all: rea
         message`${say.api(apiKey)} ${quantityText(facts, count(lacksResponses ? Math.floor(percent) : Math.round(percent), lacksResponses)) ?? ''}%`,
     );
   return texts.length > 0 && message`time spent waiting for responses: ${say.joined(', ', ...texts)}`;
+}
+
+function ageSentence({ p50, max }: Percentiles): Message {
+  const oldest = isOffScale(max) ? [] : message`; at most ${millis(max) ?? ''}`;
+  return message`when sent, a batch's first record was ${isOffScale(p50) ? 'at least ' : ''}${millis(p50) ?? ''} old (median${oldest})`;
 }

@@ -9,6 +9,7 @@ import { connectionOf } from '../../entities/connections.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isMemberOf, membersOf } from '../../entities/memberships.ts';
 import * as say from '../../findings/say.ts';
+import { hasDropped } from '../../inference/blind-spots.ts';
 import { departuresWithoutLeaving } from '../../inference/connections/departures.ts';
 import { commitsWithoutJoining } from '../../inference/consumers/consumer-groups.ts';
 import { withSharedId } from '../../inference/consumers/consumers.ts';
@@ -19,6 +20,7 @@ import { sessionTimeoutOf } from '../../inference/groups/timeouts.ts';
 import type { DescribedMember } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
 import { memoized } from '../../model/model.ts';
+import { emptySection } from './empty-sections.ts';
 import { lookup, usagesAbout } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { quantityColumn } from './quantity.ts';
@@ -38,7 +40,7 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
   const committers = outsideCommitsToGroups(facts, groups).flatMap(({ group, request: { client, sentAt } }) =>
     facts.hasHappened(sentAt) && hasCommitted(client) && !isMemberOf(model, client, group) ? client : [],
   );
-  if (members.length + committers.length === 0) return { title, absent: 'members' };
+  if (members.length + committers.length === 0) return emptySection(title, 'members', hasDropped(model, 'members') ? 'limit' : null);
   const isImplied = members.every((member) => readsAllItsTopics(facts, facts.topicsOf(member)));
   return table(
     facts,

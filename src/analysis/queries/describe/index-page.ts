@@ -10,6 +10,7 @@ import { type Broker, brokerAt, hasSeveralClusters } from '../../entities/broker
 import type { Group } from '../../entities/groups.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
+import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { capturePoint } from '../../inference/capture-point.ts';
 import { unconfirmedWriteRows } from '../unseen.ts';
 import { overrideSections } from './config-sections.ts';
@@ -101,6 +102,8 @@ function topicSection(facts: PageFacts, topics: readonly Topic[]): Section {
   const bytesOf = (topic: Topic) => sumOf(flows.get(topic) ?? [], ({ bytes }) => bytes);
   const busy = topics.filter((topic) => flows.has(topic));
   const shown = busy.length > 0 && !facts.isFull ? busy : [...topics];
+  const others = { topics: topics.filter((topic) => !flows.has(topic)) };
+  const mayHaveTraffic = (blindSpotOf(facts.model, 'writes', others) ?? blindSpotOf(facts.model, 'reads', others)) !== null;
   return table(
     facts,
     'Topics',
@@ -116,7 +119,10 @@ function topicSection(facts: PageFacts, topics: readonly Topic[]): Section {
       { ...quantityColumn(facts, 'partitions', (topic: Topic) => facts.partitionCountOf(topic)), isExtra: true },
     ],
     {
-      note: shown.length < topics.length ? message`${say.number(topics.length - shown.length)} more had no Produce or Fetch` : undefined,
+      note:
+        shown.length < topics.length
+          ? message`${say.number(topics.length - shown.length)} more had no ${mayHaveTraffic ? 'known ' : ''}Produce or Fetch`
+          : undefined,
       weightOf: bytesOf,
     },
   );

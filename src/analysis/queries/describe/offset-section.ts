@@ -7,9 +7,11 @@ import type { Group } from '../../entities/groups.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
 import * as say from '../../findings/say.ts';
+import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { showsAllMembers } from '../../inference/consumers/subscribers.ts';
 import { secondsAt } from '../../model/series.ts';
 import { isCommitted, type Offset } from '../lag.ts';
+import { emptySection } from './empty-sections.ts';
 import { absenceOf, describedMembersOf } from './group-sections.ts';
 import { offsetsAbout, positionsOfClients } from './lookups.ts';
 import { offsetSentences, resumeSentence, unsubscribedSentences } from './offset-sentences.ts';
@@ -46,7 +48,9 @@ export function offsetSection(
   }
   const chosen = clients && new Set(clients);
   const all = [...readsByGroup].flatMap(([group, own]) => progressOf(facts, group, own, readings, chosen));
-  if (all.length === 0) return { title: 'Offsets', absent: 'offsets' };
+  const topics = unique(reads, ({ topic }) => topic);
+  const [blindSpot = null] = groups.flatMap((group) => blindSpotOf(facts.model, 'commits', { topics, group }) ?? []);
+  if (all.length === 0) return emptySection('Offsets', 'offsets', blindSpot);
   const nameOf = clientNames(all.flatMap(({ owners }) => owners ?? []));
   const nobodyIn = (group: Group | null) =>
     literal(
@@ -79,7 +83,7 @@ export function offsetSection(
         heading: isShared ? 'start offset' : 'committed',
         of: ({ committed }) => committed,
         isNumber: true,
-        ifUnseen: isShared ? 'the start offset' : 'commits',
+        ...(blindSpot !== 'limit' && { ifUnseen: isShared ? 'the start offset' : 'commits' }),
       },
       { heading: 'log end', of: ({ end }) => quantityText(facts, end, offset), isNumber: true, ifUnseen: 'the log end' },
       ...lagColumns(facts, rows),
@@ -114,6 +118,7 @@ export function offsetSection(
         markers > 0 &&
           message`the total lag of ${say.number(lag)} ${markers === lag ? 'is only' : 'includes at least'} ${say.pluralize(markers, 'transaction marker')}, which no application receives`,
         !isShared &&
+          blindSpot === null &&
           all.every(({ position }) => position === undefined) &&
           rows.some(({ lastRecord }) => lastRecord !== null) &&
           message`without commits, the capture shows what was fetched, but not whether the application keeps up with it`,

@@ -25,6 +25,7 @@ import {
   type Topic,
   topicAt,
 } from '../../entities/topics.ts';
+import { hasDropped } from '../../inference/blind-spots.ts';
 import { groupsOfFlow } from '../../inference/consumers/consumer-groups.ts';
 import type { Details, ListedTopic } from '../../model/details/details.ts';
 import type { ClientOffsets, Sent } from '../../model/details/partitions.ts';
@@ -193,8 +194,9 @@ export class PageFacts {
     return groupsOfFlow(this.model, flow);
   }
 
-  /** Whether the capture lacks batch headers of a flow, or parts of its client's other requests, which may have been for its topic. */
+  /** Whether a limit was reached, or the capture lacks batch headers of a flow or parts of requests that may have been for its topic. */
   isUndercounted({ uncounted, role, request: { client } }: Flow): boolean {
+    if (hasDropped(this.model, role === 'producer' ? 'writes' : 'reads')) return true;
     const apiKeys = role === 'producer' ? [PRODUCE] : [FETCH, SHARE_FETCH];
     return uncounted > 0 || (this.#damaged.get(client) ?? []).some(({ request }) => apiKeys.includes(request.apiKey));
   }

@@ -17,6 +17,7 @@ import { groupOfMember } from '../../entities/memberships.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { byService, isWorthFolding, knownIds } from '../../findings/services.ts';
+import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { capturedBroker, onlyBrokerOf } from '../../inference/capture-point.ts';
 import { latestAssignor } from '../../inference/groups/assignors.ts';
 import { clientsWithPollInterval } from '../../inference/groups/poll-timeouts.ts';
@@ -36,7 +37,8 @@ import {
   leaderCaveats,
   soleClientHostNote,
 } from './coverage.ts';
-import { flowsOfUnnamedTopics, lossSection, readSection, writeSection } from './flow-sections.ts';
+import { emptySection } from './empty-sections.ts';
+import { lossSection, readSection, writeSection } from './flow-sections.ts';
 import { groupMemberSections, memberSection, rebalanceSection } from './group-sections.ts';
 import { groupSection } from './index-page.ts';
 import { configsOf } from './last-values.ts';
@@ -114,7 +116,7 @@ function topicPage(facts: PageFacts, topic: Topic): DescribePage {
   const flows = flowsAbout(facts, [topic]);
   const offsets = offsetsAbout(facts, [topic]);
   const { id, isUnnamed } = topic;
-  const view = { flows, about: 'topic', uncertain: id === null ? flowsOfUnnamedTopics(facts) : [] } as const;
+  const view = { flows, about: 'topic', subject: { topics: [topic] } } as const;
   const partitions = partitionsOf(facts, topic);
   const replicas = partitions.flatMap((partition) => facts.leaders.stateOf(partition)?.replicas.length || []);
   const groups = [...new Set([...flows.flatMap((flow) => facts.groupsOf(flow)), ...offsets.map(({ group }) => group)])];
@@ -130,7 +132,8 @@ function topicPage(facts: PageFacts, topic: Topic): DescribePage {
         unique(clientOffsetsInTopics(facts, [topic]), ({ partition }) => partition),
         (partition) => growthOf(facts, partition),
       );
-  const unseenWriters = { title: 'Writers', note: message`not in the capture, though the log grew by ${say.pluralize(growth, 'offset')}` };
+  const whereWriters = blindSpotOf(facts.model, 'writes', view.subject) === null ? 'not in the capture' : 'unknown';
+  const unseenWriters = { title: 'Writers', note: message`${whereWriters}, though the log grew by ${say.pluralize(growth, 'offset')}` };
   return {
     title: say.topic(topic),
     introduction,
@@ -205,7 +208,7 @@ function groupPage(facts: PageFacts, group: Group): DescribePage {
       ...groupMemberSections(facts, group),
       memberActivitySection(facts, group),
       offsetSection(facts, [group], flows, null),
-      readSection(facts, 'Reads', { flows, about: 'group' }),
+      readSection(facts, 'Reads', { flows, about: 'group', subject: { topics, group } }),
       ...(writes.length > 0 ? [writeSection(facts, 'Writes of its members', { flows: writes, about: 'group' })] : []),
       rebalanceSection(facts, [group]),
     ],
@@ -281,7 +284,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
   const isAtCapturePoint = capturedBroker(model) !== null && hosts.every((host) => onlyBrokerOf(model, { host }) === null);
   const work = [
     flows.length + members.length > 0 && settingSection(facts, profiles, clients),
-    flows.length === 0 && withoutFlows(usages),
+    flows.length === 0 && withoutFlows(facts, clients, usages),
     has('producer') && writeSection(facts, 'Writes', view),
     lossSection(facts, view),
     has('consumer') && readSection(facts, 'Reads', view),
@@ -314,11 +317,13 @@ function clientTitle({ model }: PageFacts, clients: Subjects['clients'], where: 
     : message`clients ${serviceName([first, ...others], knownIds(model))}`;
 }
 
-function withoutFlows(usages: PageFacts['usages']): Section {
+function withoutFlows({ model }: PageFacts, clients: Subjects['clients'], usages: PageFacts['usages']): Section {
   const title = 'Writes and reads';
   if (usages.length === 0) return { title, note: literal('unknown, since none of its requests could be read') };
   const isUnreadable = usages.some(({ request, damaged }) => damaged > 0 && recordApis.has(request.apiKey));
-  return isUnreadable ? { title, note: literal('unknown, since their topics could not be read') } : { title, absent: 'writes or reads' };
+  if (isUnreadable) return { title, note: literal('unknown, since their topics could not be read') };
+  const hasRequests = usages.some(({ request }) => recordApis.has(request.apiKey));
+  return emptySection(title, 'writes or reads', hasRequests ? blindSpotOf(model, 'reads', { clients }) : null);
 }
 
 function activeTime(facts: PageFacts, usages: PageFacts['usages']): Message {

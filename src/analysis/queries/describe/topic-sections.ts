@@ -33,7 +33,7 @@ export function growthOf(facts: PageFacts, partition: Partition): number {
 }
 
 /** Returns a lookup of the records that were appended to a partition, as far as responses confirm that. `flows` are those of its topic. */
-function writtenCounter(facts: PageFacts, topic: Topic, flows: readonly Flow[]): (partition: Partition) => Quantity | null {
+export function writtenCounter(facts: PageFacts, topic: Topic, flows: readonly Flow[]): (partition: Partition) => Quantity | null {
   const traffic = logsOf(facts.model, facts.scope.filteredCounts.volumes.traffic);
   const isUndercounted = flows.some((flow) => flow.role === 'producer' && facts.isUndercounted(flow));
   const hasMarkers = topic.hasTransactions;
