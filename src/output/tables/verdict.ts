@@ -1,5 +1,5 @@
 import { sumOf } from '../../base/collections.ts';
-import { durationText, pluralize } from '../../base/text/quantities.ts';
+import { countText, durationText, pluralize } from '../../base/text/quantities.ts';
 import type { BodyRow } from '../../contract/block-rows.ts';
 import type { SummaryRow } from '../../contract/rows.ts';
 import { hidesTraffic } from '../../contract/unread.ts';
@@ -36,9 +36,10 @@ function checkedText(rows: readonly (SummaryRow | BodyRow)[]): string {
   const totals = rows.find((row) => row.type === 'capture');
   // The totals count topics with traffic and groups with commits. The rows may also name topics without traffic, and groups that only rebalanced.
   const named = (names: readonly string[]) => new Set(names).size;
+  const blocks = sumOf(rows, (row) => (row.type === 'blocks' && row.kind === 'topics' ? row.blocks.length + row.omitted : 0));
   const topics = Math.max(
     totals?.topics ?? 0,
-    sumOf(rows, (row) => (row.type === 'blocks' && row.kind === 'topics' ? row.blocks.length + row.omitted : 0)),
+    blocks,
     named(rows.flatMap((row) => (row.type === 'topic' || row.type === 'created' || row.type === 'group' ? row.topic : []))),
   );
   const groups = Math.max(
@@ -49,7 +50,8 @@ function checkedText(rows: readonly (SummaryRow | BodyRow)[]): string {
   const counted = (count: number, noun: string) => count > 0 && pluralize(count, noun);
   return clauses(
     counted(requests, 'request'),
-    counted(topics, 'topic'),
+    // A topic that was only replicated or created has no block.
+    blocks > 0 && blocks < topics ? `${pluralize(topics, 'topic')} (${countText(blocks)} with client traffic)` : counted(topics, 'topic'),
     counted(groups, 'group'),
     counted(measuredPaths.length, 'network path'),
   );
