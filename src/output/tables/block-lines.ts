@@ -10,14 +10,17 @@ export interface BlockRoom {
   readonly members: number;
 }
 
+/** `in` precedes some of a group's partitions. */
+type Label = TopicUser['kind'] | 'member' | 'in' | null;
+
 /** A statement about the block's subject (depth 0, without a label), a user or a member. Or else the count of lines without room. */
 export type BlockLine<Text = string> =
-  | (Statement<Text> & { readonly depth: number; readonly label: TopicUser['kind'] | 'member' | null })
+  | (Statement<Text> & { readonly depth: number; readonly label: Label })
   | { readonly depth: number; readonly more: string };
 
 /** The lines of a block in the body of `summary`, for the terminal and for the HTML report. */
 export function blockLines<Text>(block: Block<Text>, room: BlockRoom): BlockLine<Text>[] {
-  const line = (depth: number, label: TopicUser['kind'] | 'member' | null, { name, clauses }: Statement<Text>) => ({
+  const line = (depth: number, label: Label, { name, clauses }: Statement<Text>) => ({
     depth,
     label,
     name,
@@ -26,7 +29,8 @@ export function blockLines<Text>(block: Block<Text>, room: BlockRoom): BlockLine
   const more = (depth: number, counts: readonly string[]) => (counts.length === 0 ? [] : [{ depth, more: `and ${counts.join(', ')}` }]);
   const linesOfUser = (user: TopicUser<Text>) => {
     const { shown, rest } = firstOf(user.members, room.members, 'member');
-    return [line(1, user.kind, user), ...shown.map((member) => line(2, 'member', member)), ...more(2, rest)];
+    const part = user.fetchedPart ? [line(2, 'in', user.fetchedPart)] : [];
+    return [line(1, user.kind, user), ...part, ...shown.map((member) => line(2, 'member', member)), ...more(2, rest)];
   };
   const lists = (['writer', 'reader', 'client'] as const).map((role) => {
     const users = block.users.filter(({ kind }) => (kind === 'group' ? 'reader' : kind) === role);

@@ -44,6 +44,7 @@ function blockHighlights(block: Block, kind: BlocksRow['kind']): Highlight[] {
   };
   const ofUsers = block.users.flatMap((user) => [
     ...highlight(`${user.kind} ${user.name} of ${name}`, user, user.kind === 'group' ? user : block),
+    ...(user.fetchedPart ? highlight(`group ${user.name} in ${user.fetchedPart.name} of ${name}`, user.fetchedPart, user) : []),
     ...user.members.flatMap((member) => highlight(`member ${member.name} of group ${user.name} in ${name}`, member, user)),
   ]);
   return [...highlight(name, block, block), ...ofUsers];

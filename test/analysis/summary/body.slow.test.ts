@@ -15,7 +15,7 @@ import {
 import { captureOf, describeAll, describeConfigs, type ScriptedConnection } from '../../helpers/lab.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { batch, commit, fetchExchange, produce } from '../../helpers/traffic-lab.ts';
+import { batch, commit, fetchExchange, idOf, produce } from '../../helpers/traffic-lab.ts';
 import { unpackPage } from '../../page/incident.ts';
 import { FIRST_MILLIS, keyedBatch, summaryOf, writer } from '../body-lab.ts';
 
@@ -116,12 +116,12 @@ for (const { title, ageMillis, takes, says } of [
   { title: 'old records and pauses between requests', ageMillis: 120_000, takes: 0.1, says: false },
   { title: 'recent records and overlapping requests', ageMillis: 200, takes: 1.5, says: false },
 ]) {
-  test(`the body of summary ${says ? 'suspects' : 'does not suspect'} a limited rate from ${title}`, async (t) => {
+  test(`the body of summary ${says ? 'mentions' : 'does not mention'} pipelining for ${title}`, async (t) => {
     const script = range(10).map((at) =>
       produce(at, { 'orders-0': { records: [keyedBatch(['k'], FIRST_MILLIS + 1000 * at - ageMillis)], baseOffset: at } }, { takes }),
     );
     const text = await summaryOf(t, [connectionOnPort('till', 1, script)]);
-    t.is(/probably limits the rate/.test(text), says, text);
+    t.is(/ · most requests are sent before the previous response\n/.test(text), says, text);
   });
 }
 
@@ -140,12 +140,14 @@ function member(clientId: string, partition: number, committedPerSecond = 10): S
   return connectionOnPort(clientId, 100 + partition, steps);
 }
 
-test('the body of summary lists the members of a group with their partitions, and says if they are different services', async (t) => {
+test('the body of summary lists the members of a group with their partitions, and names ids that differ', async (t) => {
   const text = await summaryOf(t, [member('invoices', 0), member('loyalty', 1)]);
-  t.regex(text, /group +billing +2 members seen, .* · fetched 400 records \(21\/s\) up to the log end · commits 20 records\/s · lag 0/);
+  t.regex(
+    text,
+    /group +billing +2 members seen \(invoices and loyalty\) · fetched 400 records \(21\/s\) up to the log end · committed offsets rise 20\/s · lag 0/,
+  );
   t.regex(text, /member +invoices +partition 0 · fetched 200 records\n +member +loyalty +partition 1 · fetched 200 records/);
-  t.regex(text, /different services/);
-  t.notRegex(await summaryOf(t, [member('billing-1', 0), member('billing-2', 1)]), /different services/);
+  t.regex(await summaryOf(t, [member('billing-1', 0), member('billing-2', 1)]), /2 members seen · /);
 });
 
 test('the body of summary tells a member without partitions from one whose partitions are unknown', async (t) => {
@@ -193,7 +195,7 @@ test('the body of summary does not deny the fetches of members that a filter lea
 
 test('the body of summary says until when a group committed at its rate', async (t) => {
   const text = await summaryOf(t, [member('scorer', 0), connectionOnPort('scorer', 9, heartbeat(40, 'scorer'))]);
-  t.regex(text, /commits 10 records\/s until 22:13:39 · /);
+  t.regex(text, /committed offsets rise 10\/s until 22:13:39 · /);
 });
 
 test('the body of summary does not call a writer steady that paused once', async (t) => {
@@ -204,7 +206,7 @@ test('the body of summary does not call a writer steady that paused once', async
 test('the body of summary compares the rate of commits with that of writes if a group falls behind', async (t) => {
   t.regex(
     await summaryOf(t, [member('scorer', 0, 3)]),
-    /up to the log end · commits 3 records\/s, where 10\/s are written · .*fetches 10\/s but commits 3\/s, so the records wait inside the consumer/,
+    /up to the log end · committed offsets rise 3\/s, where 10\/s are written · lag [^·]*( · uncommitted for [^·]*)?\n/,
   );
 });
 
@@ -234,7 +236,7 @@ test('the body of summary lists a client that only asked for a topic', async (t)
   const text = await summaryOf(t, [idleClient]);
   t.regex(
     text,
-    /orders +1 partition, 2 replicas · no write seen\n +client +export .*sent no Produce or Fetch · then closed its connections · /,
+    /orders +1 partition, 2 replicas · no write seen\n +client +export .*sent no Produce or Fetch · then closed its connections\n/,
   );
 });
 
@@ -351,3 +353,27 @@ for (const [name, says] of [
     t.is(/only those at broker \S+; rates include the time of its outage/.test(stdout), says);
   });
 }
+
+test('the body of summary says when it saw that replicas were out of sync', async (t) => {
+  const partition = {
+    errorCode: 0,
+    partitionIndex: 0,
+    leaderId: 1,
+    leaderEpoch: 0,
+    replicaNodes: [1, 2],
+    isrNodes: [1],
+    offlineReplicas: [],
+  };
+  const topic = {
+    errorCode: 0,
+    name: 'orders',
+    topicId: idOf('orders'),
+    isInternal: false,
+    partitions: [partition],
+    topicAuthorizedOperations: 0,
+  };
+  t.regex(
+    await summaryOf(t, [connectionOnPort('till', 1, changed(lookup, {}, { topics: [topic] })), writer('till', 30, () => ['k'])]),
+    /only 1 in sync in partition 0 as of 22:13:21/,
+  );
+});

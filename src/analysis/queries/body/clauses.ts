@@ -16,6 +16,7 @@ const MAX_NAMED_PARTITIONS = 6;
 const MIN_RATE_SECONDS = 1;
 /** Bytes per second. Less is no load for any network. */
 const NOTABLE_BYTE_RATE = 10_000;
+const BOUND_WORDS = { lower: 'at least ', upper: 'up to ' } as const;
 
 export function clause(text: Message, isUnusual = false): Clause {
   return withMessages({ text: messageText(text), isUnusual }, { text });
@@ -52,7 +53,7 @@ export function recordsText(facts: PageFacts, { value, bound }: Quantity, bytes 
   const rate = perSecond(facts, value);
   const byteRate = perSecond(facts, bytes);
   const rates = say.joined(', ', message`${roughly(rate)}/s`, byteRate >= NOTABLE_BYTE_RATE && literal(`${bytesText(byteRate)}/s`));
-  return message`${bound ? 'at least ' : ''}${say.pluralize(value, 'record')}${rate > 0 ? message` (${rates})` : ''}`;
+  return message`${bound ? BOUND_WORDS[bound] : ''}${say.pluralize(value, 'record')}${rate > 0 ? message` (${rates})` : ''}`;
 }
 
 /** `partition 0`, `partitions 0 to 2`, `12 partitions` */

@@ -4,8 +4,9 @@ import { elapsed, spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Group } from '../../entities/groups.ts';
 import { type CommittedOffset, knownSince } from '../../entities/offsets.ts';
-import type { Partition, Topic } from '../../entities/topics.ts';
+import type { Flow, Partition, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
+import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { offsetsBeforeResumption } from '../../inference/consumers/resumptions.ts';
 import { isUnsubscribed } from '../../inference/consumers/subscribers.ts';
 import { secondsAt } from '../../model/series.ts';
@@ -22,32 +23,35 @@ const BEHIND_SHARE = 0.8;
 const MIN_RECORDS_BEHIND = 20;
 
 /** What the capture shows of a group in a topic. */
-interface Progress {
+export interface GroupUse {
   readonly group: Group;
   readonly topic: Topic;
   readonly offsets: readonly Offset[];
-  /** The partitions that its members fetched, if they reached the log end in all of them. */
-  readonly fetchedToEnd: ReadonlySet<Partition>;
+  readonly flows: readonly Flow[];
 }
 
 /** How fast a group commits in a topic, and its lag. How long it has stalled is left to its finding, if it has one. */
-export function commitClauses(facts: PageFacts, { group, topic, offsets, fetchedToEnd }: Progress, hasFinding: boolean): Clauses {
+export function commitClauses(facts: PageFacts, use: GroupUse, fetched: ReadonlySet<Partition>, hasFinding: boolean): Clauses {
   const { model } = facts;
-  if (offsets.length === 0) return [!topic.flows.some(({ shareGroup }) => shareGroup === group.id) && clause(literal('no commit seen'))];
+  const { topic, offsets } = use;
+  if (offsets.length === 0) return [noCommitClause(facts, use)];
   const committed = offsets.filter(isCommitted);
   const resumedAfter = committed.length >= (topic.partitionCount ?? 1) ? offsetsBeforeResumption(model, committed) : null;
   const { lag, firstLag, seconds } = lagOver(facts, offsets, [topic]);
   const isWaiting = Boolean(lag?.value) && (seconds?.value ?? 0) >= NOTABLE_WAIT_SECONDS;
   const moves = movesOf(facts, committed);
-  const isAllFetched = moves.every(({ partition }) => fetchedToEnd.has(partition));
+  const isAllFetched =
+    moves.length === fetched.size && moves.length === lag?.partitions?.known && moves.every(({ partition }) => fetched.has(partition));
+  const where = isAllFetched ? [] : message` in ${say.pluralize(moves.length, 'partition')}`;
   return [
-    rateClause(moves, isAllFetched, lastCommitText(facts, committed)),
+    rateClause(moves, message`${where}${lastCommitText(facts, committed)}`),
     clause(lagText(facts, lag, firstLag, isAllFetched ? 0 : moves.length), isWaiting),
     isWaiting &&
       !hasFinding &&
+      // The wait may be that of a later time than such a lag.
+      !lag?.asOf &&
       seconds &&
       clause(message`uncommitted for ${seconds.bound ? 'at least ' : ''}${say.duration(1000 * seconds.value)}`, true),
-    waitingClause(moves.filter(({ partition }) => fetchedToEnd.has(partition))),
     isUnsubscribed(model, committed, facts.end) && clause(literal('no member subscribes to this topic, so nothing reduces that lag'), true),
     Boolean(resumedAfter) &&
       clause(
@@ -55,6 +59,16 @@ export function commitClauses(facts: PageFacts, { group, topic, offsets, fetched
         true,
       ),
   ];
+}
+
+function noCommitClause({ model }: PageFacts, { group, topic, flows }: GroupUse): Clause | null {
+  const isShareGroup = flows.some(({ shareGroup }) => shareGroup !== null);
+  if (isShareGroup || blindSpotOf(model, 'commits', { topics: [topic], group }) !== null) return null;
+  const hasTried = flows.some(({ request }) => {
+    const commits = model.profiles.of(request.client)?.commits;
+    return commits?.has(topic.name) || commits?.has(topic.id ?? topic.name);
+  });
+  return clause(literal(hasTried ? 'no successful commit seen' : 'no commit seen'));
 }
 
 /** `lag 0`, `lag 564 → 1,198`, `lag ≥ 20 in 1 of 6 partitions`. It doesn't repeat `statedPartitions`, the count in the clause before it. */
@@ -98,12 +112,17 @@ function isBehind(moves: readonly Move[]): boolean {
   return records >= MIN_RECORDS_BEHIND && rateOf(moves, 'committed') < BEHIND_SHARE * rateOf(moves, 'written');
 }
 
-/** `moves` are of partitions that were fetched up to the log end, so the rate of their fetches is that of their writes. */
-function waitingClause(moves: readonly Move[]): Clause | null {
-  if (!isBehind(moves)) return null;
-  const where = partitionsText(moves.map(({ partition }) => partition.index));
-  const rates = message`fetches ${roughly(rateOf(moves, 'written'))}/s but commits ${roughly(rateOf(moves, 'committed'))}/s`;
-  return clause(message`in ${where} it ${rates}, so the records wait inside the consumer`, true);
+/** The rates in the fetched partitions in which commits fall behind, unless those are all the partitions of the group's rate. */
+export function behindClause(facts: PageFacts, offsets: readonly Offset[], fetched: ReadonlySet<Partition>): Clause | null {
+  const moves = movesOf(facts, offsets.filter(isCommitted));
+  const ofFetched = moves.filter(({ partition }) => fetched.has(partition));
+  const slow = ofFetched.filter(({ committed, written }) => committed < BEHIND_SHARE * written);
+  const behind = isBehind(slow) ? slow : ofFetched;
+  if (!isBehind(ofFetched) || behind.length === moves.length) return null;
+  return rateClause(
+    behind,
+    behind.length === fetched.size ? [] : message` in ${partitionsText(behind.map(({ partition }) => partition.index))}`,
+  );
 }
 
 /** A rate is measured between commits, so it says nothing about a long time after the last one. */
@@ -114,10 +133,9 @@ function lastCommitText(facts: PageFacts, offsets: readonly CommittedOffset[]): 
   return elapsed(last, facts.end) >= 1000 * NOTABLE_WAIT_SECONDS ? message` until ${facts.when(last)}` : [];
 }
 
-/** A capture at one broker has commits for more partitions than it has fetches for. The clause then says how many. */
-function rateClause(moves: readonly Move[], isAllFetched: boolean, until: Message): Clause | null {
-  const partitions = say.pluralize(moves.length, 'partition');
-  const rate = message`commits ${roughly(rateOf(moves, 'committed'))} records/s${isAllFetched ? '' : message` in ${partitions}`}${until}`;
+/** Offsets are not records: transaction markers and compacted records have offsets too. `scope` says where and until when. */
+function rateClause(moves: readonly Move[], scope: Message): Clause | null {
+  const rate = message`committed offsets rise ${roughly(rateOf(moves, 'committed'))}/s${scope}`;
   if (isBehind(moves)) return clause(message`${rate}, where ${roughly(rateOf(moves, 'written'))}/s are written`, true);
   return moves.length > 0 ? clause(rate) : null;
 }

@@ -1,8 +1,8 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import type { Clause, TopicUser } from '../../../contract/block-rows.ts';
-import { INIT_PRODUCER_ID, METADATA } from '../../../protocol/schema/api-keys.ts';
+import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
-import { literal, message } from '../../../wording/message.ts';
+import { message } from '../../../wording/message.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { byService, serviceCell } from '../../findings/services.ts';
@@ -44,14 +44,12 @@ export function idleClientsOf(facts: PageFacts, topic: Topic): TopicUser[] {
     const profiles = service.items.map(({ profile }) => profile);
     const requests = sumOf(profiles, (profile) => profile.requests.get(METADATA) ?? 0);
     const hasDisconnected = profiles.every(({ lifeCycle }) => lifeCycle.end?.by === 'client');
-    const isProducer = profiles.every((profile) => profile.requests.has(INIT_PRODUCER_ID));
     const disconnects = sumOf(profiles, ({ lifeCycle }) => lifeCycle.reconnects + 1);
     const clauses = [
       clause(message`asked for the topic (${say.pluralize(requests, 'Metadata request')})`),
       clause(message`sent no Produce or Fetch${hasAllBrokers ? '' : elsewhereText(model)}`, hasAllBrokers),
       hasDisconnected &&
         clause(message`then closed its connections${disconnects > profiles.length ? message` (${say.times(disconnects)})` : ''}`),
-      hasDisconnected && isProducer && hasAllBrokers && clause(literal('a producer that exits without flush() or close() looks like this')),
     ];
     return statement(serviceCell(model, service), clauses, { kind: 'client', members: [] } as const);
   });

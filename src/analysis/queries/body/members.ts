@@ -7,13 +7,15 @@ import type { Group } from '../../entities/groups.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { byService, type Service, serviceCell } from '../../findings/services.ts';
+import { hasDropped } from '../../inference/blind-spots.ts';
 import type { Member } from '../../model/members.ts';
 import { volumeOf } from '../describe/flow-sections.ts';
 import { absenceOf, describedMembersOf, isOutOfSight } from '../describe/group-sections.ts';
 import { offsetsAbout, positionsOfClients } from '../describe/lookups.ts';
 import type { PageFacts } from '../describe/page-facts.ts';
 import { clientNames } from '../describe/table.ts';
-import { type Clauses, clause, hidesRequests, partitionsText, statement } from './clauses.ts';
+import { type Clauses, clause, partitionsText, statement } from './clauses.ts';
+import { latestPositions, noFetchClause } from './fetches.ts';
 
 /** A group with more clients than this has a line for each service instead, or no lines if all belong to one service. */
 const MAX_CLIENT_LINES = 4;
@@ -42,12 +44,17 @@ function countClause(facts: PageFacts, group: Group, members: readonly Member[],
   const present = members.filter((member) => absenceOf(facts, member) === null).length + describedMembersOf(facts, group).length;
   const [service] = services;
   if (members.length + present === 0) return service ? clause(message`client ${serviceCell(facts.model, service, group.id)}`) : null;
+  if (present === 0 && hasDropped(facts.model, 'members')) return null;
   const mayHaveMoved = members.some((member) => member.end === null && isOutOfSight(facts, member));
   const none = mayHaveMoved ? 'its members may have moved to a coordinator outside the capture' : 'no member seen at the end';
   const count = present === 0 ? literal(none) : message`${say.pluralize(present, 'member')} seen`;
+  if (services.length > 1) {
+    const names = services.map((each) => serviceCell(facts.model, each, group.id));
+    return clause(message`${count} (${say.list(names)})`, true);
+  }
   const isObvious = service?.clients.length === 1 && service.clients[0].id === group.id;
   const name = service && !hasLines && !isObvious ? message` (${serviceCell(facts.model, service, group.id)})` : [];
-  return clause(message`${count}${name}${services.length > 1 ? ', with ids of different services' : ''}`, services.length > 1);
+  return clause(message`${count}${name}`);
 }
 
 /** One client of a group, or the instances of one service. */
@@ -60,15 +67,18 @@ interface Part {
 }
 
 function memberClauses(facts: PageFacts, part: Part): Clauses {
-  const { members, flows } = part;
+  const { group, topic, clients, members, flows } = part;
   const absences = members.map((member) => absenceOf(facts, member));
   const absence = absences.includes(null) ? null : absences.at(-1);
   const indexes = partitionsOfPart(facts, part);
   const records = volumeOf(facts, flows, 'consumer', 'records');
+  const fetched = latestPositions(facts, flows).map(({ partition }) => partition.index);
+  const isSameScope = fetched.length === 0 || (fetched.length === indexes.length && fetched.every((index) => indexes.includes(index)));
+  const source = isSameScope ? [] : message` from ${partitionsText(fetched)}`;
   return [
     clause(indexes.length > 0 ? partitionsText(indexes) : noPartitionText(facts, members)),
-    flows.length === 0 && indexes.length > 0 && !hidesRequests(facts) && clause(literal('no fetch seen')),
-    records && clause(message`fetched ${records.bound ? 'at least ' : ''}${say.pluralize(records.value, 'record')}`),
+    flows.length === 0 && indexes.length > 0 && noFetchClause(facts, { topics: [topic], group, clients }),
+    records && clause(message`fetched ${records.bound ? 'at least ' : ''}${say.pluralize(records.value, 'record')}${source}`),
     absence && clause(absence),
   ];
 }

@@ -1,13 +1,15 @@
 import { sumOf } from '../../../base/collections.ts';
 import type { Clause } from '../../../contract/block-rows.ts';
+import { spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { type Flow, logsOf, type PartitionLog, type Topic } from '../../entities/topics.ts';
+import { type Flow, logsOf, type Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
-import { volumeOf } from '../describe/flow-sections.ts';
-import { lookup } from '../describe/lookups.ts';
+import { blindSpotOf } from '../../inference/blind-spots.ts';
+import { lookup, offsetsAbout } from '../describe/lookups.ts';
 import type { PageFacts } from '../describe/page-facts.ts';
+import { type Quantity, quantityText } from '../describe/quantity.ts';
 import { range } from '../describe/table.ts';
-import { partitionsOf } from '../describe/topic-sections.ts';
+import { growthOf, partitionsOf, writtenCounter } from '../describe/topic-sections.ts';
 import { type Clauses, clause, hidesRequests, partitionsText } from './clauses.ts';
 
 /** Up to this many partitions, the records of each are listed. */
@@ -15,7 +17,7 @@ const MAX_LISTED_PARTITIONS = 4;
 
 /** A topic's partitions and replicas, and how the written records are spread over them. `flows` are those of the topic. */
 export function partitionClauses(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Clauses {
-  return [...replicaClauses(facts, topic), writtenClause(facts, topic, flows)];
+  return [...replicaClauses(facts, topic), ...writtenClauses(facts, topic, flows)];
 }
 
 function replicaClauses(facts: PageFacts, topic: Topic): Clauses {
@@ -23,7 +25,7 @@ function replicaClauses(facts: PageFacts, topic: Topic): Clauses {
   if (partitions.length === 0) return [];
   const states = partitions.flatMap((partition) => {
     const { replicas, isr } = facts.leaders.members(partition);
-    return replicas === null ? [] : { index: partition.index, replicas: replicas.length, inSync: isr?.length ?? replicas.length };
+    return replicas === null ? [] : { partition, replicas: replicas.length, inSync: isr?.length ?? replicas.length };
   });
   const short = states.filter(({ inSync, replicas }) => inSync < replicas);
   const counts = (all: typeof states, member: 'replicas' | 'inSync') =>
@@ -31,13 +33,15 @@ function replicaClauses(facts: PageFacts, topic: Topic): Clauses {
       all.map((each) => each[member]),
       say.number,
     );
+  const where = partitionsText(short.map(({ partition }) => partition.index));
+  const times = short.flatMap(({ partition }) => facts.leaders.stateSeenAt(partition) ?? []);
+  const seen = times.length > 0 && spanOf(times);
   const noun = states.every(({ replicas }) => replicas === 1) ? 'replica' : 'replicas';
   return [
     clause(
       say.joined(', ', say.pluralize(partitions.length, 'partition'), states.length > 0 && message`${counts(states, 'replicas')} ${noun}`),
     ),
-    short.length > 0 &&
-      clause(message`only ${counts(short, 'inSync')} in sync in ${partitionsText(short.map(({ index }) => index))}`, true),
+    seen && clause(message`only ${counts(short, 'inSync')} in sync in ${where} as of ${facts.when(seen.first, seen.last)}`, true),
   ];
 }
 
@@ -46,31 +50,64 @@ export const logsOfTopics = lookup(
   ({ topic }) => [topic],
 );
 
-function writtenClause(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Clause | null {
-  const isFiltered = hidesRequests(facts);
-  if (!flows.some(({ role }) => role === 'producer')) return isFiltered ? null : clause(literal('no write seen'));
-  // A partition that was only fetched counts too: its leader is in the capture, and got no record.
-  const logs = logsOfTopics(facts, [topic]).filter((log) => log.recordsProduced !== null || (!isFiltered && log.bytesConsumed !== null));
-  const records = volumeOf(facts, flows, 'producer', 'records');
-  if (!records?.value || logs.length === 0) return null;
-  return clause(message`${spreadText(logs)}${records.bound ? ' (some could not be counted)' : ''}`);
+function writtenClauses(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Clauses {
+  if (!flows.some(({ role }) => role === 'producer')) return [noWriteClause(facts, topic, flows)];
+  const logs = logsOfTopics(facts, [topic]).sort((one, other) => one.index - other.index);
+  const unconfirmed = logs.flatMap(({ index, recordsUnconfirmed: value }) => (value ? { index, value } : []));
+  if (!logs.some(({ recordsProduced }) => recordsProduced)) {
+    const verb = unconfirmed.length === 1 ? 'was sent' : 'were sent';
+    return [unconfirmed.length > 0 && clause(message`${listedText(facts, unconfirmed, literal(verb))}, none confirmed`)];
+  }
+  const writtenTo = writtenCounter(facts, topic, flows);
+  const counts = logs.flatMap(({ index, partition, recordsProduced, bytesConsumed }) => {
+    // A partition that was only fetched got no record if its log did not grow.
+    const isIdle = recordsProduced === null && bytesConsumed !== null && growthOf(facts, partition) === 0 && !hidesRequests(facts);
+    const written = isIdle ? { value: 0 } : writtenTo(partition);
+    return written === null ? [] : { index, ...written };
+  });
+  return [
+    clause(spreadText(facts, counts)),
+    unconfirmed.length > 0 && clause(message`${say.number(sumOf(unconfirmed, ({ value }) => value))} more unconfirmed`),
+  ];
 }
 
-/** `partition 0 got 320 records, partition 5 none`, `partitions 0 to 2 got 49, 37 and 58 records`, `12 partitions got 3 to 45 records each` */
-function spreadText(all: readonly PartitionLog[]): Message {
-  const logs = all.toSorted((one, other) => one.index - other.index);
-  const recordsOf = (log: PartitionLog) => (log.recordsProduced ?? 0) + (log.recordsUnconfirmed ?? 0);
-  const total = sumOf(logs, recordsOf);
-  const busiest = logs.reduce((one, other) => (recordsOf(other) > recordsOf(one) ? other : one));
-  const others = logs.filter((log) => log !== busiest).map(({ index }) => index);
-  const inBusiest = message`partition ${busiest.index} got ${say.pluralize(recordsOf(busiest), 'record')}`;
-  if (others.length === 0) return inBusiest;
-  if (recordsOf(busiest) === total) return message`${inBusiest}, ${partitionsText(others)} none`;
-  const partitions = partitionsText(logs.map(({ index }) => index));
-  const counts = logs.map((log) => say.number(recordsOf(log)));
-  if (logs.length <= MAX_LISTED_PARTITIONS)
-    return message`${partitions} got ${say.joined(', ', ...counts.slice(0, -1))} and ${counts.at(-1) ?? ''} records`;
-  if (recordsOf(busiest) > total / 2)
-    return message`${inBusiest}, the other ${say.number(others.length)} together ${say.number(total - recordsOf(busiest))}`;
-  return message`${partitions} got ${range(logs.map(recordsOf), say.number)} records each`;
+/** "No write seen" above the lines of readers would seem to contradict them. */
+function noWriteClause(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Clause | null {
+  if (hidesRequests(facts) || blindSpotOf(facts.model, 'writes', { topics: [topic] }) !== null) return null;
+  if (logsOfTopics(facts, [topic]).some(({ partition }) => growthOf(facts, partition) > 0))
+    return clause(literal('its writers are outside the capture'));
+  const isRead = flows.some(({ role }) => role === 'consumer') || offsetsAbout(facts, [topic]).length > 0;
+  return isRead ? null : clause(literal('no write seen'));
+}
+
+/** A number of records in one partition. */
+interface PartitionCount extends Quantity {
+  readonly index: number;
+}
+
+/** `partition 0 got 320 records, partition 5 none` if one partition stands out, and otherwise the {@link listedText}. */
+function spreadText(facts: PageFacts, counts: readonly PartitionCount[]): Message {
+  const got = literal('got');
+  const busiest = counts.reduce((one, other) => (other.value > one.value ? other : one));
+  const others = counts.filter((each) => each !== busiest);
+  const rest = { value: sumOf(others, ({ value }) => value), bound: others.find(({ bound }) => bound)?.bound };
+  const inBusiest = listedText(facts, [busiest], got);
+  if (others.length > 0 && rest.value === 0) return message`${inBusiest}, ${partitionsText(others.map(({ index }) => index))} none`;
+  if (counts.length > MAX_LISTED_PARTITIONS && busiest.value > rest.value)
+    return message`${inBusiest}, the other ${say.number(others.length)} together ${quantityText(facts, rest) ?? ''}`;
+  return listedText(facts, counts, got);
+}
+
+/** `partitions 0 to 2 got 49, ≥ 37 and 58 records`, `12 partitions got 3 to 45 records each` */
+function listedText(facts: PageFacts, counts: readonly PartitionCount[], verb: Message): Message {
+  const start = message`${partitionsText(counts.map(({ index }) => index))} ${verb}`;
+  const values = counts.map(({ value }) => value);
+  if (counts.length > MAX_LISTED_PARTITIONS)
+    return message`${start} ${counts.some(({ bound }) => bound) ? '≥ ' : ''}${range(values, say.number)} records each`;
+  const texts = counts.map((each) => quantityText(facts, each));
+  const listed = say.joined(' and ', texts.length > 1 && say.joined(', ', ...texts.slice(0, -1)), texts.at(-1));
+  return message`${start} ${listed} ${say.plural(
+    sumOf(values, (value) => value),
+    'record',
+  )}`;
 }

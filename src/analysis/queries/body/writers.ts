@@ -11,6 +11,7 @@ import * as say from '../../findings/say.ts';
 import { type Service, serviceCell } from '../../findings/services.ts';
 import { RequestIntervals } from '../../model/details/request-intervals.ts';
 import { Writer } from '../../model/details/writers.ts';
+import { isOffScale } from '../../model/percentiles.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 import { volumeOf } from '../describe/flow-sections.ts';
 import { oncePerCapture } from '../describe/lookups.ts';
@@ -29,6 +30,8 @@ const MIN_REQUESTS_FOR_STEADY = 10;
 /** `linger.ms` is at most about a second in any client's defaults, so a younger record only waited for its batch. */
 const NOTABLE_AGE_MILLIS = 100;
 const UNUSUAL_AGE_MILLIS = 5000;
+/** A few records are always in flight when the capture of a busy producer ends. */
+const IN_FLIGHT_SHARE = 0.005;
 
 const writersByFlow = oncePerCapture(({ model, details }) =>
   groupBy(details.writers.all(), ({ request, topic }) => flowKey({ request, topic: topicAt(model, topic, request.server) })),
@@ -39,10 +42,8 @@ export function writerOf(facts: PageFacts, service: Service<Flow>): TopicUser {
   const flows = service.items;
   const sum = sumOfFlows(flows);
   const writers = flows.flatMap((flow) => writersByFlow(facts).get(flowKey(flow)) ?? []);
-  const records = volumeOf(facts, flows, 'producer', 'records');
-  const isAllRefused = sum.records === 0 && sum.recordsRefused > 0;
   const clauses = [
-    !isAllRefused && clause(records ? recordsText(facts, records, sum.bytes) : literal('records not counted')),
+    ...volumeClauses(facts, flows, sum),
     refusalClause(sum),
     keyClause(writers, sum.records),
     ...batchingClauses(writers, sum, flows.length),
@@ -50,6 +51,18 @@ export function writerOf(facts: PageFacts, service: Service<Flow>): TopicUser {
     ...ageClauses(facts, writers),
   ];
   return statement(serviceCell(facts.model, service, sum.topic.name), clauses, { kind: 'writer', members: [] } as const);
+}
+
+function volumeClauses(facts: PageFacts, flows: readonly Flow[], sum: Flow): Clauses {
+  if (sum.records === 0 && sum.recordsRefused > 0) return [];
+  const records = volumeOf(facts, flows, 'producer', 'records');
+  if (records === null) return [clause(literal('records not counted'))];
+  // With acks=0, a producer expects no confirmation, and sends nothing twice.
+  if (sum.acks === 0 || sum.recordsUnconfirmed <= IN_FLIGHT_SHARE * sum.records) return [clause(recordsText(facts, records, sum.bytes))];
+  return [
+    clause(recordsText(facts, { ...records, bound: records.bound ?? 'upper' }, sum.bytes)),
+    clause(message`${say.number(sum.recordsUnconfirmed)} of them unconfirmed`),
+  ];
 }
 
 function refusalClause({ recordsRefused, recordsInRefusedAttempts, errors }: Flow): Clause | null {
@@ -68,10 +81,14 @@ function batchingClauses(writers: readonly Writer[], sum: Flow, instances: numbe
   const size = message`${roughly(sent / sum.requests)} per request`;
   const intervals = RequestIntervals.summaryOf(writers.map((each) => each.intervals));
   if (intervals === null) return [clause(size)];
-  const isEven = intervals.p95 <= STEADY_RATIO * intervals.p50 && intervals.max <= PAUSE_RATIO * intervals.p50;
+  if (writers.some(({ hasParallelConnections }) => hasParallelConnections))
+    return [clause(message`${size}, about ${literal(millisText(Writer.millisPerConnection(writers)))} apart on each connection`)];
+  const { p50, p95, max, mean } = intervals;
+  // Requests that come in pairs lower only the mean.
+  const isEven = p95 <= STEADY_RATIO * p50 && max <= PAUSE_RATIO * p50 && p50 <= STEADY_RATIO * mean;
   const isSteady = isEven && sum.requests >= MIN_REQUESTS_FOR_STEADY * instances;
-  const rhythm = message`${isSteady ? 'always' : 'about'} ${literal(millisText(isSteady ? intervals.p50 : intervals.mean))} apart`;
-  const isTimed = isSteady && sent === sum.requests && intervals.p50 > WAIT_RATIO * (sum.latency.percentiles()?.p50 ?? 0);
+  const rhythm = message`${isSteady ? 'always' : 'about'} ${literal(millisText(isSteady ? p50 : mean))} apart`;
+  const isTimed = isSteady && sent === sum.requests && p50 > WAIT_RATIO * (sum.latency.percentiles()?.p50 ?? 0);
   return [
     clause(message`${size}, ${rhythm}${instances > 1 ? ' in each instance' : ''}`),
     isTimed && clause(literal('the client sets this pace, not the broker')),
@@ -90,10 +107,8 @@ function ageClauses({ model }: PageFacts, writers: readonly Writer[]): Clauses {
   if (median < NOTABLE_AGE_MILLIS) return [];
   const isUnusual = median >= UNUSUAL_AGE_MILLIS;
   const isPipelining = ({ request }: Writer) => model.profiles.of(request.client)?.timeBreakdowns.get(PRODUCE)?.isMostlyPipelined;
-  const isSaturated = isUnusual && writers.every(isPipelining);
   return [
-    clause(message`records are ${say.duration(median)} old when sent`, isUnusual),
-    isSaturated &&
-      clause(literal('most requests are sent before the previous response, so the network or the broker probably limits the rate')),
+    clause(message`records are ${isOffScale(median) ? 'at least ' : ''}${say.duration(median)} old when sent`, isUnusual),
+    isUnusual && writers.every(isPipelining) && clause(literal('most requests are sent before the previous response')),
   ];
 }

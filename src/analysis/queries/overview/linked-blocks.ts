@@ -14,7 +14,12 @@ export function linkedBlocks(row: BlocksRow, labels: Labels): BlocksRow<LinkedTe
     blocks: row.blocks.map((block) => ({
       ...statementOf(block),
       isRelevant: block.isRelevant,
-      users: block.users.map((user) => ({ ...statementOf(user), kind: user.kind, members: user.members.map(statementOf) })),
+      users: block.users.map((user) => ({
+        ...statementOf(user),
+        kind: user.kind,
+        fetchedPart: user.fetchedPart && statementOf(user.fetchedPart),
+        members: user.members.map(statementOf),
+      })),
     })),
     remarks: row.remarks.map(clauseOf),
   };
