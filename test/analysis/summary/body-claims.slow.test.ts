@@ -6,7 +6,7 @@ import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { batch, commit, fetchExchange, produce } from '../../helpers/traffic-lab.ts';
 import { worsened } from '../../helpers/worsened.ts';
-import { FIRST_MILLIS, keyedBatch, summaryOf, writer } from '../body-lab.ts';
+import { FIRST_MILLIS, keyedBatch, summaryOf } from '../body-lab.ts';
 
 // What the body of `summary` may deny, and what its numbers count.
 
@@ -156,12 +156,12 @@ for (const { title, connections, says, omits } of CASES) {
   });
 }
 
-test('the body of summary gives a lower bound if the capture lacks a part of the writes', async (t) => {
-  let requests = 0;
-  const capture = captureOf(writer('till', 10, () => Array(300).fill('key')));
-  const lossy = await worsened(capture, ({ isRequest, hasData }) => !(isRequest && hasData && ++requests === 6));
+test('the body of summary gives a lower bound if the capture lacks a response, as the pages do', async (t) => {
+  let responses = 0;
+  const capture = captureOf(app(range(5).map((at) => read(at))));
+  const lossy = await worsened(capture, ({ isRequest, hasData }) => isRequest || !hasData || ++responses !== 3);
   const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, 'a.pcap', lossy)]);
-  t.regex(stdout, /partition 0 got ≥ [\d,]+ records/);
+  t.regex(stdout, /fetched at least 40 records/);
 });
 
 test('--redact replaces the host in the heading of the topics, and keeps the line of fetches', async (t) => {
@@ -178,8 +178,3 @@ for (const [option, name] of [
     t.regex(stdout, /reads +unknown, since a fetch session that began before the capture/i);
   });
 }
-
-test('the body of summary gives a lower bound if a response cannot be read, as the pages do', async (t) => {
-  const malformed = read(1, 'orders-0', { responseVersion: 4 });
-  t.regex(await summaryOf(t, [app(read(0), malformed, read(2))]), /fetched at least 20 records/);
-});
