@@ -1,0 +1,153 @@
+// Chooses the points that a gauge keeps when it has too many. Of its capacity, it keeps:
+//
+//   1/4  the latest points, so that the end of a long capture is as exact as a short capture
+//   1/4  the last point in each cell of a time grid that all gauges share, so that two gauges can be subtracted
+//   1/8  both ends of the longest times without a change
+//   1/8  the points that interpolation would miss by most, such as the start and the peak of a backlog
+//
+// A point that is kept is exact, and summarises those that were dropped before it. So a reader always knows what it may have missed.
+
+/** A time without a change is a pause if it is at least this long: longer than a rebalance or a quick restart takes. */
+export const MIN_PAUSE_SECONDS = 15;
+
+export interface Point {
+  readonly time: number;
+  readonly value: number;
+}
+
+/** What is known of the changes that were dropped between two points. */
+export interface Dropped {
+  /** The longest time from one change to the next. */
+  readonly longestSeconds: number;
+  /** The total length of the pauses. */
+  readonly pausedSeconds: number;
+  /** No dropped value was further than this from the straight line between the two points. */
+  readonly deviation: number;
+}
+
+/** Two neighbouring points of a gauge. */
+export interface Interval {
+  readonly from: Point;
+  readonly to: Point;
+  /** Null if the value did not change in between. */
+  readonly dropped: Dropped | null;
+}
+
+/** The value at a time on the straight line between two points, which is level before the first and after the second. */
+export function interpolate(from: Point, to: Point, time: number): number {
+  if (time >= to.time) return to.value;
+  return time <= from.time ? from.value : from.value + ((to.value - from.value) * (time - from.time)) / (to.time - from.time);
+}
+
+export function secondsIn({ from, to }: Interval): number {
+  return to.time - from.time;
+}
+
+export function longestUnchangedSeconds(interval: Interval): number {
+  return interval.dropped?.longestSeconds ?? secondsIn(interval);
+}
+
+/** How far an interpolated value can be from the true one, which moves in steps. */
+export function errorIn(interval: Interval): number {
+  const { from, to, dropped } = interval;
+  return dropped === null ? 0 : dropped.deviation + (Math.abs(to.value - from.value) * dropped.longestSeconds) / secondsIn(interval);
+}
+
+/** Joins intervals until about a quarter of the capacity is free. The grid is `gridSeconds` wide, or doubled as often as needed. */
+export function thin(
+  intervals: readonly Interval[],
+  capacity: number,
+  gridSeconds: number,
+): { intervals: Interval[]; gridSeconds: number } {
+  const quarter = capacity >> 2;
+  let width = gridSeconds;
+  const crossesGrid = ({ from, to }: Interval) => Math.floor(from.time / width) < Math.floor(to.time / width);
+  while (intervals.filter(crossesGrid).length >= quarter) width *= 2;
+
+  // Interval `at` leads from point `at` to point `at + 1`.
+  const isKept = intervals.map((interval, at) => at === 0 || at > intervals.length - quarter || crossesGrid(interval));
+  isKept.push(true);
+  const unchangedSeconds = intervals.map((interval) => (interval.dropped === null ? secondsIn(interval) : 0));
+  for (const at of indexesOfLargest(unchangedSeconds, Math.max(1, capacity >> 4))) isKept[at] = isKept[at + 1] = true;
+  for (const at of indexesOfLargest(significances(intervals, isKept), capacity >> 3)) isKept[at] = true;
+  return { intervals: rangesBetween(isKept).map(([start, end]) => join(intervals, start, end)), gridSeconds: width };
+}
+
+/** Only values above 0 count. */
+function indexesOfLargest(values: readonly number[], count: number): number[] {
+  const indexes: number[] = [];
+  for (let at = 0; at < values.length; at++) if ((values[at] as number) > 0) indexes.push(at);
+  return indexes.sort((one, other) => (values[other] as number) - (values[one] as number)).slice(0, count);
+}
+
+/** The indexes of each kept point and the next. */
+function rangesBetween(isKept: readonly boolean[]): [start: number, end: number][] {
+  const ranges: [number, number][] = [];
+  for (let start = 0, end = 1; end < isKept.length; end++) {
+    if (!isKept[end]) continue;
+    ranges.push([start, end]);
+    start = end;
+  }
+  return ranges;
+}
+
+/** For each point that isn't kept yet, its distance from the line that it splits in the Ramer-Douglas-Peucker algorithm. */
+function significances(intervals: readonly Interval[], isKept: readonly boolean[]): number[] {
+  const distances = intervals.map(() => 0);
+  const split = (start: number, end: number): number => {
+    const { from } = intervals[start] as Interval;
+    const { to } = intervals[end - 1] as Interval;
+    let furthest = start;
+    let largest = 0;
+    for (let at = start + 1; at < end; at++) {
+      const distance = distanceFromLine(from, to, (intervals[at] as Interval).from);
+      if (distance <= largest) continue;
+      furthest = at;
+      largest = distance;
+    }
+    if (furthest === start) return 0;
+    // The points on both sides were measured from this one, so it must be kept whenever one of them is.
+    const significance = Math.max(largest, split(start, furthest), split(furthest, end));
+    distances[furthest] = significance;
+    return significance;
+  };
+  for (const [start, end] of rangesBetween(isKept)) split(start, end);
+  return distances;
+}
+
+function distanceFromLine(from: Point, to: Point, { time, value }: Point): number {
+  return Math.abs(value - interpolate(from, to, time));
+}
+
+function join(intervals: readonly Interval[], start: number, end: number): Interval {
+  if (end === start + 1) return intervals[start] as Interval;
+  const { from } = intervals[start] as Interval;
+  const { to } = intervals[end - 1] as Interval;
+  let longestSeconds = 0;
+  let pausedSeconds = 0;
+  let deviation = 0;
+  for (let at = start; at < end; at++) {
+    const part = intervals[at] as Interval;
+    const seconds = secondsIn(part);
+    const distance = Math.max(distanceFromLine(from, to, part.from), distanceFromLine(from, to, part.to));
+    longestSeconds = Math.max(longestSeconds, longestUnchangedSeconds(part));
+    pausedSeconds += part.dropped?.pausedSeconds ?? (seconds >= MIN_PAUSE_SECONDS ? seconds : 0);
+    deviation = Math.max(deviation, distance + (part.dropped?.deviation ?? 0));
+  }
+  return { from, to, dropped: { longestSeconds, pausedSeconds, deviation } };
+}
+
+/** What was dropped in an interval of an offset, given the intervals around it in each source of that offset. */
+export function droppedIn(part: Interval, sources: readonly (Interval | null)[]): Dropped | null {
+  let best: Dropped | null = null;
+  for (const source of sources) {
+    // A source without a change says nothing: its client may just not have asked.
+    if (!source?.dropped || (best !== null && best.longestSeconds < source.dropped.longestSeconds)) continue;
+    best = {
+      longestSeconds: Math.min(source.dropped.longestSeconds, secondsIn(part)),
+      pausedSeconds: (source.dropped.pausedSeconds * secondsIn(part)) / secondsIn(source),
+      deviation: Math.min(source.dropped.deviation, Math.abs(part.to.value - part.from.value)),
+    };
+  }
+  return best;
+}
