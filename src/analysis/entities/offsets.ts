@@ -60,9 +60,9 @@ export function knownSince(lag: CommittedOffset): number | null {
   return commit && watermark && !isInDoubt(lag) ? Math.max(commit.time, watermark.time) : null;
 }
 
-/** The times at which the committed offset changed, and that of its last commit. */
+/** The times at which the committed offset changed, estimated where points were dropped, and that of its last commit. */
 export function commitTimes({ committed, committer }: CommittedOffset): number[] {
-  const times = committed.points().map(({ time }) => time);
+  const times = committed.samples().map(({ time }) => time);
   const last = committer ? secondsOf(committer.answeredAt) : 0;
   return last > (times.at(-1) ?? 0) ? [...times, last] : times;
 }
@@ -73,7 +73,7 @@ export function lagAt(lag: CommittedOffset, time: number): number {
 }
 
 function knownLagAt({ committed, log }: CommittedOffset, time: number): number {
-  return Math.max(0, (log?.highWatermark.at(time) ?? 0) - (committed.at(time) ?? Number.POSITIVE_INFINITY));
+  return Math.max(0, log?.highWatermark.minus(committed, time) ?? 0);
 }
 
 /** The total lag of the given partitions at each of the given times; null for times before any lag is known. */

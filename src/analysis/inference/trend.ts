@@ -1,3 +1,4 @@
+import { groupBy } from '../../base/collections.ts';
 import { byTime, type Point } from '../model/series.ts';
 
 /** A shorter rise is a burst. */
@@ -6,6 +7,8 @@ export const MIN_RISE_SECONDS = 10;
 const MARGIN = 0.1;
 /** How many sudden jumps are skipped at most. The limit keeps the search linear. */
 const MAX_JUMPS = 3;
+/** A longer series is also searched in windows of this length, which overlap by half. */
+const WINDOW_SECONDS = 1200;
 
 /** A sustained rise of a time series. */
 export interface Rise {
@@ -14,6 +17,34 @@ export interface Rise {
   /** The first point at which the series was back at the bottom; null if it never was. */
   readonly end: Point | null;
   readonly latest: Point;
+}
+
+export function heightOf({ from, peak }: Rise): number {
+  return peak.value - from.value;
+}
+
+/** Whether a rise is more than the effect of interpolation, by which each of its ends can be off by `error`. */
+export function exceedsError(rise: Rise, error: number): boolean {
+  return heightOf(rise) > 2 * error;
+}
+
+/**
+ * The rises that `find` sees in a whole series and in its windows: first those that have not ended, and of those the highest. Over hours,
+ * the lowest and the highest point often have nothing to do with a rise of a few minutes.
+ */
+export function risesIn(points: readonly Point[], find: (points: readonly Point[]) => Rise | null = riseOf): Rise[] {
+  const whole = find(points);
+  const rises = whole === null ? [] : [whole];
+  const latest = points.at(-1);
+  if (latest === undefined || latest.time - (points[0] ?? latest).time <= WINDOW_SECONDS) return rises;
+  const halves = groupBy(points, ({ time }) => Math.floor((latest.time - time) / (WINDOW_SECONDS / 2)));
+  for (const [age, half] of halves) {
+    const rise = find([...(halves.get(age + 1) ?? []), ...half]);
+    if (rise === null) continue;
+    const bottom = rise.from.value + MARGIN * heightOf(rise);
+    rises.push({ ...rise, end: rise.end ?? points.find(({ time, value }) => time > rise.peak.time && value <= bottom) ?? null, latest });
+  }
+  return rises.sort((one, other) => Number(one.end !== null) - Number(other.end !== null) || heightOf(other) - heightOf(one));
 }
 
 /**

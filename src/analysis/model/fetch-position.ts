@@ -3,6 +3,7 @@ import { OFFSET_OUT_OF_RANGE } from '../../protocol/schema/error-codes.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { Gauge, type Resolution } from './series.ts';
+import { MIN_PAUSE_SECONDS } from './thinning.ts';
 import type { Fetched } from './traffic-events.ts';
 
 // Methods use `private` here, because a #method adds a word of memory to each of many instances.
@@ -86,6 +87,8 @@ export class FetchPosition {
   catchUps = 0;
   /** The longest time between two responses with records. */
   longestPauseMillis = 0;
+  /** The sum of those times that lasted at least {@link MIN_PAUSE_SECONDS}. */
+  pausedMillis = 0;
   /** The error code in the latest response. */
   errorCode = 0;
   /** The responses that would name the partition if its high watermark had moved; null once it has left the fetch session. */
@@ -152,7 +155,7 @@ export class FetchPosition {
       this.reread = { offset, first: this.behind?.seen ?? answeredAt, last: answeredAt, count: 2 };
     }
     if (this.deliveredTo >= 0 && this.offset > this.deliveredTo) this.since = answeredAt;
-    else this.longestPauseMillis = Math.max(this.longestPauseMillis, elapsed(this.behind?.seen ?? answeredAt, answeredAt) | 0);
+    else this.notePause(elapsed(this.behind?.seen ?? answeredAt, answeredAt) | 0);
     if (this.deliveredFrom < 0) this.deliveredFrom = offset;
     this.offsetsAgain += Math.max(0, Math.min(this.furthest, batches.nextOffset) - Math.max(offset, this.deliveredFrom));
     if (this.firstOffsetAgain < 0 && this.offsetsAgain > 0) this.firstOffsetAgain = Math.max(offset, this.deliveredFrom);
@@ -161,6 +164,11 @@ export class FetchPosition {
     this.deliveredTo = batches.nextOffset;
     this.behind ??= new Gauge(this.#resolution);
     this.behind.set(answeredAt, Math.max(0, highWatermark - offset));
+  }
+
+  private notePause(millis: number): void {
+    this.longestPauseMillis = Math.max(this.longestPauseMillis, millis);
+    if (millis >= MIN_PAUSE_SECONDS * 1000) this.pausedMillis += millis;
   }
 
   private stableAt({ request, batches, highWatermark, lastStableOffset: offset }: Fetched, run: SessionRun): void {

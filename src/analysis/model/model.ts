@@ -94,7 +94,7 @@ export class Model {
   readonly groups = new Groups(this.limits, this.brokers, this.topics, this.fetchers);
   readonly groupDescriptions = new GroupDescriptions(this.limits, this.brokers);
   readonly groupStarts = new GroupStarts(this.limits, this.brokers);
-  readonly producers = new Producers(this.limits, this.brokers, this.topics, this.traffic.resolution);
+  readonly producers = new Producers(this.limits, this.brokers, this.topics);
   readonly transactions = new Transactions(this.limits, this.brokers, this.traffic);
   readonly exclusiveIds = new ExclusiveIds(this.limits, this.brokers);
 

@@ -5,7 +5,7 @@ import type { ByteMeter } from '../../pipeline/tcp/connection-facts.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { Limits, Store, textLength } from './bounded.ts';
-import { Counter, Resolution, secondsOf } from './series.ts';
+import { Counter, PRECISION_SECONDS, Resolution, secondsOf } from './series.ts';
 
 /**
  * How many of a path's slowest Produce requests are kept: enough that one falls into a period of packet loss, unless the path had worse
@@ -34,9 +34,9 @@ export class PathMeter implements ByteMeter {
   add(at: PacketTime, bytes: number): void {
     const time = secondsOf(at);
     if (time < this.#from || time >= this.#to) {
-      const { resolution } = this.counter;
-      this.#from = resolution.bucketOf(time);
-      this.#to = this.#from + resolution.seconds;
+      const seconds = Math.min(this.counter.resolution.seconds, PRECISION_SECONDS);
+      this.#from = Math.floor(time / seconds) * seconds;
+      this.#to = this.#from + seconds;
     }
     this.#bytes += bytes;
   }

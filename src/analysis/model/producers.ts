@@ -7,12 +7,13 @@ import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { senderTextLength } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
-import { Gauge, type Resolution, secondsOf } from './series.ts';
+import { Gauge, Resolution, secondsOf } from './series.ts';
 import type { Topics } from './topics.ts';
 import type { PartitionEvent, Produced } from './traffic-events.ts';
 
 /** Ages are rounded to this, so that the series of a healthy producer hardly changes. */
 const AGE_STEP_MILLIS = 100;
+const WAITED_STEP_MILLIS = 1000;
 /** The default of `message.timestamp.after.max.ms` since Kafka 4.0 (KIP-1030). */
 const MAX_AHEAD_MILLIS = 3_600_000;
 /** Stream processors pass on the timestamps of their input, and may lag by hours. */
@@ -25,6 +26,8 @@ export interface Sender {
   readonly age: Gauge;
   /** The sum of response and throttle times. */
   waitedMillis: number;
+  /** That sum over time, in steps of {@link WAITED_STEP_MILLIS}; null before the first step. */
+  waited: Gauge | null;
   newestTimestamp: number;
   lastRequest: RequestInfo | null;
 }
@@ -70,12 +73,12 @@ export class Producers extends PerClusterStore {
   readonly repeats = this.list<Repeat>('duplicated batches', MAX_ACKNOWLEDGED_BATCHES, ({ retry }) => senderTextLength(retry.request));
   readonly #resends = new Resends<Attempt & { readonly event: Produced }>();
   readonly #topics: Topics;
-  readonly #resolution: Resolution;
+  /** A budget of its own, because a broker has far more partitions than producers. */
+  readonly #resolution = new Resolution();
 
-  constructor(limits: Limits, brokers: Brokers, topics: Topics, resolution: Resolution) {
+  constructor(limits: Limits, brokers: Brokers, topics: Topics) {
     super(limits, brokers);
     this.#topics = topics;
-    this.#resolution = resolution;
   }
 
   /** `stream` is the number of the connection. */
@@ -89,12 +92,17 @@ export class Producers extends PerClusterStore {
       request,
       age: new Gauge(this.#resolution),
       waitedMillis: 0,
+      waited: null,
       newestTimestamp: 0,
       lastRequest: null,
     }));
     if (sender.lastRequest === request) return;
     sender.lastRequest = request;
     sender.waitedMillis += elapsed(request.sentAt, request.answeredAt) + throttleMillis;
+    if (sender.waitedMillis >= (sender.waited?.value ?? 0) + WAITED_STEP_MILLIS) {
+      sender.waited ??= new Gauge(this.#resolution);
+      sender.waited.set(request.answeredAt, sender.waitedMillis);
+    }
     if (maxTimestamp <= sender.newestTimestamp) return;
     sender.newestTimestamp = maxTimestamp;
     const age = Math.round(ageWhenSentMillis(request, event.batches.baseTimestamp) / AGE_STEP_MILLIS) * AGE_STEP_MILLIS;

@@ -7,7 +7,16 @@ import { type Model, memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { confirmedUntil } from './commit-coverage.ts';
-import { lengthOf, longestWait, middleOf, movedAt, type Span, STALL_FACTOR, showsUsualInterval } from './commit-rhythm.ts';
+import {
+  lengthOf,
+  longestUsualWait,
+  middleOf,
+  movedAt,
+  type Span,
+  STALL_FACTOR,
+  showsUsualInterval,
+  waitingSince,
+} from './commit-rhythm.ts';
 import { MIN_RECORDS } from './commit-stalls.ts';
 import { MAX_UNSEEN_MARKERS, ownerOf } from './consumers.ts';
 import { positionsOfGroup } from './partition-consumers.ts';
@@ -62,13 +71,13 @@ function* blocksOfConsumer(model: Model, own: NonEmpty<CommittedOffset>): Genera
   if (fetched.length > MAX_BLOCKED_PARTITIONS) return;
   for (const { committedOffset, offset, position } of fetched) {
     const owner = ownerOf(model, committedOffset);
-    const writtenAt = committedOffset.log?.highWatermark.roseAboveAt(offset + MAX_UNSEEN_MARKERS) ?? 0;
-    const waitingSince = Math.max(movedAt(committedOffset), writtenAt);
-    const from = Math.max(waitingSince, position.behind?.first?.time ?? 0);
+    const logEnd = committedOffset.log?.highWatermark;
+    const since = (logEnd && waitingSince(logEnd, offset, movedAt(committedOffset), MAX_UNSEEN_MARKERS)) ?? movedAt(committedOffset);
+    const from = Math.max(since, position.behind?.first?.time ?? 0);
     const span = { from, to: Math.min(lastCommitAt, confirmedUntil(model, committedOffset, owner)) };
     const advanced = moved.filter((lag) => movedAt(lag) > from);
     if (advanced.length === 0 || span.to - maxOf(advanced, (lag) => caughtUpAt(lag, from)) < MIN_STALL_SECONDS) continue;
-    if (lengthOf(span) <= STALL_FACTOR * longestWait(committedOffset, null)) continue;
+    if (lengthOf(span) <= STALL_FACTOR * longestUsualWait(committedOffset, null)) continue;
     yield {
       ...span,
       committedOffset,
@@ -76,7 +85,7 @@ function* blocksOfConsumer(model: Model, own: NonEmpty<CommittedOffset>): Genera
       position,
       advanced,
       survivedRestart:
-        position.deliveredFrom <= offset && predecessorEnd(model, committedOffset, owner) - waitingSince >= AUTO_COMMIT_MILLIS / 1000,
+        position.deliveredFrom <= offset && predecessorEnd(model, committedOffset, owner) - since >= AUTO_COMMIT_MILLIS / 1000,
       isFetching: secondsAt(position.behind?.seen) > middleOf(span),
       isOverdue: showsUsualInterval(committedOffset) || secondsAt(committedOffset.committer?.answeredAt) > middleOf(span),
     };
@@ -112,6 +121,6 @@ function caughtUpAt({ committed, log }: CommittedOffset, time: number): number {
   if (log === undefined) return time;
   const end = (log.highWatermark.at(time) ?? log.highWatermark.first?.value ?? 0) - MAX_UNSEEN_MARKERS;
   if ((committed.value ?? 0) < end) return Number.POSITIVE_INFINITY;
-  const nextMove = committed.points().find((point) => point.time > time && point.value >= end);
+  const nextMove = committed.samples().find((point) => point.time > time && point.value >= end);
   return nextMove?.time ?? time;
 }

@@ -5,20 +5,22 @@ import { type CommittedOffset, firstUncommittedOffset, knownSince, offsetsByGrou
 import type { Topic } from '../../entities/topics.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { MIN_STALL_SECONDS, type Pause } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
+import { errorIn } from '../../model/thinning.ts';
 import { wouldShow } from '../coverage.ts';
 import { confirmedUntil, wouldShowAllMembers, wouldShowRequests } from './commit-coverage.ts';
 import {
   isMuchShorter,
   lengthOf,
-  longestWait,
+  longestUsualWait,
   MIN_INTERVALS,
   middleOf,
   movedAt,
   type Span,
   STALL_FACTOR,
   showsUsualInterval,
+  waitingSince,
   workedOnBacklog,
 } from './commit-rhythm.ts';
 import { grewAt, MAX_UNSEEN_MARKERS, ownerOf } from './consumers.ts';
@@ -57,6 +59,8 @@ interface PartitionStall extends Span {
   readonly state: 'present' | 'overtaken' | 'left' | 'silent' | 'resumed';
   /** A member outside the capture may have taken over. */
   readonly isUnconfirmed?: boolean;
+  /** Set if the state is `resumed`. */
+  readonly pause?: Pause;
 }
 
 /** The stalled partitions of one topic at one consumer. The times are those of the longest stall. */
@@ -70,6 +74,8 @@ export interface CommitStall extends PartitionStall {
   readonly isFetching: boolean;
   /** Whether some of the partitions were stalled for much less time than the longest. */
   readonly hasShorter: boolean;
+  /** For a stall that is over, how many others of its partition are known to have ended. */
+  readonly otherStalls: number;
 }
 
 interface GroupState {
@@ -112,7 +118,7 @@ export function* stallsOf(model: Model): Generator<CommitStall> {
 function mayStillBeStalled({ capture }: Model, lag: CommittedOffset): boolean {
   if (lag.unsettledCommits > 0) return false;
   const span = whileWaiting(lag, firstUncommittedOffset(lag), movedAt(lag), secondsAt(capture.end));
-  return span !== null && lengthOf(span) > STALL_FACTOR * longestWait(lag, null);
+  return span !== null && lengthOf(span) > STALL_FACTOR * longestUsualWait(lag, null);
 }
 
 /**
@@ -120,9 +126,25 @@ function mayStillBeStalled({ capture }: Model, lag: CommittedOffset): boolean {
  */
 function whileWaiting(committedOffset: CommittedOffset, offset: number, since: number, to: number): Span | null {
   const end = committedOffset.log?.highWatermark;
-  if (end === undefined || to - since < MIN_STALL_SECONDS || (end.at(to) ?? 0) - offset <= MAX_UNSEEN_MARKERS) return null;
-  const from = Math.max(since, end.roseAboveAt(offset + MAX_UNSEEN_MARKERS) ?? knownSince(committedOffset) ?? to);
+  if (
+    end === undefined ||
+    to - since < MIN_STALL_SECONDS ||
+    recordsWaiting(committedOffset, offset, { from: since, to }) <= MAX_UNSEEN_MARKERS
+  )
+    return null;
+  const from = waitingSince(end, offset, since, MAX_UNSEEN_MARKERS) ?? Math.max(since, knownSince(committedOffset) ?? to);
   return to - from >= MIN_STALL_SECONDS ? { from, to } : null;
+}
+
+/** The records beyond `offset` at the end of a span in which it was committed. A lower bound where points of the log end were dropped. */
+function recordsWaiting({ log, pauses }: CommittedOffset, offset: number, { from, to }: Span): number {
+  const estimate = log?.highWatermark.at(to) ?? offset;
+  const [interval] = log?.highWatermark.intervals(to, to) ?? [];
+  if (!interval?.dropped) return estimate - offset;
+  const writes = Math.floor((to - Math.max(from, interval.from.time)) / interval.dropped.longestSeconds);
+  const committed = pauses.find(({ endedBy }) => secondsOf(endedBy.answeredAt) === to)?.nextOffset ?? offset;
+  const written = Math.min(interval.to.value, Math.max(offset, interval.from.value) + writes);
+  return Math.max(committed, written, Math.ceil(estimate - errorIn(interval))) - offset;
 }
 
 function stateOfGroup(model: Model, committedOffsets: NonEmpty<CommittedOffset>): GroupState {
@@ -195,15 +217,26 @@ function isFetching(model: Model, committedOffset: CommittedOffset, span: Span):
   );
 }
 
+/** The pauses in which records were waiting, the longest first. `whole` includes the time in which the capture would not show a commit. */
+function pastWaits(model: Model, committedOffset: CommittedOffset): (Span & { pause: Pause; whole: Span })[] {
+  const waits = committedOffset.pauses.flatMap((pause) => {
+    const { offset, from, confirmed, endedBy, isOneMember } = pause;
+    const whole = whileWaiting(committedOffset, offset, from, secondsOf(endedBy.answeredAt));
+    if (whole === null) return [];
+    const isCovered = isOneMember && wouldShow(model, endedBy, confirmed, endedBy.answeredAt);
+    const span = isCovered ? whole : whileWaiting(committedOffset, offset, from, secondsOf(confirmed));
+    return span === null ? [] : { ...span, pause, whole };
+  });
+  return waits.sort((one, other) => lengthOf(other) - lengthOf(one));
+}
+
 /** The longest stall after which the offset moved again. */
 function pastStall(model: Model, committedOffset: CommittedOffset): PartitionStall | null {
-  if (committedOffset.pause === null) return null;
-  const { offset, from, confirmed, endedBy, isOneMember } = committedOffset.pause;
-  const whole = whileWaiting(committedOffset, offset, from, secondsOf(endedBy.answeredAt));
-  if (whole === null || lengthOf(whole) <= STALL_FACTOR * longestWait(committedOffset, whole)) return null;
-  const isCovered = isOneMember && wouldShow(model, endedBy, confirmed, endedBy.answeredAt);
-  const span = isCovered ? whole : whileWaiting(committedOffset, offset, from, secondsOf(confirmed));
-  return span && { ...span, committedOffset, offset, state: 'resumed' };
+  const [longest] = pastWaits(model, committedOffset);
+  if (longest === undefined) return null;
+  const { from, to, pause, whole } = longest;
+  if (lengthOf(whole) <= STALL_FACTOR * longestUsualWait(committedOffset, whole)) return null;
+  return { from, to, committedOffset, offset: pause.offset, state: 'resumed', pause };
 }
 
 /** Keeps the stalls that are much longer than their consumer's usual commit interval. `siblings` are all its offsets in the topic. */
@@ -218,13 +251,17 @@ function unusuallyLong(
   const fetching = !isOver && isFetching(model, longest.committedOffset, longest);
   // A sink that commits a partition whenever a file is full has a different interval for each partition.
   const peers = fetching ? all.map(({ committedOffset }) => committedOffset) : siblings;
-  const usual = maxOf(peers, (committedOffset) => longestWait(committedOffset, isOver ? longest : null));
+  const usual = maxOf(peers, (committedOffset) => longestUsualWait(committedOffset, isOver ? longest : null));
   const isKnown = peers.some((committedOffset) => showsUsualInterval(committedOffset));
   const stalled = all.filter((each) => lengthOf(each) > STALL_FACTOR * usual);
-  const records = sumOf(stalled, ({ committedOffset, offset, to }) => (committedOffset.log?.highWatermark.at(to) ?? offset) - offset);
+  const records = sumOf(stalled, (each) => recordsWaiting(each.committedOffset, each.offset, each));
   if (records < MIN_RECORDS || (isOver && (!isKnown || workedOnBacklog(siblings, longest)))) return [];
   const { group } = longest.committedOffset;
   const committedOffsets = stalled.map(({ committedOffset }) => committedOffset);
   const hasShorter = stalled.some((each) => isMuchShorter(each, longest));
-  return [{ ...longest, group, committedOffsets, owner, records, usualSeconds: isKnown ? usual : null, isFetching: fetching, hasShorter }];
+  const otherStalls = (isOver ? pastWaits(model, longest.committedOffset) : []).filter(
+    (wait) => wait.pause !== longest.pause && lengthOf(wait) > STALL_FACTOR * usual && !workedOnBacklog(siblings, wait),
+  ).length;
+  const usualSeconds = isKnown ? usual : null;
+  return [{ ...longest, group, committedOffsets, owner, records, usualSeconds, isFetching: fetching, hasShorter, otherStalls }];
 }

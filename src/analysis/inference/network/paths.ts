@@ -130,5 +130,5 @@ export function bothWays({ toServer, toClient }: Path, count: 'bytes' | 'segment
 /** Whether a direction certainly carried new data within `millis` after a time. */
 export function hasDataWithin({ counters }: PathDirection, at: PacketTime, millis: number): boolean {
   const from = secondsOf(at);
-  return counters.some((counter) => counter.hasBucketWithin(from, from + millis / 1000));
+  return counters.some((counter) => counter.hasAddedWithin(from, from + millis / 1000));
 }

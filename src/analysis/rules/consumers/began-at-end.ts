@@ -108,7 +108,9 @@ function shareStartAtEnd(model: Model, share: SharePartition): ShareStart | null
   const { log } = partition;
   const end = log?.highWatermark.at(secondsOf(request.sentAt)) ?? null;
   const offset = lowest?.offset ?? end ?? 0;
-  if ((end ?? offset) <= (log?.logStartOffset ?? 0) || offset < (end ?? 0)) return null;
+  const logStart = log?.logStartOffset ?? 0;
+  const tolerance = offset > logStart ? (log?.highWatermark.error(secondsOf(request.sentAt)) ?? 0) : 0;
+  if ((end ?? offset) <= logStart || offset < (end ?? 0) - tolerance) return null;
   const hadRecords = (log?.logStartOffset ?? log?.highWatermark.first?.value ?? offset) < offset;
   const shownBy = lowest?.request ?? session.lastRequest;
   const hasWaited = elapsed(request.answeredAt, shownBy.sentAt) >= SHARE_START_MILLIS;

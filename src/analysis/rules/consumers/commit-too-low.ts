@@ -72,12 +72,17 @@ function lowCommitsAmong(model: Model, all: readonly CommittedOffset[]): Finding
 function everCaughtUp(lag: CommittedOffset): boolean {
   const { committed, log } = lag;
   if (committed.value === log?.highWatermark.value) return true;
-  return committed.points().some(({ time, value }, at) => at > 0 && value >= (log?.highWatermark.at(time) ?? Number.NaN));
+  return committed.points().some(({ time, value }, at) => at > 0 && value >= (exactLogEnd(lag, time) ?? Number.NaN));
+}
+
+/** Null where points were dropped, because an interpolated offset can't show a difference of one. */
+function exactLogEnd({ log }: CommittedOffset, time: number): number | null {
+  return log?.highWatermark.error(time) === 0 ? log.highWatermark.at(time) : null;
 }
 
 /** Whether the latest commit is the offset of the log's last record at that time, rather than the next offset. */
 function endsOneShort(lag: CommittedOffset): boolean {
-  return lag.log?.highWatermark.at(secondsAt(lag.committer?.answeredAt)) === (lag.committed.value ?? 0) + 1;
+  return exactLogEnd(lag, secondsAt(lag.committer?.answeredAt)) === (lag.committed.value ?? 0) + 1;
 }
 
 /** Whether the consumer fetched the record at the committed offset and did not seek back to it, and the capture has all its commits. */
@@ -98,8 +103,8 @@ function countLastingCommits(model: Model, lag: CommittedOffset): number {
   const end = secondsAt(model.capture.end);
   const points = lag.committed.points();
   return points.filter(({ time, value }, at) => {
-    if (at === 0 || log?.highWatermark.at(time) !== value + 1) return false;
-    return points[at + 1]?.value === value + 1 || (log.highWatermark.roseAboveAt(value + 1) ?? end) - time > COMMIT_SECONDS;
+    if (at === 0 || exactLogEnd(lag, time) !== value + 1) return false;
+    return points[at + 1]?.value === value + 1 || (log?.highWatermark.roseAboveAt(value + 1) ?? end) - time > COMMIT_SECONDS;
   }).length;
 }
 

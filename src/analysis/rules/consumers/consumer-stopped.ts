@@ -113,8 +113,8 @@ function abandonedFetchOf(model: Model, { state, owner, committedOffset, isFetch
  * connection.
  */
 function isBetweenRuns(model: Model, stall: CommitStall): boolean {
-  if (stall.committedOffset.pause === null) return false;
-  const { before, endedBy } = stall.committedOffset.pause;
+  if (stall.pause === undefined) return false;
+  const { before, endedBy } = stall.pause;
   const hasGone = before.member === null ? before.committer?.endpoint !== endedBy.endpoint : before.member.end?.how === 'left';
   return hasGone && mayBeJob(model, stall, before.member, before.committer);
 }
@@ -159,10 +159,8 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
   const requests = stalls.flatMap((each) => each.committedOffset.committer ?? each.owner?.lastRequest ?? []);
   const members = membersConcerned(model, stalls);
   const records = sumOf(stalls, (each) => each.records);
-  const proof =
-    stall.state === 'resumed'
-      ? (committedOffset.pause?.endedBy.sentAt ?? null)
-      : (lastRequestAt(requests) ?? committedOffset.committed.seen);
+  const isLowerBound = stalls.some((each) => each.committedOffsets.some(({ log }) => log?.highWatermark.error(each.to)));
+  const proof = stall.pause?.endedBy.sentAt ?? lastRequestAt(requests) ?? committedOffset.committed.seen;
   const delay = delayOf(stall);
   const abandoned = abandonedFetchOf(model, stall);
   const hasShorter = stalls.some((each) => each.hasShorter || isMuchShorter(each, stall));
@@ -184,8 +182,9 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
       delay !== null
         ? message`it commits records about ${say.duration(Math.round(delay) * 1000)} after they were written`
         : usualSeconds !== null && message`it usually advances within ${say.duration(Math.max(1, Math.ceil(usualSeconds)) * 1000)}`,
-      message`its lag there reached ${say.pluralize(records, 'record')}`,
+      message`its lag there reached ${isLowerBound ? 'at least ' : ''}${say.pluralize(records, 'record')}`,
       whatConsumerDid(model, stall, members),
+      stall.otherStalls > 0 && message`this was the longest of at least ${say.pluralize(stall.otherStalls + 1, 'such stall')}`,
       abandoned &&
         message`the client let the broker hold a Fetch for up to ${say.duration(abandoned.allowedMillis)}, but closed the connection after ${say.duration(abandoned.millis)} without a response`,
     ],
@@ -237,8 +236,8 @@ function adviceFor(model: Model, stall: CommitStall): Message {
  * Where the evidence begins: at the last commit that moved the offset, unless the partition was idle for long after it. Never later than
  * `proof`.
  */
-function evidenceStart({ state, committedOffset, from }: CommitStall, proof: Instant | null): Instant {
-  const lastMove = state === 'resumed' ? (committedOffset.pause?.from ?? from) : movedAt(committedOffset);
+function evidenceStart({ pause, committedOffset, from }: CommitStall, proof: Instant | null): Instant {
+  const lastMove = pause?.from ?? movedAt(committedOffset);
   return instantAt(Math.min(Math.max(lastMove, from - MIN_STALL_SECONDS), proof === null ? from : secondsAt(proof)));
 }
 
@@ -257,11 +256,11 @@ function membersConcerned(model: Model, stalls: NonEmpty<CommitStall>): Member[]
 
 function whatConsumerDid(
   model: Model,
-  { state, owner, committedOffset, isFetching, from, to }: CommitStall,
+  { state, pause, owner, committedOffset, isFetching, from, to }: CommitStall,
   members: readonly Member[],
 ): Message | null {
   if (state === 'resumed') {
-    const resumedAt = secondsAt(committedOffset.pause?.endedBy.answeredAt);
+    const resumedAt = secondsAt(pause?.endedBy.answeredAt);
     if (!isMuchShorter({ from, to }, { from, to: resumedAt })) return message`then the group resumed`;
     return message`the group resumed at an unknown time within the next ${say.duration((resumedAt - to) * 1000)}`;
   }

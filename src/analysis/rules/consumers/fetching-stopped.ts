@@ -8,12 +8,13 @@ import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import { flowsByClient } from '../../entities/topics.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { MIN_INTERVALS, type Span, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
+import { MIN_INTERVALS, type Span, STALL_FACTOR, waitingSince } from '../../inference/consumers/commit-rhythm.ts';
 import { MIN_RECORDS } from '../../inference/consumers/commit-stalls.ts';
 import { grewAt, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { lagsOfConsumer, startsIn } from '../../inference/consumers/partition-consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
+import { usualSilenceSeconds } from '../../inference/rare-pauses.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
@@ -55,9 +56,10 @@ function wasKeepingUp({ catchUps }: FetchPosition): boolean {
 }
 
 function stopOf(model: Model, position: FetchPosition): Stop | null {
-  const { request, partition, deliveredTo, longestPauseMillis } = position;
+  const { request, partition, deliveredTo, longestPauseMillis, pausedMillis } = position;
   const lastRead = position.behind?.seen;
-  const allowedSeconds = Math.max(wasKeepingUp(position) ? MIN_STALL_SECONDS : RESTART_SECONDS, (STALL_FACTOR * longestPauseMillis) / 1000);
+  const usual = usualSilenceSeconds(longestPauseMillis / 1000, pausedMillis / 1000, secondsAt(lastRead) - secondsAt(request.sentAt));
+  const allowedSeconds = Math.max(wasKeepingUp(position) ? MIN_STALL_SECONDS : RESTART_SECONDS, STALL_FACTOR * usual);
   if (!lastRead || secondsAt(model.capture.end) - secondsAt(lastRead) < allowedSeconds) return null;
   if (position.wait !== null || position.errorCode !== 0) return null;
 
@@ -65,7 +67,7 @@ function stopOf(model: Model, position: FetchPosition): Stop | null {
   if (end === undefined || secondsAt(end.seen) - secondsAt(lastRead) < allowedSeconds) return null;
   const closed = connectionOf(model, request)?.ended ?? null;
   const to = Math.min(secondsAt(end.seen), secondsAt(closed ?? end.seen));
-  const from = Math.max(secondsAt(lastRead), end.roseAboveAt(Math.max(deliveredTo, position.offset)) ?? to);
+  const from = waitingSince(end, Math.max(deliveredTo, position.offset), secondsAt(lastRead)) ?? to;
   if (to - from < allowedSeconds || !wouldShow(model, request, lastRead, closed) || !grewAt(position, from, to)) return null;
   if (awaitsResponse(model, position, (from + to) / 2)) return null;
 
@@ -123,11 +125,12 @@ function describe(stops: NonEmpty<Stop>): Finding {
   const { topic } = position;
   const partitions = stops.map((stop) => stop.position.partition);
   const records = sumOf(stops, (stop) => stop.records);
+  const isEstimate = stops.some((stop) => stop.position.partition.log?.highWatermark.error(stop.to));
   return findingFrom([position.request], {
     title: message`${say.client(client)} stopped fetching ${countedPartitions(partitions)}`,
     text: [
       message`${fullNames([position])} stayed connected, but stopped fetching ${say.partitions(partitions)}`,
-      message`in the following ${say.duration((to - from) * 1000)}, ${say.pluralize(records, 'record')} arrived that it did not read`,
+      message`in the following ${say.duration((to - from) * 1000)}, ${isEstimate ? 'about ' : ''}${say.pluralize(records, 'record')} arrived that it did not read`,
     ],
     doubt: stops.every((stop) => wasKeepingUp(stop.position))
       ? message`the capture cannot tell a hang from a pause or a reassignment`

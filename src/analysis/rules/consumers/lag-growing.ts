@@ -26,9 +26,9 @@ import { waitsByCause } from '../../inference/brokers/outages.ts';
 import { isLogEndOld } from '../../inference/consumers/lag-coverage.ts';
 import { lagsOfConsumer } from '../../inference/consumers/partition-consumers.ts';
 import { replacementsOf } from '../../inference/requests/replacements.ts';
-import { MIN_RISE_SECONDS, type Rise, riseOf, summed } from '../../inference/trend.ts';
+import { exceedsError, MIN_RISE_SECONDS, type Rise, risesIn, summed } from '../../inference/trend.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { byTime, instantAt, type Point, secondsAt, secondsOf } from '../../model/series.ts';
+import { byTime, type Gauge, instantAt, type Point, secondsAt, secondsOf } from '../../model/series.ts';
 import { fetchObstacles } from './shared/causes.ts';
 import { growingShareLags } from './shared/share-lag.ts';
 import { shortName } from './shared/wording.ts';
@@ -59,6 +59,8 @@ interface PartitionLag {
   readonly log: PartitionLog | undefined;
   /** The measurements. Those of different partitions are taken at different times. */
   readonly lag: readonly Point[];
+  /** The series that the measurements come from. */
+  readonly sources: readonly (Gauge | null | undefined)[];
   /** The time from which {@link at} is known. */
   readonly since: number;
   /** The lag at any time, also between two measurements. */
@@ -114,14 +116,22 @@ function splitAtReplacements(model: Model, topicLag: TopicLag): TopicLag[] {
   });
 }
 
+function detectGrowth(topicLag: TopicLag): Growth | null {
+  const trend = summed(topicLag.partitions.map(({ lag }) => lag));
+  for (const rise of risesIn(trend)) {
+    const growth = confirmedGrowth(topicLag, trend, rise);
+    if (growth !== null) return growth;
+  }
+  return null;
+}
+
 /**
  * The sum of each partition's latest measurement shows a trend without the rise and fall between commits. But the consumer may never have
  * had that lag, so the trend gives only the times, and the lag at those times must have grown too.
  */
-function detectGrowth(topicLag: TopicLag): Growth | null {
-  const trend = summed(topicLag.partitions.map(({ lag }) => lag));
-  const rise = riseOf(trend);
-  if (rise === null || !exceedsJitter(rise, producedIn(topicLag.partitions, rise), trend)) return null;
+function confirmedGrowth(topicLag: TopicLag, trend: readonly Point[], rise: Rise): Growth | null {
+  if (!exceedsError(rise, errorOf(topicLag.partitions, rise)) || !exceedsJitter(rise, producedIn(topicLag.partitions, rise), trend))
+    return null;
   // A partition that becomes known only late would leave too little of the rise.
   const partitions = topicLag.partitions.filter(({ since }) => since <= (rise.from.time + rise.peak.time) / 2);
   // The rise often peaks and ends at its latest point.
@@ -140,6 +150,10 @@ function detectGrowth(topicLag: TopicLag): Growth | null {
   };
   const produced = producedIn(partitions, exact);
   return exceedsJitter(exact, produced, trend) ? { ...exact, partitions, produced } : null;
+}
+
+function errorOf(partitions: readonly PartitionLag[], { from, peak }: Rise): number {
+  return sumOf(partitions, ({ sources }) => maxOf(sources, (source) => source?.error(from.time, peak.time) ?? 0));
 }
 
 function producedIn(partitions: readonly PartitionLag[], { from, peak }: Rise): number {
@@ -176,7 +190,13 @@ function* byCommits(model: Model): Generator<TopicLag> {
       const since = knownSince(lag) ?? 0;
       const known = commitTimes(lag).filter((time) => time >= since && !(lag.log && isLogEndOld(model, lag.log, time, lag.committed)));
       const at = (time: number) => lagAt(lag, time);
-      return { log: lag.log, lag: known.map((time) => ({ time, value: at(time) })), since, at };
+      return {
+        log: lag.log,
+        lag: known.map((time) => ({ time, value: at(time) })),
+        sources: [lag.committed, lag.log?.highWatermark],
+        since,
+        at,
+      };
     });
     if (request !== undefined) yield { requests: [request, ...others], group: same[0].group, topic: same[0].topic, partitions };
   }
@@ -202,7 +222,7 @@ function* byFetches(model: Model): Generator<TopicLag> {
     // A consumer has another position in a partition after each change of its leader.
     const partitions = groupByFields(same, ({ partition }) => partition).map(lagOfConsumer);
     // Each partition may return its backlog in one response, as after a broker's outage. Such jumps at different times add up to a slope.
-    if (partitions.some(({ lag }) => riseOf(lag) !== null))
+    if (partitions.some(({ lag }) => risesIn(lag).length > 0))
       yield { requests: [same[0].request], group: null, topic: same[0].topic, partitions };
   }
 }
@@ -219,12 +239,12 @@ function lagOfConsumer(positions: NonEmpty<FetchPosition>): PartitionLag {
     // After its last response the partition may have gone to another consumer, so the lag doesn't grow further.
     return time <= lastResponse ? last : Math.min(last, Math.max(0, endAt(log, time) - maxOf(positions, ({ deliveredTo }) => deliveredTo)));
   };
-  return { log, lag, since: 0, at };
+  return { log, lag, sources: positions.map(({ behind }) => behind), since: 0, at };
 }
 
 /** The lag at each response with records. It was 0 before, if the first response had none. */
 function lagAtFetches({ request, behind }: FetchPosition): Point[] {
-  const points = behind?.points() ?? [];
+  const points = behind?.samples() ?? [];
   const time = secondsOf(request.answeredAt);
   return time < (points[0]?.time ?? time) ? [{ time, value: 0 }, ...points] : points;
 }

@@ -7,9 +7,9 @@ import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { byService } from '../../findings/services.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
-import { MIN_RISE_SECONDS, type Rise, riseOf } from '../../inference/trend.ts';
+import { exceedsError, heightOf, MIN_RISE_SECONDS, type Rise, riseOf, risesIn } from '../../inference/trend.ts';
 import type { Sender } from '../../model/producers.ts';
-import { instantAt, type Point } from '../../model/series.ts';
+import { instantAt, type Point, secondsAt } from '../../model/series.ts';
 
 const MIN_GROWTH_MILLIS = 3000;
 const MIN_STEP_MILLIS = 2000;
@@ -94,13 +94,26 @@ function hasCleared({ from, peak, end, latest }: Rise): boolean {
  * Detects that records are older and older when they are sent. Only growth counts, because clocks differ. A producer that hardly
  * waits for the broker has no queue; their age grows because it copies timestamps from its input.
  */
-function backlogOf({ request, age, waitedMillis }: Sender) {
-  const rise = riseOf(age.points()) ?? riseInSteps(age.points());
-  if (rise === null || Math.abs(rise.from.value) > MAX_QUEUED_MILLIS) return null;
-  const growth = rise.peak.value - rise.from.value;
-  const isBusy = waitedMillis / 1000 >= (rise.peak.time - rise.from.time) / 2;
-  const onset = age.points().find(({ time, value }) => time > rise.from.time && value - rise.from.value >= MIN_GROWTH_MILLIS) ?? rise.peak;
-  return isBusy && growth >= MIN_GROWTH_MILLIS ? { ...rise, request, growth, onset } : null;
+function backlogOf(sender: Sender) {
+  const { request, age } = sender;
+  const ages = age.samples();
+  const rise = risesIn(ages, (points) => riseOf(points) ?? riseInSteps(points)).find(
+    (each) =>
+      heightOf(each) >= MIN_GROWTH_MILLIS &&
+      Math.abs(each.from.value) <= MAX_QUEUED_MILLIS &&
+      exceedsError(each, age.error(each.from.time, each.peak.time)) &&
+      wasBusy(sender, each),
+  );
+  if (rise === undefined) return null;
+  const onset = ages.find(({ time, value }) => time > rise.from.time && value - rise.from.value >= MIN_GROWTH_MILLIS) ?? rise.peak;
+  return { ...rise, request, growth: heightOf(rise), onset };
+}
+
+/** Whether the producer waited for the broker for half as long as the rise took, while the records of the rise may have been queued. */
+function wasBusy({ waited, waitedMillis, lastRequest }: Sender, { from, peak }: Rise): boolean {
+  const waitedUntil = (time: number) => (time >= secondsAt(lastRequest?.answeredAt) ? waitedMillis : (waited?.at(time) ?? 0));
+  const margin = MAX_QUEUED_MILLIS / 1000;
+  return (waitedUntil(peak.time + margin) - waitedUntil(from.time - margin)) / 1000 >= (peak.time - from.time) / 2;
 }
 
 /** A throttled producer sends too rarely to show a gradual rise. Two large steps in a row are still more than one pause. */

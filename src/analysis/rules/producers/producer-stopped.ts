@@ -1,4 +1,4 @@
-import { groupBy, groupByFields, maxOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { message } from '../../../wording/message.ts';
@@ -7,12 +7,14 @@ import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import { hasDropped } from '../../inference/blind-spots.ts';
 import { wouldShow } from '../../inference/coverage.ts';
+import { usualSilenceSeconds } from '../../inference/rare-pauses.ts';
 import { isFatalToProducer, reportedErrors } from '../../inference/requests/triage.ts';
 import type { Model } from '../../model/model.ts';
+import { MIN_PAUSE_SECONDS } from '../../model/thinning.ts';
 
 /** A producer that wrote for a shorter time may be a job that has finished. */
 const MIN_STEADY_MILLIS = 10_000;
-/** A producer has stopped once its silence lasts this multiple of its longest pause. */
+/** A producer has stopped once its silence lasts this multiple of its longest usual pause. */
 const FACTOR = 5;
 
 export const producerStopped: Rule = {
@@ -77,15 +79,20 @@ function* silencesAfterErrors(model: Model) {
     const flow = byRequest.get(lastRequest)?.find((each) => each.topic === topic);
     if (flow === undefined || isAfter((newest.get(`${lastRequest.client.host} ${topic.serial}`) ?? flow).first, last)) continue;
     const millis = elapsed(last, model.capture.end);
-    const pause = longestPause(flow);
-    const isSilent = pause !== null && millis >= Math.max(REQUEST_TIMEOUT_MILLIS, FACTOR * pause);
-    if (isSilent && wouldShow(model, { server: lastRequest.server }, last, null)) yield { failure, topic, millis, pause };
+    const pauses = pausesOf(flow);
+    const isSilent = pauses !== null && millis >= Math.max(REQUEST_TIMEOUT_MILLIS, FACTOR * pauses.usualMillis);
+    if (isSilent && wouldShow(model, { server: lastRequest.server }, last, null))
+      yield { failure, topic, millis, pause: pauses.longestMillis };
   }
 }
 
-/** The longest pause between writes, in milliseconds; null for a producer that did not write steadily. */
-function longestPause({ volume }: Flow): number | null {
-  const times = volume.buckets().map(({ time }) => time * 1000);
-  const pauses = times.slice(1).map((time, index) => time - (times[index] as number));
-  return (times.at(-1) ?? 0) - (times[0] ?? 0) >= MIN_STEADY_MILLIS ? maxOf(pauses, (pause) => pause) : null;
+/** The longest pause between writes, and the longest usual one; null for a producer that did not write steadily. */
+function pausesOf({ volume }: Flow): { longestMillis: number; usualMillis: number } | null {
+  const periods = volume.activePeriods();
+  const { seconds, innerGapSeconds } = periods;
+  if (seconds * 1000 < MIN_STEADY_MILLIS) return null;
+  const gaps = periods.gaps();
+  const longest = maxOf([innerGapSeconds, ...gaps], (gap) => gap);
+  const paused = sumOf(gaps, (gap) => (gap >= MIN_PAUSE_SECONDS ? gap : 0));
+  return { longestMillis: longest * 1000, usualMillis: Math.max(innerGapSeconds, usualSilenceSeconds(longest, paused, seconds)) * 1000 };
 }
