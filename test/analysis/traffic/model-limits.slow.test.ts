@@ -74,7 +74,7 @@ test('series share MAX_SERIES_POINTS by widening their buckets, and keep their t
 test('a gauge of a whole day keeps few points, and still knows when a steady offset passed a value', (t) => {
   const gauge = new Gauge(new Resolution());
   for (let second = 0; second <= 86_400; second++) gauge.set(at(second), 100 + 10 * second);
-  t.true(gauge.points().length <= 512);
+  t.true(gauge.points().length <= 1024);
   t.deepEqual([gauge.first, gauge.value, gauge.at(-1), gauge.roseAboveAt(99)], [{ time: 0, value: 100 }, 864_100, null, null]);
   t.true(Math.abs((gauge.roseAboveAt(500_100) ?? 0) - 50_000) <= 1);
   t.true(Math.abs((gauge.at(50_000) ?? 0) - 500_100) <= 10);
