@@ -4,7 +4,7 @@ import type { DiagnosticSink } from '../diagnostics.ts';
 import type { StreamSinkFactory } from '../pipeline/tcp/stream-sink.ts';
 import { KeyLog } from '../pipeline/tls/key-log.ts';
 import { SecretStore } from '../pipeline/tls/secret-store.ts';
-import type { TlsSink } from '../pipeline/tls/tls-facts.ts';
+import type { SearchProgress, TlsSink } from '../pipeline/tls/tls-facts.ts';
 import { TlsStage } from '../pipeline/tls/tls-stage.ts';
 import { KeyLogFile } from './key-log-file.ts';
 import { SecretsAhead } from './secrets-ahead.ts';
@@ -27,6 +27,8 @@ export interface DecryptionOptions {
   readonly diagnostics: DiagnosticSink;
   /** Called after connections that waited for secrets may have been resumed between packets, so that the output can be flushed. */
   onResumed(): void;
+  /** Called at each pause of a long search for secrets. */
+  onSearch(progress: SearchProgress): void;
 }
 
 /** The TLS secrets of a run, and the stage that decrypts with them. Loaded on demand, since few captures need it. */
@@ -90,12 +92,26 @@ export class Decryption {
   async settle(): Promise<void> {
     const { stage } = this;
     stage.resumeArrived();
+    await this.#finishSearches();
     while (stage.canReadAhead && stage.isWaiting && !this.#options.isStopped()) {
       await this.#ahead.read();
       stage.resumeArrived();
       if (this.#ahead.isAtEnd) stage.endReadAhead();
+      await this.#finishSearches();
     }
     stage.limitWaiting();
+    await this.#finishSearches();
+  }
+
+  /** Lets the event loop run at each pause, so that progress is shown and a signal can stop the search. */
+  async #finishSearches(): Promise<void> {
+    const { stage } = this;
+    while (stage.hasPausedSearch) {
+      this.#options.onSearch(stage.search.progress);
+      await new Promise((resolve) => setImmediate(resolve));
+      stage.search.isCancelled = this.#options.isStopped();
+      stage.continueSearch();
+    }
   }
 
   close(): Promise<void> {
@@ -108,6 +124,7 @@ export class Decryption {
     for (const file of this.#growing.splice(0)) await file.close();
     this.stage.resumeArrived();
     this.stage.end();
+    await this.#finishSearches();
   }
 
   async #pollKeyLogs(): Promise<void> {

@@ -54,7 +54,7 @@ export class NameSearch {
 
   /** Names found in messages are shared with the main run at once. Inferred names are shared at the end of the captures. */
   async #open(): Promise<ReadAhead> {
-    const { captures, maxFrameBytes, keyLogs = [], loadTopicNamer } = this.#options;
+    const { captures, maxFrameBytes, keyLogs = [], loadTopicNamer, onSecretSearch } = this.#options;
     const { MessageContext } = await import('../protocol/decode/message-context.ts');
     const namer = (await loadTopicNamer?.()) ?? null;
     const names = this.#router.decoder.context?.topics;
@@ -63,7 +63,7 @@ export class NameSearch {
     // An Envelope may carry the response to a CreateTopics or DeleteTopics.
     const apis = new Set([...topicNameApis, ENVELOPE]);
     return new ReadAhead((onWait) => {
-      const options = { captures, maxFrameBytes, keyLogs, apis, onWait, ...(namer && { observer: namer.observer }) };
+      const options = { captures, maxFrameBytes, keyLogs, apis, onWait, onSecretSearch, ...(namer && { observer: namer.observer }) };
       const ahead = this.#dissect(options, { context, namer });
       let isStopped = false;
       return {

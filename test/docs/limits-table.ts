@@ -19,6 +19,11 @@ const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] 
     'TLS data from a pipe that waits for its secrets',
     'The longest waiting connection is not decrypted. Read from a file instead.',
   ],
+  [
+    count(limits.MAX_TLS_KEY_TRIALS),
+    'Keys tried for TLS connections that began before the capture',
+    'Further ones are not decrypted: see [TLS](tls.md#connections-that-began-before-the-capture).',
+  ],
   [count(limits.MAX_FOLDER_ENTRIES), 'Entries in a folder', 'The folder is refused. Name the captures instead.'],
   [mebibytes(limits.MAX_ZSTD_WINDOW_BYTES), 'Window of a zstd file', 'Decompress it first: `zstd -dc --long=31 capture.pcap.zst`.'],
   [

@@ -16,6 +16,8 @@ export interface Decrypted {
   readonly content: readonly [Buffer, Buffer];
   /** The same plaintext, split wherever the stage reported a gap. */
   readonly parts: readonly [Buffer[], Buffer[]];
+  /** The lengths of those gaps. */
+  readonly gaps: readonly [number[], number[]];
   readonly facts: TlsFacts;
 }
 
@@ -25,6 +27,7 @@ export interface Decrypted {
  */
 export function decrypt(pieces: Iterable<Piece>, keyLog: string, hasKnownStart = true): Decrypted {
   const parts: [Buffer[], Buffer[]] = [[Buffer.alloc(0)], [Buffer.alloc(0)]];
+  const gaps: [number[], number[]] = [[], []];
   const told: TlsFacts[] = [];
   const inner: StreamSink = {
     ignoring: false,
@@ -32,34 +35,41 @@ export function decrypt(pieces: Iterable<Piece>, keyLog: string, hasKnownStart =
     data(direction, bytes, start, end) {
       parts[direction].push(Buffer.concat([parts[direction].pop() ?? Buffer.alloc(0), bytes.subarray(start, end)]));
     },
-    gap: (direction) => parts[direction].push(Buffer.alloc(0)),
+    gap(direction, length) {
+      parts[direction].push(Buffer.alloc(0));
+      gaps[direction].push(length);
+    },
     anomaly() {},
     hasOpen: () => false,
     end() {},
     close() {},
   };
-  const sink = decryptor(keyLog, inner, { tls: (facts) => told.push(facts) }, hasKnownStart);
+  const stage = tlsStage(keyLog, inner, { tls: (facts) => told.push(facts) });
+  const sink = stage.open(connection(hasKnownStart));
   const at = noPosition();
   for (const piece of pieces) {
     at.number++;
     if ('bytes' in piece) sink.data(piece.direction, piece.bytes, 0, piece.bytes.length, at);
     else sink.gap(piece.direction, piece.missing, 'gap', at);
+    while (stage.hasPausedSearch) stage.continueSearch();
   }
   sink.close('closed');
   const [facts] = told;
   if (facts === undefined || told.length > 1) throw new Error(`told ${told.length} times`);
-  return { content: [Buffer.concat(parts[0]), Buffer.concat(parts[1])], parts, facts };
+  return { content: [Buffer.concat(parts[0]), Buffer.concat(parts[1])], parts, gaps, facts };
 }
 
 /** Opens a connection in a new TLS stage and returns the sink for its TCP data. The stage passes the plaintext to `inner`. */
-export function decryptor(keyLog: string, inner: StreamSink, sink: Pick<TlsSink, 'tls'>, hasKnownStart = true): StreamSink {
+export function decryptor(keyLog: string, inner: StreamSink, sink: Pick<TlsSink, 'tls'>): StreamSink {
+  return tlsStage(keyLog, inner, sink).open(connection(true));
+}
+
+function tlsStage(keyLog: string, inner: StreamSink, sink: Pick<TlsSink, 'tls'>): TlsStage {
   const secrets = new SecretStore();
   const log = new KeyLog(secrets);
   log.read(Buffer.from(keyLog, 'latin1'));
   log.end();
-  return new TlsStage(secrets, { open: () => inner }, { ...sink, secretCameLate() {}, partialRecord() {}, waiting() {} }).open(
-    connection(hasKnownStart),
-  );
+  return new TlsStage(secrets, { open: () => inner }, { ...sink, secretCameLate() {}, partialRecord() {}, waiting() {} });
 }
 
 /** A TCP connection between two made-up endpoints. */

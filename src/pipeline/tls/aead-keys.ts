@@ -1,18 +1,16 @@
-import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from '../../base/platform/ciphers.ts';
+import { createDecipheriv, createSecretKey, type KeyObject } from '../../base/platform/ciphers.ts';
 import { uint32 } from '../../base/wire/bytes.ts';
+import { ChaChaKeystream } from './chacha-keystream.ts';
 import type { CipherSuite } from './cipher-suites.ts';
-import { expandLabel } from './key-derivation.ts';
-import { maxAttempts, RECORD_HEADER_BYTES, type RecordKeys } from './record-keys.ts';
+import { GcmRecord, prepareKey } from './gcm-nonce.ts';
+import { expandLabel, updatedSecret } from './key-derivation.ts';
+import { maxAttempts, NONCE_BYTES, RECORD_HEADER_BYTES, type RecordKeys, TAG_BYTES } from './record-keys.ts';
+import { ContentType } from './record-splitter.ts';
 
-const TAG_BYTES = 16;
-const NONCE_BYTES = 12;
-const BLOCK_BYTES = 16;
 /** The part of the nonce that is sent in each AES-GCM record of TLS 1.2 (RFC 5288, section 3). */
 const EXPLICIT_BYTES = 8;
 const TYPE_BYTES = 1;
 const TWO_32 = 2 ** 32;
-/** Sequence numbers that are tested with one call of the cipher. */
-const BATCH_NUMBERS = 4096;
 
 type AeadCipher = 'aes-128-gcm' | 'aes-256-gcm' | 'chacha20-poly1305';
 
@@ -66,18 +64,10 @@ export class AeadKeys implements RecordKeys {
     const from = this.sequenceNumber;
     if (this.#lastExplicit >= 0 && record.length >= this.overhead) {
       const missingRecords = (uint32(record, RECORD_HEADER_BYTES + 4) - this.#lastExplicit - 1) >>> 0;
-      if (missingRecords < count && this.#fits(record, from + missingRecords)) return true;
+      if (missingRecords < count && moveIfFits(this, record, from + missingRecords)) return true;
     }
-    for (let tried = 0; tried < maxAttempts(record, count); tried++) if (this.#fits(record, from + tried)) return true;
-    this.sequenceNumber = from;
+    for (let tried = 0; tried < maxAttempts(record, count); tried++) if (moveIfFits(this, record, from + tried)) return true;
     return false;
-  }
-
-  #fits(record: Uint8Array, number: number): boolean {
-    this.sequenceNumber = number;
-    const fits = this.decrypt(record) !== null;
-    this.sequenceNumber = number;
-    return fits;
   }
 }
 
@@ -103,7 +93,7 @@ export class TrafficKeys implements RecordKeys {
 
   /** The keys after a KeyUpdate (RFC 8446, section 7.2). */
   updated(): TrafficKeys {
-    return new TrafficKeys(this.suite, expandLabel(this.suite.hash, this.#secret, 'traffic upd', this.#secret.length));
+    return new TrafficKeys(this.suite, updatedSecret(this.suite.hash, this.#secret));
   }
 
   decrypt(record: Uint8Array): Buffer | null {
@@ -117,76 +107,38 @@ export class TrafficKeys implements RecordKeys {
 
   seek(record: Uint8Array, count: number): boolean {
     if (record.length < this.overhead) return false;
-    if (this.suite.cipher !== 'chacha20-poly1305') return this.#seekByTag(record, count);
-    const from = this.sequenceNumber;
-    for (this.sequenceNumber = from; this.sequenceNumber < from + maxAttempts(record, count); this.sequenceNumber++) {
-      if (this.decrypt(record) !== null) {
-        this.sequenceNumber--;
-        return true;
-      }
-    }
-    this.sequenceNumber = from;
-    return false;
+    if (this.suite.cipher === 'chacha20-poly1305') return this.seekChaCha(record, maxAttempts(record, count));
+    const nonce = new GcmRecord(record).nonce(prepareKey(this.#key));
+    if (nonce === null) return false;
+    const number = Number(nonce.readBigUInt64BE(4) ^ this.#iv.readBigUInt64BE(4));
+    return number >= this.sequenceNumber && number < this.sequenceNumber + count && moveIfFits(this, record, number);
   }
 
   /**
-   * A GCM tag is a hash of the authenticated data, XORed with a mask: one AES block computed from the nonce (NIST SP 800-38D, section 7.1).
-   * In TLS 1.3 only the mask depends on the sequence number. So the hash is computed once, and each candidate number costs one AES block.
+   * Like {@link seek}, but tries all `count` numbers. A Poly1305 tag doesn't reveal the nonce. However, the last byte of the plaintext that
+   * isn't zero is the content type (RFC 8446, section 5.4), which rules out 99 % of the numbers.
    */
-  #seekByTag(record: Uint8Array, count: number): boolean {
-    const from = this.sequenceNumber;
-    const mask = this.#maskOf(record, from);
-    const blocks = Buffer.alloc(BLOCK_BYTES * Math.min(count, BATCH_NUMBERS));
-    const low = this.#iv.readUInt32BE(8);
-    const high = this.#iv.readUInt32BE(4);
-    for (let at = 0; at < blocks.length; at += BLOCK_BYTES) {
-      this.#iv.copy(blocks, at);
-      blocks[at + BLOCK_BYTES - 1] = 1;
+  seekChaCha(record: Uint8Array, count: number): boolean {
+    const keystream = new ChaChaKeystream(this.#key);
+    const ciphertext = record.subarray(RECORD_HEADER_BYTES, -TAG_BYTES);
+    for (let number = this.sequenceNumber; number < this.sequenceNumber + count; number++) {
+      makeNonce(this.#nonce, this.#iv, number);
+      let type = 0;
+      for (let at = ciphertext.length - 1; at >= 0 && type === 0; at--)
+        type = (ciphertext[at] as number) ^ keystream.byteAt(this.#nonce, at);
+      if (type >= ContentType.alert && type <= ContentType.applicationData && moveIfFits(this, record, number)) return true;
     }
-    const wanted = mask.readUInt32BE(0);
-    for (let first = from; first < from + count; first += BATCH_NUMBERS) {
-      const size = Math.min(BATCH_NUMBERS, from + count - first);
-      for (let i = 0; i < size; i++) {
-        const number = first + i;
-        blocks.writeUInt32BE((high ^ Math.floor(number / TWO_32)) >>> 0, i * BLOCK_BYTES + 4);
-        blocks.writeUInt32BE((low ^ (number % TWO_32)) >>> 0, i * BLOCK_BYTES + 8);
-      }
-      const masks = this.#encryptBlocks(blocks.subarray(0, size * BLOCK_BYTES));
-      for (let i = 0; i < size; i++) {
-        if (masks.readUInt32BE(i * BLOCK_BYTES) !== wanted) continue;
-        this.sequenceNumber = first + i;
-        if (this.decrypt(record) !== null) {
-          this.sequenceNumber--;
-          return true;
-        }
-      }
-    }
-    this.sequenceNumber = from;
     return false;
   }
+}
 
-  /**
-   * Recovers the mask in the record's tag. Decrypting and re-encrypting the record with any nonce gives a tag with the same hash and a
-   * known mask. XORing both tags and the known mask leaves the record's own mask.
-   */
-  #maskOf(record: Uint8Array, number: number): Buffer {
-    makeNonce(this.#nonce, this.#iv, number);
-    const cipher = this.suite.cipher as 'aes-128-gcm';
-    const end = record.length - TAG_BYTES;
-    const content = createDecipheriv(cipher, this.#keyObject, this.#nonce).update(record.subarray(RECORD_HEADER_BYTES, end));
-    const again = createCipheriv(cipher, this.#keyObject, this.#nonce).setAAD(record.subarray(0, RECORD_HEADER_BYTES));
-    again.update(content);
-    again.final();
-    const tag = again.getAuthTag();
-    const mask = this.#encryptBlocks(Buffer.concat([this.#nonce, Buffer.from([0, 0, 0, 1])]));
-    for (let i = 0; i < TAG_BYTES; i++) mask[i] = (mask[i] as number) ^ (tag[i] as number) ^ (record[end + i] as number);
-    return mask;
-  }
-
-  #encryptBlocks(blocks: Uint8Array): Buffer {
-    const cipher = this.suite.keyBytes === 16 ? 'aes-128-ecb' : 'aes-256-ecb';
-    return createCipheriv(cipher, this.#key, null).setAutoPadding(false).update(blocks);
-  }
+/** If the record has the sequence number `number`, makes that the next one and returns true. */
+function moveIfFits(keys: RecordKeys, record: Uint8Array, number: number): boolean {
+  const from = keys.sequenceNumber;
+  keys.sequenceNumber = number;
+  const fits = keys.decrypt(record) !== null;
+  keys.sequenceNumber = fits ? number : from;
+  return fits;
 }
 
 /** The nonce is the IV, with the record's sequence number XORed into its last bytes. */

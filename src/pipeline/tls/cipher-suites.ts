@@ -91,5 +91,14 @@ export function cipherSuiteName(code: number): string {
   return names.get(code) ?? `0x${code.toString(16).padStart(4, '0')}`;
 }
 
+export const TLS_AES_128_GCM = cipherSuite(0x1301) as CipherSuite;
+export const TLS_AES_256_GCM = cipherSuite(0x1302) as CipherSuite;
+export const TLS_CHACHA20 = cipherSuite(0x1303) as CipherSuite;
+
 /** The suites of TLS 1.3. The length of a secret narrows them down to one or two. */
-export const suitesOfTls13: readonly CipherSuite[] = [0x1301, 0x1302, 0x1303].flatMap((code) => cipherSuite(code) ?? []);
+export const suitesOfTls13: readonly CipherSuite[] = [TLS_AES_128_GCM, TLS_AES_256_GCM, TLS_CHACHA20];
+
+/** The length of a TLS 1.3 suite's secrets, which is that of its hash. */
+export function secretBytes({ hash }: CipherSuite): number {
+  return hash === 'sha384' ? 48 : 32;
+}

@@ -1,11 +1,11 @@
 import { assignPosition, noPosition, type PacketPosition } from '../capture/packet.ts';
 import type { GapCause } from '../tcp/stream-sink.ts';
 import { PlaintextOffsets } from './plaintext-offsets.ts';
-import type { RecordKeys } from './record-keys.ts';
+import { MIN_RECORD_BYTES, type RecordKeys } from './record-keys.ts';
 import type { Epoch } from './session.ts';
 
-/** The smallest encrypted record: a header, a tag and one byte. */
-const MIN_RECORD_BYTES = 22;
+/** A record with a KeyUpdate message, without padding (RFC 8446, section 4.6.3). */
+const KEY_UPDATE_RECORD_BYTES = MIN_RECORD_BYTES + 5;
 /** Extra sequence numbers to try beyond the records that fit into the skipped bytes: a lost ChangeCipherSpec hides a few records. */
 const SPARE_RECORDS = 8;
 
@@ -47,12 +47,15 @@ export class DecryptionState {
   }
 
   /**
-   * Call when `keys` fit a record after skipping `skipped` sequence numbers. Computes the length of the lost plaintext, exact but for
-   * padding.
+   * Call when `keys` fit a record after skipping `skipped` sequence numbers. Computes the length of the lost plaintext. It is exact but for
+   * padding, and for records before a lost KeyUpdate, which can't be counted.
    */
-  onDecrypted(keys: RecordKeys, skipped: number): void {
-    if (skipped > 0 && this.skippedBytes > 0 && this.epoch === 'application')
-      this.missingPlaintextBytes = Math.max(1, this.skippedBytes - skipped * keys.overhead);
+  onDecrypted(keys: RecordKeys, epoch: Epoch, skipped: number): void {
+    const lostKeyUpdate = this.epoch === epoch && this.keys !== null && this.keys !== keys;
+    const bytes = this.skippedBytes - (lostKeyUpdate ? KEY_UPDATE_RECORD_BYTES : 0);
+    const records = lostKeyUpdate ? Math.max(1, skipped) : skipped;
+    if (records > 0 && bytes > 0 && epoch === 'application') this.missingPlaintextBytes += Math.max(1, bytes - records * keys.overhead);
+    this.epoch = epoch;
     this.keys = keys;
     this.failures = 0;
     this.hasDecrypted = true;

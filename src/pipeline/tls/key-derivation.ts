@@ -10,6 +10,13 @@ export function expandLabel(hash: string, secret: Uint8Array, label: string, len
   return createHmac(hash, secret).update(info).digest().subarray(0, length);
 }
 
+/** A traffic secret after a number of KeyUpdates (RFC 8446, section 7.2). */
+export function updatedSecret(hash: string, secret: Uint8Array, updates = 1): Uint8Array {
+  let updated = secret;
+  for (let i = 0; i < updates; i++) updated = expandLabel(hash, updated, 'traffic upd', secret.length);
+  return updated;
+}
+
 /** The key block of TLS 1.2 (RFC 5246, sections 5 and 6.3). */
 export function keyBlock(hash: string, master: Uint8Array, serverRandom: Uint8Array, clientRandom: Uint8Array, length: number): Buffer {
   const seed = Buffer.concat([Buffer.from('key expansion', 'latin1'), serverRandom, clientRandom]);

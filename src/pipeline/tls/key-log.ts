@@ -14,8 +14,9 @@ const LENGTHS: Record<SecretLabel, readonly number[]> = {
   CLIENT_TRAFFIC_SECRET_0: TRAFFIC_BYTES,
   SERVER_TRAFFIC_SECRET_0: TRAFFIC_BYTES,
 };
-/** Other labels of RFC 9850, which are valid but not needed. */
-const UNUSED_LABELS = /^(CLIENT_EARLY_TRAFFIC_SECRET|EARLY_EXPORTER_SECRET|EXPORTER_SECRET|ECH_SECRET|ECH_CONFIG)$/;
+/** Other labels of RFC 9850, which are valid but not needed. OpenSSL logs the secrets after a KeyUpdate with the suffix `_N`. */
+const UNUSED_LABELS =
+  /^(CLIENT_EARLY_TRAFFIC_SECRET|EARLY_EXPORTER_SECRET|EXPORTER_SECRET|ECH_SECRET|ECH_CONFIG|(CLIENT|SERVER)_TRAFFIC_SECRET_(N|\d+))$/;
 /** Longer than any valid line. The buffered part of a line is cut to this length. */
 const MAX_LINE_CHARACTERS = 4096;
 

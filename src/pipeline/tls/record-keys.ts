@@ -2,6 +2,11 @@
 export const RECORD_HEADER_BYTES = 5;
 /** Longest body of a record: 2^14 bytes and what encryption adds (RFC 5246, section 6.2.3). */
 export const MAX_BODY_BYTES = 16384 + 2048;
+/** Lengths of the tag and the nonce in all supported AEAD ciphers. */
+export const TAG_BYTES = 16;
+export const NONCE_BYTES = 12;
+/** The smallest encrypted record: a header, a tag and one byte. */
+export const MIN_RECORD_BYTES = RECORD_HEADER_BYTES + TAG_BYTES + 1;
 
 /** The keys of one direction, which decrypt its records in order. */
 export interface RecordKeys {

@@ -19,6 +19,8 @@ export class SecretStore {
   readonly #sessions = new Map<string, Uint8Array>();
   /** Called for each new secret, with its client random or session id. */
   onSecret: (id: string) => void = () => {};
+  /** Increases with each secret that is added under a client random. */
+  revision = 0;
 
   get size(): number {
     return this.#connections.size + this.#sessions.size;
@@ -34,6 +36,7 @@ export class SecretStore {
     }
     if (secrets[label] !== undefined) return;
     secrets[label] = secret;
+    this.revision++;
     this.onSecret(random);
   }
 

@@ -1,6 +1,6 @@
 import { AeadKeys, TrafficKeys } from './aead-keys.ts';
 import { CbcKeys, macKeyBytes } from './cbc-keys.ts';
-import { type CipherSuite, cipherSuite, suitesOfTls13 } from './cipher-suites.ts';
+import { type CipherSuite, cipherSuite, secretBytes, suitesOfTls13 } from './cipher-suites.ts';
 import type { ClientHello, ServerHello } from './hellos.ts';
 import { keyBlock } from './key-derivation.ts';
 import type { RecordKeys } from './record-keys.ts';
@@ -18,9 +18,14 @@ const labels: Record<Sender, Record<Epoch, SecretLabel>> = {
   server: { handshake: 'SERVER_HANDSHAKE_TRAFFIC_SECRET', application: 'SERVER_TRAFFIC_SECRET_0' },
 };
 
+export function trafficSecret(secrets: ConnectionSecrets | null, sender: Sender, epoch: Epoch): Uint8Array | undefined {
+  return secrets?.[labels[sender][epoch]];
+}
+
 /** The parameters of a connection's handshake, as far as it was captured. Derives the keys from them and from the known secrets. */
 export class Session {
-  client: ClientHello | null = null;
+  /** Has only the random if the ClientHello wasn't read, and the secret was found by a search. */
+  client: (Pick<ClientHello, 'random'> & Partial<ClientHello>) | null = null;
   server: ServerHello | null = null;
   suite: CipherSuite | null = null;
   readonly #secrets: SecretStore;
@@ -58,7 +63,7 @@ export class Session {
     const { suite, server, client } = this;
     if (suite === null) return null;
     if (this.version === TLS_1_3) {
-      const secret = this.#ownSecrets?.[labels[sender][epoch]];
+      const secret = trafficSecret(this.#ownSecrets, sender, epoch);
       return secret === undefined ? null : new TrafficKeys(suite, secret);
     }
     const master = this.#masterSecret;
@@ -66,36 +71,13 @@ export class Session {
     return keysOfTls12(suite, master, server, client.random, sender);
   }
 
-  /**
-   * Candidate TLS 1.3 keys for when no ServerHello gives the suite. Uses the secrets of this connection, or of all connections if the
-   * ClientHello is missing too.
-   */
-  *possibleKeys(): Generator<{ keys: TrafficKeys; random: string; sender: Sender; epoch: Epoch }> {
-    const epochs: readonly Epoch[] = this.client === null ? ['application'] : ['handshake', 'application'];
-    for (const [random, secrets] of this.#possibleSecrets()) {
-      for (const sender of ['client', 'server'] as const) {
-        for (const epoch of epochs) {
-          const secret = secrets[labels[sender][epoch]];
-          if (secret === undefined) continue;
-          for (const suite of suitesOfTls13) {
-            if (secret.length === (suite.hash === 'sha384' ? 48 : 32))
-              yield { keys: new TrafficKeys(suite, secret), random, sender, epoch };
-          }
-        }
-      }
-    }
-  }
-
-  #possibleSecrets(): Iterable<[random: string, secrets: ConnectionSecrets]> {
-    if (this.client === null) return this.#secrets.newestFirst();
-    const own = this.#ownSecrets;
-    return own === null ? [] : [[this.client.random, own]];
-  }
-
-  /** Records the client random and suite of the candidate from {@link possibleKeys} that decrypted a record. */
-  setMatchedKeys(random: string, suite: CipherSuite): void {
-    this.client ??= { random, serverName: null };
-    this.suite = suite;
+  /** Like {@link keys}, but while the suite is unknown, returns keys for each TLS 1.3 suite that the secret may belong to. */
+  possibleKeys(sender: Sender, epoch: Epoch): RecordKeys[] {
+    const keys = this.keys(sender, epoch);
+    if (keys !== null) return [keys];
+    const secret = trafficSecret(this.#ownSecrets, sender, epoch);
+    if (this.server !== null || secret === undefined) return [];
+    return suitesOfTls13.filter((suite) => secretBytes(suite) === secret.length).map((suite) => new TrafficKeys(suite, secret));
   }
 }
 

@@ -13,6 +13,8 @@ export type TlsReason =
   | 'one-side-only'
   /** The handshake is missing or incomplete in the capture, and none of the secrets fits. */
   | 'no-handshake'
+  /** The handshake is missing in the capture, and the search for the secret reached its limit. */
+  | 'search-limit'
   | 'version-unsupported'
   | 'cipher-unsupported'
   /** The client sends plain text to a TLS listener. */
@@ -86,6 +88,13 @@ export interface PartialRecord {
   readonly bytes: number;
   readonly cause: 'capture-began' | CloseCause;
   readonly position: PacketPosition;
+}
+
+/** How far a run has got in searching for the secrets of connections that began before the capture. */
+export interface SearchProgress {
+  readonly trials: number;
+  /** The connections whose secret was found. */
+  readonly found: number;
 }
 
 /** Identifies a connection. */

@@ -7,18 +7,21 @@
 // - `aead-keys.ts` and `cbc-keys.ts` decrypt records.
 // - Secrets and handshakes never leave this folder. Other code gets only the plaintext and the summary in `tls-facts.ts`.
 //
-// Packet loss: record sequence numbers aren't sent, but are an input to each authentication tag. After a loss, as many numbers are tried as
-// records fit into the missing bytes, and the tag identifies the right one. The length of the lost plaintext is then known, except for
-// padding, and the Kafka stage continues as after any gap. In TLS 1.3 with AES-GCM a number costs only one AES block (`TrafficKeys`), so a
-// connection that began before the capture is decrypted by trying all known secrets.
+// Packet loss: record sequence numbers aren't sent, but are an input to each authentication tag. After a loss, the tag identifies the number
+// among as many as records fit into the missing bytes. In TLS 1.3 with AES-GCM it is calculated (`gcm-nonce.ts`), and otherwise found by
+// trial. The length of the lost plaintext is then known, except for padding, and the Kafka stage continues as after any gap.
+//
+// Connections that began before the capture: `secret-search.ts` tests all known secrets. A long search pauses, and is finished before the
+// next packet.
 //
 // Late secrets: if a connection lacks its secrets, the files that may hold some are read ahead, at most once
 // (`dissection/secrets-ahead.ts`). With a pipe or a growing key log, records are buffered until the secrets arrive, up to
 // `MAX_TLS_WAITING_BYTES`.
 
-import { MAX_TLS_NUMBERS, MAX_TLS_NUMBERS_IN_ALL, MAX_TLS_WAITING_BYTES } from '../../limits.ts';
+import { MAX_TLS_WAITING_BYTES } from '../../limits.ts';
 import type { StreamSink, StreamSinkFactory, TcpConnection } from '../tcp/stream-sink.ts';
 import { RecordBuffers } from './record-buffers.ts';
+import { SecretSearch } from './secret-search.ts';
 import type { SecretStore } from './secret-store.ts';
 import { Session } from './session.ts';
 import type { PartialRecord, TlsFacts, TlsIdentity, TlsSink } from './tls-facts.ts';
@@ -36,6 +39,7 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
   canReadAhead = false;
   hasKeyLog = false;
   readonly buffers = new RecordBuffers();
+  readonly search: SecretSearch;
   readonly #secrets: SecretStore;
   readonly #inner: StreamSinkFactory;
   readonly #sink: TlsSink;
@@ -43,15 +47,17 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
   /** The streams that wait for secrets, with the bytes that each has buffered. The longest wait comes first. */
   readonly #waiting = new Map<TlsStream, number>();
   #waitingBytes = 0;
-  #numbersLeft = MAX_TLS_NUMBERS_IN_ALL;
+  /** For each paused search, the function that continues it. */
+  readonly #pausedSearches: (() => void)[] = [];
   /** The ids of new secrets that {@link resumeArrived} has not handled yet. */
   readonly #arrived = new Set<string>();
   /** Connections that stopped waiting because of the memory limit, by each of their secret ids. */
   readonly #expired = new Map<string, { readonly identity: TlsIdentity; readonly names: readonly string[] }>();
 
-  /** `requestSettle` is called while a packet is processed, if files should be read ahead for secrets or {@link limitWaiting} is due. */
+  /** `requestSettle` is called during a packet, if files should be read ahead, or {@link continueSearch} or {@link limitWaiting} is due. */
   constructor(secrets: SecretStore, inner: StreamSinkFactory, sink: TlsSink, requestSettle: () => void = () => {}) {
     this.#secrets = secrets;
+    this.search = new SecretSearch(secrets);
     this.#inner = inner;
     this.#sink = sink;
     this.#requestSettle = requestSettle;
@@ -86,14 +92,18 @@ export class TlsStage implements StreamSinkFactory, TlsContext {
     return this.#secrets.size > 0;
   }
 
-  get hasNumbersToTry(): boolean {
-    return this.#numbersLeft > 0;
+  pauseSearch(proceed: () => void): void {
+    this.#pausedSearches.push(proceed);
+    this.#requestSettle();
   }
 
-  numbersToTry(): number {
-    const numbers = Math.min(this.#numbersLeft, Math.ceil(MAX_TLS_NUMBERS / this.#secrets.size));
-    this.#numbersLeft -= numbers;
-    return numbers;
+  get hasPausedSearch(): boolean {
+    return this.#pausedSearches.length > 0;
+  }
+
+  /** Runs a paused search until it ends or pauses again. Call only between packets. */
+  continueSearch(): void {
+    this.#pausedSearches.shift()?.();
   }
 
   mayWait(stream: TlsStream): boolean {

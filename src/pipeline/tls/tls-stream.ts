@@ -17,9 +17,10 @@ import { DecryptionState } from './decryption-state.ts';
 import { HandshakeMessages } from './handshake-messages.ts';
 import { readClientHello, readServerHello } from './hellos.ts';
 import type { RecordBuffers } from './record-buffers.ts';
-import { RECORD_HEADER_BYTES, type RecordKeys } from './record-keys.ts';
+import { MIN_RECORD_BYTES, RECORD_HEADER_BYTES, type RecordKeys } from './record-keys.ts';
 import { RecordPacketList, type RecordPackets } from './record-packets.ts';
 import { ContentType, RecordSplitter } from './record-splitter.ts';
+import type { SearchResult, SecretSearch } from './secret-search.ts';
 import { type Epoch, type Sender, type Session, TLS_1_2, TLS_1_3 } from './session.ts';
 import {
   type CertificateFacts,
@@ -60,9 +61,9 @@ export interface TlsContext {
   readonly hasKeyLog: boolean;
   /** At least one secret is known, for any connection. */
   readonly hasSecrets: boolean;
-  /** How many TLS record numbers to try with one candidate secret. They are deducted from the run's budget; 0 if it is used up. */
-  numbersToTry(): number;
-  readonly hasNumbersToTry: boolean;
+  readonly search: SecretSearch;
+  /** `proceed` will be called before the next packet. */
+  pauseSearch(proceed: () => void): void;
   /** Files may hold more secrets. If a stream waits, they are read before the next packet. */
   readonly canReadAhead: boolean;
   /**
@@ -88,7 +89,7 @@ export class TlsStream implements StreamSink {
   readonly #sides = [new DecryptionState(), new DecryptionState()] as const;
   #client: Direction | null;
   #inner: StreamSink | null = null;
-  /** Events that are deferred until the secrets arrive; null while the stream is not waiting. */
+  /** Events that are deferred until the secrets arrive or a search ends; null while the stream is not waiting. */
   #deferred: (() => void)[] | null = null;
   #first: PacketPosition | null = null;
   #certificate: CertificateFacts | null = null;
@@ -103,6 +104,8 @@ export class TlsStream implements StreamSink {
   #hasGap = false;
   /** False once a wait was ended by the memory limit. */
   #mayWaitForKeys = true;
+  #isSearching = false;
+  #reachedSearchLimit = false;
 
   constructor(tcp: TcpConnection, context: TlsContext) {
     this.#tcp = tcp;
@@ -182,7 +185,7 @@ export class TlsStream implements StreamSink {
   /** Replays the deferred events. Called when the secrets have arrived, or no more will. */
   resume(): void {
     const deferred = this.#deferred;
-    if (deferred === null) return;
+    if (deferred === null || this.#isSearching) return;
     this.#deferred = null;
     this.#context.trackWaiting(this, 0);
     for (const action of deferred) action();
@@ -194,10 +197,10 @@ export class TlsStream implements StreamSink {
     this.resume();
   }
 
-  /** Runs `action` now, or queues it if the stream is waiting for secrets. */
+  /** Runs `action` now, or queues it if the stream is waiting. An earlier event in the queue can make the stream wait again. */
   #runOrDefer(action: () => void): void {
     if (this.#deferred === null) action();
-    else this.#deferred.push(action);
+    else this.#deferred.push(() => this.#runOrDefer(action));
   }
 
   #onMissing(direction: Direction, length: number, cause: GapCause, position: PacketPosition): void {
@@ -237,12 +240,14 @@ export class TlsStream implements StreamSink {
   }
 
   #onEncryptedRecord(direction: Direction, record: Uint8Array, packets: RecordPackets): void {
+    const content = this.#sides[direction].failures > MAX_FAILURES ? null : this.#decrypt(direction, record);
+    if (content !== null) this.#onDecryptedRecord(direction, record[0] as number, content, packets);
+    else if (this.#needsSearch(direction, record)) this.#search(direction, new Uint8Array(record), RecordPacketList.copyOf(packets));
+    else this.#onUndecryptedRecord(direction, record, packets);
+  }
+
+  #onUndecryptedRecord(direction: Direction, record: Uint8Array, packets: RecordPackets): void {
     const side = this.#sides[direction];
-    const content = side.failures > MAX_FAILURES ? null : this.#decrypt(direction, record);
-    if (content !== null) {
-      this.#onDecryptedRecord(direction, record[0] as number, content, packets);
-      return;
-    }
     if (this.#lacksSecret(direction) && this.#context.mayWait(this)) {
       this.#deferred = [];
       this.#context.trackWaiting(this, WAITING_STREAM_BYTES);
@@ -291,19 +296,23 @@ export class TlsStream implements StreamSink {
       const content = side.keys.decrypt(record);
       if (content !== null) return content;
     }
-    if (this.#session.suite === null && this.#session.server === null) return this.#tryAllSecrets(direction, record);
     const sender = this.#sender(direction);
-    const numbers = this.#session.server === null && !side.hasDecrypted ? this.#context.numbersToTry() : side.possibleNumbers;
+    const numbers = this.#session.server === null && !side.hasDecrypted ? Infinity : side.possibleNumbers;
     for (const epoch of ['handshake', 'application'] as const) {
       for (const keys of this.#possibleKeys(side, sender, epoch)) {
         const { sequenceNumber: number } = keys;
         if (!keys.seek(record, numbers)) continue;
-        side.epoch = epoch;
-        side.onDecrypted(keys, keys.sequenceNumber - number);
+        this.#useKeys(side, keys, epoch, keys.sequenceNumber - number);
         return keys.decrypt(record);
       }
     }
     return null;
+  }
+
+  #useKeys(side: DecryptionState, keys: RecordKeys, epoch: Epoch, skippedRecords: number): void {
+    if (keys instanceof TrafficKeys) this.#session.suite ??= keys.suite;
+    // Without the ClientHello, the first number includes the records before the capture. A gap then counts as one record.
+    side.onDecrypted(keys, epoch, side.hasDecrypted || this.#hasClientHello ? skippedRecords : Math.min(1, skippedRecords));
   }
 
   /** The keys to try when the current ones fail or records are missing: the current keys, those after a KeyUpdate, or the epoch's first. */
@@ -312,29 +321,52 @@ export class TlsStream implements StreamSink {
     if (side.epoch === epoch && keys !== null) {
       yield keys;
       if (epoch === 'application' && keys instanceof TrafficKeys) yield keys.updated();
-    } else if (side.epoch === epoch || epoch === 'application') {
-      const first = this.#session.keys(sender, epoch);
-      if (first !== null) yield first;
-    }
+    } else if (side.epoch === epoch || epoch === 'application') yield* this.#session.possibleKeys(sender, epoch);
   }
 
-  /** For a connection without a ServerHello: tries all secrets that may belong to this direction. */
-  #tryAllSecrets(direction: Direction, record: Uint8Array): Buffer | null {
-    if (this.#session.client === null && !this.#context.hasNumbersToTry) return null;
-    const side = this.#sides[direction];
-    const wanted = this.#client === null ? null : this.#sender(direction);
-    for (const { keys, random, sender, epoch } of this.#session.possibleKeys()) {
-      if (wanted !== null && sender !== wanted) continue;
-      const numbers = this.#session.client === null ? this.#context.numbersToTry() : side.possibleNumbers;
-      if (numbers === 0) return null;
-      if (!keys.seek(record, numbers)) continue;
-      this.#session.setMatchedKeys(random, keys.suite);
-      this.#client = sender === 'client' ? direction : opposite(direction);
-      side.epoch = epoch;
-      side.onDecrypted(keys, 0);
-      return keys.decrypt(record);
+  /** Whether this may be a TLS 1.3 record of a direction whose keys can only be found by a search. */
+  #needsSearch(direction: Direction, record: Uint8Array): boolean {
+    const { client, server } = this.#session;
+    const { hasDecrypted, failures } = this.#sides[direction];
+    if (server !== null || (client !== null && this.#hasClientHello) || hasDecrypted || failures > MAX_FAILURES) return false;
+    return this.#context.hasSecrets && record[0] === ContentType.applicationData && record.length >= MIN_RECORD_BYTES;
+  }
+
+  /** Searches for the record's keys, and defers all further events until that has ended. Keeps both arguments. */
+  #search(direction: Direction, record: Uint8Array, packets: RecordPackets): void {
+    const random = this.#session.client?.random ?? null;
+    const isFirstOfDirection = this.#sides[direction].failures === 0;
+    const isFirst = isFirstOfDirection && this.#sides[opposite(direction)].failures === 0;
+    const search = this.#context.search.find({ record, senders: this.#possibleSenders(direction), random, isFirst, isFirstOfDirection });
+    const proceed = () => {
+      const step = search.next();
+      this.#isSearching = !step.done;
+      if (step.done) {
+        this.#deferred?.unshift(() => this.#onSearchResult(direction, record, packets, step.value));
+        this.resume();
+      } else this.#context.pauseSearch(proceed);
+    };
+    this.#deferred = [];
+    proceed();
+  }
+
+  #onSearchResult(direction: Direction, record: Uint8Array, packets: RecordPackets, result: SearchResult): void {
+    if (typeof result === 'string') {
+      this.#reachedSearchLimit ||= result === 'limit-reached';
+      this.#onUndecryptedRecord(direction, record, packets);
+      return;
     }
-    return null;
+    const { keys, random, sender } = result;
+    this.#session.client ??= { random };
+    this.#client = sender === 'client' ? direction : opposite(direction);
+    this.#useKeys(this.#sides[direction], keys, 'application', keys.sequenceNumber);
+    this.#onEncryptedRecord(direction, record, packets);
+  }
+
+  /** The likelier one first. */
+  #possibleSenders(direction: Direction): Sender[] {
+    if (this.#client !== null) return [this.#sender(direction)];
+    return direction === (this.#tcp.likelyClient ?? 0) ? ['client', 'server'] : ['server', 'client'];
   }
 
   #sender(direction: Direction): Sender {
@@ -489,6 +521,7 @@ export class TlsStream implements StreamSink {
     if (this.#inner === null && this.#alert !== null) return 'handshake-failed';
     const [first, second] = this.#sides;
     const failures = first.failures + second.failures;
+    if (this.#reachedSearchLimit && this.#sides.some((side) => !side.hasDecrypted && side.failures > 0)) return 'search-limit';
     if (first.hasDecrypted !== second.hasDecrypted && failures > 0) return 'one-side-only';
     if (first.hasDecrypted || second.hasDecrypted) {
       if (!this.#mayHideRequests) return null;

@@ -1,12 +1,5 @@
 import test from 'ava';
-import {
-  MAX_TLS_MESSAGE_BYTES,
-  MAX_TLS_NUMBERS,
-  MAX_TLS_NUMBERS_IN_ALL,
-  MAX_TLS_RECORDS_BYTES,
-  MAX_TLS_SECRETS,
-  MAX_TLS_WAITING_BYTES,
-} from '../../../src/limits.ts';
+import { MAX_TLS_MESSAGE_BYTES, MAX_TLS_RECORDS_BYTES, MAX_TLS_SECRETS, MAX_TLS_WAITING_BYTES } from '../../../src/limits.ts';
 import { noPosition } from '../../../src/pipeline/capture/packet.ts';
 import type { StreamSink } from '../../../src/pipeline/tcp/stream-sink.ts';
 import { HandshakeMessages } from '../../../src/pipeline/tls/handshake-messages.ts';
@@ -14,7 +7,7 @@ import { KeyLog } from '../../../src/pipeline/tls/key-log.ts';
 import { RecordBuffers } from '../../../src/pipeline/tls/record-buffers.ts';
 import { SecretStore } from '../../../src/pipeline/tls/secret-store.ts';
 import { TlsStage } from '../../../src/pipeline/tls/tls-stage.ts';
-import { connection, decrypt } from '../../helpers/decrypt.ts';
+import { connection } from '../../helpers/decrypt.ts';
 import { recordTls } from '../../helpers/tls-recording.ts';
 
 const MEGABYTE = 1 << 20;
@@ -50,23 +43,6 @@ const recording = await recordTls([
   { from: 0, content: Buffer.from('a request') },
   { from: 1, content: Buffer.alloc(MEGABYTE) },
 ]);
-
-/** So many connections share the numbers that may be tried that few are left for each, and a short conversation goes beyond them. */
-const SHARING = 1 << 16;
-const numbersOfEach = MAX_TLS_NUMBERS / SHARING;
-const RECORD_CONTENT = 1 << 14;
-const long = await recordTls([{ from: 0, content: Buffer.alloc((numbersOfEach + 1) * RECORD_CONTENT) }]);
-/** The client's records that hold what it said, by their numbers. */
-const numbered = recordsOf(Buffer.concat(long.sent.filter(({ direction }) => direction === 0).map(({ bytes }) => bytes))).slice(
-  -numbersOfEach - 1,
-);
-
-function recordsOf(bytes: Buffer): Buffer[] {
-  const records: Buffer[] = [];
-  for (let at = 0; at < bytes.length; at += records.at(-1)?.length ?? 0)
-    records.push(bytes.subarray(at, at + 5 + bytes.readUInt16BE(at + 3)));
-  return records;
-}
 
 function send(stage: TlsStage): void {
   const sink = stage.open(connection(true));
@@ -127,25 +103,3 @@ for (const { length, isRead } of [
     }
   });
 }
-
-test('up to MAX_TLS_NUMBERS record numbers are tried to decrypt a connection that began before the capture', (t) => {
-  const others = Array.from({ length: SHARING - 1 }, (_, i) => `CLIENT_RANDOM ${i.toString(16).padStart(64, '0')} ${'0'.repeat(96)}\n`);
-  const keyLog = others.join('') + long.keyLog;
-  const opened = [0, numbersOfEach - 1, numbersOfEach].map((number) => {
-    const bytes = numbered[number] ?? Buffer.alloc(0);
-    return decrypt([{ direction: 0, bytes }], keyLog, false).content[0].length;
-  });
-  t.deepEqual(opened, [RECORD_CONTENT, RECORD_CONTENT, 0]);
-});
-
-test('after MAX_TLS_NUMBERS_IN_ALL tries, connections that began before the capture are not decrypted', (t) => {
-  const { stage, secrets, passed } = waitingStage();
-  new KeyLog(secrets).read(Buffer.from(long.keyLog));
-  for (let tried = 0; tried < MAX_TLS_NUMBERS_IN_ALL - MAX_TLS_NUMBERS; ) tried += stage.numbersToTry();
-  const [record = Buffer.alloc(0)] = numbered;
-  const passedAfterEach = [1, 2].map(() => {
-    stage.open(connection(false)).data(0, record, 0, record.length, noPosition());
-    return passed();
-  });
-  t.deepEqual(passedAfterEach, [RECORD_CONTENT, RECORD_CONTENT]);
-});

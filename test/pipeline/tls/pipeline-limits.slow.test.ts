@@ -1,12 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { summary } from '../../../src/index.ts';
-import {
-  MAX_TLS_MESSAGE_BYTES,
-  MAX_TLS_NUMBERS,
-  MAX_TLS_NUMBERS_IN_ALL,
-  MAX_TLS_RECORDS_BYTES,
-  MAX_TLS_SECRETS,
-} from '../../../src/limits.ts';
+import { MAX_TLS_MESSAGE_BYTES, MAX_TLS_RECORDS_BYTES, MAX_TLS_SECRETS } from '../../../src/limits.ts';
 import { range } from '../../helpers/group-lab.ts';
 import { describeConfigsRequest } from '../../helpers/kafka-script.ts';
 import { type Link, longCapture } from '../../helpers/long-capture.ts';
@@ -19,13 +13,9 @@ import { recordTls } from '../../helpers/tls-recording.ts';
 
 const requests = (count: number, topic: string) =>
   range(count).map((id) => ({ from: 0 as const, content: Buffer.from(describeConfigsRequest(id, topic)) }));
-const NUMBERS_OF_EACH = 128;
-const small = await recordTls(requests(NUMBERS_OF_EACH + 1, 'orders'));
 const large = await recordTls(requests(1, 'x'.repeat(16_000)));
-/** The records with the requests, by their sequence numbers. */
-const records = small.sent.filter(({ direction }) => direction === 0).slice(-NUMBERS_OF_EACH - 1);
 
-function replay(link: Link, sent: typeof small.sent): Link {
+function replay(link: Link, sent: typeof large.sent): Link {
   for (const { direction, bytes } of sent) link.send(direction, bytes);
   return link;
 }
@@ -57,17 +47,6 @@ test('dissect() skips incomplete records beyond MAX_TLS_RECORDS_BYTES', async (t
   });
   const exchanges = await decrypted(t, capture, large.keyLog);
   t.true(exchanges > 0.8 * count && exchanges < count, `${exchanges} of ${count}`);
-});
-
-test('dissect() tries as many record numbers as MAX_TLS_NUMBERS allows', async (t) => {
-  const capture = longCapture((file) => records.slice(-2).map((record) => replay(file.link(), [record])));
-  t.is(await decrypted(t, capture, otherSecrets(MAX_TLS_NUMBERS / NUMBERS_OF_EACH - 1) + small.keyLog), 1);
-});
-
-test('dissect() stops trying record numbers after MAX_TLS_NUMBERS_IN_ALL', async (t) => {
-  const most = MAX_TLS_NUMBERS_IN_ALL / MAX_TLS_NUMBERS;
-  const capture = longCapture((file) => range(most + 1).map(() => replay(file.link(), records.slice(-1))));
-  t.is(await decrypted(t, capture, small.keyLog), most);
 });
 
 test('summary() reads no ClientHello of more than MAX_TLS_MESSAGE_BYTES', async (t) => {

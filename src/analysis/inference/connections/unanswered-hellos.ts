@@ -8,7 +8,7 @@ import { proxyFailures } from './proxy-failures.ts';
 import { shortConnections } from './short-connections.ts';
 
 /** The reasons which mean that TLS records were seen, but could not be decrypted. */
-const ENCRYPTED: readonly (TlsReason | null)[] = ['no-key-log', 'no-secret', 'no-handshake'];
+const ENCRYPTED: readonly (TlsReason | null)[] = ['no-key-log', 'no-secret', 'no-handshake', 'search-limit'];
 
 /** Addresses that replied to a ClientHello, or sent encrypted records. */
 const tlsAddresses = memoized(({ connections }) => {
