@@ -42,6 +42,10 @@ export class Pager {
     if (process.stdout.isTTY && !/^\s*(cat)?\s*$/.test(command)) this.#command = command;
   }
 
+  get isRunning(): boolean {
+    return this.#child !== null;
+  }
+
   /** Accepts bytes for stdout. Returns false if paging is off. Throws an `OutputError` if the user has quit the pager. */
   write(bytes: Uint8Array): boolean {
     if (this.#command === null) return false;

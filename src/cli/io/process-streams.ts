@@ -48,6 +48,10 @@ export class ProcessStreams implements Streams {
     this.#pager.allow();
   }
 
+  get isPaging(): boolean {
+    return this.#pager.isRunning;
+  }
+
   drained(): Promise<void> | undefined {
     return this.#pager.drained();
   }

@@ -14,6 +14,8 @@ export interface Streams {
   readonly stdin: 'terminal' | 'data' | 'other';
   /** From now on, output that is longer than the terminal goes to a pager, and stderr is buffered until the pager is closed. */
   allowPager(): void;
+  /** A pager has the screen. */
+  readonly isPaging?: boolean;
   /** Resolves when the pager has read the queued output. Undefined if there is no need to wait. */
   drained(): Promise<void> | undefined;
 }

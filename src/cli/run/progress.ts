@@ -12,6 +12,8 @@ const BAR_COLUMNS = 20;
 
 /** A status line on stderr, if that is a terminal: a progress bar for files, or packet counts for live input. */
 export class Progress {
+  /** Shown instead of the position, while other work holds up the reading. */
+  status: string | null = null;
   readonly #inputs: Inputs;
   readonly #terminal: WriteStream;
   readonly #timer: NodeJS.Timeout;
@@ -52,7 +54,7 @@ export class Progress {
     if (totals.inputBytes === 0 && !this.#inputs.isInterface) return;
     const { default: progress } = await import('cli-progress');
     if (this.#isStopped) return;
-    const payload = { line: this.#lineOf(totals) };
+    const payload = { line: this.status ?? this.#lineOf(totals) };
     if (this.#bar !== null) return this.#bar.update(payload);
     const options = {
       stream: this.#terminal,

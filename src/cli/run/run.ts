@@ -2,7 +2,7 @@ import { unwrapped } from '../../base/text/no-break.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { undecryptedConnections } from '../../contract/unread.ts';
 import { type Diagnostic, type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
-import type { Totals } from '../../dissection/interfaces.ts';
+import type { SearchProgress, Totals } from '../../dissection/interfaces.ts';
 import { type Pass, Reading } from '../../library/reading.ts';
 import { MAX_FRAME_BYTES } from '../../limits.ts';
 import { summaryLines } from '../../output/closing-lines.ts';
@@ -24,6 +24,7 @@ import { Inputs } from './inputs.ts';
 import type { InterfaceCapture } from './interface-capture.ts';
 import { Progress } from './progress.ts';
 import { NOTE_PREFIX, noteText, Reporter } from './reporter.ts';
+import { SearchStatus } from './search-status.ts';
 import { FLUSH_WAIT_MILLIS, StopSignals } from './stop-signals.ts';
 import { suggestedCommand } from './suggested-command.ts';
 
@@ -75,6 +76,7 @@ export class Run {
   #filterAdvice: string[] = [];
   #current: { readonly reading: Reading; readonly names: readonly string[]; stop(): void } | null = null;
   #progress: Progress | null = null;
+  #searchStatus: SearchStatus | null = null;
   #exitCode: ExitCode = ExitCode.ok;
   #signalCode: ExitCode | null = null;
 
@@ -104,7 +106,10 @@ export class Run {
     this.streams = streams;
     this.inputs = inputs;
     this.redactor = redactor;
-    this.writer = new StdoutWriter(streams.stdout);
+    this.writer = new StdoutWriter((bytes) => {
+      this.#searchStatus?.clear();
+      streams.stdout(bytes);
+    });
     this.#closingNote = streams.errorTerminal === null || parsed.verbose || parsed.quiet ? null : new ClosingNote();
   }
 
@@ -155,8 +160,12 @@ export class Run {
       this.writer.flush();
       return pass.onWait?.() ?? this.streams.drained();
     };
+    const onSecretSearch = (progress: SearchProgress) => {
+      this.writer.flush();
+      this.#searchStatus?.update(progress);
+    };
     const live = await startCapture(this.#parsed);
-    const wired = { ...pass, onWait, diagnostics: { report }, redactor: this.redactor, countsAll: false };
+    const wired = { ...pass, onWait, onSecretSearch, diagnostics: { report }, redactor: this.redactor, countsAll: false };
     const selection = { filter: filterOptionsOf(this.#parsed), apis: this.#parsed.api, count: this.#parsed.count };
     const reading = new Reading(live ? [live.input] : names, { keyLogs, showSecrets, maxFrameBytes, ...selection }, wired);
     const stop = () => {
@@ -176,11 +185,13 @@ export class Run {
     };
     this.#current = { reading, names, stop };
     this.#progress = quiet || display ? null : Progress.of(inputs, this.streams, printsAtEnd, () => reading.totals);
+    this.#searchStatus = quiet || display ? null : new SearchStatus(this.streams, this.#progress);
     if (live && !quiet && !display && this.#progress === null) this.#announceCapture(printsAtEnd);
     display?.start(() => reading.record);
     await this.interruptible(inputs.isLive ? stopAfterFlush : stop, async () => {
       await reading.run().finally(() => {
         clearTimeout(flushTimer);
+        this.#searchStatus?.clear();
         this.#progress?.stop();
         stop();
       });
@@ -319,6 +330,7 @@ export class Run {
   /** Writes to stderr. Flushes stdout first, to keep the order on a terminal that shows both streams. */
   #writeStderr(text: string, isUrgent = false): void {
     this.writer.flush();
+    this.#searchStatus?.clear();
     this.#progress?.clear();
     this.streams.stderr(text, isUrgent);
   }
