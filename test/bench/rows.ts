@@ -5,6 +5,7 @@ import { decryptionRatio } from './decryption.ts';
 import { droppedCaptureCost } from './dropped-capture.ts';
 import { liveLatencyMillis } from './live-latency.ts';
 import { type Command, type Cost, measure } from './measure.ts';
+import { oldConnectionCosts } from './old-connections.ts';
 import { brokerPort, type Recording } from './recordings/repeat.ts';
 
 /** One measured figure. */
@@ -175,6 +176,14 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
     figure('tls', 'CPU / node:crypto, 16 KB records', await decryptionRatio(runs, 64_000), '×', 2),
     figure('tls', 'CPU / node:crypto, MTU 1500', await decryptionRatio(runs, 1448), '×', 2),
   ],
+  'old-tls': async ({ fraction, runs }) => {
+    const { empty, known, mixed } = await oldConnectionCosts(ndjson, fraction, runs);
+    return Object.entries({ 'all with secrets': known, 'two without': mixed }).flatMap(([name, cost]) => [
+      figure('old-tls', `${name}, CPU`, cost.cpuSeconds, 's', null),
+      figure('old-tls', `${name}, CPU / reading the key log`, cost.cpuSeconds / empty.cpuSeconds, '×', null),
+      figure('old-tls', `${name}, peak memory`, cost.peakMegabytes, 'MB', null),
+    ]);
+  },
   live: async () => {
     const file = await captureOf('dense', LIVE_FRACTION);
     const lines = `${file}.ndjson`;
