@@ -48,8 +48,10 @@ export function readCertificate(body: Buffer, isTls13: boolean): CertificateFact
 
 function parseCertificate(der: Buffer): CertificateFacts | null {
   try {
-    const { subject, validTo } = new X509Certificate(der);
-    return { subject: subject.split('\n').join(', '), notAfter: new Date(validTo).toISOString() };
+    const { subject, validTo, subjectAltName = '' } = new X509Certificate(der);
+    // Node escapes the commas within a name.
+    const altNames = subjectAltName.split(', ').flatMap((name) => /^(?:DNS|IP Address):(.*)/s.exec(name)?.[1] ?? []);
+    return { subject: subject.split('\n').join(', '), notAfter: new Date(validTo).toISOString(), ...(altNames.length > 0 && { altNames }) };
   } catch {
     return null;
   }

@@ -1,4 +1,5 @@
 import { uint16 } from '../../base/wire/bytes.ts';
+import { beginsClientHello } from '../../base/wire/tls-records.ts';
 import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 import type { GapCause, PositionTest } from '../tcp/stream-sink.ts';
 import type { RecordBuffers } from './record-buffers.ts';
@@ -210,12 +211,6 @@ function isRecordHeader(bytes: Uint8Array, at: number): boolean {
   const type = bytes[at] as number;
   const isKnown = type >= ContentType.changeCipherSpec && type <= ContentType.applicationData;
   return isKnown && bytes[at + 1] === RECORD_VERSION >> 8 && uint16(bytes, at + 3) <= MAX_BODY_BYTES;
-}
-
-/** Whether a handshake record begins with message type 1, a 24-bit length below 64 KiB, and major version 3 (RFC 8446, section 4). */
-function beginsClientHello(record: Uint8Array): boolean {
-  const message = record.subarray(RECORD_HEADER_BYTES);
-  return message[0] === 1 && message[1] === 0 && message[4] === RECORD_VERSION >> 8;
 }
 
 /** Whether the bytes at `at` look like the header of an application data record, or its beginning. */

@@ -37,12 +37,14 @@ export function isUndecryptedReason(reason: TlsReason | null): reason is Undecry
   return reason !== null && !NOTHING_TO_DECRYPT.some((each) => each === reason);
 }
 
-/** A certificate that a server showed. Its texts come from the wire: escape them before printing. */
+/** A certificate that a server or client showed. Its texts come from the wire: escape them before printing. */
 export interface CertificateFacts {
   /** `CN=broker-1.example.com, O=Example` */
   readonly subject: string;
   /** UTC. @format date-time */
   readonly notAfter: string;
+  /** The host names and IP addresses among its subject alternative names; absent if it has none. */
+  readonly altNames?: readonly string[];
 }
 
 /** A TLS alert that reports a failure. */
@@ -73,6 +75,8 @@ export interface TlsFacts {
   /** `TLS_AES_256_GCM_SHA384` */
   readonly cipher: string | null;
   readonly certificate: CertificateFacts | null;
+  /** The client's certificate, if it was read and the server sent an alert. */
+  readonly clientCertificate?: CertificateFacts;
   /** At least part of the traffic was decrypted. */
   readonly decrypted: boolean;
   /** Null if both directions could be decrypted. */

@@ -548,6 +548,7 @@ export class TlsStream implements StreamSink {
       version: version === null ? null : (versionNames.get(version) ?? `0x${version.toString(16)}`),
       cipher: server === null ? (suite?.name ?? null) : cipherSuiteName(server.suite),
       certificate: this.#certificate,
+      ...(this.#alert?.from === 'server' && this.#clientCertificate && { clientCertificate: this.#clientCertificate }),
       decrypted: reason === null || this.#inner !== null,
       reason,
       // What follows on an ignored connection is unknown.
