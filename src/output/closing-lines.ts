@@ -3,7 +3,7 @@ import { pluralizeRaw } from '../base/text/quantities.ts';
 import type { SummaryRecord } from '../contract/records.ts';
 import { hidesTraffic, totalOf, type Unread } from '../contract/unread.ts';
 import { withoutResponseCounts } from '../wording/reasons.ts';
-import { skippedText, undecryptedRemedy } from '../wording/unread.ts';
+import { skippedText } from '../wording/unread.ts';
 
 export interface SummaryStyle {
   /** The API whose exchanges are counted, where the output is about other APIs too. */
@@ -34,8 +34,7 @@ function lossCounts(unread: readonly Unread[]): string[] {
   const byDiagnostic = groupBy(unread.filter(hidesTraffic), ({ diagnostic }) => diagnostic);
   return Array.from(byDiagnostic, ([diagnostic, all]) => {
     const { count, bytes } = totalOf(all);
-    const remedy = undecryptedRemedy(all);
-    if (diagnostic === 'not-kafka') return `${pluralizeRaw(count, 'TLS connection')} not decrypted${remedy && ` (${remedy})`}`;
+    if (diagnostic === 'not-kafka') return `${pluralizeRaw(count, 'TLS connection')} not decrypted`;
     return `${diagnostic} ${count}${bytes === 0 ? '' : ` (${pluralizeRaw(bytes, 'byte')})`}`;
   });
 }

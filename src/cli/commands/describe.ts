@@ -1,6 +1,7 @@
 import { NO_STYLE } from '../../analysis/queries/describe/page-facts.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
+import { undecryptedConnections } from '../../contract/unread.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { type DescribeAnswer, describeAnswer } from '../../library/describe.ts';
 import { describeKey } from '../../output/explain/key-docs/index.ts';
@@ -95,6 +96,7 @@ async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, reco
   const texts = pages.map((page) => showDescription(page, view, printer, cells));
   run.writer.buffer.utf8(texts.join('\n') + missing.map((line) => printer.text(cells.plain(line))).join('') + footer(cells));
   run.writer.recordEnded();
+  if (pages.length > 0 && undecryptedConnections(record.unread).length > 0) run.markPrinted(['not-kafka']);
 }
 
 function firstSentenceOn(resourceType: number, name: string): string | null {

@@ -1,7 +1,9 @@
 import type { TrafficRow } from '../../contract/traffic-rows.ts';
-import { hidesTraffic, type Unread } from '../../contract/unread.ts';
+import { hidesTraffic, type Unread, undecryptedConnections } from '../../contract/unread.ts';
 import { type TrafficAnswer, trafficAnswer } from '../../library/traffic.ts';
+import type { Cells } from '../../output/tables/cells.ts';
 import { candidateRows, showAllTraffic, showTraffic } from '../../output/tables/flow-tables.ts';
+import type { TablePrinter } from '../../output/tables/table.ts';
 import type { Arguments } from '../arguments/command.ts';
 import type { trafficOptions } from '../arguments/options.ts';
 import type { ExitCode } from '../exit-code.ts';
@@ -31,7 +33,11 @@ export async function run(parsed: Arguments<typeof trafficOptions>, streams: Str
       if (shown.length > 0) run.markReported(unread.filter(hidesTraffic).map(({ diagnostic }) => diagnostic));
       return showTraffic(shown, printer, cells, leftOut, unread);
     };
-    const show: ShowRows<TrafficRow> = isScreen ? showScreen : { inParts: (...given) => showAllTraffic(...given, unread) };
+    function* inParts(all: Iterable<TrafficRow>, printer: TablePrinter, cells: Cells) {
+      yield* showAllTraffic(all, printer, cells, unread);
+      if (undecryptedConnections(unread).length > 0) run.markPrinted(['not-kafka']);
+    }
+    const show: ShowRows<TrafficRow> = isScreen ? showScreen : { inParts };
     await printAnswer(run, parsed, { ...answer, rows }, show);
   });
 }

@@ -180,7 +180,7 @@ export class RowPrinter<Row extends object> {
     if (noRows.length > 0) return;
     if ('inParts' in show) yield* show.inParts(joined(read, rest), printer, cells);
     else yield show([...read, ...rest], printer, cells);
-    if (this.#hasLossRow && this.#run.streams.terminal !== null) this.#run.markReported(Object.keys(diagnosticCodes) as DiagnosticCode[]);
+    if (this.#hasLossRow) this.#run.markPrinted(Object.keys(diagnosticCodes) as DiagnosticCode[]);
   }
 
   *#chosen(found: Iterable<Row>): Generator<Row> {
@@ -199,7 +199,10 @@ export class RowPrinter<Row extends object> {
  * apply to them.
  */
 function isMatch({ type = '', code = '' }: { readonly type?: string; readonly code?: string }): boolean {
-  return !isCaveat({ code }) && !['capture', 'unseen', 'tls', 'notKafka', 'exposure', 'path', 'openConnections'].includes(type);
+  return (
+    !isCaveat({ code }) &&
+    !['capture', 'unseen', 'tls', 'notKafka', 'exposure', 'path', 'openConnections', 'connection-table'].includes(type)
+  );
 }
 
 /** Whether the row already lists everything that was lost or not decrypted. */

@@ -10,6 +10,7 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { inReadPart, unreadTexts } from '../../wording/unread.ts';
+import { NOTE_PREFIX } from '../run/reporter.ts';
 import type { Run, RunPass } from '../run/run.ts';
 import { filterHints, filterText, shownOptions, undecryptedNote } from './filter-notes.ts';
 
@@ -28,7 +29,8 @@ export async function explainEmptyResult(run: Run, filter: Filter | null, apis: 
   const undecrypted = undecryptedNote(run.unread, run);
   const note = (result: string, sentences: readonly string[], ...commands: readonly string[][]) => {
     const columns = run.streams.errorTerminal?.columns || Number.POSITIVE_INFINITY;
-    const [headline = '', ...rest] = [...oneWay, ...undecrypted, result, ...sentences];
+    const wrapped = undecrypted.flatMap((text) => wrapText(text, columns - NOTE_PREFIX.length));
+    const [headline = '', ...rest] = [...oneWay, ...wrapped, result, ...sentences];
     const lines = rest.flatMap((sentence) => wrapText(sentence, columns - 2)).map((line) => `  ${line}`);
     run.note([headline, ...lines, ...commands.map((words) => `    ${commandOf(words, filter, run)}`)]);
   };

@@ -1,6 +1,7 @@
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticCode } from '../../diagnostics.ts';
+import { wrapText } from '../../output/wrap.ts';
 import { withoutResponseCounts } from '../../wording/reasons.ts';
 import { recordUnreadTexts } from '../../wording/unread.ts';
 
@@ -40,11 +41,12 @@ export class ClosingNote {
   }
 
   /** A headline and a line for each kind of unread data; none if the output is complete. */
-  lossLines(): string[] {
+  lossLines(columns = Number.POSITIVE_INFINITY): string[] {
     const losses = this.#records.flatMap(({ unread }) =>
       recordUnreadTexts(unread.filter(({ diagnostic }) => !this.#reported.has(diagnostic))),
     );
-    return losses.length === 0 ? [] : ['warning: the output may be incomplete (details: --verbose)', ...losses.map((loss) => `  ${loss}`)];
+    const lines = losses.flatMap((loss) => wrapText(loss, columns - 2)).map((line) => `  ${line}`);
+    return losses.length === 0 ? [] : ['warning: the output may be incomplete (details: --verbose)', ...lines];
   }
 
   /** The totals that were read, and the unprinted warnings. Null if there are neither. */

@@ -10,7 +10,7 @@ import { commandText } from '../../output/shell.ts';
 import { wrapCommand, wrapText } from '../../output/wrap.ts';
 import type { Redactor } from '../../redact/redactor.ts';
 import { DUPLICATES_NOTE, SHOW_DUPLICATES } from '../../wording/duplicates.ts';
-import { oneWayAdvice } from '../../wording/unread.ts';
+import { oneWayAdvice, undecryptedLines } from '../../wording/unread.ts';
 import type { Arguments, Parsed } from '../arguments/command.ts';
 import { filterOptionsOf } from '../arguments/filter-options.ts';
 import type { captureOptions, dissectOptions } from '../arguments/options.ts';
@@ -72,6 +72,8 @@ export class Run {
   #conclusion = '';
   /** A key log beside a capture whose TLS connections were not decrypted. */
   #keyLogHint: string | undefined;
+  /** What to do about TLS connections that were not decrypted, until that has been said. */
+  #keyAdvice: string[] = [];
   /** What to do about connections that were captured in one direction only, until that has been said. */
   #filterAdvice: string[] = [];
   #current: { readonly reading: Reading; readonly names: readonly string[]; stop(): void } | null = null;
@@ -93,8 +95,10 @@ export class Run {
       return run.#fail(error);
     }
     run.#noteDuplicates();
-    if (run.#closingNote === null) for (const reporter of run.#reporters) reporter.close();
-    else run.#closeBriefly(run.#closingNote);
+    if (run.#closingNote === null) {
+      run.note(run.#keyAdvice);
+      for (const reporter of run.#reporters) reporter.close();
+    } else run.#closeBriefly(run.#closingNote);
     run.note(run.#wrapped(run.takeFilterAdvice()));
     if (run.#keyLogHint !== undefined)
       run.note([`there is a key log in the same folder; to use it, add ${unwrapped(commandText(['--keylog', run.#keyLogHint]))}`]);
@@ -215,6 +219,7 @@ export class Run {
     if (hasOneWay && !showsSummary) this.#filterAdvice = advice;
     // If no Kafka traffic was read, the warnings explain why. TLS without a key log, or a missing direction, needs no such explanation.
     const hasUndecrypted = undecryptedConnections(record.unread).length > 0;
+    if (hasUndecrypted) this.#keyAdvice = undecryptedLines(record.unread);
     if (hasUndecrypted && keyLogs.length === 0) this.#keyLogHint = inputs.keyLogBeside;
     reporter.explainsResult = record.connections.kafka === 0 && !hasOneWay && (!hasUndecrypted || keyLogs.length > 0);
     if (log.hasErrors) this.#exitCode ||= ExitCode.unreadable;
@@ -248,8 +253,14 @@ export class Run {
   }
 
   /** Marks diagnostics that the output or a note has already covered, so that the closing note on a terminal omits them. */
-  markReported(codes: Iterable<DiagnosticCode>): void {
+  markReported(codes: readonly DiagnosticCode[]): void {
+    if (codes.includes('not-kafka')) this.#keyAdvice = [];
     this.#closingNote?.markReported(codes);
+  }
+
+  /** Like {@link markReported}, for what stdout has said. A terminal is still told if stdout goes elsewhere. */
+  markPrinted(codes: readonly DiagnosticCode[]): void {
+    if (this.streams.terminal !== null || this.streams.errorTerminal === null) this.markReported(codes);
   }
 
   /** The sentences about a capture with only one direction of some connections. Empty if they don't apply, or were already taken. */
@@ -305,7 +316,7 @@ export class Run {
   #closeBriefly(note: ClosingNote, isComplete = true): void {
     const printed = this.#reporters.flatMap((reporter) => reporter.closeBriefly(note));
     note.markReported(printed);
-    const losses = note.lossLines();
+    const losses = note.lossLines(this.streams.errorTerminal?.columns || undefined);
     const isStatusWanted = isComplete && printed.length + losses.length === 0 && !this.#hasNotes && this.#conclusion === '';
     const status = isStatusWanted ? note.statusLine() : null;
     this.streams.stderr(noteText(status === null ? losses : [status]));
