@@ -33,6 +33,29 @@ export interface PathRow {
   readonly toClient: PathDirectionMembers;
   /** The faults that findings report for this path. */
   readonly faults: readonly PathFaultKind[];
+  /** Present if most of the server's traffic can't be read. It covers the path's connections without a readable request. */
+  readonly fromHeaders?: HeaderMembers;
+}
+
+/** What TCP headers show of some connections. Reply times and silences are those of the selected time range. */
+export interface HeaderMembers {
+  /** Connections that began before the capture. */
+  readonly oldConnections: Count;
+  readonly newConnections: Count;
+  /** Of the connections that pause between requests. Null if none has ten replies. */
+  readonly replyTime: ReplyTime | null;
+  /** Likewise of those that ask again at once, as long polls and saturated producers do. */
+  readonly alwaysWaiting: ReplyTime | null;
+  /** How often the server sent no data to any captured client for 2 s or more, while these connections waited unusually long. */
+  readonly silences: Count;
+  readonly longestSilenceMs: number | null;
+}
+
+/** The time from a client's first unanswered data to the server's next data. Pipelined requests take longer than this. */
+export interface ReplyTime {
+  readonly connections: Count;
+  /** Estimated from a sample of each connection's replies. */
+  readonly medianMs: number;
 }
 
 /** A fault on a network path. `unacknowledged`: data was not acknowledged, and the capture doesn't point to a single cause. */

@@ -224,7 +224,7 @@ export interface FailureRow extends PacketRef {
   /** Null for connection attempts, as is `errorName`. */
   readonly apiName: string | null;
   readonly errorName: string | null;
-  /** `refused`, `unanswered`, `closed-by-server` or `reset-by-network`; null for errors. */
+  /** `refused`, `unanswered`, `closed-by-server`, `closed-by-client` or `reset-by-network`; null for errors. */
   readonly outcome: string | null;
   /** The server of the first failure. */
   readonly server: string;
@@ -379,6 +379,12 @@ export interface TlsRow extends PacketRef {
   readonly reason: TlsReason | null;
   /** The TLS alert that ended the connection. */
   readonly alert: { readonly from: Side; readonly name: string; readonly text: string } | null;
+  /** For handshakes that failed or were abandoned: the client's host on the first connection. */
+  readonly clientHost?: string;
+  /** Set with `clientHost` if some of the connections came from other hosts. */
+  readonly hasOtherHosts?: true;
+  /** The client's certificate on the first connection, if it was read and the server sent an alert. */
+  readonly clientCertificate?: CertificateFacts;
 }
 
 /** A secret that was sent in plain text. The row never holds its value. */

@@ -15,6 +15,8 @@ export interface Unread {
   readonly diagnostic: UnreadCode;
   /** Why these TLS connections were not decrypted. */
   readonly tlsReason?: UndecryptedReason;
+  /** With `no-key-log`: how many of these connections have no handshake in the capture. Absent if all have one. */
+  readonly withoutHandshake?: Count;
   readonly count: Count;
   /** 0 if the number of bytes is unknown. */
   readonly bytes: Count;

@@ -1,4 +1,5 @@
 import { pluralizeRaw } from '../base/text/quantities.ts';
+import type { Unread } from '../contract/unread.ts';
 import type { DiagnosticSink, UnreadReason } from '../diagnostics.ts';
 import { packetDiagnosticFields } from '../pipeline/capture/packet.ts';
 import type { PartialRecord, TlsFacts, TlsIdentity, TlsSink, UndecryptedReason } from '../pipeline/tls/tls-facts.ts';
@@ -18,6 +19,7 @@ export class TlsReporter implements TlsSink {
   /** The connections whose server didn't respond with TLS. */
   unanswered = 0;
   readonly #undecrypted = new Map<UndecryptedReason, number>();
+  #withoutHandshake = 0;
   #waiting = 0;
   readonly #diagnostics: DiagnosticSink;
   readonly #observer: TrafficObserver | null;
@@ -27,10 +29,18 @@ export class TlsReporter implements TlsSink {
     this.#observer = observer;
   }
 
-  /** The numbers of connections that may hold Kafka traffic, and of which no request was decrypted. Includes those that wait for secrets. */
-  get undecrypted(): ReadonlyMap<UndecryptedReason, number> {
+  /** The totals of the connections that may hold Kafka traffic, and of which no request was decrypted. Includes those that wait for secrets. */
+  get undecrypted(): Unread[] {
     const counts = new Map(this.#undecrypted);
-    return this.#waiting === 0 ? counts : counts.set('no-secret', (counts.get('no-secret') ?? 0) + this.#waiting);
+    if (this.#waiting > 0) counts.set('no-secret', (counts.get('no-secret') ?? 0) + this.#waiting);
+    return Array.from(counts, ([tlsReason, count]) => ({
+      reason: 'not-decrypted',
+      diagnostic: 'not-kafka',
+      tlsReason,
+      count,
+      bytes: 0,
+      ...(tlsReason === 'no-key-log' && this.#withoutHandshake > 0 && { withoutHandshake: this.#withoutHandshake }),
+    }));
   }
 
   waiting(connections: number): void {
@@ -42,6 +52,7 @@ export class TlsReporter implements TlsSink {
     const connection = `${client} → ${server}`;
     if (reason === 'not-answered') this.unanswered++;
     if (undecrypted !== null) this.#undecrypted.set(undecrypted, (this.#undecrypted.get(undecrypted) ?? 0) + 1);
+    if (undecrypted === 'no-key-log' && !hasHello(facts)) this.#withoutHandshake++;
     if (alert !== null) {
       const message = `the ${alert.from} ${alert.words} (alert ${alert.name})`;
       this.#diagnostics.report({ code: 'tls-alert', message, ...packetDiagnosticFields(alert.at), stream, connection, side: alert.from });
@@ -74,6 +85,10 @@ export class TlsReporter implements TlsSink {
     const message = 'its TLS secrets came too late to decrypt it: read the capture from a file instead of a pipe';
     this.#diagnostics.report({ code: 'tls-not-decrypted', message, stream, connection: `${client} → ${server}` });
   }
+}
+
+function hasHello({ serverName, lacksServerName = false, cipher }: TlsFacts): boolean {
+  return serverName !== null || lacksServerName || cipher !== null;
 }
 
 function describe({ version, serverName }: TlsFacts): string {

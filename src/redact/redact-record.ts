@@ -7,7 +7,7 @@ import type { Pseudonyms } from './pseudonyms.ts';
 
 /** Members that hold an address with a port. Those of `HOST_MEMBERS` have no port. */
 const ENDPOINT_MEMBERS: ReadonlySet<string> = new Set(['client', 'server', 'proxiedFor', 'connection']);
-const HOST_MEMBERS: ReadonlySet<string> = new Set(['address', 'addresses', 'clientHost']);
+const HOST_MEMBERS: ReadonlySet<string> = new Set(['address', 'addresses', 'clientHost', 'altNames']);
 const PRINCIPAL_MEMBERS: ReadonlySet<string> = new Set(['principal', 'principals']);
 /** Members that are maps and need special handling: counts keyed by client id, and config values keyed by config key. */
 const COUNTS_BY_CLIENT = 'clients';

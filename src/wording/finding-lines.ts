@@ -21,6 +21,8 @@ export interface FindingLine<Text = string> {
 /** Only the rows for tables have lines. */
 export interface LabelledFindingRow extends FindingRow {
   readonly lines?: readonly FindingLine[];
+  /** It says what the heading of `summary` says about TLS connections that were not decrypted. */
+  readonly isAboutKeys?: boolean;
 }
 
 export function linesInForm<Text>(lines: readonly FindingLine<Text>[], form: FindingForm): FindingLine<Text>[] {

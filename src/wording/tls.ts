@@ -1,7 +1,9 @@
+import { pluralize } from '../base/text/quantities.ts';
+import type { Unread } from '../contract/unread.ts';
 import type { TlsReason, UndecryptedReason } from '../pipeline/tls/tls-facts.ts';
 
 const words: Readonly<Record<TlsReason, string>> = {
-  'no-key-log': 'no key log was read: give one with --keylog',
+  'no-key-log': 'no key log was read',
   'empty-key-log': 'the key log is empty',
   'no-secret': 'no key log has its secret: the log must begin before the connection',
   'one-side-only': 'the key log has the secret of one side only',
@@ -10,8 +12,8 @@ const words: Readonly<Record<TlsReason, string>> = {
   'version-unsupported': 'only TLS 1.2 and 1.3 can be decrypted',
   'cipher-unsupported': 'its cipher suite is not supported',
   'plain-text-client': 'the client uses plain text, but the listener uses TLS',
-  'not-answered': 'the server did not respond with TLS: it may use plain text, or be a proxy without a route',
-  'handshake-failed': 'it ended before anything was sent',
+  'not-answered': 'no TLS reply to the ClientHello was seen',
+  'handshake-failed': 'it ended during the handshake',
   damaged: 'its records do not fit the secret in the key log',
   'not-kafka': 'it was decrypted, and is not Kafka',
 };
@@ -21,8 +23,7 @@ export function tlsReasonText(reason: TlsReason): string {
   return words[reason];
 }
 
-const remedies: Readonly<Record<UndecryptedReason, string>> = {
-  'no-key-log': 'give a key log with --keylog',
+const remedies: Readonly<Record<Exclude<UndecryptedReason, 'no-key-log'>, string>> = {
   'empty-key-log': "the key log is empty: reconnect the client, or use the broker's key log",
   // A client that only reconnects may resume its TLS 1.2 session, which logs no secret.
   'no-secret': 'start the key log, then restart the client',
@@ -34,7 +35,22 @@ const remedies: Readonly<Record<UndecryptedReason, string>> = {
   damaged: 'packets are missing or damaged: capture again',
 };
 
-/** What to do about TLS connections that were not decrypted for these reasons. */
-export function tlsRemedyText(reasons: readonly UndecryptedReason[]): string {
-  return reasons.map((reason) => remedies[reason]).join('; ');
+const START_AGAIN = 'start a key log, capture again, and reconnect the clients';
+
+/** What to do about the TLS connections among the totals; empty if there are none. */
+export function undecryptedRemedy(unread: readonly Unread[]): string {
+  return unread
+    .flatMap(({ tlsReason, ...total }) => {
+      if (tlsReason === undefined) return [];
+      return tlsReason === 'no-key-log' ? keyLogRemedy(total) : remedies[tlsReason];
+    })
+    .join('; ');
+}
+
+/** A program logs a connection's secrets only during its handshake. */
+function keyLogRemedy({ count, withoutHandshake = 0 }: Unread): string {
+  if (withoutHandshake === 0)
+    return `if a key log was written during the capture, give it with --keylog. A new log can't decrypt this file, so otherwise ${START_AGAIN}`;
+  const all = count === 1 ? 'the connection' : 'the connections';
+  return `${pluralize(withoutHandshake, 'connection')} began before the capture, and a new key log can't decrypt this file: ${START_AGAIN}. If you have a log that is older than ${all}, try it with --keylog`;
 }

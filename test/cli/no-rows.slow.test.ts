@@ -12,7 +12,10 @@ for (const [line, expected] of [
   [`summary --rows tls -f csv ${SAMPLE}`, /^kafka-dissect: No rows of type tls\./],
   [`timeline --rows aclChange ${SAMPLE}`, /^No rows of type aclChange\. They are ACLs that were created or deleted\.\n(?!No rows)/],
   [`describe topic zzz --rows lag ${SAMPLE}`, /Nothing matches topic zzz\.(?!.*No rows)/s],
-  [`summary --rows belowKafka4 ${ENCRYPTED}`, /^Not decrypted: .*\nCan't tell if there are such rows: no Kafka request could be read\./],
+  [
+    `summary --rows belowKafka4 ${ENCRYPTED}`,
+    /^Not decrypted: .*\sclients\.\nCan't tell if there are such rows: no Kafka request could be read\./,
+  ],
   [`summary --rows belowKafka4 ${SAMPLE} ${ENCRYPTED}`, /\nNo rows of type belowKafka4 in what could be read\./],
   [
     `summary --rows belowKafka4 ${OLD_BROKER}`,

@@ -122,6 +122,7 @@ export class Connections extends Store {
     transitTime: () => null,
     clockOffsets: () => [],
     openMeter: null,
+    timesReply: null,
     dropped: 0,
   };
   /** Kafka connections that began before the capture. */

@@ -63,11 +63,11 @@ export function foldedFindings(all: readonly Found[], scope: Scope, packets: Pac
 }
 
 /** Adds the lines to a finding's row. A copy of the row would lose its messages and commands, which are not enumerable. */
-export function labelledRow({ row, wording }: Found): LabelledFindingRow {
+export function labelledRow({ row, wording, linked }: Found): LabelledFindingRow {
   const lines = wording.lines.map(({ text, ...line }) =>
     withMessages({ ...line, text: messageText(text) }, { label: literal(line.label), text }),
   );
-  return Object.assign(row, { lines });
+  return Object.assign(row, { lines, isAboutKeys: linked.finding.isAboutKeys === true });
 }
 
 function foundOf(linked: Linked, idOf: (linked: Linked) => string, scope: Scope, packets: PacketNames): Found {

@@ -131,7 +131,7 @@ function restartCoverage(model: Model): (failure: Failure) => boolean {
   };
 }
 
-function isDuring({ first, last, until = last }: Finding, span: Span): boolean {
+export function isDuring({ first, last, until = last }: Finding, span: Span): boolean {
   return !(elapsed(span.last, first) > RECOVERY_MILLIS || elapsed(until, span.first) > RECOVERY_MILLIS);
 }
 

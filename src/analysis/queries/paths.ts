@@ -5,6 +5,7 @@ import { lacksPureAcks } from '../inference/coverage.ts';
 import { faultKinds, pathFaults } from '../inference/network/path-faults.ts';
 import { bothWays, type Path, type PathDirection, pathKey, paths } from '../inference/network/paths.ts';
 import type { Scope } from '../scope/scope.ts';
+import { chosenHeaderOnly, headerMembers } from './header-facts.ts';
 import { bytesOverTime } from './over-time.ts';
 
 /** One row for each network path, the worst first: by kind of fault, then by share of lost segments, then by bytes. */
@@ -30,9 +31,11 @@ export function* pathRows(scope: Scope): Generator<PathRow> {
     zeroWindows: hasAcks(back) ? zeroWindows : null,
     bytesOverTime: bytesOverTime(counters, span),
   });
+  const headerOnly = groupBy(chosenHeaderOnly(scope, tcpConnections(model)), (each) => paths(model).get(pathKey(each)));
   for (const { path, kinds } of ranked) {
     const { host, server, clients, connections, resets, rttMillis, toServer, toClient } = path;
     const mtus = [toServer, toClient].flatMap(({ mtu }) => mtu ?? []);
+    const unread = headerOnly.get(path);
     yield {
       type: 'path',
       client: host,
@@ -45,6 +48,7 @@ export function* pathRows(scope: Scope): Generator<PathRow> {
       toServer: members(toServer, toClient),
       toClient: members(toClient, toServer),
       faults: kinds,
+      ...(unread && { fromHeaders: headerMembers(scope, unread) }),
     };
   }
 }

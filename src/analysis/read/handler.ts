@@ -1,7 +1,7 @@
 import { utf8Text } from '../../base/wire/text.ts';
 import { addressOf } from '../../contract/address.ts';
 import type { NotKafkaRow } from '../../contract/rows.ts';
-import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, Frame, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
@@ -113,7 +113,7 @@ export type Handler = { readonly [Name in Api]?: ExchangeHook<Name> } & {
   readonly closed?: (connection: KafkaConnection, closing: Closing, connectionState: ConnectionState, model: Model) => void;
   readonly tls?: (facts: TlsFacts, model: Model) => void;
   readonly dnsResponse?: (message: Uint8Array, host: string, at: PacketPosition, model: Model) => void;
-  readonly watchConnections?: (watched: WatchedConnections, model: Model) => void;
+  readonly watchConnections?: (watched: WatchedConnections, model: Model, isInTimeRange: (at: PacketTime) => boolean) => void;
   /** Called for the exchanges that fetch KRaft's metadata log, without the cost of decoding other fetches. */
   readonly metadataLog?: ExchangeHook<'Fetch' | 'FetchSnapshot'>;
 };

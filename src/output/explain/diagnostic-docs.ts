@@ -126,7 +126,8 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
   'not-kafka': {
     what: 'A connection is not plain-text Kafka: it is TLS, HTTP or another protocol.',
     routineWhen: 'The capture has no port filter, or a health check probes the listener.',
-    action: 'For TLS, give a key log with --keylog.',
+    action:
+      'For TLS, give --keylog a key log that is older than the connection. Without one, start a log, capture again, and reconnect the client.',
   },
   'tls-not-decrypted': {
     what: "Part of a TLS connection could not be decrypted, because its secret isn't in the key log, or came too late in a pipe.",

@@ -26,7 +26,7 @@ const evidence: Partial<Record<FindingCode, RegExp>> = {
   'began-at-end': /latest|ShareFetch .* (@10|no records)/,
   'broker-stopped': /server (closed|reset|refused)|slow: /,
   'broker-unresponsive': SLOW,
-  'capture-incomplete': /Incomplete capture|Not decrypted|0 Kafka connections/,
+  'capture-incomplete': /Incomplete capture|Not decrypted|encrypted with TLS|0 Kafka connections/,
   'clients-fenced': ERROR,
   'closed-after-handshake': CLOSED,
   'closed-unanswered': CLOSED,

@@ -1,10 +1,13 @@
 import { type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { hasKafkaPort } from '../../../contract/address.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { brokersOnHost, type Connection, isProxyHeader, isTls } from '../../entities/connections.ts';
+import { isHelloGivenUp, SHORTEST_TIMEOUT_MILLIS } from '../../inference/connections/failed-attempts.ts';
 import { proxyFailures } from '../../inference/connections/proxy-failures.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../say.ts';
+import { range } from './range.ts';
 
 /** `3 connections from 10.0.0.9 to broker 1 (10.0.0.1:9092): refused`, for connections with the same server and outcome. */
 export function attemptsSentence(model: Model, alike: NonEmpty<Connection>): Message {
@@ -30,6 +33,7 @@ export function beginningOf(connection: Connection): string {
   const { clientBytes, clientFirstBytes: bytes } = connection;
   if (clientBytes === 0) return wasIdle(connection) ? '' : 'before any data was sent to the server';
   if (isProxyHeader(bytes)) return 'after a PROXY protocol header';
+  if (isHelloGivenUp(connection)) return 'without a reply to its TLS ClientHello';
   if (isTls(bytes)) return 'after a TLS ClientHello';
   return 'without a readable Kafka request';
 }
@@ -44,5 +48,7 @@ function outcomeText(model: Model, alike: NonEmpty<Connection>): Message {
     )}`;
   if (alike.every((each) => proxyFailures(model).has(each))) return literal('closed by a local proxy that could not reach the broker');
   const [verb, , closer] = outcome.split('-');
-  return literal(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`.trimEnd());
+  const how = literal(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`.trimEnd());
+  const ages = alike.map(({ attempts, first, ended }) => (attempts > 0 ? elapsed(first, ended) : 0));
+  return ages.every((millis) => millis >= SHORTEST_TIMEOUT_MILLIS) ? message`${how}, ${range(ages, say.duration)} after connecting` : how;
 }

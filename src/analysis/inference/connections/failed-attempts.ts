@@ -1,12 +1,16 @@
 import { groupBy } from '../../../base/collections.ts';
 import { hasKafkaPort, isLoopback } from '../../../contract/address.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { brokersOnHost, type Connection, hasForeignPort, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isNotAccepted } from '../brokers/stops.ts';
 import { lacksOneDirection } from '../coverage.ts';
+import { bytesAfterHello, isHandshakeUnfinished } from './short-connections.ts';
 
 /** A server that shows no sign of Kafka counts only if the hosts of brokers or clients failed to reach it this often. */
 const MIN_ATTEMPTS_AT_UNKNOWN_PORT = 3;
+/** Just under the shortest default timeout, which is 1 s in KafkaJS. Clients close their spare bootstrap connections sooner. */
+export const SHORTEST_TIMEOUT_MILLIS = 900;
 
 /**
  * The connections that failed before they carried a Kafka request. A controller that is down sends nothing and is in no Metadata response,
@@ -22,7 +26,7 @@ export const failedConnections = memoized((model): ReadonlySet<Connection> => {
   const clientHosts = new Set(Array.from(model.profiles.all(), ({ client }) => client.host));
   const isFromKafkaHost = ({ host }: Connection) => clientHosts.has(host) || brokersOnHost(model, host).length > 0;
   const failed = all.filter((each) =>
-    isNotAccepted(each) ? !isFallback(each) : isClosedInSilence(model, each) && !lacksOneDirection(model, each),
+    isNotAccepted(each) ? !isFallback(each) : (isClosedInSilence(model, each) || isHelloGivenUp(each)) && !lacksOneDirection(model, each),
   );
   return new Set(
     [...groupBy(failed, ({ server }) => server)].flatMap(([server, attempts]) => {
@@ -37,4 +41,12 @@ export const failedConnections = memoized((model): ReadonlySet<Connection> => {
 function isClosedInSilence({ network }: Model, { outcome, attempts, serverBytes, stream }: Connection): boolean {
   const isClosed = outcome === 'closed-by-server' || outcome === 'reset-by-network';
   return isClosed && attempts > 0 && serverBytes === 0 && network.byStream.get(stream)?.client === undefined;
+}
+
+/** Whether the client closed the connection after waiting for a reply to its ClientHello. Its timeout also covers the TCP handshake. */
+export function isHelloGivenUp(connection: Connection): boolean {
+  const { endedBy, first, ended, lastData } = connection;
+  if (endedBy !== 'client' || lastData?.sender !== 'client' || !isHandshakeUnfinished(connection)) return false;
+  const isUnanswered = connection.serverBytes === 0 || bytesAfterHello(connection) === 0;
+  return isUnanswered && elapsed(first, ended) >= SHORTEST_TIMEOUT_MILLIS && lastData.millisBeforeEnd >= SHORTEST_TIMEOUT_MILLIS / 2;
 }

@@ -1,5 +1,6 @@
 import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { uint16 } from '../../../base/wire/bytes.ts';
+import { MAX_LOGIN_RESPONSES } from '../../../pipeline/tcp/connection-facts.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
@@ -22,8 +23,6 @@ const TLS_RECORD_HEADER_BYTES = 5;
 /** The sizes of an encrypted alert and of a Finished with SHA-256, including their record headers (RFC 8446, sections 4.4.4 and 5.2). */
 const ALERT_BYTES = 24;
 const FINISHED_BYTES = 58;
-/** The responses of a complete login: two handshake flights, a session ticket, ApiVersions, SaslHandshake and the two rounds of SCRAM. */
-export const MAX_LOGIN_RESPONSES = 7;
 /** The most bytes that a client sends to log in, allowing for a certificate chain or a Kerberos ticket. */
 const MAX_LOGIN_BYTES = 16 << 10;
 
@@ -95,7 +94,7 @@ function endingOf(model: Model, connection: Connection, older: Connection | null
   return isTls(clientFirstBytes) && isTls(serverFirstBytes) ? encryptedEnding(connection) : null;
 }
 
-function bytesAfterHello({ clientBytes, clientFirstBytes }: Connection): number {
+export function bytesAfterHello({ clientBytes, clientFirstBytes }: Connection): number {
   return clientBytes - TLS_RECORD_HEADER_BYTES - uint16(clientFirstBytes, 3);
 }
 
@@ -104,14 +103,22 @@ export function isHandshakeUnfinished(connection: Connection): boolean {
   return isTls(connection.clientFirstBytes) && bytesAfterHello(connection) < FINISHED_BYTES;
 }
 
+/** The FIN that answers a close_notify may come before the FIN of the alert's sender (RFC 8446, section 6.1), so the first alert decides. */
+export function tlsCloser({ endedBy, firstToAlert }: Connection): Connection['endedBy'] {
+  return endedBy === 'server' ? (firstToAlert ?? endedBy) : endedBy;
+}
+
+export function mayBeOnlyLogin({ responses, clientBytes }: Connection): boolean {
+  return responses <= MAX_LOGIN_RESPONSES && clientBytes < MAX_LOGIN_BYTES;
+}
+
 function encryptedEnding(connection: Connection): Ending | null {
-  const { clientBytes, endedBy, firstToAlert, responses } = connection;
+  const { responses } = connection;
   if (isHandshakeUnfinished(connection)) return bytesAfterHello(connection) >= ALERT_BYTES ? 'aborted' : null;
-  // The FIN that answers a close_notify may come before the FIN of the alert's sender (RFC 8446, section 6.1), so the first alert decides.
-  const closedBy = endedBy === 'server' ? (firstToAlert ?? endedBy) : endedBy;
+  const closedBy = tlsCloser(connection);
   // A health check ends right after the handshake, with fewer responses.
   if (closedBy === 'client') return responses > 3 ? 'done' : null;
-  return closedBy === 'server' && responses <= MAX_LOGIN_RESPONSES && clientBytes < MAX_LOGIN_BYTES ? 'dismissed' : null;
+  return closedBy === 'server' && mayBeOnlyLogin(connection) ? 'dismissed' : null;
 }
 
 function isRejected({ first, ended, outcome }: Connection, older: Connection): boolean {

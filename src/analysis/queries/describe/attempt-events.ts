@@ -6,7 +6,7 @@ import { brokerAt } from '../../entities/brokers.ts';
 import { brokersOnHost, type Connection, isForKafka, resolved } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
 import { attemptsSentence, beginningOf, brokerHostSentence, wasIdle } from '../../findings/wording/attempts.ts';
-import { failedConnections } from '../../inference/connections/failed-attempts.ts';
+import { failedConnections, isHelloGivenUp } from '../../inference/connections/failed-attempts.ts';
 import { lacksOneDirection } from '../../inference/coverage.ts';
 import { hasOtherClients } from './connection-section.ts';
 import type { Event } from './events.ts';
@@ -39,7 +39,8 @@ function isHealthCheck(facts: PageFacts, { host, server, clientBytes }: Connecti
 
 export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
   const { model } = facts;
-  const isFailed = (each: Connection) => each.outcome !== 'open' && (each.serverBytes === 0 || each.outcome === 'closed-by-server');
+  const isFailed = (each: Connection) =>
+    each.outcome !== 'open' && (each.serverBytes === 0 || each.outcome === 'closed-by-server' || isHelloGivenUp(each));
   // A single SYN without an answer proves little, unless the same server has also ignored retransmitted ones.
   const silent = silentServers(facts);
   const isIgnored = (each: Connection) =>

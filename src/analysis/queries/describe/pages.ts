@@ -21,10 +21,12 @@ import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { capturedBroker, onlyBrokerOf } from '../../inference/capture-point.ts';
 import { latestAssignor } from '../../inference/groups/assignors.ts';
 import { clientsWithPollInterval } from '../../inference/groups/poll-timeouts.ts';
+import { chosenHeaderOnly } from '../header-facts.ts';
 import { profileRow } from '../profiles/profiles.ts';
 import { accessSection } from './access-section.ts';
 import { availabilitySection, brokerIntroduction, listenerSection } from './broker-sections.ts';
 import { changeSection } from './change-section.ts';
+import { closeSection } from './close-section.ts';
 import { brokerConfigSections, configSection, loggerSection } from './config-sections.ts';
 import { connectionSection } from './connection-section.ts';
 import {
@@ -40,6 +42,7 @@ import {
 import { emptySection } from './empty-sections.ts';
 import { lossSection, readSection, writeSection } from './flow-sections.ts';
 import { groupMemberSections, memberSection, rebalanceSection } from './group-sections.ts';
+import { headerSection } from './header-section.ts';
 import { groupSection } from './index-page.ts';
 import { configsOf } from './last-values.ts';
 import { brokerTopicSection, diskSection, leadershipSection } from './load-sections.ts';
@@ -346,6 +349,9 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
   const [configs, loggers] = [BROKER, BROKER_LOGGER].map((type) =>
     described === undefined ? undefined : configsOf(facts, type, described, clusterId),
   );
+  const headerOnly = chosenHeaderOnly(facts.scope, connections);
+  // These sections would say that no clients or requests were seen.
+  const unlessUnread = (section: Section) => (headerOnly.length > 0 && section.absent !== undefined ? [] : [section]);
   const defaults = configsOf(facts, BROKER, '', clusterId);
   return {
     title: say.broker(broker),
@@ -353,6 +359,9 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
     caveats: sentences([...brokerCaveats(facts, broker), ...inferredNameCaveats(facts.brokers.logs.get(broker) ?? [])]),
     sections: [
       ...problemSections(facts, { ...NO_SUBJECTS, brokers: [broker] }, {}, clusterId),
+      headerSection(facts.scope, facts.style.maxRows, headerOnly),
+      // The section of errors has the closes of the other connections, with their last requests.
+      closeSection(facts.scope, facts.style.maxRows, headerOnly),
       availabilitySection(facts, broker),
       leadershipSection(
         facts,
@@ -366,9 +375,9 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
       ...brokerConfigSections(facts, configs),
       ...(defaults && !configs ? [configSection(facts, defaults, 'Defaults for all brokers')] : []),
       ...(loggers ? [loggerSection(facts, loggers)] : []),
-      clientSection(facts, clients, usages, connections),
+      ...unlessUnread(clientSection(facts, clients, usages, connections)),
       openConnectionsSection(facts.scope, connections),
-      requestSection(facts, serverUsagesAt(facts, [broker]), false),
+      ...unlessUnread(requestSection(facts, serverUsagesAt(facts, [broker]), false)),
     ],
     related: busiestClient(usages).map(clientOption),
   };

@@ -1,7 +1,16 @@
 import { assignPosition, copyPosition, noPosition, type PacketPosition } from '../../capture/packet.ts';
-import { STALL_MILLIS, type Stall, type StallCore } from '../connection-facts.ts';
+import { type Replies, SHORTEST_SILENCE_MILLIS, type Silence, STALL_MILLIS, type Stall, type StallCore } from '../connection-facts.ts';
 import { seqLt } from '../seq.ts';
-import type { Listener } from './path.ts';
+import type { Listener } from './listener.ts';
+import { isSameWait, ReplyTimes } from './reply-times.ts';
+
+// A producer with acks=0 seems to wait whenever it writes. It gets responses only to its handshake, login and Metadata requests, which are
+// few, and which a broker doesn't hold back. So many prompt responses rule it out, and so do several held ones.
+const PROMPT_MILLIS = 1000;
+const MIN_PROMPT = 20;
+const MIN_PROMPT_SHARE = 0.8;
+const HELD_MILLIS = 100;
+const MIN_HELD = 5;
 
 /**
  * Tracks whether a client waits for its server: from when the server's kernel acknowledges the client's data until the server sends data.
@@ -16,11 +25,24 @@ export class ServerWait {
   #first: PacketPosition | null = null;
   #since = 0;
   #waitBefore = 0;
+  /** The times of the client's first and latest unanswered data, and of the server's latest data. */
+  #requestedAt = 0;
+  #lastRequestedAt = 0;
+  #respondedAt = Number.NaN;
+  #prompt = 0;
+  #held = 0;
+  #replyTimes: ReplyTimes | null = null;
 
-  requested(end: number): void {
+  get isWaiting(): boolean {
+    return this.#state !== 'idle';
+  }
+
+  requested(end: number, now: number): void {
+    this.#lastRequestedAt = now;
     if (this.#state !== 'idle') return;
     this.#state = 'requested';
     this.#requestEnd = end;
+    this.#requestedAt = now;
   }
 
   /** Handles an ACK without data from the server. */
@@ -32,42 +54,92 @@ export class ServerWait {
     assignPosition(this.#first, packet);
   }
 
-  /** The server sent data that the capture lacks, at an unknown time. So the server may not have been silent, though it seemed to be. */
+  /** The server sent data that the capture lacks. */
   missed(listener: Listener, now: number): void {
     if (this.#state !== 'idle') this.responses++;
     this.#state = 'idle';
-    listener.lastSentMillis = Math.max(listener.lastSentMillis, now);
+    listener.sentBefore(now);
+  }
+
+  /** Records the time of the reply that ends the current wait. Call it before {@link responded}. */
+  timeReply(listener: Listener, now: number, mayBeAlert: boolean): void {
+    const millis = now - this.#requestedAt;
+    const expectsResponse = this.#expectsResponse(now, !mayBeAlert);
+    // The reply may be to the client's latest data, after writes with acks=0.
+    const isAmbiguous = !expectsResponse && this.#lastRequestedAt - this.#requestedAt >= PROMPT_MILLIS;
+    if (isAmbiguous || !(millis >= 0)) return;
+    this.#replyTimes ??= new ReplyTimes();
+    this.#replyTimes.add(millis, this.#requestedAt - this.#respondedAt);
+    const silence = expectsResponse ? this.#silence(listener, now) : null;
+    if (silence !== null) this.#replyTimes.addSilence(silence);
   }
 
   /** The server sent data. Returns the stall that this ends, if any. */
-  responded(listener: Listener, packet: PacketPosition, now: number): StallCore | null {
+  responded(listener: Listener, packet: PacketPosition, now: number, mayBeAlert: boolean): StallCore | null {
     let stall: StallCore | null = null;
     if (this.#state === 'received' && now - this.#since >= STALL_MILLIS) {
       const millis = now - this.#since;
-      if (Math.abs(millis - this.#waitBefore) < millis / 20) this.longPollMillis = millis;
-      else stall = this.stall(listener, 'recovered', packet, now);
+      if (isSameWait(millis, this.#waitBefore)) this.longPollMillis = millis;
+      else stall = this.stall(listener, 'recovered', packet, now, !mayBeAlert);
       this.#waitBefore = millis;
     }
-    if (this.#state !== 'idle') this.responses++;
+    if (this.#state !== 'idle') this.#countResponse(now);
     this.#state = 'idle';
-    if (now - listener.lastSentMillis >= STALL_MILLIS) {
-      listener.silentFrom = listener.lastSentMillis;
-      listener.silentUntil = now;
-    }
-    if (now > listener.lastSentMillis) listener.lastSentMillis = now;
+    this.#respondedAt = now;
+    listener.sent(now);
     return stall;
   }
 
+  #countResponse(now: number): void {
+    this.responses++;
+    if (this.#heldMillis(now) >= HELD_MILLIS) this.#held++;
+    if (now - this.#requestedAt < PROMPT_MILLIS) this.#prompt++;
+  }
+
+  /** For how long the server has had all of the client's data. */
+  #heldMillis(now: number): number {
+    return this.#state === 'received' ? now - Math.max(this.#since, this.#lastRequestedAt) : 0;
+  }
+
+  /** Whether the earlier responses rule out acks=0, or the one that arrives `now` does. */
+  #expectsResponse(now: number, isAnswered: boolean): boolean {
+    if (isAnswered && this.#heldMillis(now) >= PROMPT_MILLIS) return true;
+    return this.#prompt >= Math.max(MIN_PROMPT, MIN_PROMPT_SHARE * this.responses) || this.#held >= MIN_HELD;
+  }
+
+  #silence(listener: Listener, now: number): Silence | null {
+    if (this.#state !== 'received' || this.#first === null || !(now - this.#since >= SHORTEST_SILENCE_MILLIS)) return null;
+    const silence = listener.longestSilence(this.#since, now);
+    return silence.millis >= SHORTEST_SILENCE_MILLIS ? { ...silence, first: copyPosition(this.#first) } : null;
+  }
+
+  #unendedSilence(listener: Listener, now: number): Silence | null {
+    return this.#expectsResponse(now, false) ? this.#silence(listener, now) : null;
+  }
+
+  /** Records the silence of the current wait, if any, when the connection ends or is no longer followed. */
+  keepSilence(listener: Listener, now: number): void {
+    const silence = this.#unendedSilence(listener, now);
+    if (silence !== null) this.#replyTimes?.addSilence(silence);
+  }
+
+  /** `now` is NaN if the connection has ended. */
+  replies(listener: Listener, now: number): Replies | null {
+    return this.#replyTimes?.facts(this.#unendedSilence(listener, now)) ?? null;
+  }
+
   /** A long poll also keeps a client waiting. So only that part of a wait counts in which the server sent no data to any client. */
-  stall(
-    { lastSentMillis, silentFrom, silentUntil }: Listener,
-    outcome: Stall['outcome'],
-    last: PacketPosition,
-    now: number,
-  ): StallCore | null {
-    if (this.#state !== 'received' || this.#first === null) return null;
-    const millis = Math.max(now - Math.max(lastSentMillis, this.#since), silentUntil - Math.max(silentFrom, this.#since));
-    if (millis >= STALL_MILLIS) return { kind: 'unanswered', first: copyPosition(this.#first), last: copyPosition(last), millis, outcome };
-    return null;
+  stall(listener: Listener, outcome: Stall['outcome'], last: PacketPosition, now: number, isAnswered = false): StallCore | null {
+    const silence = this.#silence(listener, now);
+    if (silence === null || silence.millis < STALL_MILLIS) return null;
+    const { first, millis } = silence;
+    return {
+      kind: 'unanswered',
+      first,
+      last: copyPosition(last),
+      millis,
+      outcome,
+      expectsResponse: this.#expectsResponse(now, isAnswered),
+    };
   }
 }

@@ -1,4 +1,5 @@
 import { groupBy, type NonEmpty } from '../../../../base/collections.ts';
+import { MAX_LOGIN_RESPONSES } from '../../../../pipeline/tcp/connection-facts.ts';
 import { isAfter, spanOf } from '../../../../request/instants.ts';
 import { message } from '../../../../wording/message.ts';
 import { hasSeveralClusters, isOneCluster } from '../../../entities/brokers.ts';
@@ -6,7 +7,6 @@ import { type Connection, carriesKafka, isTls, tcpConnections } from '../../../e
 import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed } from '../../../findings/peers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
-import { MAX_LOGIN_RESPONSES } from '../../../inference/connections/short-connections.ts';
 import type { Unanswered } from '../../../model/connections.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 

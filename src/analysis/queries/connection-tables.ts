@@ -1,0 +1,34 @@
+import type { ConnectionTableRow, TextMember } from '../../contract/block-rows.ts';
+import type { Section } from '../../wording/description.ts';
+import { literal, type Message, messageText, withMessages } from '../../wording/message.ts';
+import type { Scope } from '../scope/scope.ts';
+import { closeSection } from './describe/close-section.ts';
+import { headerSection } from './describe/header-section.ts';
+
+/** The tables about connections that `summary` shares with a broker's page and the report. */
+export function connectionTableRows(scope: Scope): ConnectionTableRow[] {
+  const all = Number.POSITIVE_INFINITY;
+  return [tableRow('servers', headerSection(scope, all)), tableRow('closes', closeSection(scope, all))].filter(
+    ({ rows }) => rows.length > 0,
+  );
+}
+
+function tableRow(
+  kind: ConnectionTableRow['kind'],
+  { title, note = [], columns = [], rows = [], facts = [], prose }: Section,
+): ConnectionTableRow {
+  return {
+    type: 'connection-table',
+    kind,
+    title: textMember(literal(title)),
+    note: textMember(note),
+    columns: columns.map((column) => withMessages({ ...column }, { heading: literal(column.heading) })),
+    rows: rows.map(({ cells, tone }) => ({ cells: cells.map(textMember), isNotable: tone === 'notable' })),
+    legend: facts.map(textMember),
+    prose: prose === true,
+  };
+}
+
+function textMember(text: Message): TextMember {
+  return withMessages({ text: messageText(text) }, { text });
+}

@@ -1,0 +1,89 @@
+import { groupBy, type NonEmpty } from '../../../base/collections.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import { type Connection, tcpConnections } from '../../entities/connections.ts';
+import type { About, Rule } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import { outageConnections } from '../../inference/brokers/outages.ts';
+import { failedConnections } from '../../inference/connections/failed-attempts.ts';
+import { recurringCloses, type TimedClose } from '../../inference/connections/recurring-closes.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import type { Scope } from '../../scope/scope.ts';
+import { linkedFindings } from '../findings.ts';
+import { isDuring } from '../other-failures.ts';
+import { hostsCell, range, table } from './table.ts';
+
+/** The findings that already say who ended connections, or why. */
+const ABOUT_CLOSES: ReadonlySet<Rule['code']> = new Set([
+  'closed-after-handshake',
+  'closed-unanswered',
+  'connection-churn',
+  'connection-limit',
+  'given-up',
+  'health-checks',
+  'login-ran-out',
+  'login-wanted',
+  'not-a-broker',
+  'not-a-kafka-client',
+  'plain-to-tls',
+  'proxy-header',
+  'reset-in-transit',
+  'response-too-large',
+  'tls-refused',
+  'tls-to-plain',
+] as const);
+
+/** Who keeps closing connections, and after how long: of all connections, or of these. It leaves out what a finding or a failure reports. */
+export function closeSection(scope: Scope, maxRows: number, among: readonly Connection[] = tcpConnections(scope.model)): Section {
+  const { model } = scope;
+  const chosen = among.filter(
+    (each) => isChosen(scope, each) && !failedConnections(model).has(each) && !outageConnections(model).has(each),
+  );
+  const rows = recurringCloses(model, chosen).filter((closes) => !closes.every(({ connection }) => isInFinding(model, connection)));
+  return table(
+    { style: { maxRows } },
+    'Connections that were closed in the same way',
+    rows,
+    [
+      { heading: 'count', of: ({ length }) => message`${say.number(length)} ×`, isNumber: true },
+      { heading: 'client', of: (closes) => hostsCell(closes.map(({ connection }) => connection)) },
+      { heading: 'server', of: ([{ connection }]) => say.endpoint(connection.server.address) },
+      { heading: 'closed by', of: ([{ closer }]) => closer && literal(closer === 'network' ? 'firewall or proxy' : closer) },
+      { heading: 'when', of: whenClosed },
+    ],
+    { prose: true },
+  );
+}
+
+function isChosen(scope: Scope, { client, server, ended, stream }: Connection): boolean {
+  if (ended === null || !scope.hasOccurrence({ client, server: server.address, first: ended })) return false;
+  const sender = scope.model.network.byStream.get(stream)?.client;
+  return scope.filter === null || scope.filter.isNetworkOnly || (sender !== undefined && scope.matches.clients.has(sender));
+}
+
+const closeFindingsByHost = memoized((model) => {
+  const named = linkedFindings(model).flatMap(({ rule, finding }) => {
+    const { hosts = [], clients = [] } = ABOUT_CLOSES.has(rule.code) ? finding.about : {};
+    return Array.from(new Set([...hosts, ...clients.map(({ host }) => host)]), (host) => ({ host, finding }));
+  });
+  return groupBy(named, ({ host }) => host);
+});
+
+function isInFinding(model: Model, connection: Connection): boolean {
+  const { host, server, stream } = connection;
+  const isAtServer = ({ servers = [] }: About) => servers.length === 0 || servers.some(({ address }) => address === server.address);
+  const ofHost = closeFindingsByHost(model).get(host) ?? [];
+  return model.network.alerted.has(stream) || ofHost.some(({ finding }) => isAtServer(finding.about) && isDuring(finding, connection));
+}
+
+function whenClosed(closes: NonEmpty<TimedClose>): Message {
+  const time = range(
+    closes.map(({ millis }) => millis),
+    say.duration,
+  );
+  return {
+    idle: message`when idle for ${time}`,
+    unanswered: message`${time} after the client's last data, without a reply`,
+    age: message`${time} after they opened`,
+  }[closes[0].measure];
+}

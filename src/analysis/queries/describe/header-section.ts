@@ -1,0 +1,68 @@
+import { groupBy, unique } from '../../../base/collections.ts';
+import { millisText } from '../../../base/text/quantities.ts';
+import type { HeaderMembers, ReplyTime } from '../../../contract/path-row.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import { type Connection, tcpConnections } from '../../entities/connections.ts';
+import * as say from '../../findings/say.ts';
+import { bytesOf } from '../../inference/connections/header-only.ts';
+import type { Scope } from '../../scope/scope.ts';
+import { chosenHeaderOnly, headerMembers } from '../header-facts.ts';
+import { hostsCell, size, table } from './table.ts';
+
+const REPLY_LEGEND = literal(
+  "each time is followed by its number of connections. A low median doesn't show that a broker is fast: pipelined requests take longer than shown",
+);
+const WAITING_LEGEND = literal('"Always waiting" connections ask again at once, usually for a long poll');
+const SILENT_LEGEND = literal(
+  '"Silent": the server sent no data to any captured client while requests waited. A JoinGroup or a long poll can look the same',
+);
+
+/** For each server whose traffic can't be read, what the TCP headers of all its connections show, or of these. */
+export function headerSection(scope: Scope, maxRows: number, among: readonly Connection[] = tcpConnections(scope.model)): Section {
+  const { model, filter } = scope;
+  const chosen = chosenHeaderOnly(scope, among);
+  const rows = Array.from(
+    groupBy(chosen, ({ server }) => server.address),
+    ([address, all]) => ({ address, all, bytes: bytesOf(all), ...headerMembers(scope, all) }),
+  ).sort((one, other) => other.silences - one.silences || other.bytes - one.bytes);
+  const hasOneHost = unique(chosen, ({ host }) => host).length === 1;
+  const notes = [
+    hasOneHost && message`client ${hostsCell(chosen)}`,
+    Boolean(model.capture.record?.connections.kafka) && literal('only the connections without a readable request'),
+    filter?.isNetworkOnly === false && literal('filtered only by address and time'),
+    filter?.window && literal('connections are new if they opened in the capture, and bytes cover all of it'),
+  ];
+  return table(
+    { style: { maxRows } },
+    'Servers, from TCP headers alone',
+    rows,
+    [
+      { heading: 'server', of: ({ address }) => say.endpoint(address) },
+      !hasOneHost && { heading: 'clients', of: ({ all }) => hostsCell(all), isExtra: true },
+      { heading: 'connections', of: (row) => message`${say.number(row.oldConnections)} old, ${say.number(row.newConnections)} new` },
+      { heading: 'bytes', of: ({ bytes }) => size(bytes), isNumber: true },
+      { heading: 'median reply', of: ({ replyTime }) => replyCell(replyTime), isNumber: true },
+      { heading: 'always waiting', of: ({ alwaysWaiting }) => replyCell(alwaysWaiting), isNumber: true },
+      { heading: 'silent', of: silenceCell },
+    ],
+    {
+      note: rows.length > 0 ? say.joined('; ', ...notes) : undefined,
+      toneOf: ({ silences }) => (silences > 0 ? 'notable' : undefined),
+      facts: [
+        rows.some((row) => row.replyTime ?? row.alwaysWaiting) && REPLY_LEGEND,
+        rows.some((row) => row.alwaysWaiting) && WAITING_LEGEND,
+        rows.some((row) => row.silences > 0) && SILENT_LEGEND,
+      ],
+    },
+  );
+}
+
+function replyCell(time: ReplyTime | null): Message | null {
+  return time && message`${literal(millisText(time.medianMs))} on ${say.number(time.connections)}`;
+}
+
+function silenceCell({ silences, longestSilenceMs }: HeaderMembers): Message | null {
+  if (longestSilenceMs === null) return null;
+  return message`${say.times(silences)}, ${silences > 1 ? 'up to' : 'for'} ${say.duration(longestSilenceMs)}`;
+}
