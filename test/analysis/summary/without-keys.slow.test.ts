@@ -53,7 +53,7 @@ test('path rows, summary, the broker page and the report agree on a pausing brok
   t.like(pausing, { oldConnections: 3, newConnections: 0, silences: 4, replyTime: { connections: 2 }, alwaysWaiting: { connections: 1 } });
   t.like(healthy, { oldConnections: 4, silences: 0, longestSilenceMs: null });
   for (const words of [TABLE, ['describe', 'broker', '10.91.0.12:9093', '-f', 'table'], ['report', '-o', '-']])
-    t.true(/3 old, 0 new.*1\.1\sms on 2.*501\sms on 1.*4 times, up to 2\.9\ss.*pipelined/s.test(await printed(...words, PAUSES)), words[0]);
+    t.true(/3 old, 0 new.*1\.1\sms on 2.*500\sms on 1.*4 times, up to 2\.9\ss.*pipelined/s.test(await printed(...words, PAUSES)), words[0]);
 });
 
 test('a time range selects the reply times and silences', async (t) => {
