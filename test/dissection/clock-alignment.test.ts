@@ -112,6 +112,24 @@ for (const [before, after, words] of [
     t.deepEqual(others, []);
   });
 
+for (const [gapSeconds, isUncertain] of [
+  [4, true],
+  [10, false],
+] as const)
+  test(`the order of two writes ${gapSeconds} s apart is ${isUncertain ? 'uncertain' : 'certain'} after a step of 7 s`, async (t) => {
+    const sets = (port: number, at: number, value: string) => ({
+      client: `10.0.0.9:${port}`,
+      script: [alter(at, 'topic:orders', [['retention.ms', SET, value]])],
+    });
+    const later = { from: 40, to: 60 };
+    const rows = await summary([
+      captureOf(seen(40_001, 0), seen(40_002, 0, later), sets(40_003, 145, '2000')),
+      captureOf(seen(40_001, 0), seen(40_002, 7, later), sets(40_004, 145 + gapSeconds, '1000')),
+    ]);
+    const cut = rows.filter((row) => row.type === 'finding').find(({ code }) => code === 'retention-cut');
+    t.is(cut?.title?.endsWith('(order uncertain)'), isUncertain);
+  });
+
 test('a path that becomes slow is not taken for a clock that steps', async (t) => {
   t.notRegex((await noticesOn(withStep(0, 0, 2))).join(), /changed/);
   t.regex((await noticesOn(withStep(3, 3, 2))).join(), /^The clocks of captures 1 and 2 are 3 s apart/);

@@ -69,7 +69,7 @@ function changeWords({
     title: message`the offset between two clocks changed by ${change}, so events may be out of order`,
     text: [
       message`compared with capture ${one + 1}, the clock of capture ${other + 1} was ${leadText(lowMillis)} at one time, and ${leadText(highMillis)} at another`,
-      message`durations may be wrong by ${change}, and events that are less far apart may be in the wrong order`,
+      message`durations may be wrong by ${change}, and events less than ${change} apart may be in the wrong order`,
     ],
     action: 'Check NTP on both hosts: a clock was set or is drifting. Confirm other findings by reading each capture alone.',
   };
