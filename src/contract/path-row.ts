@@ -1,4 +1,4 @@
-import type { Count } from './scalars.ts';
+import type { Count, Time } from './scalars.ts';
 
 /** One direction of a network path. */
 export interface PathDirectionMembers {
@@ -45,10 +45,12 @@ export interface HeaderMembers {
   /** Of the connections that pause between requests. Null if none has ten replies. */
   readonly replyTime: ReplyTime | null;
   /** Likewise of those that ask again at once, as long polls and saturated producers do. */
-  readonly alwaysWaiting: ReplyTime | null;
+  readonly backToBack: ReplyTime | null;
   /** How often the server sent no data to any captured client for 2 s or more, while these connections waited unusually long. */
   readonly silences: Count;
   readonly longestSilenceMs: number | null;
+  /** When the wait with the longest silence began. */
+  readonly longestSilenceTime: Time | null;
 }
 
 /** The time from a client's first unanswered data to the server's next data. Pipelined requests take longer than this. */

@@ -110,7 +110,7 @@ async function analyse(source: ReportSource, pass: Pass, others: readonly Handle
   const model = withInferredNodeIds(observer.finish(record));
   const { steps, stepsNote } = pageSteps(tracer, model);
   const overview = {
-    ...overviewOf(model, activity, { captures, scope, show: showOf(source) }),
+    ...overviewOf(model, activity, { captures, scope, show: showOf(source), clock: source.clockOf(record) }),
     body: bodyOf(source, scope, details, record),
     steps: steps.map((step) => redactor?.row(step) ?? step),
     stepsNote,
@@ -149,7 +149,12 @@ function pagesOf(source: ReportSource, { scope, details, activity }: PageStores,
   const options = { scope, details, showSecrets: false, packets: new PacketNames(source.captures), hasKey: null };
   // The browser has no manual of the config keys, and a dropped capture must give the same report as the command.
   const facts = new PageFacts(options, { clock: source.clockOf(record), explain: () => null, maxRows: SECTION_ROWS });
-  const context = new OverviewContext(scope.model, new Axis(scope.span), { captures: source.captures, scope, show: showOf(source) });
+  const context = new OverviewContext(scope.model, new Axis(scope.span), {
+    captures: source.captures,
+    scope,
+    show: showOf(source),
+    clock: facts.style.clock,
+  });
   context.feature(overview.findings);
   return subjectPages(facts, context, activity, overview, source.filter?.isTimeOnly === false);
 }

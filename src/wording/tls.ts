@@ -1,4 +1,3 @@
-import { pluralize } from '../base/text/quantities.ts';
 import type { Unread } from '../contract/unread.ts';
 import type { TlsReason, UndecryptedReason } from '../pipeline/tls/tls-facts.ts';
 
@@ -13,7 +12,7 @@ const words: Readonly<Record<TlsReason, string>> = {
   'cipher-unsupported': 'its cipher suite is not supported',
   'plain-text-client': 'the client uses plain text, but the listener uses TLS',
   'not-answered': 'no TLS reply to the ClientHello was seen',
-  'handshake-failed': 'it ended during the handshake',
+  'handshake-failed': 'the connection ended during the handshake',
   damaged: 'its records do not fit the secret in the key log',
   'not-kafka': 'it was decrypted, and is not Kafka',
 };
@@ -35,7 +34,7 @@ const remedies: Readonly<Record<Exclude<UndecryptedReason, 'no-key-log'>, string
   damaged: 'packets are missing or damaged: capture again',
 };
 
-const START_AGAIN = 'start a key log, capture again, and reconnect the clients';
+const START_AGAIN = 'start a key log, capture again, and reconnect the clients: a log that starts now cannot decrypt this file';
 
 /** What to do about the TLS connections among the totals; empty if there are none. */
 export function undecryptedRemedy(unread: readonly Unread[]): string {
@@ -48,9 +47,7 @@ export function undecryptedRemedy(unread: readonly Unread[]): string {
 }
 
 /** A program logs a connection's secrets only during its handshake. */
-function keyLogRemedy({ count, withoutHandshake = 0 }: Unread): string {
-  if (withoutHandshake === 0)
-    return `if a key log was written during the capture, give it with --keylog. A new log can't decrypt this file, so otherwise ${START_AGAIN}`;
-  const all = count === 1 ? 'the connection' : 'the connections';
-  return `${pluralize(withoutHandshake, 'connection')} began before the capture, and a new key log can't decrypt this file: ${START_AGAIN}. If you have a log that is older than ${all}, try it with --keylog`;
+function keyLogRemedy({ withoutHandshake = 0 }: Unread): string {
+  const when = withoutHandshake === 0 ? 'during the capture' : 'when the connections opened, before the capture';
+  return `if keys were being logged ${when}, give that file with --keylog. Otherwise ${START_AGAIN}`;
 }

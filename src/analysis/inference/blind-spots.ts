@@ -12,8 +12,8 @@ import { type Model, memoized } from '../model/model.ts';
 import { groupsOfFlow } from './consumers/consumer-groups.ts';
 import { wouldShow } from './coverage.ts';
 
-// Decides whether the model would have a write, a read, a commit or a member under the name of its topic and group, if the captured hosts
-// had one. Ask here before you say that there was none. capture-point.ts says which hosts were captured, and coverage.ts at which times.
+// Decides whether a write, a read, a commit or a member of the captured hosts may be missing from the model, or be stored under another
+// name. Ask here before you say that there was none. capture-point.ts says which hosts were captured, and coverage.ts at which times.
 
 const TRAFFIC_STORES = ['Produce and Fetch results of further flows', 'Produce and Fetch results of further partitions'];
 
@@ -42,7 +42,7 @@ export interface Subject {
  * Why the model may lack an activity that took place.
  *
  * - `limit`: a store has dropped entries.
- * - `topic-id`: there is such activity in what may be the same topic, once known only by its name and once only by its id.
+ * - `topic-id`: there is such activity in what may be the same topic: one has only a name, and the other only an id.
  * - `group`: there are reads that may be the group's, since a Fetch names no group.
  * - `fetch-session`: a session began before the capture, so its messages name only the partitions that have changed (KIP-227).
  * - `unread`: some of the traffic is missing or unreadable.
@@ -51,7 +51,7 @@ export type BlindSpot = 'limit' | 'topic-id' | 'group' | 'fetch-session' | 'unre
 
 export type Activity = 'writes' | 'reads' | 'commits';
 
-/** Null if the activity may be denied, provided that the model has none of it for the subject. */
+/** For a subject without this activity in the model. Null if it is safe to say that there was none. */
 export function blindSpotOf(model: Model, activity: Activity, subject: Subject): BlindSpot | null {
   if (hasDropped(model, activity)) return 'limit';
   if (activity === 'commits') return blindSpotOfCommits(model, subject);

@@ -4,6 +4,7 @@
 //   1/4  the last point in each cell of a time grid that all gauges share, so that two gauges can be subtracted
 //   1/8  both ends of the longest times without a change
 //   1/8  the points that interpolation would miss by most, such as the start and the peak of a backlog
+//   1/4  free, for new points
 //
 // A point that is kept is exact, and summarises those that were dropped before it. So a reader always knows what it may have missed.
 
@@ -137,7 +138,7 @@ function join(intervals: readonly Interval[], start: number, end: number): Inter
   return { from, to, dropped: { longestSeconds, pausedSeconds, deviation } };
 }
 
-/** What was dropped in an interval of an offset, given the intervals around it in each source of that offset. */
+/** What was dropped in an interval of a merged gauge. `sources` are the intervals of the original gauges that contain it. */
 export function droppedIn(part: Interval, sources: readonly (Interval | null)[]): Dropped | null {
   let best: Dropped | null = null;
   for (const source of sources) {

@@ -4,11 +4,12 @@ import { literal, type Message, messageText, withMessages } from '../../wording/
 import type { Scope } from '../scope/scope.ts';
 import { closeSection } from './describe/close-section.ts';
 import { headerSection } from './describe/header-section.ts';
+import type { PageStyle } from './describe/page-facts.ts';
 
 /** The tables about connections that `summary` shares with a broker's page and the report. */
-export function connectionTableRows(scope: Scope): ConnectionTableRow[] {
-  const all = Number.POSITIVE_INFINITY;
-  return [tableRow('servers', headerSection(scope, all)), tableRow('closes', closeSection(scope, all))].filter(
+export function connectionTableRows(scope: Scope, clock: PageStyle['clock']): ConnectionTableRow[] {
+  const maxRows = Number.POSITIVE_INFINITY;
+  return [tableRow('servers', headerSection(scope, { maxRows, clock })), tableRow('closes', closeSection(scope, maxRows))].filter(
     ({ rows }) => rows.length > 0,
   );
 }

@@ -1,5 +1,6 @@
-import { groupBy, maxOf } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import type { HeaderMembers, ReplyTime } from '../../contract/path-row.ts';
+import { isoTime } from '../../contract/time.ts';
 import type { Replies, Silence } from '../../pipeline/tcp/connection-facts.ts';
 import type { Connection } from '../entities/connections.ts';
 import { headerOnlyConnections, medianMillis, notableSilences, repliesOf } from '../inference/connections/header-only.ts';
@@ -17,22 +18,24 @@ export function chosenHeaderOnly(scope: Scope, connections: readonly Connection[
 /** The numbers of some {@link headerOnlyConnections} to one address. */
 export function headerMembers(scope: Scope, connections: readonly Connection[]): HeaderMembers {
   const replies = connections.flatMap((each) => repliesOf(each) ?? []);
-  const byWaiting = groupBy(replies, ({ isAlwaysWaiting }) => isAlwaysWaiting);
+  const byBackToBack = groupBy(replies, ({ isBackToBack }) => isBackToBack);
   const isChosen = ({ first, millis }: Silence) => scope.overlaps(first, instantAt(secondsOf(first) + millis / 1000));
   const silencesOf = (all: readonly Replies[] = []) => {
     const waits = all.flatMap(({ silences }) => silences).filter((each) => notableSilences(scope.model).has(each) && isChosen(each));
     return groupBy(waits, ({ id }) => id);
   };
   // A long poll would have waited for a part of a silence anyway, so the waits of other connections take precedence.
-  const silences = new Map([...silencesOf(byWaiting.get(true)), ...silencesOf(byWaiting.get(false))]);
+  const silences = new Map([...silencesOf(byBackToBack.get(true)), ...silencesOf(byBackToBack.get(false))]);
+  const [longest] = [...silences.values()].flat().sort((one, other) => other.millis - one.millis);
   const newConnections = connections.filter(({ attempts, clientFirstBytes }) => attempts > 0 || clientFirstBytes.length > 0).length;
   return {
     oldConnections: connections.length - newConnections,
     newConnections,
-    replyTime: replyTime(byWaiting.get(false)),
-    alwaysWaiting: replyTime(byWaiting.get(true)),
+    replyTime: replyTime(byBackToBack.get(false)),
+    backToBack: replyTime(byBackToBack.get(true)),
     silences: silences.size,
-    longestSilenceMs: silences.size === 0 ? null : Math.round(maxOf([...silences.values()].flat(), ({ millis }) => millis)),
+    longestSilenceMs: longest ? Math.round(longest.millis) : null,
+    longestSilenceTime: longest ? isoTime(longest.first) : null,
   };
 }
 

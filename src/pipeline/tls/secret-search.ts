@@ -16,7 +16,7 @@ const EXTENDED_SHARE = 1 / 8;
 const TRIALS_PER_PAUSE = 4096;
 
 /**
- * How many KeyUpdates are tried, by the most connections in the key logs. Java updates a key after 2^37 bytes (`jdk.tls.keyLimits`), so
+ * How many KeyUpdates are tried, for key logs of up to so many connections. Java updates a key after 2^37 bytes (`jdk.tls.keyLimits`), so
  * even one is rare.
  */
 const KEY_UPDATES = [

@@ -50,10 +50,19 @@ test('the remedy for captured handshakes begins with an existing key log', async
 
 test('path rows, summary, the broker page and the report agree on a pausing broker', async (t) => {
   const [pausing, healthy] = await headersOf(PAUSES);
-  t.like(pausing, { oldConnections: 3, newConnections: 0, silences: 4, replyTime: { connections: 2 }, alwaysWaiting: { connections: 1 } });
+  t.like(pausing, { oldConnections: 3, newConnections: 0, silences: 4, replyTime: { connections: 2 }, backToBack: { connections: 1 } });
   t.like(healthy, { oldConnections: 4, silences: 0, longestSilenceMs: null });
   for (const words of [TABLE, ['describe', 'broker', '10.91.0.12:9093', '-f', 'table'], ['report', '-o', '-']])
-    t.true(/3 old, 0 new.*1\.1\sms on 2.*500\sms on 1.*4 times, up to 2\.9\ss.*pipelined/s.test(await printed(...words, PAUSES)), words[0]);
+    t.true(
+      /3 old, 0 new.*1\.1\sms \(2 conn.*500\sms \(1 conn.*4 times, up to 2\.9\ss \(at 05:3.*pipelined/s.test(
+        await printed(...words, PAUSES),
+      ),
+      words[0],
+    );
+});
+
+test('the page of a broker denies no errors or changes if its requests are encrypted', async (t) => {
+  t.notRegex(await printed('describe', 'broker', '10.91.0.12:9093', '-f', 'table', PAUSES), /were seen/);
 });
 
 test('a time range selects the reply times and silences', async (t) => {

@@ -7,5 +7,5 @@ import * as say from '../say.ts';
 export function inferredNamesSentence(topics: readonly Topic[]): Line {
   const inferred = [...new Set(topics)].filter(({ isNameInferred }) => isNameInferred);
   const names = inferred.length === 1 ? 'name is' : 'names are';
-  return inferred.length > 0 && message`reads and writes of ${say.topics(inferred)} have only a topic id, so the ${names} inferred`;
+  return inferred.length > 0 && message`the records of ${say.topics(inferred)} were sent with only a topic id, so the ${names} inferred`;
 }

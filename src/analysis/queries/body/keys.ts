@@ -9,10 +9,10 @@ import { clause } from './clauses.ts';
 /** With fewer records, one key may have most of them by chance. */
 const MIN_RECORDS_FOR_SKEW = 20;
 const SKEWED_SHARE = 0.5;
-/** A sample represents the records if the weights change a key's share by at most this much. */
+/** A sample represents the records if a key's share of it is this close to the key's estimated share of all records. */
 const MAX_SHARE_ERROR = 0.15;
 
-/** Only counts: a key is never printed. `written` is the number of records from which the samples were taken. */
+/** It counts keys, and never prints one. `written` is the number of records from which the samples were taken. */
 export function keyClause(writers: readonly Writer[], written: number): Clause | null {
   const entries = writers.flatMap(({ keys }) => [...(keys?.counts ?? [])]);
   if (entries.length === 0) return null;

@@ -48,9 +48,9 @@ function countClause(facts: PageFacts, group: Group, members: readonly Member[],
   const mayHaveMoved = members.some((member) => member.end === null && isOutOfSight(facts, member));
   const none = mayHaveMoved ? 'its members may have moved to a coordinator outside the capture' : 'no member seen at the end';
   const count = present === 0 ? literal(none) : message`${say.pluralize(present, 'member')} seen`;
-  if (services.length > 1) {
+  if (services.length > 1 && present > 1) {
     const names = services.map((each) => serviceCell(facts.model, each, group.id));
-    return clause(message`${count} (${say.list(names)})`, true);
+    return clause(message`${count} (${say.list(names)}); a record goes to only one of them`, true);
   }
   const isObvious = service?.clients.length === 1 && service.clients[0].id === group.id;
   const name = service && !hasLines && !isObvious ? message` (${serviceCell(facts.model, service, group.id)})` : [];

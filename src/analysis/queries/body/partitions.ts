@@ -4,11 +4,11 @@ import { spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { type Flow, logsOf, type Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
+import { range } from '../../findings/wording/range.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { lookup, offsetsAbout } from '../describe/lookups.ts';
 import type { PageFacts } from '../describe/page-facts.ts';
 import { type Quantity, quantityText } from '../describe/quantity.ts';
-import { range } from '../describe/table.ts';
 import { growthOf, partitionsOf, writtenCounter } from '../describe/topic-sections.ts';
 import { type Clauses, clause, hidesRequests, partitionsText } from './clauses.ts';
 

@@ -6,6 +6,7 @@ import { brokerAt } from '../../entities/brokers.ts';
 import { brokersOnHost, type Connection, isForKafka, resolved } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
 import { attemptsSentence, beginningOf, brokerHostSentence, wasIdle } from '../../findings/wording/attempts.ts';
+import { range } from '../../findings/wording/range.ts';
 import { failedConnections, isHelloGivenUp } from '../../inference/connections/failed-attempts.ts';
 import { lacksOneDirection } from '../../inference/coverage.ts';
 import { hasOtherClients } from './connection-section.ts';
@@ -13,7 +14,6 @@ import type { Event } from './events.ts';
 import { connectionsAbout, lookup, oncePerCapture } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { keysOf, type Subjects, soleClient } from './subjects.ts';
-import { range } from './table.ts';
 
 /** Connections without a Kafka request have no client id, so only their host relates them to a client. */
 const attemptsAbout = lookup(

@@ -4,6 +4,7 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { type Connection, tcpConnections } from '../../entities/connections.ts';
 import type { About, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { range } from '../../findings/wording/range.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
 import { failedConnections } from '../../inference/connections/failed-attempts.ts';
 import { recurringCloses, type TimedClose } from '../../inference/connections/recurring-closes.ts';
@@ -11,7 +12,7 @@ import { type Model, memoized } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { linkedFindings } from '../findings.ts';
 import { isDuring } from '../other-failures.ts';
-import { hostsCell, range, table } from './table.ts';
+import { hostsCell, table } from './table.ts';
 
 /** The findings that already say who ended connections, or why. */
 const ABOUT_CLOSES: ReadonlySet<Rule['code']> = new Set([

@@ -8,18 +8,23 @@ import * as say from '../../findings/say.ts';
 import { bytesOf } from '../../inference/connections/header-only.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { chosenHeaderOnly, headerMembers } from '../header-facts.ts';
+import type { PageStyle } from './page-facts.ts';
 import { hostsCell, size, table } from './table.ts';
 
-const REPLY_LEGEND = literal(
-  "each time is followed by its number of connections. A low median doesn't show that a broker is fast: pipelined requests take longer than shown",
+const REPLY_LEGEND = literal("a low median doesn't show that a broker is fast: pipelined requests take longer than shown");
+const BACK_TO_BACK_LEGEND = literal(
+  '"Back to back": the median on connections that ask again at once. For consumers, that includes the wait for new records',
 );
-const WAITING_LEGEND = literal('"Always waiting" connections ask again at once, usually for a long poll');
 const SILENT_LEGEND = literal(
   '"Silent": the server sent no data to any captured client while requests waited. A JoinGroup or a long poll can look the same',
 );
 
 /** For each server whose traffic can't be read, what the TCP headers of all its connections show, or of these. */
-export function headerSection(scope: Scope, maxRows: number, among: readonly Connection[] = tcpConnections(scope.model)): Section {
+export function headerSection(
+  scope: Scope,
+  style: Pick<PageStyle, 'maxRows' | 'clock'>,
+  among: readonly Connection[] = tcpConnections(scope.model),
+): Section {
   const { model, filter } = scope;
   const chosen = chosenHeaderOnly(scope, among);
   const rows = Array.from(
@@ -34,7 +39,7 @@ export function headerSection(scope: Scope, maxRows: number, among: readonly Con
     filter?.window && literal('connections are new if they opened in the capture, and bytes cover all of it'),
   ];
   return table(
-    { style: { maxRows } },
+    { style },
     'Servers, from TCP headers alone',
     rows,
     [
@@ -43,15 +48,15 @@ export function headerSection(scope: Scope, maxRows: number, among: readonly Con
       { heading: 'connections', of: (row) => message`${say.number(row.oldConnections)} old, ${say.number(row.newConnections)} new` },
       { heading: 'bytes', of: ({ bytes }) => size(bytes), isNumber: true },
       { heading: 'median reply', of: ({ replyTime }) => replyCell(replyTime), isNumber: true },
-      { heading: 'always waiting', of: ({ alwaysWaiting }) => replyCell(alwaysWaiting), isNumber: true },
-      { heading: 'silent', of: silenceCell },
+      { heading: 'back to back', of: ({ backToBack }) => replyCell(backToBack), isNumber: true },
+      { heading: 'silent', of: (row) => silenceCell(row, style.clock) },
     ],
     {
       note: rows.length > 0 ? say.joined('; ', ...notes) : undefined,
       toneOf: ({ silences }) => (silences > 0 ? 'notable' : undefined),
       facts: [
-        rows.some((row) => row.replyTime ?? row.alwaysWaiting) && REPLY_LEGEND,
-        rows.some((row) => row.alwaysWaiting) && WAITING_LEGEND,
+        rows.some((row) => row.replyTime ?? row.backToBack) && REPLY_LEGEND,
+        rows.some((row) => row.backToBack) && BACK_TO_BACK_LEGEND,
         rows.some((row) => row.silences > 0) && SILENT_LEGEND,
       ],
     },
@@ -59,10 +64,10 @@ export function headerSection(scope: Scope, maxRows: number, among: readonly Con
 }
 
 function replyCell(time: ReplyTime | null): Message | null {
-  return time && message`${literal(millisText(time.medianMs))} on ${say.number(time.connections)}`;
+  return time && message`${literal(millisText(time.medianMs))} (${say.number(time.connections)} conn.)`;
 }
 
-function silenceCell({ silences, longestSilenceMs }: HeaderMembers): Message | null {
+function silenceCell({ silences, longestSilenceMs, longestSilenceTime }: HeaderMembers, clock: PageStyle['clock']): Message | null {
   if (longestSilenceMs === null) return null;
-  return message`${say.times(silences)}, ${silences > 1 ? 'up to' : 'for'} ${say.duration(longestSilenceMs)}`;
+  return message`${say.times(silences)}, ${silences > 1 ? 'up to' : 'for'} ${say.duration(longestSilenceMs)} (at ${literal(clock(longestSilenceTime))})`;
 }

@@ -17,6 +17,7 @@ import { groupOfMember } from '../../entities/memberships.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
 import { byService, isWorthFolding, knownIds } from '../../findings/services.ts';
+import { range } from '../../findings/wording/range.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { capturedBroker, onlyBrokerOf } from '../../inference/capture-point.ts';
 import { latestAssignor } from '../../inference/groups/assignors.ts';
@@ -67,7 +68,7 @@ import { abnormalSubjects } from './related-pages.ts';
 import { brokerFollowerSection, leaderChangeSection, reassignmentSection, topicFollowerSection } from './replica-sections.ts';
 import { busiestClient, clientSection, destinationSection, requestSection } from './request-sections.ts';
 import { clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from './subjects.ts';
-import { name, range, sentences } from './table.ts';
+import { name, sentences } from './table.ts';
 import { timestampSection } from './timestamp-section.ts';
 import { growthOf, keySection, partitionSection, partitionsOf, recordSection } from './topic-sections.ts';
 
@@ -350,8 +351,8 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
     described === undefined ? undefined : configsOf(facts, type, described, clusterId),
   );
   const headerOnly = chosenHeaderOnly(facts.scope, connections);
-  // These sections would say that no clients or requests were seen.
-  const unlessUnread = (section: Section) => (headerOnly.length > 0 && section.absent !== undefined ? [] : [section]);
+  // Without readable requests, "none were seen" would read as "there were none".
+  const isKnown = ({ absent }: Section) => absent === undefined || headerOnly.length === 0;
   const defaults = configsOf(facts, BROKER, '', clusterId);
   return {
     title: say.broker(broker),
@@ -359,7 +360,7 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
     caveats: sentences([...brokerCaveats(facts, broker), ...inferredNameCaveats(facts.brokers.logs.get(broker) ?? [])]),
     sections: [
       ...problemSections(facts, { ...NO_SUBJECTS, brokers: [broker] }, {}, clusterId),
-      headerSection(facts.scope, facts.style.maxRows, headerOnly),
+      headerSection(facts.scope, facts.style, headerOnly),
       // The section of errors has the closes of the other connections, with their last requests.
       closeSection(facts.scope, facts.style.maxRows, headerOnly),
       availabilitySection(facts, broker),
@@ -375,10 +376,10 @@ function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
       ...brokerConfigSections(facts, configs),
       ...(defaults && !configs ? [configSection(facts, defaults, 'Defaults for all brokers')] : []),
       ...(loggers ? [loggerSection(facts, loggers)] : []),
-      ...unlessUnread(clientSection(facts, clients, usages, connections)),
+      clientSection(facts, clients, usages, connections),
       openConnectionsSection(facts.scope, connections),
-      ...unlessUnread(requestSection(facts, serverUsagesAt(facts, [broker]), false)),
-    ],
+      requestSection(facts, serverUsagesAt(facts, [broker]), false),
+    ].filter(isKnown),
     related: busiestClient(usages).map(clientOption),
   };
 }

@@ -5,11 +5,11 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
+import { range } from '../../findings/wording/range.ts';
 import type { OffsetKind } from '../../model/details/partitions.ts';
 import { flowKey } from '../traffic.ts';
 import { oncePerCapture } from './lookups.ts';
 import type { PageFacts, SeenOffsets } from './page-facts.ts';
-import { range } from './table.ts';
 
 /** If several of the offsets that a client was told equal its first fetch offset, the first of these explains it. */
 const OFFSET_KINDS: readonly OffsetKind[] = ['committed', 'log start', 'log end', 'by time'];

@@ -11,6 +11,8 @@ export interface OverviewOptions {
   readonly captures: readonly string[];
   readonly scope: Scope;
   readonly show: ShowMessage;
+  /** Formats an ISO time. */
+  readonly clock: (time: string | null) => string;
 }
 
 export const OTHERS_LABEL: Label = { name: '(others)', subject: 'others' };

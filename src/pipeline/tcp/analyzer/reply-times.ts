@@ -41,7 +41,7 @@ export class ReplyTimes {
   /** `current` is a silence that has not ended. */
   facts(current: Silence | null): Replies {
     const silences = this.#silences.concat(current ?? NONE).filter(({ millis }) => millis >= 1.1 * this.#longPoll);
-    return { count: this.#count, isAlwaysWaiting: this.#backToBack > this.#count / 2, sampleMillis: this.#sample, silences };
+    return { count: this.#count, isBackToBack: this.#backToBack > this.#count / 2, sampleMillis: this.#sample, silences };
   }
 }
 

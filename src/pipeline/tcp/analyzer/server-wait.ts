@@ -5,7 +5,7 @@ import type { Listener } from './listener.ts';
 import { isSameWait, ReplyTimes } from './reply-times.ts';
 
 // A producer with acks=0 seems to wait whenever it writes. It gets responses only to its handshake, login and Metadata requests, which are
-// few, and which a broker doesn't hold back. So many prompt responses rule it out, and so do several held ones.
+// few, and which a broker doesn't hold back. acks=0 is therefore ruled out by many prompt responses, or by several held ones.
 const PROMPT_MILLIS = 1000;
 const MIN_PROMPT = 20;
 const MIN_PROMPT_SHARE = 0.8;

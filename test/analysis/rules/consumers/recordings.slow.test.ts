@@ -103,7 +103,7 @@ test('a consumer that exits at one record is stuck there, although its other par
 
 test('a finding says that the name of its topic is inferred', async (t) => {
   const [first] = await findingsIn(pathOf('record-librdkafka.client'));
-  t.regex(first?.text ?? '', /topic "charges" have only a topic id, so the name is inferred/);
+  t.regex(first?.text ?? '', /topic "charges" were sent with only a topic id, so the name is inferred/);
 });
 
 test('a single poll timeout is reported, also if the consumer fetches and commits in the background', async (t) => {
