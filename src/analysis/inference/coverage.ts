@@ -1,4 +1,4 @@
-import { groupBy } from '../../base/collections.ts';
+import { getOrCreate, groupBy } from '../../base/collections.ts';
 import type { Instant } from '../../contract/time.ts';
 import type { Unread } from '../../contract/unread.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
@@ -7,6 +7,7 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { message } from '../../wording/message.ts';
 import { type Connection, carriesKafka, oriented, pathFacts, peerHost, tcpConnections, unreadData } from '../entities/connections.ts';
+import type { Hole } from '../model/holes.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
@@ -140,11 +141,12 @@ export const lacksPackets = memoized((model) =>
   unreadData(model).some(({ reason, diagnostic }) => reason === 'not-captured' && PACKET_LOSS_CODES.has(diagnostic)),
 );
 
-function hasHole({ connections }: Model, endpoint: string, server: Server, [from, to]: Interval): boolean {
-  return connections.holes
-    .of(endpoint, server)
-    .map((hole) => interval(hole.from, hole.to))
-    .some((hole) => hole[0] <= to && hole[1] >= from);
+const indexedHoles = memoized(() => new Map<readonly Hole[], Intervals<Hole>>());
+
+function hasHole(model: Model, endpoint: string, server: Server, span: Interval): boolean {
+  const holes = model.connections.holes.of(endpoint, server);
+  const index = () => new Intervals(holes, ({ from, to }) => interval(from, to));
+  return holes.length > 0 && getOrCreate(indexedHoles(model), holes, index).findLast(span) !== undefined;
 }
 
 /** For each server that ever responded, the periods in which its traffic was not captured. */
