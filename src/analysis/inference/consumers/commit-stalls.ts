@@ -8,8 +8,7 @@ import type { Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS, type Pause } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { errorIn } from '../../model/thinning.ts';
-import { wouldShow } from '../coverage.ts';
-import { confirmedUntil, wouldShowAllMembers, wouldShowRequests } from './commit-coverage.ts';
+import { completeUntil, confirmedUntil, wouldShowAllMembers, wouldShowRequests } from './commit-coverage.ts';
 import {
   isMuchShorter,
   lengthOf,
@@ -223,8 +222,8 @@ function pastWaits(model: Model, committedOffset: CommittedOffset): (Span & { pa
     const { offset, from, confirmed, endedBy, isOneMember } = pause;
     const whole = whileWaiting(committedOffset, offset, from, secondsOf(endedBy.answeredAt));
     if (whole === null) return [];
-    const isCovered = isOneMember && wouldShow(model, endedBy, confirmed, endedBy.answeredAt);
-    const span = isCovered ? whole : whileWaiting(committedOffset, offset, from, secondsOf(confirmed));
+    const until = isOneMember ? completeUntil(model, [endedBy], confirmed, endedBy.answeredAt) : secondsOf(confirmed);
+    const span = whileWaiting(committedOffset, offset, from, until);
     return span === null ? [] : { ...span, pause, whole };
   });
   return waits.sort((one, other) => lengthOf(other) - lengthOf(one));
