@@ -2,7 +2,7 @@ import { MAX_PRODUCERS, MAX_TRANSACTION_WRITES } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Marker } from '../../protocol/decode/records/skipped-batches.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
-import { isAfter } from '../../request/instants.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
@@ -41,6 +41,10 @@ export interface TransactionalWriter extends PartitionEvent {
    * batches of two transactions.
    */
   readonly starts: number[];
+  startedAt: PacketPosition;
+  /** Of all starts, the one with the longest time until the next, and that time. */
+  longestStart: number;
+  longestMillis: number;
   nextOffset: number;
 }
 
@@ -294,9 +298,19 @@ export class Transactions extends PerClusterStore {
   }
 
   #noteWriter(transactionalId: string, { request, topic, partition, baseOffset, batches }: Produced): void {
-    const create = () => ({ transactionalId, request, topic, partition, starts: [], nextOffset: -1 });
+    const create = () => ({
+      transactionalId,
+      request,
+      topic,
+      partition,
+      starts: [],
+      startedAt: request.sentAt,
+      longestStart: -1,
+      longestMillis: 0,
+      nextOffset: -1,
+    });
     const writer = this.writers.ensure(request.server, `${request.client.serial} ${partition} ${topic} ${transactionalId}`, create);
-    if (baseOffset !== writer.nextOffset && writer.starts.push(baseOffset) > KEPT_STARTS) writer.starts.splice(1, 1);
+    if (baseOffset !== writer.nextOffset) noteStart(writer, baseOffset, request.sentAt);
     writer.nextOffset = baseOffset + batches.records;
     writer.request = request;
   }
@@ -333,4 +347,14 @@ function abortByCoordinator(transaction: Transaction): void {
 function count({ outcome, isTimedOut }: Transaction, counts: TransactionCounts): void {
   if (outcome !== null) counts[outcome]++;
   if (isTimedOut) counts.timedOut++;
+}
+
+function noteStart(writer: TransactionalWriter, offset: number, at: PacketPosition): void {
+  const millis = elapsed(writer.startedAt, at);
+  if (millis > writer.longestMillis) {
+    writer.longestMillis = millis;
+    writer.longestStart = writer.starts.at(-1) ?? -1;
+  }
+  writer.startedAt = at;
+  if (writer.starts.push(offset) > KEPT_STARTS) writer.starts.splice(1, 1);
 }
