@@ -70,6 +70,9 @@ export class FetchPosition {
   longestReread: Reread | null = null;
   wait: StableOffsetWait | null = null;
   longestWait: StableOffsetWait | null = null;
+  /** The number and the total length of the waits that are over. */
+  pastWaits = 0;
+  waitedMillis = 0;
   reset: OffsetReset | null = null;
   /** The latest fetch offset, and the offset after the latest batch that was returned. */
   offset = -1;
@@ -176,6 +179,8 @@ export class FetchPosition {
       // A consumer that paused between two fetches didn't wait for the transaction.
       this.forgotten(run);
       this.wait.isOver = true;
+      this.pastWaits++;
+      this.waitedMillis += waitMillis(this.wait) | 0;
       const { longestWait: longest } = this;
       if (longest === null || waitMillis(this.wait) > waitMillis(longest)) this.longestWait = this.wait;
       else longest.otherMillis = Math.max(longest.otherMillis, waitMillis(this.wait));

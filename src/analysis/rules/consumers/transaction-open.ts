@@ -8,7 +8,7 @@ import { guessByTopic } from '../../entities/topics.ts';
 import { countClients, type Harm } from '../../findings/harm.ts';
 import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
-import { STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
+import { RARE_SHARE, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { type StableOffsetWait, waitMillis } from '../../model/fetch-position.ts';
@@ -64,20 +64,26 @@ const writersById = memoized((model) => groupBy(writersOf(model), ({ transaction
 
 function* blockedIn(model: Model): Generator<Blocked> {
   for (const position of positionsOf(model)) {
-    const wait = [position.wait, position.longestWait].find((each) => waitMillis(each) >= MIN_MILLIS);
-    if (!wait) continue;
-    const owner = writerAt(model, position, wait.offset);
-    const suspects = (owner ? writersById(model).get(owner.transactionalId) : writersByPartition(model).get(position.partition)) ?? [];
-    // The end of the transaction may be visible only on another connection.
-    const stable = position.partition.log?.lastStableOffset ?? 0;
-    const isOver = wait.isOver || stable > wait.offset;
-    yield { position, wait: { ...wait, isOver }, owner, isAbandoned: haveStoppedWriting(model, suspects, wait) };
+    for (const wait of longWaitsOf(position)) {
+      const owner = writerAt(model, position, wait.offset);
+      const suspects = (owner ? writersById(model).get(owner.transactionalId) : writersByPartition(model).get(position.partition)) ?? [];
+      // The end of the transaction may be visible only on another connection.
+      const stable = position.partition.log?.lastStableOffset ?? 0;
+      const isOver = wait.isOver || stable > wait.offset;
+      yield { position, wait: { ...wait, isOver }, owner, isAbandoned: haveStoppedWriting(model, suspects, wait) };
+    }
   }
+}
+
+/** The current wait, and the longest earlier one unless the two are alike. */
+function longWaitsOf({ wait, longestWait }: FetchPosition): StableOffsetWait[] {
+  const waits = [wait ?? [], longestWait ?? []].flat().filter((each) => waitMillis(each) >= MIN_MILLIS);
+  return waitMillis(longestWait) > STALL_FACTOR * waitMillis(wait) ? waits : waits.slice(0, 1);
 }
 
 /** The producer that began a transaction at an offset of a consumer's partition. */
 function writerAt(model: Model, { partition, request }: FetchPosition, offset: number): Writer | undefined {
-  const beganThere = ({ starts }: Writer) => starts.includes(offset);
+  const beganThere = ({ starts, longestStart }: Writer) => longestStart === offset || starts.includes(offset);
   const alike = writersByNumberAndServer(model).get(`${partition.index} ${request.server}`) ?? [];
   return writersByPartition(model).get(partition)?.find(beganThere) ?? guessByTopic(partition.topic, alike.filter(beganThere));
 }
@@ -88,16 +94,21 @@ function haveStoppedWriting(model: Model, writers: readonly Writer[], { until }:
   return writers.length > 0 && writers.every(({ request }) => wouldShow(model, request, request.answeredAt, until.last)) ? true : null;
 }
 
-/** Whether another transaction in the partition took about as long, so that this duration is normal. */
-function isRegular(wait: StableOffsetWait): boolean {
+/** Whether another transaction in the partition took about as long. */
+function isRepeated(wait: StableOffsetWait): boolean {
   return waitMillis(wait) <= STALL_FACTOR * wait.otherMillis;
+}
+
+/** Whether such waits are normal. They are a recurring fault if the consumer nearly always got its records much sooner. */
+function isRegular({ wait, position: { waitedMillis, pastWaits, catchUps } }: Blocked): boolean {
+  return isRepeated(wait) && waitedMillis / (pastWaits + catchUps) >= RARE_SHARE * waitMillis(wait);
 }
 
 function harmOf(same: NonEmpty<Blocked>): Harm | null {
   const [{ wait, isAbandoned }] = same;
   const millis = waitMillis(wait);
   const isUnusual = isAbandoned ?? (!wait.isOver && wait.otherMillis > 0 && millis >= RESTART_SECONDS * 1000);
-  if (isRegular(wait) || !(isUnusual || millis > CHECKPOINT_MILLIS)) return null;
+  if (isRegular(same[0]) || !(isUnusual || millis > CHECKPOINT_MILLIS)) return null;
   return { kind: 'blocked', clients: countClients(same.map(({ position }) => position.request)), millis };
 }
 
@@ -127,11 +138,11 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
       byPartition.size === 1 && message`the last stable offset ${is} ${wait.offset}, and the high watermark ${is} ${wait.highWatermark}`,
       message`with read_committed, the broker ${isPast ? 'withheld' : 'withholds'} ${unread} from ${fullNames(positions)}${wait.isOver ? ' until the transaction ended' : ''}`,
       isPast && !wait.isOver && message`the capture does not show when the transaction ended`,
-      isRegular(wait) &&
-        message`this may be normal, because another transaction there was open for at least ${say.duration(wait.otherMillis)}`,
+      isRepeated(wait) &&
+        message`${isRegular(same[0]) ? 'this may be normal, because ' : ''}another transaction there was open for at least ${say.duration(wait.otherMillis)}`,
     ],
     probableCause: name && !isOwnerCertain && message`it ${is} ${name}`,
-    doubt: isRegular(wait) || isPast ? null : message`the capture is too short to tell whether the producer just commits that rarely`,
+    doubt: isRepeated(wait) || isPast ? null : message`the capture is too short to tell whether the producer just commits that rarely`,
     action: adviceFor(same[0]),
     about: { topics: [topic], clients, groups },
     count: records,
