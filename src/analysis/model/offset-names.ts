@@ -79,8 +79,9 @@ function refutedPairs({ traffic }: Model, consumer: Consumer): Pair[] {
   return pairsWhere(consumer, ({ nameOrId }, { index, committed }) => {
     const ends = traffic.logsOf(nameOrId, index).flatMap(({ highWatermark: { value, seen } }) => (seen ? { value, seen } : []));
     if (ends.length === 0) return false;
-    const atThatTime = committed.at(maxOf(ends, ({ seen }) => secondsOf(seen))) ?? committed.first?.value ?? 0;
-    return atThatTime > maxOf(ends, ({ value }) => value ?? 0);
+    const time = maxOf(ends, ({ seen }) => secondsOf(seen));
+    const atThatTime = committed.at(time) ?? committed.first?.value ?? 0;
+    return atThatTime - committed.error(time) > maxOf(ends, ({ value }) => value ?? 0);
   });
 }
 
