@@ -60,7 +60,8 @@ function omittedPartitions(model: Model, { topic, request, first }: Flow, fetche
     const toLeader = fetchers.get(leader) ?? [];
     if (toLeader.length === 0) return isCapturedAtClient || leader.servers.some((server) => isCapturedAtServer(model, server));
     const hasGrown =
-      (log?.highWatermark.at(to - STARTUP_SECONDS) ?? 0) > (log?.highWatermark.at(from) ?? log?.highWatermark.first?.value ?? 0);
+      (log?.highWatermark.at(to - STARTUP_SECONDS) ?? 0) > (log?.highWatermark.at(from) ?? log?.highWatermark.first?.value ?? 0) &&
+      !log?.highWatermark.mayBeUnchanged(from, to - STARTUP_SECONDS);
     return toLeader.every(
       ({ latest, reusesSessions }) =>
         wouldShow(model, latest.request, first, request.answeredAt) &&

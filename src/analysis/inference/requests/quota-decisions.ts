@@ -19,6 +19,8 @@ const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEED
 const WINDOW_SECONDS = 11;
 /** Producers that sent less than this fraction of a quota can't have caused the throttling. */
 const FAR_BELOW = 0.1;
+/** A bucket that is wider than the window counts in proportion, but at least with this share: as one burst it must still fit the quota. */
+const MIN_BUCKET_SHARE = FAR_BELOW / 0.8;
 /** No quota has this user (`ClientQuotaControlManager.validateEntity`), so only a listing of all users includes it. */
 const UNNAMED_USER = '';
 
@@ -99,7 +101,8 @@ export function sentFarLessThan(model: Model, { entity, key, value }: Quota, { r
     if (!mayBeOneCluster(model, sender.server, request.server)) continue;
     if (isByClientId ? sender.client.id !== request.client.id : principal !== request.principal) continue;
     const start = volume.resolution.bucketOf(end - WINDOW_SECONDS);
-    for (const { time, bytes } of volume.buckets()) if (time >= start && time <= end) bytesLeft -= bytes;
+    const share = Math.max(MIN_BUCKET_SHARE, Math.min(1, WINDOW_SECONDS / volume.resolution.seconds));
+    for (const { time, bytes } of volume.buckets()) if (time >= start && time <= end) bytesLeft -= share * bytes;
     if (bytesLeft <= 0) break;
   }
   return bytesLeft > 0;
