@@ -249,6 +249,11 @@ export function describeTogether(...parts: readonly ScriptedExchange[]): Scripte
   return { ...first, request: joined('request', 'resources'), response: joined('response', 'results') };
 }
 
+/** The exchange as in a capture that dropped both its packets. */
+export function missing(scripted: ScriptedExchange): Raw[] {
+  return messagesOf(scripted).map((each) => ({ ...each, isMissing: true }));
+}
+
 /** The exchange with only this share of its response's bytes. */
 export function cutResponse(scripted: ScriptedExchange, share: number): Raw[] {
   return messagesOf(scripted).map((each) =>

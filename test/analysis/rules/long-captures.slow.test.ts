@@ -1,14 +1,18 @@
 import test from 'ava';
+import { flowsOf } from '../../../src/analysis/entities/topics.ts';
+import { partialConsumersOf } from '../../../src/analysis/inference/consumers/partial-consumers.ts';
 import type { FindingCode } from '../../../src/contract/findings.ts';
+import { aclChange, quota } from '../../helpers/cluster-lab.ts';
 import { commits, consumerConnection, outOfRange, reads } from '../../helpers/consumer-lab.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
-import { changed, connectionOnPort, heartbeat, range } from '../../helpers/group-lab.ts';
-import { metadata, type ScriptedConnection, type ScriptedExchange, timeAt } from '../../helpers/lab.ts';
+import { changed, connectionOnPort, heartbeat, join, leaders, leave, ofMember, range } from '../../helpers/group-lab.ts';
+import { metadata, missing, type ScriptedConnection, type ScriptedExchange, timeAt } from '../../helpers/lab.ts';
 import { fc, SEED } from '../../helpers/seeded.ts';
 import { shareFetch, shareJoin, worker } from '../../helpers/share-lab.ts';
-import { type BatchOptions, batch, commit, produce } from '../../helpers/traffic-lab.ts';
+import { type BatchOptions, batch, commit, idOf, produce, topicsOf } from '../../helpers/traffic-lab.ts';
+import { inSession } from './consumers/fetch-session-lab.ts';
 import { NOW } from './producers/producer-lab.ts';
-import { findingsIn } from './scene.ts';
+import { findingsIn, modelOf } from './scene.ts';
 
 // Each incident must give the same findings in 24 hours as in a few minutes. There is a case for each rule that is decided by a time series,
 // and for some that read a list of which the model keeps only a part.
@@ -61,6 +65,7 @@ const sendsToBoth = (write: Write, baseOffset: number) => [
 ];
 const fetches = ({ at, offset, count, end }: Write) => reads(at + 0.2, { offset, count, highWatermark: end });
 const commitsAll = ({ at, end }: Write) => commits(at + 0.5, end);
+const keepsUp = (write: Write) => [fetches(write), commitsAll(write)];
 const hangsIf =
   (isHung: (write: Write) => boolean): Step =>
   (write) =>
@@ -78,6 +83,53 @@ const withConsumer = (writes: Writes, step: Step) => [producer(writes), consumer
 const monitor = (writes: Writes) => connectionOnPort('monitor', 5, metadata(writes.at(-1)?.at ?? 0, []));
 /** Leaves out ten minutes, three hours before the incident. */
 const exceptOutage = (writes: Writes) => writes.filter(({ since }) => Math.abs(since + 10_800) > 300);
+
+const isEveryFourHours = (write: Write) => isDuring(write) || (write.since + DAY) % 14_400 < 240;
+
+/** A consumer that hangs during the incident. The capture lacks some of its heartbeats. */
+function hangsWithLoss(writes: Writes, isLost: (write: Write) => boolean): ScriptedConnection[] {
+  const script = writes.flatMap((write) => [
+    ...consumerConnection(hangsIf(isDuring)(write)).script,
+    ...(isLost(write) ? [...missing(heartbeat(write.at + 1)), ...consumerConnection(heartbeat(write.at + 2)).script] : []),
+  ]);
+  return [producer(writes), { ...consumerConnection(), script }];
+}
+
+/** A read_committed consumer. A transaction begins with the first of each run of writes for which it is open. */
+function waitsIf(isOpen: (write: Write) => boolean): Step {
+  let offset = 0;
+  return (write) => {
+    if (!isOpen(write)) offset = write.end;
+    const fetch = isOpen(write) ? reads(write.at + 0.2, { offset, highWatermark: write.end, lastStableOffset: offset }) : fetches(write);
+    return changed(fetch, { isolationLevel: 1 });
+  };
+}
+
+/** A new process joins, commits and leaves at each of these writes. */
+const runsAt = (writes: Writes, offsetOf: (write: Write) => number) =>
+  writes.map((write, n) =>
+    connectionOnPort(
+      'job',
+      100 + n,
+      join(write.at + 1, 2 * n + 2, `m${n}`),
+      ofMember(`m${n}`, commits(write.at + 2, offsetOf(write))),
+      leave(write.at + 3, `m${n}`),
+    ),
+  );
+const eachMinuteOfIncident = (writes: Writes) => writes.filter((write) => isDuring(write) && write.since % 60 === 0);
+
+/** A client's quota is set as the incident begins. It writes about 10 kB per minute, and `burstBytes` when it is first throttled. */
+function throttledAt(writes: Writes, bytesPerSecond: number, burstBytes: number): ScriptedConnection[] {
+  const script = writes.map((write) => {
+    const usualBytes = Math.abs(write.since) < BUSY_SECONDS ? 800 : 10_000;
+    const valueBytes = Math.floor((write.since === 0 ? burstBytes : usualBytes) / write.count);
+    return changed(sends(write, { valueBytes }), {}, { throttleTimeMs: isDuring(write) ? 4000 : 0 });
+  });
+  return [
+    connectionOnPort('shop', 1, script),
+    connectionOnPort('ops', 2, quota(startOf(writes).at - 1, 'producer_byte_rate', bytesPerSecond)),
+  ];
+}
 
 interface Incident {
   readonly code: FindingCode;
@@ -98,11 +150,7 @@ const incidents: Record<string, Incident> = {
   },
   'a consumer that hangs every four hours': {
     code: 'consumer-stopped',
-    traffic: (writes) =>
-      withConsumer(
-        writes,
-        hangsIf((write) => isDuring(write) || (write.since + DAY) % 14_400 < 240),
-      ),
+    traffic: (writes) => withConsumer(writes, hangsIf(isEveryFourHours)),
     text: /usually advances within 1 s/,
   },
   'a consumer that hangs for less time than its topic is often idle': {
@@ -177,12 +225,79 @@ const incidents: Record<string, Incident> = {
   },
   'a transaction that stays open': {
     code: 'transaction-open',
-    traffic: (writes) => {
-      const { offset } = startOf(writes);
-      const waits = ({ at, end }: Write) => reads(at + 0.2, { offset, highWatermark: end, lastStableOffset: offset });
-      return withConsumer(writes, (write) => changed(isDuring(write) ? waits(write) : fetches(write), { isolationLevel: 1 }));
-    },
+    traffic: (writes) => withConsumer(writes, waitsIf(isDuring)),
     text: /open for at least 5\.9 min/,
+  },
+  'a transaction that stays open every four hours': {
+    code: 'transaction-open',
+    traffic: (writes) => withConsumer(writes, waitsIf(isEveryFourHours)),
+    text: /open for at least 5\.9 min(?!.*normal)/,
+  },
+  'the producer of one long transaction among many': {
+    code: 'transaction-open',
+    traffic: (writes) => [
+      // The last offset of each write is the marker.
+      producer(
+        writes.filter((write) => write.since === 0 || !isDuring(write)),
+        (write) => changed(sends({ ...write, count: write.count - 1 }, { attributes: 0x10 }), { transactionalId: 'import' }),
+      ),
+      consumerConnection(writes.flatMap(waitsIf(isDuring))),
+    ],
+    text: /^Transaction "import" of client "writer"/,
+  },
+  'a hang in a capture that loses a packet every ten minutes': {
+    code: 'consumer-stopped',
+    traffic: (writes) => hangsWithLoss(writes, ({ since }) => (since + DAY) % 600 === 480),
+    text: /for (5\.9|6) min/,
+  },
+  'a hang during which the capture loses a packet': {
+    code: 'consumer-stopped',
+    traffic: (writes) => hangsWithLoss(writes, ({ since }) => (since + DAY) % 600 === 240),
+    text: /for (3\.\d|4) min/,
+  },
+  'a hang of a consumer that loses its coordinator every hour': {
+    code: 'consumer-stopped',
+    traffic: (writes) =>
+      withConsumer(writes, (write) =>
+        write.at % 3600 === 480
+          ? [commitsAll(write), heartbeat(write.at + 1, 'member-1', errorCodeOf('NOT_COORDINATOR'))]
+          : hangsIf(isDuring)(write),
+      ),
+    text: /for (5\.9|6) min/,
+  },
+  'a consumer that restarts without progress': {
+    code: 'group-unsettled',
+    traffic: (writes) => [
+      ...withConsumer(writes, (write) => (write.since < 0 ? commitsAll(write) : [])),
+      ...runsAt(eachMinuteOfIncident(writes), () => startOf(writes).offset),
+    ],
+    text: /rebalanced 6 times.* keeps restarting/,
+  },
+  'a deleted ACL of a group that was in use': {
+    code: 'change-broke-requests',
+    traffic: (writes) => [
+      ...withConsumer(writes, (write) =>
+        commit(write.at + 0.5, 'billing', {
+          'orders-0': { committedOffset: write.end, errorCode: isDuring(write) ? errorCodeOf('GROUP_AUTHORIZATION_FAILED') : 0 },
+        }),
+      ).map((connection) => ({ ...connection, handshake: false, server: '10.0.0.1:9093' })),
+      connectionOnPort(
+        'ops',
+        2,
+        aclChange(startOf(writes).at, 'DeleteAcls', { resourceType: 3, resourceName: 'billing', operation: 3, principal: 'User:bob' }),
+      ),
+    ],
+    text: /GROUP_AUTHORIZATION_FAILED/,
+  },
+  'throttling far below a new quota': {
+    code: 'change-broke-requests',
+    traffic: (writes) => throttledAt(writes, 15_000, 800),
+    text: /sent far less/,
+  },
+  'a burst above a new quota': {
+    code: 'change-broke-requests',
+    traffic: (writes) => throttledAt(writes, 5000, 60_000),
+    text: /^(?!.*far less).*producer_byte_rate/,
   },
   'a consumer that commits one too low': {
     code: 'commit-too-low',
@@ -283,7 +398,76 @@ test.serial('a stall that recurs is counted', async (t) => {
   t.regex(finding?.text ?? '', /for 95.5 s.* usually advances within 1 s.* the longest of at least 3 such stalls\./);
 });
 
-const keepsUp: Step = (write) => [fetches(write), commitsAll(write)];
+test.serial('a long transaction is reported although a shorter one is open at the end', async (t) => {
+  const findings = await findingsIn(
+    withConsumer(
+      writesOf(DAY / 2, DAY),
+      waitsIf((write) => isDuring(write) || write.at >= DAY - 120),
+    ),
+  );
+  t.true(findings.some(({ severity, text }) => severity === 'problem' && text.startsWith('A transaction was open for at least 5.9 min')));
+});
+
+test.serial('long transactions may be normal if a rarely written topic has no others', async (t) => {
+  const writes = writesOf(DAY, DAY).filter(({ at }) => at % 3600 <= 240);
+  const findings = await findingsIn(
+    withConsumer(
+      writes,
+      waitsIf(({ at }) => at % 3600 < 240),
+    ),
+  );
+  t.regex(findings.map(({ severity, text }) => `${severity}: ${text}`).join('\n'), /^notice: .* may be normal.*$/);
+});
+
+for (const { where, incidentAt } of positions) {
+  test.serial(`commits name a topic id that is last fetched ${where} of 24 hours`, async (t) => {
+    // Each Fetch is followed by a commit of all records, so an interpolated commit may lie beyond the log end.
+    for (const until of [-300, -120, 0, 120]) {
+      const step: Step = (write) => [
+        commitsAll(write),
+        ...(write.since <= until ? [{ ...fetches(write), version: 13 }] : []),
+        ...(write.since === until ? [{ ...reads(write.at + 4.9, { offset: write.end, highWatermark: write.end }), version: 13 }] : []),
+      ];
+      const { model } = await modelOf([consumerConnection(writesOf(incidentAt, DAY).flatMap(step))]);
+      t.is(model.topics.name(idOf('orders')), 'orders');
+    }
+  });
+
+  for (const isWritten of [true, false]) {
+    test.serial(
+      `${where} of 24 hours, a fetch session that omits ${isWritten ? 'a growing partition lacks' : 'an idle partition may have'} it`,
+      async (t) => {
+        const start = incidentAt + (isWritten ? 0 : -3595);
+        const session = range(50).map((n) =>
+          changed(
+            inSession(start + n, n + 1),
+            {},
+            {
+              responses: topicsOf({
+                'orders-1': {
+                  highWatermark: n + 1,
+                  lastStableOffset: n + 1,
+                  logStartOffset: 0,
+                  abortedTransactions: null,
+                  preferredReadReplica: -1,
+                  records: [batch(1, { offset: n })],
+                },
+              }),
+            },
+          ),
+        );
+        const { model } = await modelOf([
+          producer(writesOf(incidentAt, DAY)),
+          connectionOnPort('monitor', 5, leaders(0, [1, 1])),
+          { ...consumerConnection(session), handshake: false },
+        ]);
+        const [flow] = flowsOf(model);
+        t.is(flow && partialConsumersOf(model, flow.topic).size, isWritten ? 1 : 0);
+      },
+    );
+  }
+}
+
 const healthy: Record<string, Incident['traffic']> = {
   'a consumer that keeps up': (writes) => withConsumer(writes, keepsUp),
   'an outage of the producer': (writes) =>
@@ -297,6 +481,10 @@ const healthy: Record<string, Incident['traffic']> = {
     withConsumer(writes, ({ at, end }) =>
       at > 0 && at % 3600 === 0 ? range(100).map((n) => commits(at + 0.5 + n / 2, end - 99 + n)) : [],
     ),
+  'a job that commits all records, until a service replaces it': (writes) => [
+    ...withConsumer(writes, (write) => (write.since >= INCIDENT_SECONDS ? commitsAll(write) : [])),
+    ...runsAt(eachMinuteOfIncident(writes), ({ end }) => end),
+  ],
   'a producer that copies event times': (writes) => [producer(writes, (write) => ({ ...sendsLate(write), takes: 0.2 }))],
 };
 
