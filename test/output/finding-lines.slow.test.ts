@@ -87,5 +87,5 @@ test('a notice has advice on the first screen, unless it is a normal event', asy
 
 test('what a capture lacks stands below a proven problem, and above a guess', async (t) => {
   t.regex(await screen('test/data/answers/places/k8s-healthy-in-the-pod.pcap.gz'), /✖ {2}Retention.*\nIncomplete capture: /s);
-  t.regex(await screen('test/data/answers/places/managed-deleted-api-key.pcap.gz'), /\nNot decrypted: .*✖.*Probably/s);
+  t.regex(await screen('test/data/answers/places/managed-deleted-api-key.pcap.gz'), /\nThe traffic is encrypted .*✖.*Probably/s);
 });
