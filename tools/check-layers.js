@@ -35,7 +35,7 @@ const LAYERS = {
   'base/platform/': [...BASE, 'node:'],
   'base/*/': [],
   'protocol/schema/': [],
-  'protocol/decode/': [...DECODING, 'base/platform/node.ts', 'base/platform/zlib.ts'],
+  'protocol/decode/': [...DECODING, 'base/platform/heap.ts', 'base/platform/node.ts', 'base/platform/zlib.ts'],
   'protocol/encode/': [...BASE, 'protocol/schema/', 'protocol/decode/values.ts'],
   'pipeline/capture/': [...BASE, PLATFORM],
   'pipeline/net/': [...BASE, PACKET],

@@ -42,4 +42,6 @@ export interface LoadRow {
   readonly totalClientIds: Count;
   /** The different hosts among those clients. @added */
   readonly totalHosts: Count;
+  /** Clients may have been dropped or folded at a limit, so the counts may be too low. */
+  readonly isLowerBound?: true;
 }

@@ -24,4 +24,6 @@ export interface OpenConnectionsRow {
   readonly total: Count;
   /** False if the capture has only packets with data. It then lacks the closes, so closed connections count too. */
   readonly showsCloses: boolean;
+  /** Idle connections were dropped at a limit, so the counts may be too low. */
+  readonly isLowerBound?: true;
 }

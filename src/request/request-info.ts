@@ -17,6 +17,11 @@ export interface Client {
   nodeId: number | null;
   /** It sent more than ApiVersions, SASL and Metadata. */
   isBootstrapped: boolean;
+  /** The open connections whose latest request is its own, and how often it connected while it had none. They decide what a full store drops. */
+  openConnections: number;
+  connectedPeriods: number;
+  /** Clients were dropped or folded at a limit, so a number of clients that includes this one may be too low. */
+  hasUncountedPeers?: boolean;
 }
 
 /** Who sent a request, to which server, and when. Every event has one, and may keep a reference to it. */

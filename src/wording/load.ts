@@ -37,7 +37,7 @@ export function shareText({ measure, share, amount, apiName }: LoadRow): string 
 /** `190 clients seen; replication (1.2 MB) is not counted` */
 export function loadNote(rows: readonly LoadRow[]): string {
   const replicated = rows.find(({ measure }) => measure === 'responseBytes')?.replication ?? 0;
-  const { totalClients = 0, totalClientIds = 0, totalHosts = 0 } = rows[0] ?? {};
-  const clients = clientCountText({ clients: totalClients, ids: totalClientIds, hosts: totalHosts });
+  const { totalClients = 0, totalClientIds = 0, totalHosts = 0, isLowerBound = false } = rows[0] ?? {};
+  const clients = clientCountText({ clients: totalClients, ids: totalClientIds, hosts: totalHosts, isLowerBound });
   return `${clients} seen; replication${replicated === 0 ? '' : ` (${bytesText(replicated)})`} is not counted`;
 }

@@ -13,8 +13,9 @@ export function notableConnectionRows(rows: readonly OpenConnectionsRow[]): Open
 }
 
 /** The total, and how far it can be trusted. */
-export function openConnectionsNote({ total, showsCloses }: OpenConnectionsRow): string {
+export function openConnectionsNote({ total, showsCloses, isLowerBound }: OpenConnectionsRow): string {
+  const count = `${isLowerBound ? 'at least ' : ''}${countText(total)}`;
   return showsCloses
-    ? `${countText(total)} at the end, not counting any that sent no packet`
-    : `${countText(total)} seen, but the capture can't show which of them were closed`;
+    ? `${count} at the end, not counting any that sent no packet`
+    : `${count} seen, but the capture can't show which of them were closed`;
 }

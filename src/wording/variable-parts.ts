@@ -50,10 +50,28 @@ const FORMS: readonly Form[] = [
   { kind: 'number', shape: /^\d+/, fits: isInstanceNumber },
 ];
 
+/** What {@link foldedId} puts in place of a variable part. */
+const PLACEHOLDER = /<(uuid|hash|pod|time|number)>/g;
+
+/** The id of a client that stands for many ids of one service: `web-<uuid>`. It belongs to that service itself. */
+export function foldedId(id: string): string {
+  return replaceVariableParts(id, ({ kind }) => `<${kind}>`);
+}
+
+/** The text around the placeholders of a folded id. Any other id is a single piece. */
+export function fixedPartsOf(id: string): string[] {
+  return id.split(PLACEHOLDER).filter((_, index) => index % 2 === 0);
+}
+
+function placeholdersOf(id: string): VariablePart[] {
+  return Array.from(id.matchAll(PLACEHOLDER), (match) => ({ kind: match[1] as VariablePart['kind'], text: match[0], start: match.index }));
+}
+
 /** The variable parts of an id, from left to right. */
 export function variablePartsOf(id: string): VariablePart[] {
   if (id.length > MAX_ID_LENGTH || NODE_ID.test(id) || isPseudonym(id, 'client')) return [];
-  const parts: VariablePart[] = [];
+  const parts = id.includes('<') ? placeholdersOf(id) : [];
+  if (parts.length > 0) return parts;
   for (let start = 0; start < id.length; ) {
     const wordEnd = endOfWord(id, start);
     const part = partStartingAt(id, start) ?? podSuffixWithinWord(id, wordEnd);

@@ -1,10 +1,17 @@
 import { MAX_STORE_TEXT } from '../../limits.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
+import type { Client } from '../../request/request-info.ts';
+import { ENTRY_BYTES, HeapBudget, Quota } from './heap-budget.ts';
+
+/** Between two searches for ended entries, this part of a budget must be requested. A search reads all entries, and may find none. */
+const SEARCH_INTERVAL_SHARE = 1 / 64;
+/** The entries of connected clients may take this part of a full map. The rest is for the latest entries. */
+const MAX_IN_USE_SHARE = 0.75;
 
 /** The members of a store's entry that say which request, topic, group or resource it is about. They determine its {@link Priority}. */
 export interface PrioritizedEntry {
-  readonly request?: { readonly sentAt: PacketTime };
+  readonly request?: { readonly sentAt: PacketTime; readonly client?: Client };
   readonly topic?: unknown;
   readonly group?: unknown;
   readonly resource?: Resource | { readonly typeName: string; readonly name: string } | null;
@@ -20,6 +27,16 @@ export type Priority = 'chosen' | 'context' | 'unrelated';
 export class Limits {
   readonly dropped = new Map<string, number>();
   priorityOf: (item: PrioritizedEntry) => Priority = () => 'context';
+  readonly heap: HeapBudget;
+
+  constructor(heap = new HeapBudget()) {
+    this.heap = heap;
+  }
+
+  /** For a store that shares the memory, but whose drops are counted apart. */
+  separate(): Limits {
+    return new Limits(this.heap);
+  }
 
   drop(what: string, count = 1): void {
     this.dropped.set(what, (this.dropped.get(what) ?? 0) + count);
@@ -31,20 +48,25 @@ export class Limits {
  * have used the whole capacity.
  */
 export class Capacity {
-  #left: number;
-  #leftForChosen: number;
+  readonly #all: Quota;
+  readonly #chosen: Quota;
 
-  constructor(size: number) {
-    this.#left = this.#leftForChosen = size;
+  constructor({ heap }: Limits, size: number, unitBytes: number) {
+    this.#all = new Quota(heap, size, unitBytes);
+    this.#chosen = new Quota(heap, size, unitBytes);
+  }
+
+  get used(): number {
+    return this.#all.used;
   }
 
   fits(size: number, priority: Priority): boolean {
-    return size <= (priority === 'chosen' ? this.#leftForChosen : this.#left);
+    return size <= this.#all.left || (priority === 'chosen' && size <= this.#chosen.left);
   }
 
   take(size: number, priority: Priority): void {
-    this.#left -= size;
-    if (priority === 'chosen') this.#leftForChosen -= size;
+    this.#all.take(size);
+    if (priority === 'chosen') this.#chosen.count(size);
   }
 }
 
@@ -56,11 +78,15 @@ export class Budget {
   readonly #limits: Limits;
   readonly #what: string;
   readonly #capacity: Capacity;
+  readonly #dropEnded: (() => void) | undefined;
+  #costUntilSearch = 0;
 
-  constructor(limits: Limits, what: string, size: number) {
+  /** `dropEnded` makes room before an entry is refused: it drops entries of what has ended, and passes their cost to {@link dropped}. */
+  constructor(limits: Limits, what: string, size: number, unitBytes = ENTRY_BYTES, dropEnded?: () => void) {
     this.#limits = limits;
     this.#what = what;
-    this.#capacity = new Capacity(size);
+    this.#capacity = new Capacity(limits, size, unitBytes);
+    this.#dropEnded = dropEnded;
   }
 
   get isUsedUp(): boolean {
@@ -69,6 +95,11 @@ export class Budget {
 
   /** Returns whether the entry may be stored. */
   take(cost = 1, priority: Priority = 'context'): boolean {
+    this.#costUntilSearch -= cost;
+    if (this.#costUntilSearch <= 0 && this.isUsedUp && priority !== 'unrelated') {
+      this.#costUntilSearch = SEARCH_INTERVAL_SHARE * this.#capacity.used;
+      this.#dropEnded?.();
+    }
     const fits = this.#capacity.fits(1, priority);
     if (fits) this.#capacity.take(cost, priority);
     else if (priority !== 'unrelated') this.#limits.drop(this.#what);
@@ -78,23 +109,54 @@ export class Budget {
   release(cost = 1): void {
     this.#capacity.take(-cost, 'context');
   }
+
+  /** Releases the cost of dropped entries, and reports their number. */
+  dropped(cost: number, count = 1, priority: Priority = 'context'): void {
+    this.release(cost);
+    if (priority !== 'unrelated' && count > 0) this.#limits.drop(this.#what, count);
+  }
+}
+
+export function isConnected(client: Client | null | undefined): boolean {
+  return (client?.openConnections ?? 0) > 0;
+}
+
+function isOfConnectedClient({ request }: PrioritizedEntry): boolean {
+  return isConnected(request?.client);
+}
+
+class KeyQueue<Key> extends Set<Key> {
+  #oldest: Iterator<Key> | null = null;
+
+  /** Removes and returns the oldest key. There must be one. */
+  shift(): Key {
+    this.#oldest ??= this.keys();
+    const key: Key = this.#oldest.next().value;
+    this.delete(key);
+    return key;
+  }
 }
 
 /**
  * A map that evicts its oldest entries when it exceeds a number of entries or {@link MAX_STORE_TEXT}, and counts them in {@link Limits}.
+ * The oldest entries include those of the clients that run all the time, so it passes over entries that are in use.
  */
 export class BoundedMap<Key, Value> extends Map<Key, Value> {
   readonly #limits: Limits;
   readonly #what: string;
-  readonly #maxEntries: number;
+  readonly #entries: Quota;
+  readonly #text: Quota;
   readonly #textOf: (value: Value) => number;
   readonly #entryOf: (value: Value) => unknown;
-  #text = 0;
+  #isInUse: (value: Value, key: Key) => boolean = (value) => isOfConnectedClient(this.#entry(value));
+  #onEviction: ((value: Value) => void) | null = null;
+  #hasEvicted = false;
   /** Kept between evictions: a new iterator would walk over all deleted entries each time. */
   #oldest: Iterator<Key> | null = null;
   /** Keys that eviction has skipped because their entries have the priority `chosen`. */
-  readonly #skipped = new Set<Key>();
-  #oldestSkipped: Iterator<Key> | null = null;
+  readonly #chosen = new KeyQueue<Key>();
+  /** Keys that it has skipped because their entries were in use. */
+  readonly #inUse = new KeyQueue<Key>();
 
   /**
    * `textOf` counts the characters from the capture that a value holds besides its key. The count must not change while the value is
@@ -110,9 +172,32 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     super();
     this.#limits = limits;
     this.#what = what;
-    this.#maxEntries = maxEntries;
+    this.#entries = new Quota(limits.heap, maxEntries, ENTRY_BYTES);
+    this.#text = new Quota(limits.heap, MAX_STORE_TEXT, 1);
     this.#textOf = textOf;
     this.#entryOf = entryOf;
+  }
+
+  /** If so, a count of the entries is a lower bound. */
+  get hasEvicted(): boolean {
+    return this.#hasEvicted;
+  }
+
+  /** Says which entries are in use. By default, it is those with a `request` whose client is connected. */
+  keeping(isInUse: (value: Value, key: Key) => boolean): this {
+    this.#isInUse = isInUse;
+    return this;
+  }
+
+  /** For entries that keep much more memory than {@link ENTRY_BYTES} alive. Call this while the map is empty. */
+  withEntryBytes(bytes: number): this {
+    this.#entries.unitBytes = bytes;
+    return this;
+  }
+
+  onEviction(listener: (value: Value) => void): this {
+    this.#onEviction = listener;
+    return this;
   }
 
   /** The value of a key, which `create` makes if there is none. */
@@ -126,29 +211,57 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
   }
 
   override set(key: Key, value: Value): this {
-    this.#text += this.#textIn(key, value) - this.#textIn(key, this.get(key));
+    this.#text.take(this.#textIn(key, value) - this.#textIn(key, this.get(key)));
     super.set(key, value);
-    while (this.size > this.#maxEntries || (this.#text > MAX_STORE_TEXT && this.size > 1)) this.#evict();
+    this.#entries.take(this.size - this.#entries.used);
+    while (this.#entries.left < 0 || (this.#text.left < 0 && this.size > 1)) this.#evictOrSkip();
     return this;
   }
 
   override delete(key: Key): boolean {
-    this.#text -= this.#textIn(key, this.get(key));
-    this.#skipped.delete(key);
+    if (!this.has(key)) return false;
+    this.#text.take(-this.#textIn(key, this.get(key)));
+    this.#entries.take(-1);
+    this.#chosen.delete(key);
+    this.#inUse.delete(key);
     return super.delete(key);
   }
 
-  /** Evicts the oldest entry, or skips it if its priority is `chosen`. Once all entries have been skipped, evicts the oldest of them. */
-  #evict(): void {
+  /** Looks at the oldest entry that has not been skipped. Once all have been, evicts the oldest of them, the chosen ones last. */
+  #evictOrSkip(): void {
+    if (this.#chosen.size + this.#inUse.size === this.size) {
+      this.#evict((this.#inUse.size > 0 ? this.#inUse : this.#chosen).shift());
+      return;
+    }
     this.#oldest ??= this.keys();
-    this.#oldestSkipped ??= this.#skipped.keys();
-    const areAllSkipped = this.#skipped.size === this.size;
-    const key: Key = (areAllSkipped ? this.#oldestSkipped : this.#oldest).next().value;
-    const value = this.#entryOf(this.get(key) as Value);
-    const priority = areAllSkipped ? 'context' : this.#limits.priorityOf((Array.isArray(value) ? value[0] : value) ?? {});
-    if (priority === 'chosen') this.#skipped.add(key);
-    else this.delete(key);
-    if (priority === 'context') this.#limits.drop(this.#what);
+    const key: Key = this.#oldest.next().value;
+    const value = this.get(key) as Value;
+    const priority = this.#limits.priorityOf(this.#entry(value));
+    if (priority === 'chosen') this.#chosen.add(key);
+    else if (priority === 'context' && this.#isInUse(value, key)) this.#keep(key);
+    else this.#evict(key, priority);
+  }
+
+  /** If too many entries are kept, they are checked in turn, and one that is no longer in use makes room. */
+  #keep(key: Key): void {
+    this.#inUse.add(key);
+    if (this.#inUse.size <= MAX_IN_USE_SHARE * (this.size - this.#chosen.size)) return;
+    const earlier = this.#inUse.shift();
+    this.#inUse.add(earlier);
+    this.#evict(this.#isInUse(this.get(earlier) as Value, earlier) ? key : earlier);
+  }
+
+  #evict(key: Key, priority: Priority = 'context'): void {
+    this.#onEviction?.(this.get(key) as Value);
+    this.delete(key);
+    if (priority === 'unrelated') return;
+    this.#hasEvicted = true;
+    this.#limits.drop(this.#what);
+  }
+
+  #entry(value: Value): PrioritizedEntry {
+    const entry = this.#entryOf(value);
+    return (Array.isArray(entry) ? entry[0] : entry) ?? {};
   }
 
   #textIn(key: Key, value: Value | undefined): number {
@@ -181,12 +294,13 @@ export abstract class Store {
     return new BoundedMap(this.limits, what, maxEntries, textOf);
   }
 
+  /** For events, which are over when they are stored. */
   protected list<Item>(what: string, maxEntries: number, textOf?: (item: Item) => number): BoundedList<Item> {
-    return new BoundedList(this.limits, what, maxEntries, textOf);
+    return new BoundedList(this.limits, what, maxEntries, textOf).keeping(() => false);
   }
 
-  protected budget(what: string, size: number): Budget {
-    return new Budget(this.limits, what, size);
+  protected budget(what: string, size: number, unitBytes?: number, dropEnded?: () => void): Budget {
+    return new Budget(this.limits, what, size, unitBytes, dropEnded);
   }
 }
 

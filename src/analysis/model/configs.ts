@@ -46,10 +46,7 @@ export class Configs {
   readonly #logs = new Map<string | null, MetadataLog & { readonly known: Set<number | string> }>();
   /** By cluster id, the newest part of its metadata log. */
   readonly #runs = new Map<string | null, LogRun>();
-  readonly #capacities: Record<Store, { bytes: Capacity; text: Capacity }> = {
-    'described resources': { bytes: new Capacity(MAX_CONFIG_BYTES), text: new Capacity(MAX_CONFIG_TEXT) },
-    'alterations and metadata records': { bytes: new Capacity(MAX_CONFIG_BYTES), text: new Capacity(MAX_CONFIG_TEXT) },
-  };
+  readonly #capacities: Record<Store, { bytes: Capacity; text: Capacity }>;
   #priority: Priority = 'context';
   #history: ConfigHistory | null = null;
   /** How many changes of topic ids were known when the history was derived. */
@@ -59,6 +56,8 @@ export class Configs {
     this.#limits = limits;
     this.#brokers = brokers;
     this.#topics = topics;
+    const capacity = () => ({ bytes: new Capacity(limits, MAX_CONFIG_BYTES, 1), text: new Capacity(limits, MAX_CONFIG_TEXT, 1) });
+    this.#capacities = { 'described resources': capacity(), 'alterations and metadata records': capacity() };
   }
 
   /** Sets the resource of the facts and sets that are stored next. A full store still admits those that match the filter. */

@@ -123,6 +123,8 @@ export class Connections extends Store {
     clockOffsets: () => [],
     openMeter: null,
     timesReply: null,
+    mostOpen: 0,
+    dropObserver: null,
     dropped: 0,
   };
   /** Kafka connections that began before the capture. */

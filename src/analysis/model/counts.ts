@@ -1,4 +1,3 @@
-import { Limits } from './bounded.ts';
 import { Errors } from './errors.ts';
 import type { Model } from './model.ts';
 import { Offsets } from './offsets.ts';
@@ -15,7 +14,7 @@ export type CountingStores = Pick<Model, 'limits' | 'requests' | 'errors' | 'tra
 /** Counts for a filter. They use the model's brokers and topics, and have their own limits. */
 export function emptyCounts(model: Model): CountingStores {
   const { brokers, topics } = model;
-  const limits = new Limits();
+  const limits = model.limits.separate();
   limits.priorityOf = (entry) => model.limits.priorityOf(entry);
   const traffic = new Traffic(limits, topics);
   const offsets = new Offsets(limits, brokers, traffic.resolution);

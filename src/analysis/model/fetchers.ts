@@ -1,3 +1,4 @@
+import { withoutQuarter } from '../../base/collections.ts';
 import { MAX_FETCH_POSITIONS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
@@ -16,6 +17,8 @@ export const FETCH_SESSION_ID_NOT_FOUND = 70;
 export const INVALID_FETCH_SESSION_EPOCH = 71;
 /** This many characters of a topic name take as much memory as one position. */
 const POSITION_TEXT = 256;
+const FETCHER_BYTES = 1500;
+const POSITION_BYTES = 900;
 
 /** A Fetch exchange, apart from its partitions. */
 export interface FetchRound {
@@ -43,6 +46,9 @@ export class Fetcher {
   latest: FetchRound;
   /** By ApiVersions on the connection; null without one. */
   isLibrdkafka: boolean | null = null;
+  isClosed = false;
+  /** What its positions take of their budget. */
+  cost = 0;
   rounds = 0;
   /** The latest response had neither records nor errors. */
   isEmpty = false;
@@ -111,7 +117,10 @@ export class Fetcher {
 
 /** How consumers fetch, and where they are in each partition. */
 export class Fetchers extends Store {
-  readonly #fetchers = this.map<number, Fetcher>('fetching connections', MAX_FETCH_POSITIONS, ({ text }) => text);
+  readonly #fetchers = this.map<number, Fetcher>('fetching connections', MAX_FETCH_POSITIONS, ({ text }) => text)
+    .withEntryBytes(FETCHER_BYTES)
+    .keeping(({ isClosed }) => !isClosed)
+    .onEviction((fetcher) => this.#positions.release(fetcher.cost));
   /** The clients that have fetched, each with its latest response that had records. */
   readonly #clients = new WeakMap<Client, PacketPosition | null>();
   /**
@@ -119,7 +128,7 @@ export class Fetchers extends Store {
    * its name and Fetch may give its id.
    */
   readonly #listedStarts = this.map<string, number>('log start offsets that consumers listed', MAX_FETCH_POSITIONS);
-  readonly #positions = this.budget('fetch offsets of further partitions', MAX_FETCH_POSITIONS);
+  readonly #positions = this.budget('fetch offsets of further partitions', MAX_FETCH_POSITIONS, POSITION_BYTES, () => this.#dropClosed());
   readonly #resolution: Resolution;
 
   constructor(limits: Limits, resolution: Resolution) {
@@ -136,8 +145,22 @@ export class Fetchers extends Store {
   }
 
   forgetReplaced(): void {
-    for (const { positions } of takeReplaced(this.#fetchers, ({ latest }) => latest.request))
-      for (const [topic, kept] of positions) this.#positions.release(costOf(topic) * itemsOf(kept).length);
+    for (const { cost } of takeReplaced(this.#fetchers, ({ latest }) => latest.request)) this.#positions.release(cost);
+  }
+
+  closed(stream: number): void {
+    const fetcher = this.of(stream);
+    if (fetcher !== undefined) fetcher.isClosed = true;
+  }
+
+  /** Those with the most partitions go first, so that few consumers are affected. */
+  #dropClosed(): void {
+    const closed = [...this.#fetchers].filter(([, { isClosed, cost }]) => isClosed && cost > 0);
+    const [, dropped] = withoutQuarter(closed, ([, { cost, latest }]) => (this.limits.priorityOf(latest) === 'chosen' ? 0 : -cost));
+    for (const [stream, fetcher] of dropped) {
+      this.#fetchers.delete(stream);
+      this.#positions.dropped(fetcher.cost, fetcher.allPositions().length);
+    }
   }
 
   /** `stream` is the number of the connection. */
@@ -178,6 +201,7 @@ export class Fetchers extends Store {
     const known = fetcher.position(topic, partition);
     if (known !== undefined) return known;
     if (!this.#positions.take(costOf(topic))) return null;
+    fetcher.cost += costOf(topic);
     const position = new FetchPosition(fetcher.latest.request, topic, partition, this.#resolution);
     fetcher.positions.set(
       topic,

@@ -4,11 +4,11 @@ import type { Closing } from '../../pipeline/kafka/exchange.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import type { Limits } from './bounded.ts';
+import { isConnected, type Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { senderTextLength } from './clients.ts';
 import type { Fetchers } from './fetchers.ts';
-import { AUTO_COMMIT_MILLIS, type Ending, Member, type Status } from './members.ts';
+import { AUTO_COMMIT_MILLIS, type Ending, isActive, Member, type Status } from './members.ts';
 import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { Topics } from './topics.ts';
@@ -41,6 +41,7 @@ interface Generation {
 
 /** A topic, by name or id, that a client reads as a member of a group. */
 export interface Subscription {
+  readonly client: Client;
   readonly topic: string;
   /** Null where processes with one client id read the topic in several groups. */
   groupId: string | null;
@@ -64,19 +65,23 @@ export class Groups extends PerClusterStore {
     'group members',
     MAX_GROUP_MEMBERS,
     ({ groupId, firstId, request }) => groupId.length + firstId.length + senderTextLength(request),
-  );
-  readonly #byMemberId = this.perCluster<string, Member>('member ids', MAX_GROUP_MEMBERS);
+  ).keeping(isActive);
+  readonly #byMemberId = this.perCluster<string, Member>('member ids', MAX_GROUP_MEMBERS).keeping(isActive);
   /** By the client's end of the connection of each member's latest request. */
   readonly #byEndpoint = this.map<string, Member>('connections of group members', MAX_GROUP_MEMBERS);
   /** By coordinator and group. */
   readonly #generations = this.map<string, Generation>('groups', MAX_GROUP_MEMBERS);
   /** By coordinator, group and `group.instance.id`. */
   readonly #staticMembers = this.map<string, Member>('static members', MAX_GROUP_MEMBERS);
-  readonly #memberships = this.perCluster<string, true>('clients of groups', MAX_GROUP_MEMBERS);
+  readonly #memberships = this.perCluster<string, Client>('clients of groups', MAX_GROUP_MEMBERS).keeping(isConnected);
   /** By client and topic. */
-  readonly #subscriptions = this.perCluster<string, Subscription>('subscriptions', MAX_GROUP_MEMBERS);
+  readonly #subscriptions = this.perCluster<string, Subscription>('subscriptions', MAX_GROUP_MEMBERS).keeping(({ client }) =>
+    isConnected(client),
+  );
   /** The group of a client that is in only one group, as long as none of its topics is known; otherwise null. */
-  readonly #onlyGroup = this.perCluster<Client, string | null>('clients of groups', MAX_GROUP_MEMBERS);
+  readonly #onlyGroup = this.perCluster<Client, string | null>('clients of groups', MAX_GROUP_MEMBERS).keeping((_, client) =>
+    isConnected(client),
+  );
 
   constructor(limits: Limits, brokers: Brokers, topics: Topics, fetchers: Fetchers) {
     super(limits, brokers);
@@ -187,7 +192,7 @@ export class Groups extends PerClusterStore {
   consumes({ groupId, lastRequest: { client, server } }: Member, topic: string | null): void {
     if (this.#onlyGroup.get(server, client) !== null) this.#onlyGroup.set(server, client, null);
     if (topic === null) return;
-    const subscription = this.#subscriptions.ensure(server, `${client.serial} ${topic}`, () => ({ topic, groupId, server }));
+    const subscription = this.#subscriptions.ensure(server, `${client.serial} ${topic}`, () => ({ client, topic, groupId, server }));
     if (subscription.groupId !== groupId) subscription.groupId = null;
   }
 
@@ -222,7 +227,7 @@ export class Groups extends PerClusterStore {
 
   /** Whether the client was a member of the group so far. After reading, `isMemberOf` in entities/memberships.ts answers that. */
   isMember(client: Client, groupId: string, server: Server): boolean {
-    return this.#memberships.get(server, `${client.serial} ${groupId}`) === true;
+    return this.#memberships.get(server, `${client.serial} ${groupId}`) !== undefined;
   }
 
   #add(request: RequestInfo, groupId: string, memberId: string, isNew: boolean): Member {
@@ -235,7 +240,7 @@ export class Groups extends PerClusterStore {
 
   #addClient({ client, server }: RequestInfo, groupId: string): void {
     if (this.#onlyGroup.ensure(server, client, () => groupId) !== groupId) this.#onlyGroup.set(server, client, null);
-    this.#memberships.set(server, `${client.serial} ${groupId}`, true);
+    this.#memberships.set(server, `${client.serial} ${groupId}`, client);
   }
 
   #noteGeneration({ server, answeredAt }: RequestInfo, groupId: string, generation: number, isByJoin: boolean): void {

@@ -38,11 +38,13 @@ interface NamedLeader {
 
 export type LeaderSign = Service | NamedLeader;
 
+const SIGN_BYTES = 150;
+
 /** What shows a partition's leader besides its listed states. Node ids may appear later, so entities/leaders.ts judges these signs. */
 export class LeaderSigns extends PerClusterStore {
   /** Linked lists, newest first: most partitions have one sign, and an array would double its memory. */
   readonly latest = new Map<PartitionKey, LeaderSign>();
-  readonly #budget = this.budget('further observations of partition leaders', MAX_TRAFFIC_PARTITIONS);
+  readonly #budget = this.budget('further observations of partition leaders', MAX_TRAFFIC_PARTITIONS, SIGN_BYTES);
   /** The partitions that one request is the first to show share a sign. Idle partitions appear only in a follower's first Fetch. */
   #shared: Service | undefined;
 

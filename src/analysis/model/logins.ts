@@ -2,7 +2,7 @@ import type { Software } from '../../contract/profile-row.ts';
 import { MAX_CLIENTS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import { BoundedMap, Limits } from './bounded.ts';
+import { Store } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
 
 /** The logins of one client with one software, user and mechanism that one server accepted. */
@@ -16,8 +16,8 @@ export interface AcceptedLogin {
 }
 
 /** Accepted logins, for comparison with rejected ones. No rule concludes anything from a missing entry, so evictions aren't reported. */
-export class Logins {
-  readonly #accepted = new BoundedMap<string, AcceptedLogin>(new Limits(), '', MAX_CLIENTS, ({ request }) => senderTextLength(request));
+export class Logins extends Store {
+  readonly #accepted = this.map<string, AcceptedLogin>('', MAX_CLIENTS, ({ request }) => senderTextLength(request));
 
   accepted(request: RequestInfo, user: string | null, mechanism: string | null, software: Software | null): void {
     const key = JSON.stringify([request.client.serial, request.server, user, mechanism, software]);

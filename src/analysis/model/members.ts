@@ -1,6 +1,7 @@
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Span } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
+import { isConnected } from './bounded.ts';
 
 /** The default of `session.timeout.ms` and of `group.consumer.session.timeout.ms`. */
 const SESSION_TIMEOUT_MILLIS = 45_000;
@@ -91,4 +92,9 @@ export class Member {
     this.isNew = isNew;
     this.steadySince = this.connectedSince = request.answeredAt;
   }
+}
+
+/** Whether a member is still in its group and connected, as far as the capture has been read. */
+export function isActive({ end, lastRequest }: Member): boolean {
+  return end === null && isConnected(lastRequest.client);
 }

@@ -6,6 +6,7 @@
 //   capture. entities/ resolves them for each query.
 // - Names and ids are unique only within a cluster. All state that is kept under one is in a PerCluster (per-cluster.ts).
 // - Each store has its own limit and reports what it drops (bounded.ts), so that 50,000 described topics can't displace one error.
+//   It drops what has ended first. With a small heap, the limits are lower (heap-budget.ts).
 // - transactions.ts tracks the latest transactions of each transactional id. The counts that are made for a filter share this store with
 //   the full model, so a filter can't hide an abort.
 // - configs/completeness.ts decides whether a key that is missing from a DescribeConfigs result means anything.
@@ -78,11 +79,11 @@ export class Model {
   readonly servers = new Servers(this.limits, this.brokers);
   readonly confirmations = new Confirmations(this.limits);
   readonly connections = new Connections(this.limits);
-  readonly network = new Network();
+  readonly network = new Network(this.limits.separate());
   readonly bootstraps = new Bootstraps(this.limits, this.brokers);
   readonly requests = new Requests(this.limits, this.brokers);
   readonly errors = new Errors(this.limits, this.brokers);
-  readonly logins = new Logins();
+  readonly logins = new Logins(this.limits.separate());
   readonly operations = new Operations(this.limits, this.brokers);
   readonly traffic = new Traffic(this.limits, this.topics);
   readonly fetchedRanges = new FetchedRanges();

@@ -4,7 +4,7 @@ import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { ByteMeter } from '../../pipeline/tcp/connection-facts.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { Limits, Store, textLength } from './bounded.ts';
+import { BoundedMap, Limits, Store, textLength } from './bounded.ts';
 import { Counter, PRECISION_SECONDS, Resolution, secondsOf } from './series.ts';
 
 /**
@@ -71,18 +71,25 @@ export interface ConnectionUse {
  */
 export class Network extends Store {
   readonly resolution = new Resolution();
-  readonly byStream = this.map<number, ConnectionUse>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS, ({ client }) => textLength(client.id));
+  /** Follows the limit of the TCP analysis (see {@link forget}), so it doesn't share the memory of the other stores. */
+  readonly byStream = new BoundedMap<number, ConnectionUse>(new Limits(), '', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS, ({ client }) =>
+    textLength(client.id),
+  );
   /** Streams whose ClientHello has no server name. */
   readonly withoutServerName = this.map<number, true>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
   /** Streams with a TLS alert that could be read. */
   readonly alerted = this.map<number, true>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
   /** Streams on which a proxy forwards the requests of another stream. */
   readonly forwarded = this.map<number, true>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
+  readonly withDroppedConnections = new WeakSet<Client>();
   readonly #paths = this.map<string, PathUse>('', MAX_PATHS);
-  readonly #listedText = this.budget('', MAX_STORE_TEXT);
+  readonly #listedText = this.budget('', MAX_STORE_TEXT, 1);
 
-  constructor() {
-    super(new Limits());
+  /** The TCP analysis has dropped a connection. */
+  forget(stream: number): void {
+    const client = this.byStream.get(stream)?.client;
+    if (client !== undefined) this.withDroppedConnections.add(client);
+    for (const map of [this.byStream, this.withoutServerName, this.alerted, this.forwarded]) map.delete(stream);
   }
 
   opened(stream: number, { client, endpoint, server }: RequestInfo): ConnectionUse {

@@ -4,7 +4,7 @@ import { isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { textLength } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
-import type { Member } from './members.ts';
+import { isActive, type Member } from './members.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
 /** The generation of a JoinGroup that the coordinator still held when the capture ended. */
@@ -60,7 +60,9 @@ export interface Participant extends Facts {
 
 /** Which members took part in which rebalance. inference/groups/rebalances.ts assembles whole rebalances from these entries. */
 export class Participants extends PerClusterStore {
-  readonly #all = this.perCluster<string, Participant>('members in rebalances', MAX_GROUP_MEMBERS, (each): number => this.#textOf(each));
+  readonly #all = this.perCluster<string, Participant>('members in rebalances', MAX_GROUP_MEMBERS, (each): number =>
+    this.#textOf(each),
+  ).keeping(({ member, generation }) => member?.generation === generation && isActive(member));
   #latestTopics: readonly string[] = [];
   /**
    * The members of a group mostly share one array of subscribed topics. Its size is counted only for the first of them, whose key this

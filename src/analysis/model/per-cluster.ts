@@ -39,6 +39,12 @@ export class PerCluster<Key, Value> {
     this.#reportDrop = () => limits.drop(what);
   }
 
+  /** See {@link BoundedMap.keeping}. */
+  keeping(isInUse: (value: Value, key: Key) => boolean): this {
+    this.#entries.keeping((entries, key) => listOf(entries).some(({ value }) => isInUse(value, key)));
+    return this;
+  }
+
   get(server: Server | undefined, key: Key): Value | undefined {
     return this.#find(server, key)?.value;
   }

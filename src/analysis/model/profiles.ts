@@ -5,6 +5,7 @@ import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import type { SettingKey } from '../../wording/profile-settings.ts';
 import { Store, textLength } from './bounded.ts';
+import { endedQuarter } from './clients.ts';
 import { LifeCycle } from './life-cycle.ts';
 import { SmallMap } from './small-map.ts';
 import { ConnectionTimer, type RequestTimeBreakdown } from './time-breakdown.ts';
@@ -16,6 +17,8 @@ import { ConnectionTimer, type RequestTimeBreakdown } from './time-breakdown.ts'
 export const LISTED_VALUES = 4;
 /** This many characters count as one entry, so that all profiles together hold no more text than `MAX_STORE_TEXT`. */
 const ENTRY_TEXT = 16;
+const DETAIL_BYTES = 80;
+const PROFILE_BYTES = 2500;
 
 const NO_TOPICS: readonly string[] = [];
 
@@ -58,6 +61,8 @@ export class Profile {
   sharesConnections = false;
   /** A limit was reached and details were dropped, so nothing can be concluded from what the profile lacks. */
   isPartial = false;
+  /** What its details take of their budget. */
+  cost = 0;
 
   constructor(request: RequestInfo) {
     this.client = request.client;
@@ -86,11 +91,15 @@ export class ProfiledConnection {
   }
 }
 
-/** The profiles of clients. At a limit new entries are refused instead of old ones evicted, so that a profile never lacks its beginning. */
+/**
+ * The profiles of clients. At a limit those of ended clients are dropped, or else new ones are refused. Such a client gets none later, so
+ * that a profile never lacks its beginning.
+ */
 export class Profiles extends Store {
   readonly #profiles = new Map<Client, Profile>();
   readonly #refused = new WeakSet<Client>();
-  readonly #entries = this.budget('details of client profiles', MAX_PROFILE_ENTRIES);
+  readonly #count = this.budget('profiles of further clients', MAX_PROFILES, PROFILE_BYTES, () => this.#dropEnded());
+  readonly #entries = this.budget('details of client profiles', MAX_PROFILE_ENTRIES, DETAIL_BYTES, () => this.#dropEnded());
 
   all(): Iterable<Profile> {
     return this.#profiles.values();
@@ -155,16 +164,26 @@ export class Profiles extends Store {
 
   #add(request: RequestInfo): Profile | null {
     const { client } = request;
-    const isRefused = this.#refused.has(client);
-    if (isRefused || this.#profiles.size >= MAX_PROFILES || this.#entries.isUsedUp) {
-      if (!isRefused) this.limits.drop('profiles of further clients');
-      this.#refused.add(client);
-      return null;
+    if (!this.#refused.has(client) && this.#count.take()) {
+      const profile = new Profile(request);
+      if (this.#reserve(profile, textLength(client.id))) {
+        this.#profiles.set(client, profile);
+        return profile;
+      }
+      this.#count.dropped(1);
     }
-    const profile = new Profile(request);
-    this.#reserve(profile, textLength(client.id));
-    this.#profiles.set(client, profile);
-    return profile;
+    this.#refused.add(client);
+    return null;
+  }
+
+  #dropEnded(): void {
+    const closed = [...this.all()].filter(({ lifeCycle }) => lifeCycle.end !== null);
+    for (const { client, cost } of endedQuarter(this.limits, closed, ({ lifeCycle }) => ({ request: lifeCycle.lastRequest }))) {
+      this.#profiles.delete(client);
+      this.#refused.add(client);
+      this.#count.dropped(1);
+      this.#entries.release(cost);
+    }
   }
 
   /** A copy with one more value, if there is room. `push` would reserve 16 more slots in each of these many short arrays. */
@@ -174,7 +193,9 @@ export class Profiles extends Store {
   }
 
   #reserve(profile: Profile, text: number): boolean {
-    profile.isPartial ||= !this.#entries.take(1 + Math.floor(text / ENTRY_TEXT));
+    const cost = 1 + Math.floor(text / ENTRY_TEXT);
+    profile.isPartial ||= !this.#entries.take(cost);
+    if (!profile.isPartial) profile.cost += cost;
     return !profile.isPartial;
   }
 }

@@ -16,7 +16,7 @@ import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { textLength } from './bounded.ts';
 import { BusiestWindow } from './busiest-window.ts';
-import { senderTextLength } from './clients.ts';
+import { isLongLived, senderTextLength } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { TimeHistogram } from './percentiles.ts';
 import { SmallMap } from './small-map.ts';
@@ -141,7 +141,9 @@ export class Requests extends PerClusterStore {
   /** Only `summary` shows the times of each API. */
   timesApis = true;
   readonly apis = new Map<number, ApiStatistics>();
-  readonly byClient = this.map<Client, ClientLoad>('request counts of single clients', MAX_PROFILES, ({ client }) => textLength(client.id));
+  readonly byClient = this.map<Client, ClientLoad>('request counts of single clients', MAX_PROFILES, ({ client }) =>
+    textLength(client.id),
+  ).keeping(({ client }) => isLongLived(client));
   readonly #configClients = this.perCluster<string | null, readonly [id: string | null, ConfigClient]>(
     'clients of DescribeConfigs',
     MAX_SUMMARY_CLIENTS,
@@ -158,7 +160,7 @@ export class Requests extends PerClusterStore {
   );
   /** By API key: a version that Kafka 4 rejects, and that a client used because its broker offered no higher one. */
   readonly oldBrokerMaximums = new Map<number, number>();
-  readonly #listedText = this.budget(LISTED, MAX_STORE_TEXT);
+  readonly #listedText = this.budget(LISTED, MAX_STORE_TEXT, 1);
 
   ofApi(apiKey: number): ApiStatistics {
     let api = this.apis.get(apiKey);

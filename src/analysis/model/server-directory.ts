@@ -1,6 +1,6 @@
 import { MAX_BROKER_ADDRESSES, MAX_CONNECTIONS, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
 import { Server } from '../../request/server.ts';
-import { BoundedMap, Limits, Store } from './bounded.ts';
+import { BoundedMap, Store } from './bounded.ts';
 
 /**
  * Creates exactly one object for each server. While an address has only one TLS server name, it is one server, also for connections whose
@@ -15,7 +15,7 @@ export class ServerDirectory extends Store {
    * The servers of the connections that gave a name, by stream. Evictions aren't reported here, because TCP analysis reports the same
    * limit.
    */
-  readonly #byStream = new BoundedMap<number, Server>(new Limits(), '', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
+  readonly #byStream = new BoundedMap<number, Server>(this.limits.separate(), '', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
 
   /** Records a connection that has Kafka requests, and returns its server. */
   connected(address: string, stream: number, name: string | null): Server {

@@ -21,7 +21,7 @@ export function itemsOf<Item>(index: SmallIndex<Item>): readonly Item[] {
   return index instanceof Map ? [...index.values()].flat() : index;
 }
 
-function indexOf<Item>(items: readonly Item[], keyOf: (item: Item) => number): SmallIndex<Item> {
+export function indexOf<Item>(items: readonly Item[], keyOf: (item: Item) => number): SmallIndex<Item> {
   return items.length > MOST_LISTED ? groupBy(items, keyOf) : items;
 }
 

@@ -65,6 +65,7 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
         totalClients: loads.length,
         totalClientIds: count.ids,
         totalHosts: count.hosts,
+        ...(count.isLowerBound && { isLowerBound: true }),
       };
       return withMessages(row, { service: name, subject });
     });

@@ -2,6 +2,7 @@ import { groupBy, type NonEmpty, unique } from '../../base/collections.ts';
 import type { OpenConnectionsRow } from '../../contract/open-connections-row.ts';
 import type { Client } from '../../request/request-info.ts';
 import { type Message, message, messageText, withMessages } from '../../wording/message.ts';
+import { connectionCount, countConnections } from '../entities/connection-counts.ts';
 import { type Connection, isForKafka, tcpConnections } from '../entities/connections.ts';
 import * as say from '../findings/say.ts';
 import { byService, type Service, serviceOf } from '../findings/services.ts';
@@ -16,6 +17,7 @@ const LISTED_SERVICES = 10;
 export function openConnectionRows(scope: Scope, connections: readonly Connection[] = tcpConnections(scope.model)): OpenConnectionsRow[] {
   const { model } = scope;
   const open = openAtEnd(scope, connections).filter((each) => isChosen(scope, each));
+  const { count: total, isLowerBound } = countConnections(open);
   const services = largestFirst(groupBy(open, (each) => ownerKey(model, each))).slice(0, LISTED_SERVICES);
   return services.map((own) => {
     const byHost = groupBy(own, ({ host }) => host);
@@ -24,19 +26,21 @@ export function openConnectionRows(scope: Scope, connections: readonly Connectio
     const row: OpenConnectionsRow = {
       type: 'openConnections',
       service: messageText(service),
-      open: own.length,
-      newlyOpened: own.filter(({ attempts, first }) => attempts > 0 && scope.overlaps(first)).length,
+      open: connectionCount(own),
+      newlyOpened: connectionCount(own.filter(({ attempts, first }) => attempts > 0 && scope.overlaps(first))),
       hostCount: byHost.size,
-      topHost: { client: hostText(most[0].host), clientId: clientOf(model, most[0])?.id ?? null, open: most.length },
-      total: open.length,
+      topHost: { client: hostText(most[0].host), clientId: clientOf(model, most[0])?.id ?? null, open: connectionCount(most) },
+      total,
       showsCloses: wouldShowClosing(model),
+      ...(isLowerBound && { isLowerBound }),
     };
     return withMessages(row, { service });
   });
 }
 
 function largestFirst(groups: ReadonlyMap<string, NonEmpty<Connection>>): NonEmpty<Connection>[] {
-  return [...groups.values()].sort((one, other) => other.length - one.length);
+  const counted = Array.from(groups.values(), (group) => ({ group, count: connectionCount(group) }));
+  return counted.sort((one, other) => other.count - one.count).map(({ group }) => group);
 }
 
 /** The established connections that had begun, and had not ended, by the end of the selected time. */

@@ -65,6 +65,7 @@ export class ConnectionState {
   #mechanism: string | null = null;
   /** The client has sent a SASL token without a Kafka header in its current login. */
   #hasBareToken = false;
+  #isClosed = false;
 
   readonly connection: KafkaConnection;
   readonly server: Server;
@@ -103,9 +104,22 @@ export class ConnectionState {
   /** The sender of a request on this connection. */
   client(clients: Clients, clientId: Uint8Array | null): Client {
     // Requests with the same client id share its bytes.
-    if (this.#sender?.clientId !== clientId)
-      this.#sender = { clientId, client: clients.of(clientId && utf8Text(clientId), this.clientHost) };
+    if (this.#sender?.clientId !== clientId) {
+      const client = clients.of(clientId && utf8Text(clientId), this.clientHost);
+      if (!this.#isClosed && client.openConnections++ === 0) client.connectedPeriods++;
+      this.#releaseSender();
+      this.#sender = { clientId, client };
+    }
     return this.#sender.client;
+  }
+
+  closed(): void {
+    this.#releaseSender();
+    this.#isClosed = true;
+  }
+
+  #releaseSender(): void {
+    if (this.#sender !== null && !this.#isClosed) this.#sender.client.openConnections--;
   }
 
   /** Bytes of the connection are missing. */

@@ -114,6 +114,8 @@ export type Handler = { readonly [Name in Api]?: ExchangeHook<Name> } & {
   readonly tls?: (facts: TlsFacts, model: Model) => void;
   readonly dnsResponse?: (message: Uint8Array, host: string, at: PacketPosition, model: Model) => void;
   readonly watchConnections?: (watched: WatchedConnections, model: Model, isInTimeRange: (at: PacketTime) => boolean) => void;
+  /** See `TrafficObserver.maxConnections`. */
+  readonly maxConnections?: number | undefined;
   /** Called for the exchanges that fetch KRaft's metadata log, without the cost of decoding other fetches. */
   readonly metadataLog?: ExchangeHook<'Fetch' | 'FetchSnapshot'>;
 };

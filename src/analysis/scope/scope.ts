@@ -26,6 +26,11 @@ interface Occurrence {
   readonly last?: PacketTime | null;
 }
 
+/** The group or the user of a client is not known at its first request, so a filter for one of those may select any id. */
+export function selectsClientId(filter: Filter | null, id: string | null): boolean {
+  return filter !== null && (filter.head.clientId?.(id) ?? (filter.asksFor(GROUP) || filter.options.principal !== undefined));
+}
+
 /**
  * The part of the model that a filter selects. The model is built from all exchanges, just as Wireshark dissects every packet regardless of
  * its display filter. Sums can't be filtered afterwards, so the matching exchanges are counted a second time, in
@@ -62,6 +67,7 @@ export class Scope {
       offsets: counts(filter?.options.until !== undefined),
     };
     if (filter !== null) this.model.limits.priorityOf = (item) => this.#priorityOf(item);
+    this.model.clients.isSelected = (id) => selectsClientId(filter, id);
     this.model.topics.isInWindow = (at) => this.overlaps(at, null);
   }
 

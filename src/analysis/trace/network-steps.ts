@@ -5,6 +5,7 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsAlert } from '../../pipeline/tls/tls-facts.ts';
 import { elapsed, inOrder, type PacketNames } from '../../request/instants.ts';
+import { hasDroppedPeers } from '../entities/connection-counts.ts';
 import type { Connection, Stall } from '../entities/connections.ts';
 import { carriesKafka, isForKafka, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
 import { isHandshakeUnfinished } from '../inference/connections/short-connections.ts';
@@ -130,22 +131,20 @@ function times(text: string, count: number): string {
 
 function unreadEntries(facts: Connection): NetworkEntry[] {
   const { first, last, answer, attempts, clientBytes, serverBytes, clientFirstBytes, ended, outcome, isReset } = facts;
-  if (outcome === 'refused')
-    return [entry(facts, [outcome], mergeRules.fault, first, last, (count) => `server refused ${connectionsText(count)}`)];
+  const counted = (count: number) => (hasDroppedPeers(facts) ? `at least ${pluralize(count, 'connection')}` : connectionsText(count));
+  if (outcome === 'refused') return [entry(facts, [outcome], mergeRules.fault, first, last, (count) => `server refused ${counted(count)}`)];
   if (outcome === 'unanswered')
-    return [entry(facts, [outcome], mergeRules.fault, first, last, (count) => `no reply to the SYNs of ${connectionsText(count)}`)];
+    return [entry(facts, [outcome], mergeRules.fault, first, last, (count) => `no reply to the SYNs of ${counted(count)}`)];
   const isEmpty = clientBytes + serverBytes === 0;
   const verb = isReset ? 'reset' : 'closed';
   const closer = outcome === 'open' ? '' : `${CLOSERS[outcome]} ${verb}`;
   if (isEmpty && attempts > 0 && ended !== null) {
     const mergeRule = outcome === 'closed-by-client' || outcome === 'closed' ? mergeRules.background : mergeRules.fault;
-    return [
-      entry(facts, ['empty', outcome, isReset], mergeRule, first, ended, (count) => `${closer} ${connectionsText(count)} before any data`),
-    ];
+    return [entry(facts, ['empty', outcome, isReset], mergeRule, first, ended, (count) => `${closer} ${counted(count)} before any data`)];
   }
   const unreadable = isTls(clientFirstBytes) ? 'TLS, no readable request' : 'no readable request';
   const content = isEmpty ? 'no data' : unreadable;
-  const opening = (count: number) => `${attempts > 0 ? 'opened' : 'used'} ${connectionsText(count)} (${content})`;
+  const opening = (count: number) => `${attempts > 0 ? 'opened' : 'used'} ${counted(count)} (${content})`;
   const entries: NetworkEntry[] = [];
   if (attempts === 0 && !isEmpty)
     entries.push(entry(facts, ['used', isTls(clientFirstBytes)], mergeRules.background, first, last, opening));
@@ -155,7 +154,7 @@ function unreadEntries(facts: Connection): NetworkEntry[] {
   if (ended !== null)
     entries.push(
       entry(facts, [outcome, isReset, stage], mergeRules.close, ended, ended, (count) =>
-        joined(' ', closer, connectionsText(count), STAGES[stage]),
+        joined(' ', closer, counted(count), STAGES[stage]),
       ),
     );
   return entries;

@@ -6,6 +6,7 @@
 // (`phrases/words.ts`), and a test over all APIs checks that `--redact` covers it.
 
 import { getOrCreate } from '../../base/collections.ts';
+import { scaledToHeap } from '../../base/platform/heap.ts';
 import { pluralize } from '../../base/text/quantities.ts';
 import { MAX_CLIENTS, MAX_TRACE_BYTES } from '../../limits.ts';
 import { Describer, type DescriberOptions } from '../../phrases/describer.ts';
@@ -19,6 +20,7 @@ import { elapsed, isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { TIMEOUT_MILLIS } from '../../request/timings.ts';
 import { hasSeveralClusters } from '../entities/brokers.ts';
+import { isLongLived } from '../model/clients.ts';
 import type { LifeCycle, Reconnect } from '../model/life-cycle.ts';
 import { PerCluster } from '../model/per-cluster.ts';
 import type { Transaction } from '../model/transaction.ts';
@@ -95,9 +97,10 @@ export class Tracer {
   constructor(scope: Scope, options: TracerOptions) {
     this.scope = scope;
     this.#apis = options.apis ?? 'all';
-    this.#bytesLeft = options.maxBytes ?? MAX_TRACE_BYTES;
+    this.#bytesLeft = scaledToHeap(options.maxBytes ?? MAX_TRACE_BYTES);
     this.#describer = new Describer(options);
     this.#byClient = new PerCluster(scope.model.brokers, scope.model.limits, 'clients', MAX_CLIENTS);
+    this.#byClient.keeping((_, client) => isLongLived(client));
   }
 
   exchange(decoded: DecodedExchange, request: RequestInfo, aborted: Transaction | null): void {

@@ -18,7 +18,7 @@ import { Server } from '../../../src/request/server.ts';
 
 const at = (seconds: number) => ({ capture: 0, number: 1, seconds, nanos: 0, fine: false });
 const request: RequestInfo = {
-  client: new Model().clients.of('app', 'h'),
+  client: { ...new Model().clients.of('app', 'h'), openConnections: 1 },
   endpoint: 'h:1',
   principal: null,
   server: new Server('s:1'),
@@ -36,6 +36,16 @@ test('flows beyond MAX_FLOWS are refused and reported', (t) => {
     traffic.requested({ ...request, client: { ...request.client, serial } }, 'producer', topic, false, 1);
   t.deepEqual([...limits.dropped.values()], [1]);
   t.is(traffic.requested(request, 'producer', topic, false, 1)?.requests, 2);
+});
+
+test('at MAX_FLOWS, the flows of ended clients make room for that of a new one', (t) => {
+  const { traffic, limits } = new Model();
+  const requestsOf = (serial: number, openConnections: number) =>
+    traffic.requested({ ...request, client: { ...request.client, serial, openConnections } }, 'producer', topic, false, 1)?.requests;
+  requestsOf(0, 1);
+  for (let serial = 1; serial < MAX_FLOWS / 100; serial++) requestsOf(serial, 0);
+  t.deepEqual([requestsOf(MAX_FLOWS, 1), requestsOf(0, 1)], [1, 2]);
+  t.deepEqual([...limits.dropped.values()], [MAX_FLOWS / 100 / 4]);
 });
 
 test('partitions beyond MAX_TRAFFIC_PARTITIONS are refused and reported', (t) => {

@@ -1,10 +1,11 @@
 // The facts that only pages and the body of `summary` print. They are kept apart from the model, so that other commands don't pay for them.
 // All of them are limited to the time window of `--since` and `--until`.
 
-import { MAX_GROUP_MEMBERS, MAX_TOPIC_NAMES } from '../../../limits.ts';
+import { MAX_CLIENTS, MAX_GROUP_MEMBERS, MAX_TOPIC_NAMES } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
+import { isLongLived } from '../clients.ts';
 import type { Member } from '../members.ts';
 import type { Model } from '../model.ts';
 import { PerClusterStore } from '../per-cluster.ts';
@@ -16,6 +17,8 @@ import { RecordCounts } from './record-counts.ts';
 import { ReplicaDetails } from './replicas.ts';
 import { RequestLog } from './request-log.ts';
 import { Writers } from './writers.ts';
+
+const BEHAVIOUR_BYTES = 6000;
 
 export interface ListedTopic {
   readonly name: string;
@@ -35,12 +38,14 @@ export class Details extends PerClusterStore {
   readonly requests = new RequestLog(this.limits);
   readonly partitions = new PartitionDetails(this.limits, this.brokers);
   readonly records = new RecordCounts(this.limits, this.brokers);
-  readonly writers = new Writers();
+  readonly writers = new Writers(this.limits.separate());
   /** The topics that responses listed. */
   readonly topics = this.perCluster<string, ListedTopic>('topics', MAX_TOPIC_NAMES);
   /** The nodes that FindCoordinator named as a group's coordinator, by the end of the time window. */
   readonly coordinators = this.perCluster<string, Coordinator>('groups', MAX_GROUP_MEMBERS);
-  readonly behaviours = new WeakMap<Client, ClientBehaviour>();
+  readonly behaviours = this.map<Client, ClientBehaviour>('details of clients', MAX_CLIENTS)
+    .withEntryBytes(BEHAVIOUR_BYTES)
+    .keeping((_, client) => isLongLived(client));
   readonly activities = new WeakMap<Member, MemberActivity>();
   /** The latest Fetch or ShareFetch request of each client. */
   readonly lastFetches = new WeakMap<Client, PacketPosition>();

@@ -4,8 +4,9 @@ import { nanosBetween, type PacketPosition } from '../../../pipeline/capture/pac
 import { type Call, type Closing, wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
-import { Store } from '../bounded.ts';
+import { isConnected, Store } from '../bounded.ts';
 import { senderTextLength } from '../clients.ts';
+import { Quota } from '../heap-budget.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
 import { ResponseCounts } from '../requests.ts';
 
@@ -13,6 +14,11 @@ import { ResponseCounts } from '../requests.ts';
 const MAX_VERSIONS = 8;
 /** The Java client has at most 5 Produce requests in flight by default, and 100 others. */
 const MAX_IN_FLIGHT = 100;
+const USAGE_BYTES = 1500;
+/** A close keeps the state of its connection in memory. */
+const CLOSE_BYTES = 4000;
+/** More than any number of requests, so that the usages of ended clients are dropped first. */
+const CONNECTED_WORTH = 2 ** 40;
 export const DAMAGES: ReadonlySet<Call['reason']> = new Set(['gap', 'snaplen', 'malformed', 'not-decrypted', 'frame-too-large']);
 const SUMS = [
   'requests',
@@ -145,33 +151,41 @@ export class RequestLog extends Store {
   readonly droppedUsages = this.map<string, ApiUsage>('request totals of servers', MAX_SUMMARY_ROWS, ({ request }) =>
     senderTextLength(request),
   );
-  readonly closes = this.list<Close>('closed connections', MAX_CONNECTION_EVENTS, ({ request }) => senderTextLength(request));
+  readonly closes = this.list<Close>('closed connections', MAX_CONNECTION_EVENTS, ({ request }) =>
+    senderTextLength(request),
+  ).withEntryBytes(CLOSE_BYTES);
   /** The requests that got an error, by their first packet, for as long as the model keeps that packet. */
   readonly failed = new WeakMap<PacketPosition, SentRequest>();
   /** For each client: its first listing, and the first one with the latest count. */
   readonly listings = new WeakMap<Client, { readonly first: TopicListing; latest: TopicListing }>();
   /** The characters from the capture that `usages` hold. */
   #usageText = 0;
+  readonly #quota = new Quota(this.limits.heap, MAX_API_USAGES, USAGE_BYTES);
 
   usageOf(request: RequestInfo): ApiUsage {
     const key = `${request.client.serial} ${request.apiKey} ${request.server}`;
     let usage = this.usages.get(key);
     if (usage === undefined) {
-      while (this.usages.size >= MAX_API_USAGES || this.#usageText > MAX_STORE_TEXT) this.#dropQuietestQuarter();
+      while (this.#quota.left <= 0 || this.#usageText > MAX_STORE_TEXT) this.#dropQuietestQuarter();
       usage = new ApiUsage(request);
       this.usages.set(key, usage);
+      this.#quota.take(1);
       this.#usageText += senderTextLength(request);
     }
     return usage;
   }
 
   #dropQuietestQuarter(): void {
-    const [, dropped] = withoutQuarter([...this.usages], ([, { requests }]) => requests);
+    const [, dropped] = withoutQuarter(
+      [...this.usages],
+      ([, { request, requests }]) => requests + (isConnected(request.client) ? CONNECTED_WORTH : 0),
+    );
     for (const [key, usage] of dropped) {
       const { request } = usage;
       this.droppedUsages.ensure(`${request.apiKey} ${request.server}`, () => new ApiUsage(request)).include(usage);
       usage.isDropped = true;
       this.usages.delete(key);
+      this.#quota.take(-1);
       this.#usageText -= senderTextLength(request);
       this.limits.drop('request counts of single clients');
     }

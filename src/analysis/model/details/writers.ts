@@ -4,6 +4,7 @@ import { MAX_WRITER_DETAILS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
+import { Store } from '../bounded.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
 import { ageWhenSentMillis } from '../producers.ts';
 import type { PartitionEvent, Produced } from '../traffic-events.ts';
@@ -12,6 +13,7 @@ import { RequestIntervals } from './request-intervals.ts';
 
 /** Timestamps are rounded to milliseconds, so one may be this far ahead of its request although the clocks agree. */
 const ROUNDING_MILLIS = 1;
+const WRITER_BYTES = 1500;
 
 /** The intervals on one connection are measured for this many topics. */
 const TIMED_TOPICS = 64;
@@ -72,9 +74,9 @@ export class Writer {
   }
 }
 
-export class Writers {
+export class Writers extends Store {
   readonly #byClient = new Map<Client, Map<string, Writer>>();
-  #count = 0;
+  readonly #budget = this.budget('', MAX_WRITER_DETAILS, WRITER_BYTES);
 
   all(): Writer[] {
     return [...this.#byClient.keys()].flatMap((client) => this.ofClient(client));
@@ -89,9 +91,8 @@ export class Writers {
     const { client } = event.request;
     const byTopic = this.#byClient.get(client);
     const known = byTopic?.get(event.topic);
-    if (known !== undefined || this.#count >= MAX_WRITER_DETAILS) return known ?? null;
+    if (known !== undefined || !this.#budget.take()) return known ?? null;
     const writer = new Writer(event);
-    this.#count++;
     this.#byClient.set(client, (byTopic ?? new Map<string, Writer>()).set(event.topic, writer));
     return writer;
   }

@@ -20,9 +20,9 @@ export const connectionLimit: Rule = {
   },
   find: (model) =>
     perServer(model, shortConnections(model, 'rejected').flat(), ({ server, briefServer, clients, briefHosts }, group) => ({
-      title: message`${briefServer} immediately closed ${say.pluralize(group.length, 'new connection')} from ${briefHosts}`,
+      title: message`${briefServer} immediately closed ${say.connections(group, 'new connection')} from ${briefHosts}`,
       text: [
-        message`${server} closed ${say.pluralize(group.length, 'new connection')} from ${clients} without sending any data`,
+        message`${server} closed ${say.connections(group, 'new connection')} from ${clients} without sending any data`,
         message`it kept older connections from the same address open`,
         serverNameSentence(model, group),
       ],

@@ -21,10 +21,11 @@ export const notAKafkaClient: Rule = {
       .filter(({ protocol, server }) => protocol !== 'TLS' && protocol !== 'unknown' && speaksPlaintextKafka(model, server));
     for (const group of groupByFields(foreign, ({ host, server, protocol }) => [host, server, protocol])) {
       const [{ client, host, server, protocol }] = group;
+      const connections = say.atLeastIf(model.connections.foreign.hasEvicted, say.pluralize(group.length, 'connection'));
       yield {
         title: message`host ${say.host(host)} speaks ${protocol} to a Kafka listener`,
         text: [
-          message`host ${say.host(host)} sent ${protocol} to ${say.listener(model, server)} on ${say.pluralize(group.length, 'connection')}`,
+          message`host ${say.host(host)} sent ${protocol} to ${say.listener(model, server)} on ${connections}`,
           message`that listener speaks only the Kafka protocol`,
         ],
         about: { ...atServers(model, [server]), hosts: [host] },

@@ -2,7 +2,7 @@ import { groupByFields } from '../../../base/collections.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { LibraryName } from '../../../wording/client-libraries.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { connectionOf } from '../../entities/connections.ts';
+import { connectionOf, mayLackCloses } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -52,7 +52,7 @@ export const responseTooLarge: Rule = {
       // Require quick retries. A tool that runs periodically also closes after the same response, and a single close may be a shutdown.
       const isRetried = group.length > 1 && elapsed(span.first, span.last) < group.length * RETRY_MILLIS;
       if (!isRetried || !(isOversized || wasUnread)) continue;
-      const times = say.times(group.length);
+      const times = say.atLeastIf(mayLackCloses(model, requests), say.times(group.length));
       yield findingFrom(requests, {
         title: message`${clientsInBrief([client])} disconnected ${times} on receiving a response of ${say.bytes(bytes)}`,
         text: [

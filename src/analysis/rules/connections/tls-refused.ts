@@ -1,5 +1,6 @@
 import type { TlsAlert } from '../../../pipeline/tls/tls-facts.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
+import { connectionCount } from '../../entities/connection-counts.ts';
 import {
   type Connection,
   carriesKafka,
@@ -99,7 +100,7 @@ function alertAdvice({ from, name, words }: TlsAlert): Message {
 function encryptedAlerts(model: Model): Finding[] {
   return perServer(model, unexplainedTls(model, 'aborted'), ({ server, briefServer, clients, briefHosts, connections }, group) => {
     return {
-      title: message`${briefHosts} aborted ${say.pluralize(group.length, 'TLS handshake')} with ${briefServer}`,
+      title: message`${briefHosts} aborted ${say.connections(group, 'TLS handshake')} with ${briefServer}`,
       text: [
         message`TLS failed on ${connections} from ${clients} to ${server}`,
         message`the client ended each handshake with an encrypted message that has the size of an alert`,
@@ -108,7 +109,7 @@ function encryptedAlerts(model: Model): Finding[] {
       ],
       probableCause: message`the client rejected the server's certificate`,
       action: group.every((each) => mayGetDefaultCertificate(model, each)) ? SEND_SERVER_NAME : CHECK_SERVER_CERTIFICATE,
-      harm: { kind: 'failed', count: group.length },
+      harm: { kind: 'failed', count: connectionCount(group) },
     };
   });
 }

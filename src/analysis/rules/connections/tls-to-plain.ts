@@ -1,4 +1,5 @@
 import { message } from '../../../wording/message.ts';
+import { connectionCount } from '../../entities/connection-counts.ts';
 import { speaksPlaintextKafka } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
@@ -36,7 +37,7 @@ export const tlsToPlain: Rule = {
         action: isPlaintext
           ? message`point the client at the port of a TLS listener instead of ${port}. Turn off TLS in the client only if its records and passwords may travel unencrypted`
           : message`check that ${port} is the port of a TLS listener. If a proxy listens there, ${isUnnamed ? SEND_SERVER_NAME : 'check the host name, and that the proxy has a route for it'}`,
-        harm: { kind: 'failed', count: group.length },
+        harm: { kind: 'failed', count: connectionCount(group) },
       };
     }),
 };

@@ -2,3 +2,9 @@
 export function heapLimitBytes(): number {
   return 2 ** 31;
 }
+
+export const spareHeapBytes = heapLimitBytes;
+
+export function scaledToHeap(limit: number): number {
+  return limit;
+}

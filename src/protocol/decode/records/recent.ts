@@ -1,3 +1,4 @@
+import { scaledToHeap } from '../../../base/platform/heap.ts';
 import { MAX_REMEMBERED_BYTES, MAX_RETRIED_BATCHES } from '../../../limits.ts';
 
 /** The estimated memory of an entry, without the characters of its key. */
@@ -12,14 +13,14 @@ export class Recent<Key, Value> {
   readonly #sizeOf: (key: Key) => number;
 
   /** By default the size is the number of entries. That suffices for retries, which follow within seconds. */
-  constructor(generationSize = MAX_RETRIED_BATCHES, sizeOf: (key: Key) => number = () => 1) {
+  constructor(generationSize = scaledToHeap(MAX_RETRIED_BATCHES), sizeOf: (key: Key) => number = () => 1) {
     this.#generationSize = generationSize;
     this.#sizeOf = sizeOf;
   }
 
   /** A map whose size is in bytes. `share` is its fraction of {@link MAX_REMEMBERED_BYTES}. */
   static ofBytes<Value>(share = 1 / 4): Recent<string, Value> {
-    return new Recent((share * MAX_REMEMBERED_BYTES) / 2, (key) => ENTRY_BYTES + key.length);
+    return new Recent((share * scaledToHeap(MAX_REMEMBERED_BYTES)) / 2, (key) => ENTRY_BYTES + key.length);
   }
 
   get isEmpty(): boolean {

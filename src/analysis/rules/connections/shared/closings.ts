@@ -5,7 +5,15 @@ import { elapsed, inOrder } from '../../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../../request/request-info.ts';
 import { EARLY_MILLIS, IDLE_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import { type Connection, connectionOf, isProxyHeader, isTls, peerHost, serverClosedAfter } from '../../../entities/connections.ts';
+import {
+  type Connection,
+  connectionOf,
+  isProxyHeader,
+  isTls,
+  mayLackCloses,
+  peerHost,
+  serverClosedAfter,
+} from '../../../entities/connections.ts';
 import { blockedDuring } from '../../../findings/harm.ts';
 import { atServers, type Finding, findingFrom, type Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -140,7 +148,7 @@ export function closedFor(
     const closed = unique(requests, (each) => connectionOf(model, each));
     const listener = say.listener(model, server);
     const briefListener = say.listener(model, server, 'short');
-    const connections = say.pluralize(closed.length, 'connection');
+    const connections = say.atLeastIf(mayLackCloses(model, requests), say.pluralize(closed.length, 'connection'));
     const apis = say.list(requests.map(({ apiKey }) => say.api(apiKey)));
     const what = requests.length > closed.length ? message`${say.pluralize(requests.length, 'request')} (${apis})` : apis;
     const unanswered = message`${say.clients(clients)} got no response to ${what}`;

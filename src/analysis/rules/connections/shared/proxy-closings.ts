@@ -1,6 +1,7 @@
 import { groupBy, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { elapsed, spanOf } from '../../../../request/instants.ts';
 import { message } from '../../../../wording/message.ts';
+import { connectionCount } from '../../../entities/connection-counts.ts';
 import type { Connection } from '../../../entities/connections.ts';
 import { atServers, type Finding } from '../../../findings/rule.ts';
 import * as say from '../../../findings/say.ts';
@@ -25,7 +26,7 @@ function findingOf(model: Model, pairs: NonEmpty<Pair>): Finding {
   const clients = unique(closed, clientOf).filter((client) => client !== undefined);
   const servers = unique(closed, ({ server }) => server);
   const hosts = unique(closed, ({ host }) => host);
-  const connections = say.pluralize(closed.length, 'connection');
+  const connections = say.connections(closed);
   const sources = say.list(attempts.map(({ host }) => say.host(host)));
   const span = spanOf(closed.flatMap((each) => [each.first, each.ended ?? each.last]));
   const outage = outageAt(model, target, triedAt, (each) => each.servers.includes(target));
@@ -43,7 +44,7 @@ function findingOf(model: Model, pairs: NonEmpty<Pair>): Finding {
     action: message`check that ${say.listener(model, target)} is running, and that no firewall or network policy keeps the proxy from reaching it`,
     about: { ...atServers(model, [...new Set([...servers, target])]), clients, hosts },
     variant: 'proxy',
-    count: closed.length,
+    count: connectionCount(closed),
     ...span,
     client: named.client,
     ...(client && { clientId: client.id }),

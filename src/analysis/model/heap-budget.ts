@@ -1,0 +1,82 @@
+// The limits of all stores together allow for several gigabytes, though a real capture fills only a few of them. So a small heap doesn't
+// lower each limit in advance. The stores add up their estimated memory, and stop growing when the sum reaches what the heap has room for.
+// The estimates include what queries derive from an entry. They don't depend on the garbage collector, so results are repeatable.
+
+import { spareHeapBytes } from '../../base/platform/heap.ts';
+
+/** The TCP analysis, a trace and the stores' allowances need the rest. */
+const MODEL_SHARE = 0.55;
+/** Once the budget is used up, each store may still grow by this part of it, so that an empty one has room for a late incident. */
+const ALLOWANCE_SHARE = 1 / 128;
+/** An open connection in the pipeline, with its path. Together they may take this part of the heap before the model gets less. */
+const CONNECTION_BYTES = 10_000;
+const CONNECTIONS_SHARE = 0.25;
+
+/** An entry of a map, with its key and a small object. */
+export const ENTRY_BYTES = 400;
+
+/** The memory that the stores of one model share. */
+export class HeapBudget {
+  readonly allowanceBytes: number;
+  /** Stays true when entries are dropped. */
+  isUsedUp = false;
+  #bytesLeft: number;
+  #connectionBytes: number;
+
+  constructor(heapBytes = spareHeapBytes()) {
+    this.#bytesLeft = MODEL_SHARE * heapBytes;
+    this.#connectionBytes = CONNECTIONS_SHARE * heapBytes;
+    this.allowanceBytes = ALLOWANCE_SHARE * this.#bytesLeft;
+  }
+
+  leaveRoomFor(openConnections: number): void {
+    const missing = Math.max(0, CONNECTION_BYTES * openConnections - this.#connectionBytes);
+    this.#connectionBytes += missing;
+    this.take(missing);
+  }
+
+  /** A negative number gives memory back. */
+  take(bytes: number): void {
+    this.#bytesLeft -= bytes;
+    if (this.#bytesLeft < 0) this.isUsedUp = true;
+  }
+}
+
+/** How much a store holds and may hold, in its own unit, such as entries or characters. */
+export class Quota {
+  unitBytes: number;
+  #used = 0;
+  #limit: number;
+  #isLowered = false;
+  readonly #heap: HeapBudget;
+
+  constructor(heap: HeapBudget, limit: number, unitBytes: number) {
+    this.#heap = heap;
+    this.#limit = limit;
+    this.unitBytes = unitBytes;
+  }
+
+  get used(): number {
+    return this.#used;
+  }
+
+  /** Negative if the limit is exceeded. */
+  get left(): number {
+    if (this.#heap.isUsedUp && !this.#isLowered) {
+      this.#limit = Math.min(this.#limit, this.#used + Math.ceil(this.#heap.allowanceBytes / this.unitBytes));
+      this.#isLowered = true;
+    }
+    return this.#limit - this.#used;
+  }
+
+  /** A negative number gives units back. */
+  take(units: number): void {
+    this.count(units);
+    this.#heap.take(units * this.unitBytes);
+  }
+
+  /** For units whose memory another quota has taken. */
+  count(units: number): void {
+    this.#used += units;
+  }
+}
