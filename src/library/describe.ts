@@ -13,7 +13,7 @@ import { requestCounts, requestDetails } from '../analysis/read/details/requests
 import { writerDetails } from '../analysis/read/details/writers.ts';
 import { allCountHandlers } from '../analysis/read/filtered-counts.ts';
 import { allHandlers } from '../analysis/read/index.ts';
-import { Scope } from '../analysis/scope/scope.ts';
+import { Scope, selectsClientId } from '../analysis/scope/scope.ts';
 import { SubjectChoice } from '../analysis/scope/subject-choice.ts';
 import { captureInputs, type GivenCapture } from '../base/platform/given-capture.ts';
 import { inputName } from '../base/platform/open-source.ts';
@@ -76,6 +76,7 @@ export function describeAnswer(
   const { model } = scope;
   const choice = new SubjectChoice(options, model);
   if (choice.filter !== null) model.limits.priorityOf = (entry) => choice.priorityOf(entry);
+  model.clients.isSelected = (id) => selectsClientId(choice.filter, id);
   scope.filteredCounts.volumes.traffic.timesFetches = !isForPages;
   model.requests.timesApis = false;
   const details = new Details(model);

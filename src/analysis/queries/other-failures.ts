@@ -12,6 +12,7 @@ import { elapsed, inOrder, isAfter, type PacketNames, type Span, spanOf } from '
 import type { Server } from '../../request/server.ts';
 import { RECOVERY_MILLIS } from '../../request/timings.ts';
 import { literal, type Message, message, messageText, withMessages } from '../../wording/message.ts';
+import { connectionCount } from '../entities/connection-counts.ts';
 import type { Connection } from '../entities/connections.ts';
 import { brokersOf, countResponses, type Failure, failurePartsOf, resourceOfFailure } from '../entities/failures.ts';
 import { sentence } from '../findings/render.ts';
@@ -179,7 +180,7 @@ function otherAttempts(scope: Scope): OtherFailure[] {
     error: null,
     outcome: alike[0].outcome,
     server: alike[0].server,
-    count: alike.length,
+    count: connectionCount(alike),
     text: () => [attemptsSentence(model, alike), brokerHostSentence(model, alike)],
   }));
 }

@@ -1,4 +1,4 @@
-import { type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { type NonEmpty, unique } from '../../../base/collections.ts';
 import { hasKafkaPort } from '../../../contract/address.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
@@ -12,7 +12,7 @@ import { range } from './range.ts';
 /** `3 connections from 10.0.0.9 to broker 1 (10.0.0.1:9092): refused`, for connections with the same server and outcome. */
 export function attemptsSentence(model: Model, alike: NonEmpty<Connection>): Message {
   const hosts = unique(alike, ({ host }) => host).map(say.host);
-  const connections = say.pluralize(alike.length, wasIdle(alike[0]) && alike[0].outcome !== 'refused' ? 'idle connection' : 'connection');
+  const connections = say.connections(alike, wasIdle(alike[0]) && alike[0].outcome !== 'refused' ? 'idle connection' : 'connection');
   return message`${connections} from ${say.list(hosts, undefined, 'more hosts')} to ${say.listener(model, alike[0].server)}: ${outcomeText(model, alike)}`;
 }
 
@@ -41,11 +41,7 @@ export function beginningOf(connection: Connection): string {
 function outcomeText(model: Model, alike: NonEmpty<Connection>): Message {
   const [{ outcome }] = alike;
   if (outcome === 'refused') return literal('refused by the destination');
-  if (outcome === 'unanswered')
-    return message`no answer to ${say.pluralize(
-      sumOf(alike, ({ attempts }) => attempts),
-      'SYN',
-    )}`;
+  if (outcome === 'unanswered') return message`no answer to ${say.syns(alike)}`;
   if (alike.every((each) => proxyFailures(model).has(each))) return literal('closed by a local proxy that could not reach the broker');
   const [verb, , closer] = outcome.split('-');
   const how = literal(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`.trimEnd());

@@ -3,6 +3,7 @@ import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../reques
 import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
+import { connectionCount, hasDroppedPeers } from '../../entities/connection-counts.ts';
 import { brokersOnHost, type Connection, isForKafka, resolved } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
 import { attemptsSentence, beginningOf, brokerHostSentence, wasIdle } from '../../findings/wording/attempts.ts';
@@ -58,7 +59,7 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
   return groupByFields(failed, (each) => [`${each.server}`, each.outcome, beginningOf(each), subjects.brokers.length > 0 || each.host]).map(
     (alike) => ({
       ...spanOf(alike.map(({ first }) => first)),
-      weight: alike.length / 2,
+      weight: connectionCount(alike) / 2,
       text: () => {
         const hosts = unique(alike, ({ host }) => host);
         return [
@@ -74,6 +75,7 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
 
 /** How long a client stayed without any connection while its host retransmitted a SYN. */
 function nextConnectionSentence(facts: PageFacts, client: Client | undefined, failed: readonly Connection[]): Message | false {
+  if (failed.some(hasDroppedPeers) || (client && facts.model.network.withDroppedConnections.has(client))) return false;
   const own = inOrder(connectionsAbout(facts, [client]));
   const ends = own.flatMap(({ ended }) => ended ?? []).sort(compareTimes);
   const delays = failed.flatMap(({ first, last, attempts }) => {

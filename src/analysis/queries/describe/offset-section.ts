@@ -1,4 +1,5 @@
 import { groupBy, groupByFields, sumOf, unique } from '../../../base/collections.ts';
+import { spareHeapBytes } from '../../../base/platform/heap.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, message } from '../../../wording/message.ts';
@@ -32,6 +33,9 @@ interface Progress {
   readonly owners: readonly ClientName[] | null;
 }
 
+/** A row takes about 1 kB while the table is built, and the model needs most of the heap. */
+const HEAP_BYTES_PER_ROW = 5000;
+
 /** A row for each group and partition. With `clients`, only for the partitions that they read or were assigned. `flows` are the page's. */
 export function offsetSection(
   facts: PageFacts,
@@ -47,7 +51,9 @@ export function offsetSection(
     for (const group of own.length > 0 ? own : [null]) readsByGroup.get(group)?.push(flow);
   }
   const chosen = clients && new Set(clients);
-  const all = [...readsByGroup].flatMap(([group, own]) => progressOf(facts, group, own, readings, chosen));
+  const byGroup = lastThatFit([...readsByGroup], ([group, own]) => progressOf(facts, group, own, readings, chosen));
+  const omittedGroups = readsByGroup.size - byGroup.length;
+  const all = byGroup.flat();
   const topics = unique(reads, ({ topic }) => topic);
   const [blindSpot = null] = groups.flatMap((group) => blindSpotOf(facts.model, 'commits', { topics, group }) ?? []);
   if (all.length === 0) return emptySection('Offsets', 'offsets', blindSpot);
@@ -108,6 +114,7 @@ export function offsetSection(
       ),
       weightOf: ({ lag, writtenSince, owners }) => (lag?.value ?? 0) + writtenSince + (owners?.length === 0 ? ABNORMAL : 0),
       facts: [
+        omittedGroups > 0 && message`the table leaves out ${say.pluralize(omittedGroups, 'group')}, for which the heap is too small`,
         ...unsubscribedSentences(facts, committed),
         rows.some(isWaitOpen) && literal('the oldest uncommitted records may have been written long before the capture'),
         resumeSentence(
@@ -126,6 +133,19 @@ export function offsetSection(
       ],
     },
   );
+}
+
+/** A client with a new group for each run has a row for each of its partitions in each group, which may be more than any store holds. */
+function lastThatFit<Item>(items: readonly Item[], rowsOf: (item: Item) => Progress[]): Progress[][] {
+  const fitting: Progress[][] = [];
+  let room = spareHeapBytes() / HEAP_BYTES_PER_ROW;
+  for (const item of items.toReversed()) {
+    if (room <= 0) break;
+    const rows = rowsOf(item);
+    fitting.push(rows);
+    room -= rows.length;
+  }
+  return fitting.reverse();
 }
 
 function progressOf(

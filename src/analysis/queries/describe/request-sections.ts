@@ -10,6 +10,7 @@ import * as say from '../../findings/say.ts';
 import { byService, serviceCell } from '../../findings/services.ts';
 import { requestsOverdue } from '../../inference/brokers/waits.ts';
 import { type ApiCounts, apiOutweighingRecords } from '../../inference/requests/main-api.ts';
+import { isLongLived } from '../../model/clients.ts';
 import { RequestIntervals } from '../../model/details/request-intervals.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import { preparingApis } from '../../model/life-cycle.ts';
@@ -17,7 +18,7 @@ import { memoized } from '../../model/model.ts';
 import { SparseTimeHistogram } from '../../model/percentiles.ts';
 import { missingResponses } from '../../model/requests.ts';
 import { behaviourSentences } from './behaviour-sentences.ts';
-import { connectionsLeftOpen } from './connection-section.ts';
+import { connectionColumn, connectionsLeftOpen } from './connection-section.ts';
 import type { PageFacts } from './page-facts.ts';
 import { ABNORMAL, after, type Column, type List, listOf, millis, name, size, table, topicName, topRowsOf } from './table.ts';
 
@@ -126,6 +127,8 @@ export function clientSection(
   const byClient = groupBy(usages, ({ request }) => request.client);
   const usagesOf = (client: Client) => byClient.get(client) ?? [];
   const byOwner = groupBy(connections ?? [], (each) => facts.clientOf(each));
+  // Short-lived clients share a series, which doesn't know whose connections it dropped.
+  const lacksConnections = (client: Client) => !isLongLived(client) && facts.model.network.withDroppedConnections.has(client);
   const flows = groupBy(connections ? [] : facts.flows, ({ request }) => request.client);
   const rows = clientsOrServices(facts, clients, usagesOf).map((row) => {
     const own = row.clients.flatMap(usagesOf);
@@ -145,13 +148,21 @@ export function clientSection(
         ifSame: (host, { clients }) => (clients.length === 1 ? message`all on ${host}` : null),
       },
       ...volumeColumns(({ own }: (typeof rows)[number]) => own),
-      connections !== null && { heading: 'connections', of: ({ opened }) => opened.length },
+      connections !== null &&
+        connectionColumn(
+          'connections',
+          ({ opened }) => opened,
+          ({ clients }) => clients.some(lacksConnections),
+        ),
       {
         heading: 'main work',
         of: ({ clients, own }) => mainWork(largestFlow(clients.flatMap((client) => flows.get(client) ?? [])), own),
         isExtra: connections !== null,
       },
-      connections !== null && { heading: 'still open', of: ({ opened }) => connectionsLeftOpen(facts, opened).length, isExtra: true },
+      connections !== null && {
+        ...connectionColumn('still open', ({ opened }: (typeof rows)[number]) => connectionsLeftOpen(facts, opened)),
+        isExtra: true,
+      },
     ],
     { weightOf: ({ requests, opened }) => requests + opened.length },
   );
