@@ -42,6 +42,8 @@ export interface HeaderMembers {
   /** Connections that began before the capture. */
   readonly oldConnections: Count;
   readonly newConnections: Count;
+  /** Connections were dropped at a limit, so these two counts may be too low. */
+  readonly isLowerBound?: true;
   /** Of the connections that pause between requests. Null if none has ten replies. */
   readonly replyTime: ReplyTime | null;
   /** Likewise of those that ask again at once, as long polls and saturated producers do. */

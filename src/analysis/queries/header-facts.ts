@@ -2,6 +2,7 @@ import { groupBy } from '../../base/collections.ts';
 import type { HeaderMembers, ReplyTime } from '../../contract/path-row.ts';
 import { isoTime } from '../../contract/time.ts';
 import type { Replies, Silence } from '../../pipeline/tcp/connection-facts.ts';
+import { connectionCount, countConnections } from '../entities/connection-counts.ts';
 import type { Connection } from '../entities/connections.ts';
 import { headerOnlyConnections, medianMillis, notableSilences, repliesOf } from '../inference/connections/header-only.ts';
 import { instantAt, secondsOf } from '../model/series.ts';
@@ -27,10 +28,11 @@ export function headerMembers(scope: Scope, connections: readonly Connection[]):
   // A long poll would have waited for a part of a silence anyway, so the waits of other connections take precedence.
   const silences = new Map([...silencesOf(byBackToBack.get(true)), ...silencesOf(byBackToBack.get(false))]);
   const [longest] = [...silences.values()].flat().sort((one, other) => other.millis - one.millis);
-  const newConnections = connections.filter(({ attempts, clientFirstBytes }) => attempts > 0 || clientFirstBytes.length > 0).length;
+  const isNew = ({ attempts, clientFirstBytes }: Connection) => attempts > 0 || clientFirstBytes.length > 0;
   return {
-    oldConnections: connections.length - newConnections,
-    newConnections,
+    oldConnections: connectionCount(connections.filter((each) => !isNew(each))),
+    newConnections: connectionCount(connections.filter(isNew)),
+    ...(countConnections(connections).isLowerBound && { isLowerBound: true }),
     replyTime: replyTime(byBackToBack.get(false)),
     backToBack: replyTime(byBackToBack.get(true)),
     silences: silences.size,

@@ -1,6 +1,7 @@
 import { groupBy, type NonEmpty } from '../../../base/collections.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
+import { hasDroppedPeers } from '../../entities/connection-counts.ts';
 import { type Connection, tcpConnections } from '../../entities/connections.ts';
 import type { About, Rule } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
@@ -46,7 +47,7 @@ export function closeSection(scope: Scope, maxRows: number, among: readonly Conn
     'Connections that were closed in the same way',
     rows,
     [
-      { heading: 'count', of: ({ length }) => message`${say.number(length)} ×`, isNumber: true },
+      { heading: 'count', of: countCell, isNumber: true },
       { heading: 'client', of: (closes) => hostsCell(closes.map(({ connection }) => connection)) },
       { heading: 'server', of: ([{ connection }]) => say.endpoint(connection.server.address) },
       { heading: 'closed by', of: ([{ closer }]) => closer && literal(closer === 'network' ? 'firewall or proxy' : closer) },
@@ -75,6 +76,11 @@ function isInFinding(model: Model, connection: Connection): boolean {
   const isAtServer = ({ servers = [] }: About) => servers.length === 0 || servers.some(({ address }) => address === server.address);
   const ofHost = closeFindingsByHost(model).get(host) ?? [];
   return model.network.alerted.has(stream) || ofHost.some(({ finding }) => isAtServer(finding.about) && isDuring(finding, connection));
+}
+
+function countCell(closes: readonly TimedClose[]): Message {
+  const isLowerBound = closes.some(({ connection }) => hasDroppedPeers(connection));
+  return say.atLeastIf(isLowerBound, message`${say.number(closes.length)} ×`);
 }
 
 function whenClosed(closes: NonEmpty<TimedClose>): Message {

@@ -3,6 +3,7 @@ import { millisText } from '../../../base/text/quantities.ts';
 import type { HeaderMembers, ReplyTime } from '../../../contract/path-row.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
+import { hasDroppedPeers } from '../../entities/connection-counts.ts';
 import { type Connection, tcpConnections } from '../../entities/connections.ts';
 import * as say from '../../findings/say.ts';
 import { bytesOf } from '../../inference/connections/header-only.ts';
@@ -36,6 +37,7 @@ export function headerSection(
     hasOneHost && message`client ${hostsCell(chosen)}`,
     Boolean(model.capture.record?.connections.kafka) && literal('only the connections without a readable request'),
     filter?.isNetworkOnly === false && literal('filtered only by address and time'),
+    chosen.some(hasDroppedPeers) && literal('bytes and times leave out the connections that were dropped at a limit'),
     filter?.window && literal('connections are new if they opened in the capture, and bytes cover all of it'),
   ];
   return table(
@@ -45,7 +47,10 @@ export function headerSection(
     [
       { heading: 'server', of: ({ address }) => say.endpoint(address) },
       !hasOneHost && { heading: 'clients', of: ({ all }) => hostsCell(all), isExtra: true },
-      { heading: 'connections', of: (row) => message`${say.number(row.oldConnections)} old, ${say.number(row.newConnections)} new` },
+      {
+        heading: 'connections',
+        of: (row) => say.atLeastIf(row.isLowerBound, message`${say.number(row.oldConnections)} old, ${say.number(row.newConnections)} new`),
+      },
       { heading: 'bytes', of: ({ bytes }) => size(bytes), isNumber: true },
       { heading: 'median reply', of: ({ replyTime }) => replyCell(replyTime), isNumber: true },
       { heading: 'back to back', of: ({ backToBack }) => replyCell(backToBack), isNumber: true },
