@@ -41,7 +41,7 @@ export function refusalOf(model: Model, failure: Failure): Refusal | null {
   const { server, sentAt } = failure.request;
   const acls = accessControlAt(model, server).aclsOn(access, { at: sentAt });
   const ofOneUser = access.principal === null ? acls.filter((acl) => mismatchesOf(acl, access).join() === 'principal') : [];
-  return { ...authorize(acls, access), failure, access, ofOneUser };
+  return { failure, access, ofOneUser, ...authorize(acls, access) };
 }
 
 /** The DENY ACLs that may have decided, if the client's user is unknown. */

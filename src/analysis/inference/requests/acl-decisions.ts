@@ -50,7 +50,8 @@ function circumstanceOf(model: Model, failure: Failure) {
 export function refusedAccess(model: Model, failure: Failure): Access | null {
   const needed = missingAcl(model, failure);
   if (needed === null || needed.name === null) return null;
-  return { ...needed, name: needed.name, principal: principalOf(model, failure.request), host: failure.request.client.host };
+  const { operation, typeName, name } = needed;
+  return { operation, typeName, name, principal: principalOf(model, failure.request), host: failure.request.client.host };
 }
 
 /** Whether a failure is that of an idempotent producer which may write to no topic. */

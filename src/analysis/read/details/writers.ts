@@ -17,6 +17,8 @@ const SAMPLED_RECORDS_PER_BATCH = 16;
 export function writerDetails({ writers }: Details, choice: SubjectChoice, scope: Scope): Handler {
   const lastWrites = new WeakMap<ConnectionState, LastWrites>();
   return {
+    closed: (_connection, _closing, connectionState) => void lastWrites.delete(connectionState),
+
     partitions: {
       produced(event, { connectionState }) {
         if (!choice.hasClient(event.request.client) || !scope.overlaps(event.request.sentAt)) return;
