@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import test, { type ExecutionContext } from 'ava';
 import { captureInputs } from '../../src/base/platform/given-capture.ts';
 import { commandLabel } from '../../src/base/text/filter-words.ts';
@@ -9,6 +10,7 @@ import { readReport } from '../../src/library/report.ts';
 import { Random } from '../bench/random.ts';
 import { readPackets, segmentsOf } from '../helpers/dissect-packets.ts';
 import { type CapturedPacket, pcapFile } from '../helpers/packets.ts';
+import { PcapngWriter } from '../helpers/pcapng.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
 import { SEED } from '../helpers/seeded.ts';
@@ -29,6 +31,7 @@ const MAX_OFFSET_SECONDS = 15;
 
 interface Recording {
   readonly packets: readonly (CapturedPacket & { readonly clientPort: number })[];
+  readonly linkType: number;
   fileOf(packets: readonly CapturedPacket[]): Uint8Array;
 }
 
@@ -40,7 +43,16 @@ async function recordingOf(name: string): Promise<Recording> {
     const clientPort = Math.max(segment?.sourcePort ?? 0, segment?.destinationPort ?? 0);
     return { bytes: bytes.subarray(start, end), seconds, nanos, originalLength, clientPort };
   });
-  return { packets, fileOf: (some) => pcapFile(some, { linkType: all[0]?.linkType ?? 1 }) };
+  const linkType = all[0]?.linkType ?? 1;
+  return { packets, linkType, fileOf: (some) => pcapFile(some, { linkType }) };
+}
+
+function pcapngSection(packets: readonly CapturedPacket[], linkType: number): Buffer {
+  const writer = new PcapngWriter();
+  const blocks = packets.map(({ bytes, seconds = 0, nanos = 0, originalLength: original = bytes.length }) =>
+    writer.enhanced([...bytes], { time: BigInt(seconds * 1e6 + Math.floor(nanos / 1000)), original }),
+  );
+  return Buffer.concat([writer.section(), writer.interface(linkType), ...blocks]);
 }
 
 function written(t: ExecutionContext, files: readonly Uint8Array[]): string[] {
@@ -54,7 +66,7 @@ function written(t: ExecutionContext, files: readonly Uint8Array[]): string[] {
 
 /** Leaves out the members that say in which file something is, and the size of the files. */
 function withoutPlaces(rows: readonly object[]): unknown {
-  return JSON.parse(JSON.stringify(rows, (key, value) => (/(packets?|capture|^bytes)$/i.test(key) ? undefined : value)));
+  return JSON.parse(JSON.stringify(rows, (key, value) => (/(packets?|capture|^bytes|^files)$/i.test(key) ? undefined : value)));
 }
 
 async function findingsIn(files: readonly string[]) {
@@ -88,6 +100,23 @@ for (const name of sweep(RECORDINGS)) {
     );
     for (const rowsOf of [summary, timeline, traffic, trace])
       t.deepEqual(withoutPlaces(await rowsOf(rotated)), withoutPlaces(await rowsOf(whole)), rowsOf.name);
+  });
+
+  test(`${name}: other forms of a file give the same summary`, async (t) => {
+    const { packets, linkType, fileOf } = await recordingOf(name);
+    const halves = [packets.slice(0, packets.length >> 1), packets.slice(packets.length >> 1)];
+    const forms = {
+      'a ring buffer that wrapped': written(t, halves.map(fileOf).reverse()),
+      pcapng: pcapngSection(packets, linkType),
+      'two pcapng sections': Buffer.concat(halves.map((half) => pcapngSection(half, linkType))),
+      nanoseconds: pcapFile(packets, { linkType, nanoseconds: true }),
+      'the file twice': written(t, [fileOf(packets), fileOf(packets)]),
+      'each packet twice': fileOf(packets.flatMap((each) => [each, each])),
+      'a pipe': Readable.from([fileOf(packets)]),
+    };
+    const inMicroseconds = (rows: readonly object[]) => JSON.parse(JSON.stringify(withoutPlaces(rows)).replace(/(\.\d{6})000Z/g, '$1Z'));
+    const expected = inMicroseconds(await summary(fileOf(packets)));
+    for (const [form, input] of Object.entries(forms)) t.deepEqual(inMicroseconds(await summary(input)), expected, form);
   });
 
   test(`${name}: a capture point whose clock is ahead changes only the printed times`, async (t) => {
