@@ -111,7 +111,9 @@ for (const { code, about, trigger } of sweep(scenes)) {
       ...files,
     ]);
     t.false((stdout + stderr).includes(KEY));
-    for (const command of stdout.match(/kafka-dissect .*/g) ?? ['none']) {
+    // If all traffic is encrypted, the heading replaces the notice and its command.
+    const expected = stdout.includes('The traffic is encrypted') ? [] : ['none'];
+    for (const command of stdout.match(/kafka-dissect .*/g) ?? expected) {
       t.regex(command, / --redact .*--keylog /);
       t.notRegex(command, /--(client|server|topic|group)|topic:|group:/);
     }

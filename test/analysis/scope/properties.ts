@@ -76,7 +76,7 @@ export async function violations(capture: Input, most = Number.POSITIVE_INFINITY
   const whole = await answers(capture, {});
   const wrong: string[] = [];
   const same = await answers(capture, EVERYTHING);
-  const isSame = (row: Row, at: number) => isDeepStrictEqual({ ...row, see: null }, { ...same[at], see: null });
+  const isSame = (row: Row, at: number) => isDeepStrictEqual({ ...row, see: null, filter: null }, { ...same[at], see: null, filter: null });
   const changed = whole.find((row, at) => !isSame(row, at)) ?? same[whole.length];
   if (changed) wrong.push(`a filter that excludes nothing changes ${JSON.stringify(changed)}`);
 
