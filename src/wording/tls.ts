@@ -48,6 +48,6 @@ export function undecryptedRemedy(unread: readonly Unread[]): string {
 
 /** A program logs a connection's secrets only during its handshake. */
 function keyLogRemedy({ withoutHandshake = 0 }: Unread): string {
-  const when = withoutHandshake === 0 ? 'during the capture' : 'when the connections opened, before the capture';
+  const when = withoutHandshake === 0 ? 'during the capture' : 'when the clients connected (before the capture)';
   return `if keys were being logged ${when}, give that file with --keylog. Otherwise ${START_AGAIN}`;
 }

@@ -1,4 +1,4 @@
-// Beyond its limit, the TCP analysis keeps only some connections (pipeline/tcp/analyzer/retention.ts). So the length of a list of
+// Beyond its limit, the TCP analysis keeps only some connections (pipeline/tcp/analyzer/drop-policy.ts). So the length of a list of
 // connections is not their number.
 
 import { groupBy, sumOf } from '../../base/collections.ts';

@@ -93,7 +93,7 @@ function blindSpotOfCommits(model: Model, { group, topics = [] }: Subject): Blin
   return members.every((member) => !member.hasLostCoordinator && wouldShowCommitsOf(model, member)) ? null : 'unread';
 }
 
-/** A member commits on its connection to the coordinator, so only what that connection lacks matters. */
+/** A member commits on its connection to the coordinator, so only packets that are missing there matter. */
 export function wouldShowCommitsOf(model: Model, { request, lastRequest }: Member): boolean {
   return [request, lastRequest].every((place) => wouldShow(model, place, request.sentAt, lastRequest.answeredAt));
 }
@@ -131,7 +131,7 @@ function hasEarlierSession(model: Model, client: Client): boolean {
 
 const clientsInGroups = memoized((model) => new Set(Array.from(model.groups.members(), ({ lastRequest }) => lastRequest.client)));
 
-/** Whether the capture may have the group of a consumer whose reads can't be attributed to one. */
+/** For a consumer whose reads have no known group: whether its group may be in the capture all the same. */
 export function mayHaveGroupOf(model: Model, client: Client): boolean {
   return clientsInGroups(model).has(client) || hasDropped(model, 'members') || hasDropped(model, 'commits');
 }

@@ -8,7 +8,7 @@ import { secondsOf } from './series.ts';
 
 /** A short-lived client may disconnect after its bootstrap, so two periods are no sign that it keeps returning. */
 const MIN_REGULAR_PERIODS = 4;
-/** So many ended clients of one service on a host show that each run or request gets a new id. */
+/** This many ended clients of one service on a host show that each run or request gets a new id. */
 const MIN_ENDED_IDS = 25;
 
 /** The number of characters from the capture that a `RequestInfo` keeps in memory. */
@@ -36,11 +36,11 @@ export function endedQuarter<Item>(
  * that keeps using new ones are folded into one client for each host, such as `web-<uuid>`. Its totals then stay complete.
  */
 export class Clients extends Store {
-  /** Whether the user asked for this id, or may have. It is never folded. */
+  /** Whether the user's filter may select this id. Such an id is never folded. */
   isSelected: (id: string | null) => boolean = () => false;
   readonly #clients = this.map<string, Client>('clients', MAX_CLIENTS).keeping(isLongLived);
   #serial = 0;
-  /** The identities of the folded clients that may be used, and the serial at which they are determined again. */
+  /** The identities of the folded clients that may be used. They are determined again when `#serial` reaches `#nextSearch`. */
   #foldable = new Set<string>();
   #nextSearch = 0;
 

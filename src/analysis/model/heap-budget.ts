@@ -1,4 +1,4 @@
-// The limits of all stores together allow for several gigabytes, though a real capture fills only a few of them. So a small heap doesn't
+// The limits of all stores together allow for several gigabytes, though a real capture fills only a few stores. So a small heap doesn't
 // lower each limit in advance. The stores add up their estimated memory, and stop growing when the sum reaches what the heap has room for.
 // The estimates include what queries derive from an entry. They don't depend on the garbage collector, so results are repeatable.
 
@@ -8,8 +8,9 @@ import { spareHeapBytes } from '../../base/platform/heap.ts';
 const MODEL_SHARE = 0.55;
 /** Once the budget is used up, each store may still grow by this part of it, so that an empty one has room for a late incident. */
 const ALLOWANCE_SHARE = 1 / 128;
-/** An open connection in the pipeline, with its path. Together they may take this part of the heap before the model gets less. */
+/** An open connection in the pipeline, with its path. */
 const CONNECTION_BYTES = 10_000;
+/** Open connections may take this part of the heap before the model gets less. */
 const CONNECTIONS_SHARE = 0.25;
 
 /** An entry of a map, with its key and a small object. */

@@ -14,7 +14,7 @@ import { hostsCell, size, table } from './table.ts';
 
 const REPLY_LEGEND = literal("a low median doesn't show that a broker is fast: pipelined requests take longer than shown");
 const BACK_TO_BACK_LEGEND = literal(
-  '"Back to back": the median on connections that ask again at once. For consumers, that includes the wait for new records',
+  '"Back to back": the median on connections whose next request follows each reply at once. For consumers, that includes the wait for new records',
 );
 const SILENT_LEGEND = literal(
   '"Silent": the server sent no data to any captured client while requests waited. A JoinGroup or a long poll can look the same',

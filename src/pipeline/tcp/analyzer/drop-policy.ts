@@ -18,7 +18,10 @@ const MAX_RATE_SHARE = 1 / 8;
 const PAUSE_FACTOR = 20;
 const MIN_PAUSE_NANOS = 5e9;
 
-/** The lowest rank is dropped first. From `uncounted` on, to which the `retentionPriority` is added, counts become lower bounds. */
+/**
+ * The lowest rank is dropped first. Dropping `uncounted` or higher turns counts into lower bounds. The gap above it leaves room for a
+ * connection's `retentionPriority`, which is added to it.
+ */
 const Rank = { repeated: 0, showsRate: 1, uncounted: 2, showsStart: 5 } as const;
 
 class Series implements ConnectionSeries {
@@ -55,7 +58,7 @@ interface Candidate {
   later: number;
 }
 
-export class Retention {
+export class DropPolicy {
   readonly #series = new Map<TcpAnalysis, Series>();
   /** The latest series with each key. */
   readonly #current = new Map<string, Series>();
@@ -111,7 +114,7 @@ function outcomeKey({ answer, clientBytes, serverBytes, endedBy }: ConnectionFac
   return [answer, clientBytes > 0, serverBytes > 0, endedBy].join();
 }
 
-/** Even if every connection has a host of its own, the first ones with each outcome at a server show when that began. */
+/** Keeps the first connections with each outcome at a server. They show when it began, even if they form no series. */
 function rankByServer(candidates: readonly Candidate[]): void {
   for (const alike of groupBy(candidates, ({ facts }) => `${facts.server} ${outcomeKey(facts)}`).values()) {
     for (const [index, candidate] of alike.entries()) {
