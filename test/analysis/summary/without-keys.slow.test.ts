@@ -36,7 +36,7 @@ for (const command of ['', 'summary', 'summary --full', 'traffic', 'trace', 'tim
       const { stdout, stderr } = await runInProcess([...words, PAUSES], terminal);
       const text = `${stdout}${stderr}`.replace(/\s+/g, ' ');
       t.is(text.match(/with --keylog/g)?.length, 1, text);
-      t.regex(text, /7 connections began before the capture.*capture again/);
+      t.regex(text, /before the capture.*capture again.*cannot decrypt this file/);
       t.notRegex(text, /0 Kafka connections|no request to this broker|requests were seen/);
     }
   });
@@ -44,8 +44,8 @@ for (const command of ['', 'summary', 'summary --full', 'traffic', 'trace', 'tim
 
 test('the remedy for captured handshakes begins with an existing key log', async (t) => {
   const text = await printed(...TABLE, WITH_HANDSHAKES);
-  t.regex(text, /written during the capture, give it with --keylog.*capture again/);
-  t.notRegex(text, /began before/);
+  t.regex(text, /logged during the capture, give that file with --keylog.*capture again/);
+  t.notRegex(text, /before the capture/);
 });
 
 test('path rows, summary, the broker page and the report agree on a pausing broker', async (t) => {
@@ -63,6 +63,11 @@ test('path rows, summary, the broker page and the report agree on a pausing brok
 
 test('the page of a broker denies no errors or changes if its requests are encrypted', async (t) => {
   t.notRegex(await printed('describe', 'broker', '10.91.0.12:9093', '-f', 'table', PAUSES), /were seen/);
+});
+
+test('--redact keeps the numbers and times from TCP headers', async (t) => {
+  const pausing = async (redact: boolean) => (await headersOf(PAUSES, { redact })).filter((each) => each?.silences);
+  t.deepEqual(await pausing(true), await pausing(false));
 });
 
 test('a time range selects the reply times and silences', async (t) => {
