@@ -84,7 +84,7 @@ function onePerKindOfTopic(flows: readonly Flow[]): Flow[] {
 
 const sampleFlows = memoized((model) => groupBy(onePerKindOfTopic(flowsOf(model)), ({ role }) => role));
 
-const hasUnreadTraffic = memoized((model) => unreadData(model).some(hidesTraffic));
+export const hasUnreadTraffic = memoized((model) => unreadData(model).some(hidesTraffic));
 
 function blindSpotOfCommits(model: Model, { group, topics = [] }: Subject): BlindSpot | null {
   if (group && hasPossibleAlias(topics, offsetsByGroup(model).get(group) ?? [])) return 'topic-id';

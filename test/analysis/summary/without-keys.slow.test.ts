@@ -33,11 +33,11 @@ for (const command of ['', 'summary', 'summary --full', 'traffic', 'trace', 'tim
   test(`without keys, "kafka-dissect ${command}" gives the remedy once`, async (t) => {
     const words = command === '' ? [] : [...command.split(' '), '-f', 'table'];
     for (const terminal of [null, { columns: 80, rows: 50 }]) {
-      const { stdout, stderr } = await runInProcess([...words, PAUSES], terminal);
+      const { stdout, stderr } = await runInProcess([...words, '--no-color', PAUSES], terminal);
       const text = `${stdout}${stderr}`.replace(/\s+/g, ' ');
       t.is(text.match(/with --keylog/g)?.length, 1, text);
       t.regex(text, /before the capture.*capture again.*cannot decrypt this file/);
-      t.notRegex(text, /0 Kafka connections|no request to this broker|requests were seen/);
+      t.notRegex(text, /0 Kafka connections|no request to this broker|requests were seen|described or set(?! in)/);
     }
   });
 }

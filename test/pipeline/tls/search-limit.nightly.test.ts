@@ -13,5 +13,5 @@ test('the extended search ends at an eighth of MAX_TLS_KEY_TRIALS and says so, w
   const keyLog = scratchFile(t, 'a.keys', amongOthers(known.keyLog, 63));
   const { stdout, stderr } = await runCli(['--keylog', keyLog, scratchFile(t, 'a.pcapng', capture)]);
   t.is(stdout.trim().split('\n').length, EXCHANGES);
-  t.regex(stderr, /the search for secrets reached its limit/);
+  t.regex(stderr, /The search for secrets reached its limit/);
 });

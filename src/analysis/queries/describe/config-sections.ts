@@ -25,9 +25,11 @@ import { spanOf } from '../../../request/instants.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message, messageText, typed } from '../../../wording/message.ts';
 import { plainName } from '../../../wording/resources.ts';
+import { inReadPart } from '../../../wording/unread.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
+import { hasUnreadTraffic } from '../../inference/blind-spots.ts';
 import { type NotedValue, withCaveats } from '../config-notes.ts';
 import { symptomsOf } from './config-symptoms.ts';
 import { type LastValue, lastValuesOf } from './last-values.ts';
@@ -302,7 +304,8 @@ export function overrideSections(facts: PageFacts, resources: readonly Configure
     (resource.type === BROKER && !hasKey ? ofBrokers : own).push({ configured, values: shown.filter((last) => !isInherited(last)) });
     for (const last of shown.filter(isInherited)) inherited.push({ configured, values: [last] });
   }
-  const note = own.length + ofBrokers.length === 0 ? literal('no config was described or set') : noteOnEmpty(own, hasKey !== null);
+  const none = literal(`no config was described or set${inReadPart(hasUnreadTraffic(facts.model))}`);
+  const note = own.length + ofBrokers.length === 0 ? none : noteOnEmpty(own, hasKey !== null);
   const perBroker = [...alike(facts, ofBrokers).map((same) => brokerSection(facts, same)), ...loggers.filter(({ rows }) => rows?.length)];
   const omitted = perBroker.splice(facts.style.maxRows).length;
   return [
