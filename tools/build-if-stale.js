@@ -12,7 +12,7 @@ function latestChange(path) {
 }
 
 // Check both the compiler's output and the last file that a build writes, which a failed build lacks.
-const built = Math.min(modified('dist/src/index.js'), modified('dist/bundle/fill-page.cjs'));
+const built = Math.min(modified('dist/src/index.js'), modified('dist/bundle/fill-report.cjs'));
 const sources = ['src', 'test', 'tools', 'package.json', 'package-lock.json', 'tsconfig.json'];
 if (sources.some((path) => latestChange(path) >= built)) {
   process.exitCode = spawnSync('npm run build', { shell: true, stdio: 'inherit' }).status ?? 1;

@@ -73,7 +73,7 @@ const LAYERS = {
   'analysis/read/': [...MODEL, 'analysis/scope/', 'analysis/trace/', 'filters/', 'dissection/interfaces.ts'],
   'analysis/*.ts': [...MODEL, '!analysis/model/'],
   'library/': ANSWERS,
-  'page/': [...DECODING, PLATFORM, 'contract/', 'wording/', 'library/', 'output/'],
+  'report/': [...DECODING, PLATFORM, 'contract/', 'wording/', 'library/', 'output/'],
   'cli/': [...ANSWERS, 'extract/', 'output/', 'paste/', 'node:'],
   'index.ts': [...ANSWERS, ...FACTS, STREAM],
 };

@@ -4,8 +4,7 @@
 // - This file has the records of exchanges, diagnostics and run totals. `exchange-record.ts`, `exchange-members.ts` and
 //   `diagnostic-record.ts` build the first two.
 // - `rows.ts`, `*-row.ts` and `*-rows.ts` have the rows of `summary`, `timeline`, `diff`, `traffic` and `trace`.
-// - `exchange-detail.ts` is for `show`, `frame-line.ts` for `decode`, and `overview.ts` for the `report` page.
-// - `message.ts` has the sentences that `--redact` can rewrite, and `*-words.ts` the wording that several outputs share.
+// - `exchange-detail.ts` is for `show`, and `frame-line.ts` for `decode`.
 // - `json-schema/` assembles the JSON Schema.
 
 import type { CaptureProblem, DiagnosticCode, Severity, Side } from '../diagnostics.ts';

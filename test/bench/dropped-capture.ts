@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { launchBrowser, openPage, shown } from '../page/browser.ts';
+import { launchBrowser, openPage, shown } from '../report/browser.ts';
 import type { Cost } from './measure.ts';
 
 const REPORT_MILLIS = 600_000;
@@ -12,7 +12,7 @@ const REPORT_MILLIS = 600_000;
 export async function droppedCaptureCost(capture: string): Promise<Cost> {
   const browser = await launchBrowser();
   try {
-    const { page } = await openPage(browser, resolve('dist/page.html'));
+    const { page } = await openPage(browser, resolve('dist/report.html'));
     const system = await browser.newBrowserCDPSession();
     const begun = performance.now();
     await page.locator('input[type=file]').first().setInputFiles(capture);

@@ -6,7 +6,7 @@ import { fileSha256 } from '../../src/cli/io/file-digest.ts';
 import { summary } from '../../src/index.ts';
 import { provenanceText } from '../../src/wording/provenance.ts';
 import { runCli } from '../helpers/run-cli.ts';
-import { pageOf } from '../page/incident.ts';
+import { pageOf } from '../report/incident.ts';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
 const PLAIN = 'captures/kafka2.8-librdkafka-v1.pcap';

@@ -8,7 +8,7 @@ import { captureOf, type ScriptedExchange } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { batch, fetchExchange, idOf, produce, topicNames } from '../helpers/traffic-lab.ts';
-import { unpackPage } from '../page/incident.ts';
+import { unpackPage } from '../report/incident.ts';
 
 const records = [batch(3)];
 const writeById = (at: number, topic = 'orders') => produce(at, { [`${topic}-0`]: { records } }, { version: 13 });

@@ -8,7 +8,7 @@ import { runCli, withStreams } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { fc } from '../helpers/seeded.ts';
 import { batch, produce } from '../helpers/traffic-lab.ts';
-import { pageOf } from '../page/incident.ts';
+import { pageOf } from '../report/incident.ts';
 
 const CAPTURING_HOST = ['10.0.0.2', '10.0.0.90', '127.0.0.1'];
 const CLIENT_HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.9', '10.244.0.5', '10.244.0.6'];

@@ -5,7 +5,7 @@ import { sep } from 'node:path';
 // the tests.
 
 /** The slow tests of these folders get a process for each file: they use top-level await or `afterEach`, or measure memory. */
-export const ISOLATED_FOLDERS = ['docs', 'fuzz', 'hostile', 'package', 'page', 'pipeline/tls', 'property', 'released'];
+export const ISOLATED_FOLDERS = ['docs', 'fuzz', 'hostile', 'package', 'pipeline/tls', 'property', 'released', 'report'];
 
 /** The group `commands` has all other folders. */
 const GROUPS = {

@@ -28,7 +28,7 @@ import { readAll } from '../helpers/read-all.ts';
 import { runCli, withStreams } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { batch, commit, type Places, produce } from '../helpers/traffic-lab.ts';
-import { pageOf } from '../page/incident.ts';
+import { pageOf } from '../report/incident.ts';
 
 // The limits in pipeline-limits.nightly.test.ts are reported by a diagnostic of their own. These show only in the result of a whole run.
 

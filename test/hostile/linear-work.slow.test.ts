@@ -12,7 +12,7 @@ import { captureOf, describeConfigs } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
 import { batch, commit, fetchExchange, produce } from '../helpers/traffic-lab.ts';
-import { pageOf } from '../page/incident.ts';
+import { pageOf } from '../report/incident.ts';
 
 // These count the calls that would grow with the square of the input.
 

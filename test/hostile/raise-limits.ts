@@ -17,7 +17,7 @@ const copy = mkdtempSync(join(tmpdir(), 'kafka-dissect-limits-'));
 process.on('exit', () => rmSync(copy, { recursive: true }));
 for (const path of ['node_modules', 'bin', 'captures', 'docs', 'src', 'test', 'package.json']) symlinkSync(resolve(path), join(copy, path));
 // Source maps are not copied, because AVA would load the map of every module in every run.
-for (const path of ['dist/src', 'dist/test', 'dist/tools', 'dist/bundle', 'dist/page.html'])
+for (const path of ['dist/src', 'dist/test', 'dist/tools', 'dist/bundle', 'dist/report.html'])
   cpSync(path, join(copy, path), { recursive: true, filter: (file) => !file.endsWith('.map') });
 process.chdir(copy);
 cpSync('dist/src/limits.js', 'dist/src/true-limits.js');

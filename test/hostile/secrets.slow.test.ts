@@ -7,7 +7,7 @@ import { planOf } from '../helpers/messages.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
-import { pageOf } from '../page/incident.ts';
+import { pageOf } from '../report/incident.ts';
 
 const schemas = new Schemas();
 schemas.add(messages);

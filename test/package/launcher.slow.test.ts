@@ -82,7 +82,7 @@ test('the prepare script keeps a current build when npx runs it, and builds anew
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module', scripts: { build: 'echo building' } }));
   for (const name of ['package-lock.json', 'tsconfig.json']) writeFileSync(join(folder, name), '{}');
   const later = new Date(Date.now() + 60_000);
-  for (const path of ['dist/src/index.js', 'dist/bundle/fill-page.cjs'].map((name) => join(folder, name))) {
+  for (const path of ['dist/src/index.js', 'dist/bundle/fill-report.cjs'].map((name) => join(folder, name))) {
     writeFileSync(path, '');
     utimesSync(path, later, later);
   }

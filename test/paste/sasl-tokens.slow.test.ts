@@ -8,7 +8,7 @@ import { goldenFrames } from '../helpers/golden-frames.ts';
 import { captureOf, metadata } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
-import { pageOf } from '../page/incident.ts';
+import { pageOf } from '../report/incident.ts';
 
 const schemas = new Schemas();
 schemas.add(messages);

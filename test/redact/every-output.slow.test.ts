@@ -4,7 +4,7 @@ import { COMMANDS } from '../../src/cli/arguments/commands.ts';
 import { SUBJECT_KINDS } from '../../src/wording/subject-kinds.ts';
 import { runInProcess } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
-import { unpackPage } from '../page/incident.ts';
+import { unpackPage } from '../report/incident.ts';
 import { NAMES, PLANTED, plantedIncident, plantedInEveryApi } from './planted-capture.ts';
 
 // The command lines come from the command tables, so a new command, format or type of row is covered without a change here.

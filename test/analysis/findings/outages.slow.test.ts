@@ -9,7 +9,7 @@ import { type CapturedPacket, pcapFile } from '../../helpers/packets.ts';
 import { scriptedPackets } from '../../helpers/tcp-script.ts';
 import { exchanges, on, silence } from '../../helpers/tcp-situations.ts';
 import { batch, fetchExchange, produce } from '../../helpers/traffic-lab.ts';
-import { captureFile, pageOf, removeCaptures } from '../../page/incident.ts';
+import { captureFile, pageOf, removeCaptures } from '../../report/incident.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { withClockAhead } from '../two-clocks.ts';
 

@@ -4,7 +4,7 @@ import { changed, connectionOnPort, heartbeat, join, range, sync } from '../../h
 import { alter, captureOf, describeConfigs, type ScriptedConnection, timeAt } from '../../helpers/lab.ts';
 import { runInProcess } from '../../helpers/run-cli.ts';
 import { batch, commit, produce } from '../../helpers/traffic-lab.ts';
-import { captureFile, removeCaptures } from '../../page/incident.ts';
+import { captureFile, removeCaptures } from '../../report/incident.ts';
 import { findingsIn } from '../rules/scene.ts';
 
 test.after.always(removeCaptures);

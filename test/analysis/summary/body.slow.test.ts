@@ -16,7 +16,7 @@ import { captureOf, describeAll, describeConfigs, type ScriptedConnection } from
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { batch, commit, fetchExchange, idOf, produce } from '../../helpers/traffic-lab.ts';
-import { unpackPage } from '../../page/incident.ts';
+import { unpackPage } from '../../report/incident.ts';
 import { FIRST_MILLIS, keyedBatch, summaryOf, writer } from '../body-lab.ts';
 
 const KEYS: { title: string; keyOf(index: number): string | null; says: string }[] = [

@@ -6,7 +6,7 @@ import { captureOf, type ScriptedConnection } from '../../helpers/lab.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { batch, fetchExchange, produce } from '../../helpers/traffic-lab.ts';
-import { unpackPage } from '../../page/incident.ts';
+import { unpackPage } from '../../report/incident.ts';
 
 const write = (at: number, topic = 'orders') => produce(at, { [`${topic}-0`]: { records: [batch(1)] } });
 const running = (host: number) => ({ client: `10.0.1.${host}:${41_000 + host}`, handshake: false, closedBy: null });

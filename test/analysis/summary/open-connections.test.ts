@@ -5,7 +5,7 @@ import { range } from '../../helpers/group-lab.ts';
 import { captureOf, type ScriptedConnection } from '../../helpers/lab.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { unpackPage } from '../../page/incident.ts';
+import { unpackPage } from '../../report/incident.ts';
 
 const opened = (id: string, client: string, at: number, more: Partial<ScriptedConnection> = {}) =>
   connectionFrom(id, [ordersMetadata(at)], { client, closedBy: null, ...more });

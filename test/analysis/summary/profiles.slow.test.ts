@@ -32,7 +32,7 @@ import { pcapFile } from '../../helpers/packets.ts';
 import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { batch, commit, fetchExchange, legacyMessage, produce } from '../../helpers/traffic-lab.ts';
-import { unpackPage } from '../../page/incident.ts';
+import { unpackPage } from '../../report/incident.ts';
 import * as transaction from '../transaction-lab.ts';
 
 async function profilesOf(connections: readonly ScriptedConnection[], settings: ReadSettings = {}): Promise<ProfileRow[]> {

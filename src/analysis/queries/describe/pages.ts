@@ -44,7 +44,6 @@ import { emptySection } from './empty-sections.ts';
 import { lossSection, readSection, writeSection } from './flow-sections.ts';
 import { groupMemberSections, memberSection, rebalanceSection } from './group-sections.ts';
 import { headerSection } from './header-section.ts';
-import { groupSection } from './index-page.ts';
 import { configsOf } from './last-values.ts';
 import { brokerTopicSection, diskSection, leadershipSection } from './load-sections.ts';
 import {
@@ -60,6 +59,7 @@ import {
 import { memberActivitySection } from './member-activity-section.ts';
 import { offsetSection } from './offset-section.ts';
 import { openConnectionsSection } from './open-connections-section.ts';
+import { groupSection } from './overview.ts';
 import type { PageFacts } from './page-facts.ts';
 import { errorSection, findingSection } from './problem-sections.ts';
 import { activitySection, identityOf, serviceSection, settingSection } from './profile-sections.ts';

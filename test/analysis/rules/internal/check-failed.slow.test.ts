@@ -10,7 +10,7 @@ import { summaryAnswer } from '../../../../src/library/summary.ts';
 import { literal } from '../../../../src/wording/message.ts';
 import { runInProcess } from '../../../helpers/run-cli.ts';
 import { scratchFile } from '../../../helpers/scratch.ts';
-import { incident, manyTopics, unpackPage } from '../../../page/incident.ts';
+import { incident, manyTopics, unpackPage } from '../../../report/incident.ts';
 import { wordingFaults } from '../wording.ts';
 
 const TITLE = 'Findings may be missing: the check for login-wanted failed';

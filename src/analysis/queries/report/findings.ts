@@ -1,0 +1,64 @@
+import { commandLabel } from '../../../base/text/filter-words.ts';
+import { hostOf } from '../../../contract/address.ts';
+import { isCaveat } from '../../../contract/findings.ts';
+import { isoTime } from '../../../contract/time.ts';
+import { MAX_PAGE_ROWS } from '../../../limits.ts';
+import { linesInForm } from '../../../wording/finding-lines.ts';
+import type { OverviewFinding, SubjectKey } from '../../../wording/report.ts';
+import type { Linked } from '../../findings/link.ts';
+import type { About } from '../../findings/rule.ts';
+import * as say from '../../findings/say.ts';
+import type { Found } from '../findings.ts';
+import { millisOf } from './axis.ts';
+import type { OverviewContext } from './context.ts';
+
+/** The findings of `summary`, in the same order. If there are too many, symptoms are dropped before causes. */
+export function findingsOf(context: OverviewContext, all: readonly Found[]): OverviewFinding[] {
+  const ranked = all.toSorted((one, other) => rank(one.linked) - rank(other.linked));
+  const kept = new Set(context.take(ranked, MAX_PAGE_ROWS, 'finding'));
+  return all.filter((each) => kept.has(each)).map((each) => findingOf(context, each));
+}
+
+function rank({ rule, cause }: Linked): number {
+  if (isCaveat(rule)) return 0;
+  return cause ? 2 : 1;
+}
+
+function findingOf(context: OverviewContext, { linked: { finding }, wording, row }: Found): OverviewFinding {
+  const { id = '', causedBy = null, code, severity, see } = row;
+  const { first, last, proof } = finding;
+  const [start = null, end] = [first, last].map((time) => (time === null || isoTime(time) === null ? null : millisOf(time)));
+  const at = proof ?? (first !== null && 'number' in first ? first : null);
+  return {
+    id,
+    causedBy,
+    code,
+    severity,
+    see,
+    seeLabel: commandLabel(row),
+    title: context.text(wording.title),
+    lines: linesInForm(wording.lines, 'long').map(({ label, text }) => ({ label, text: context.linked(text) })),
+    ...(wording.routine && { routine: context.text(wording.routine) }),
+    ...(finding.isAboutKeys && { isAboutKeys: true }),
+    at: at && { capture: at.capture, number: at.number },
+    span: start === null ? null : { start, end: Math.max(start, end ?? start) },
+    subjects: [...new Set(subjectsOf(context, finding.about))],
+  };
+}
+
+function subjectsOf(context: OverviewContext, about: About): SubjectKey[] {
+  const { brokers = [], servers = [], topics = [], groups = [], clients = [], hosts = [], errors = [], configKeys = [] } = about;
+  const labels = [
+    ...brokers.map((broker) => context.brokerLabel(broker)),
+    ...servers.map((server) => context.broker(server)),
+    ...topics.map((topic) => context.topicLabel(topic)),
+    ...groups.map((group) => context.groupLabel(group)),
+    ...clients.map(({ id }) => context.label('client', id)),
+    ...hosts.map((host) => context.label('host', hostOf(host))),
+  ];
+  return [
+    ...labels.map(({ subject }) => subject),
+    ...errors.map((code): SubjectKey => `error ${context.text(say.error(code))}`),
+    ...configKeys.map((key): SubjectKey => `config ${context.text(say.configKey(key))}`),
+  ];
+}

@@ -1,0 +1,99 @@
+import type { Server } from '../../../request/server.ts';
+import { inferredMark } from '../../../wording/inferred-name.ts';
+import { type Message, typed } from '../../../wording/message.ts';
+import type { LinkedText, Series, SubjectKey } from '../../../wording/report.ts';
+import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
+import type { Group } from '../../entities/groups.ts';
+import type { Topic } from '../../entities/topics.ts';
+import * as say from '../../findings/say.ts';
+import type { Model } from '../../model/model.ts';
+
+export type Label = Pick<Series, 'name' | 'subject'>;
+
+/** Turns a message into text, and applies `--redact`. Every name and value from the capture must go through this. */
+export type ShowMessage = (message: Message) => string;
+
+/** A topic's name has at most 249 characters (`Topic.MAX_NAME_LENGTH`). */
+const LONGEST_VALUE = 256;
+
+/** Formats the names and sentences of a report. */
+export class Labels {
+  readonly model: Model;
+  readonly #show: ShowMessage;
+
+  constructor(model: Model, show: ShowMessage) {
+    this.model = model;
+    this.#show = show;
+  }
+
+  text(message: Message): string {
+    return this.#show(message.map(shortened));
+  }
+
+  /** Like {@link text}, with the key of each subject that the message names. */
+  linked(message: Message): LinkedText {
+    const parts: LinkedText[number][] = [];
+    let words = '';
+    for (const part of message) {
+      const text = this.text([part]);
+      const subject = this.#subjectOf(part);
+      if (subject === null) words += text;
+      else {
+        // A node id alone is too small to click.
+        const noun = /[Bb]roker $/.exec(words)?.[0] ?? '';
+        parts.push(words.slice(0, words.length - noun.length), [noun + text, subject]);
+        words = '';
+      }
+    }
+    return [...parts, words].filter((part) => part !== '');
+  }
+
+  /** The key has no cluster, since a message doesn't say it. So it leads to the pages of that name in all clusters. */
+  #subjectOf(part: Message[number]): SubjectKey | null {
+    if (typeof part === 'string') return null;
+    if (part.kind === 'broker') return `broker ${part.name}`;
+    if (part.kind === 'endpoint') return `broker ${this.text([part])}`;
+    if ('isPattern' in part) return `service ${this.text([part])}`;
+    const { kind } = part;
+    return kind === 'topic' || kind === 'group' || kind === 'client' || kind === 'host' ? this.label(kind, part.value).subject : null;
+  }
+
+  label(kind: 'topic' | 'group' | 'client' | 'host', value: string | null, clusterId: string | null = null): Label {
+    const name = (value ? this.text(typed(kind, value, value)) : `(no ${kind} id)`) + this.ofCluster(clusterId);
+    return { name, subject: `${kind} ${name}` };
+  }
+
+  topicLabel(topic: Topic): Label {
+    const label = this.label('topic', topic.name, topic.clusterId);
+    return { ...label, name: topic.isUnnamed ? `topic id ${label.name}` : label.name + inferredMark(topic) };
+  }
+
+  groupLabel({ id, clusterId }: Group): Label {
+    return this.label('group', id, clusterId);
+  }
+
+  /** Follows a name where the capture has several clusters. */
+  ofCluster(clusterId: string | null): string {
+    return clusterId === null ? '' : ` of ${this.text(typed('cluster', clusterId))}`;
+  }
+
+  /** The label of the broker at `server`, or with `nodeId` of that node in the same cluster. */
+  broker(server: Server, nodeId: number | null = null): Label {
+    return this.brokerLabel(nodeId === null ? brokerAt(this.model, server) : brokerWithId(this.model, nodeId, server));
+  }
+
+  brokerLabel(broker: Broker): Label {
+    const { nodeId, clusterId } = broker;
+    const id = nodeId === null ? this.text(say.list(broker.servers.map(say.server))) : `${nodeId}${this.ofCluster(clusterId)}`;
+    return { name: nodeId === null ? id : `${broker.isController ? 'controller' : 'broker'} ${id}`, subject: `broker ${id}` };
+  }
+}
+
+function shortened(part: Message[number]): Message[number] {
+  if (typeof part === 'string') return cut(part, 4 * LONGEST_VALUE);
+  return 'name' in part ? shortened(part.name) : { ...part, shown: cut(part.shown, LONGEST_VALUE) };
+}
+
+function cut(text: string, length: number): string {
+  return text.length > length ? `${text.slice(0, length)}…` : text;
+}

@@ -1,0 +1,31 @@
+import type { Chart } from '../../../wording/report.ts';
+import type { Activity } from '../../model/activity.ts';
+import { flowsAbout, offsetsAbout } from '../describe/lookups.ts';
+import type { PageFacts } from '../describe/page-facts.ts';
+import type { Subjects } from '../describe/subjects.ts';
+import { isCommitted } from '../lag.ts';
+import { latencyChart } from './brokers.ts';
+import type { OverviewContext } from './context.ts';
+import type { Label } from './labels.ts';
+import { lagChart, perTopic, perUser, recordsChart } from './traffic.ts';
+
+/**
+ * The charts of one subject. A topic has a line for each of its writers and readers. A group, a client and a host have a line for each of
+ * their topics, and a client also its DescribeConfigs requests. A broker has its latency.
+ */
+export function subjectCharts(context: OverviewContext, activity: Activity, facts: PageFacts, label: Label, subjects: Subjects): Chart[] {
+  const { topics, groups, clients, brokers } = subjects;
+  if (brokers.length > 0) return latencyChart(context, activity, ({ subject }) => subject === label.subject);
+  const flows = flowsAbout(facts, [...topics, ...groups, ...clients]);
+  const lags = offsetsAbout(facts, [...topics, ...groups]).filter(isCommitted);
+  const split = topics.length > 0 ? perUser : perTopic;
+  // These requests are counted by client id, and not by host.
+  const describes = label.subject.startsWith('client ') && activity.describesByClientId.get(clients[0]?.id ?? null);
+  return [
+    // A group's members may also write, but not as part of the group.
+    ...(groups.length > 0 ? [] : recordsChart(context, 'producer', flows, split)),
+    ...recordsChart(context, 'consumer', flows, split),
+    ...lagChart(context, lags, split),
+    ...(describes ? context.chart('describes', [{ ...label, weight: 0, values: () => context.axis.sums([describes]) }]) : []),
+  ];
+}

@@ -1,0 +1,121 @@
+import { gzipSync } from 'node:zlib';
+import { hiddenProblems } from '../../analysis/queries/findings.ts';
+import type { Scope } from '../../analysis/scope/scope.ts';
+import { pluralize } from '../../base/text/quantities.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
+import type { Filter } from '../../filters/filter.ts';
+import type { Pass } from '../../library/reading.ts';
+import { readReport } from '../../library/report.ts';
+import { MAX_PAGE_BYTES } from '../../limits.ts';
+import { topicKeyDependencies } from '../../output/explain/key-docs/topic.ts';
+import { ExchangeSample } from '../../output/report/exchange-sample.ts';
+import type { PageData, Report } from '../../output/report/report.ts';
+import { pageClock, pageData } from '../../output/report/report-data.ts';
+import type { SubjectPage } from '../../wording/report.ts';
+import { emptyPage, fillPage } from '../empty-report.ts';
+import { fileSha256 } from '../io/file-digest.ts';
+import type { OutputFile } from '../io/output-file.ts';
+import type { Run } from '../run/run.ts';
+import { filterHeading } from './filter-notes.ts';
+import { noMatchLines } from './no-match.ts';
+
+/** Reads the captures and writes their HTML report. */
+export async function writeReport(run: Run, filter: Filter | null, file: OutputFile): Promise<void> {
+  const { inputs, redactor } = run;
+  const sample = new ExchangeSample((exchange) => redactor?.exchange(exchange) ?? exchange, redactor?.value);
+  let isAnalysisInterrupted = false;
+  let heading = '';
+  const readAgain = async (pass: Pass) => {
+    if (!run.isInterrupted) await run.read({ ...pass, isRepeat: true });
+    return !run.isInterrupted;
+  };
+  const source = {
+    captures: inputs.names,
+    filter,
+    redactor,
+    dependsOn: topicKeyDependencies,
+    clockOf: pageClock,
+    read: (pass: Pass) => run.read(pass),
+    onAnalysed(scope: Scope) {
+      isAnalysisInterrupted = run.isInterrupted;
+      const noMatch = noMatchLines(scope, run);
+      run.note(noMatch.map((line, at) => (at === 0 ? line : `  ${line}`)));
+      if (filter !== null) heading = noMatch.join(' ') || filterHeading(filter, hiddenProblems(scope), run);
+    },
+    readAgain: inputs.canReadAgain ? readAgain : null,
+  };
+  const { record, contents } = await readReport(source, sample);
+  const refusal = file.reasonNotToWrite(record);
+  if (refusal !== null) return run.conclude(refusal);
+
+  const caveats = [
+    // Interrupting is the normal way to end a live capture, so that needs no caveat.
+    isAnalysisInterrupted &&
+      !inputs.isInterface &&
+      `Reading was interrupted: this page covers only the first ${pluralize(record.packets, 'packet')}.`,
+    !isAnalysisInterrupted &&
+      run.isInterrupted &&
+      'Reading was interrupted: findings and charts are complete, but later exchanges are missing.',
+    filter && heading,
+  ].filter((caveat) => typeof caveat === 'string');
+  const inputArguments = inputs.canReadAgain && redactor === null ? inputs.words : null;
+  const checksums = run.isInterrupted ? [] : await checksumsOf(record, run);
+  const facts = { record, checksums, caveats, inputArguments, isRedacted: redactor !== null, isFiltered: filter !== null };
+  file.write(fittedPage((pages) => pageData(facts, { ...contents, pages }, sample), contents.pages, sample));
+  if (!run.isQuiet && run.streams.errorTerminal !== null) run.conclude(`wrote ${file.name}: ${findingsText(contents.findings)}`);
+}
+
+/** A signal skips the remaining files, and the report is written without their checksums. */
+function checksumsOf({ files }: SummaryRecord, run: Run): Promise<Report['checksums']> {
+  const controller = new AbortController();
+  const hashAll = async () => {
+    const checksums: (string | null)[] = [];
+    for (const [index, path] of run.inputs.names.entries()) {
+      const bytes = files[index]?.bytes ?? null;
+      checksums.push(bytes === null ? null : await fileSha256(path, bytes, controller.signal));
+    }
+    return checksums;
+  };
+  return run.interruptible(() => controller.abort(), hashAll);
+}
+
+/** `1 problem, 3 notices` */
+function findingsText(findings: readonly { readonly severity: string }[]): string {
+  const counts = ['problem', 'notice'].flatMap((severity) => {
+    const { length } = findings.filter((finding) => finding.severity === severity);
+    return length === 0 ? [] : pluralize(length, severity);
+  });
+  return counts.join(', ') || 'no findings';
+}
+
+/**
+ * Drops exchanges, and then the last pages of subjects, until the report fits MAX_PAGE_BYTES. Its size is known only after compression, so
+ * this may take several attempts.
+ */
+function fittedPage(data: (pages: readonly SubjectPage[]) => PageData, pages: readonly SubjectPage[], sample: ExchangeSample): string {
+  let kept = pages.filter(({ content }) => content !== null).length;
+  for (;;) {
+    const fitting = pages.map((page, at) => (at < kept ? page : { ...page, content: null }));
+    const { report, bytes } = data(fitting);
+    const html = fillPage(emptyPage(), report, { report: packed(jsonBytes(report)), bytes: packed(bytes) });
+    const share = MAX_PAGE_BYTES / Buffer.byteLength(html);
+    if (share >= 1) return html;
+    if (sample.shrink(0.8 * share)) continue;
+    if (kept === 0) return html;
+    kept = Math.floor(0.8 * share * kept);
+  }
+}
+
+function packed(bytes: Uint8Array): string {
+  return gzipSync(bytes).toString('base64');
+}
+
+/** Encodes the long lists item by item. As one string, a large report would take five times its size in memory. */
+function jsonBytes({ pages, exchanges, steps, frames, subjectLists, ...others }: Report): Uint8Array {
+  const lists = Object.entries({ pages, exchanges, steps, frames, subjectLists }).flatMap(([name, items]) => [
+    Buffer.from(`,"${name}":[`),
+    ...items.map((item, at) => Buffer.from(`${at > 0 ? ',' : ''}${JSON.stringify(item)}`)),
+    Buffer.from(']'),
+  ]);
+  return Buffer.concat([Buffer.from(JSON.stringify(others).slice(0, -1)), ...lists, Buffer.from('}')]);
+}

@@ -1,0 +1,103 @@
+import { getOrCreate } from '../../base/collections.ts';
+import type { BlocksRow } from '../../contract/block-rows.ts';
+import { withoutFolders } from '../../contract/capture-name.ts';
+import type { CaptureFile } from '../../contract/provenance.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
+import type { PageSteps } from '../../contract/step-row.ts';
+import type { MessageSide } from '../../protocol/schema/schemas.ts';
+import type { LinkedText, Overview, SubjectKey } from '../../wording/report.ts';
+import { safeText } from '../safe-text.ts';
+import { RowTimes } from '../tables/row-times.ts';
+import { bodySection } from './body-sections.ts';
+import type { ExchangeSample } from './exchange-sample.ts';
+import { type PooledFrame, unpooled } from './frame-pool.ts';
+import { KeyLists } from './key-lists.ts';
+import { type ExchangeLine, type PageData, type Report, type StoredFrame, withSafeText } from './report.ts';
+
+export type RunFacts = Pick<Report, 'record' | 'checksums' | 'inputArguments' | 'isRedacted' | 'isFiltered' | 'caveats'>;
+
+type Contents = Overview & Pick<Report, 'pages'>;
+
+const TOPIC_ID = /[\w-]{22}/g;
+
+export function pageData(
+  { record, ...run }: RunFacts,
+  { steps, stepsNote, body, ...overview }: Contents & PageSteps & { readonly body: readonly BlocksRow<LinkedText>[] },
+  sample: ExchangeSample,
+): PageData {
+  const frames: StoredFrame[] = [];
+  const parts: Uint8Array[] = [];
+  const indexes = new Map<PooledFrame, number>();
+  const keyLists = new KeyLists();
+  const subjectLists = new Map<string, number>();
+  // The name of a topic may come later in the capture than an exchange with its id.
+  const named = (text: string) => safeText(text.replace(TOPIC_ID, (id) => overview.topicNames[id] ?? id));
+  const indexOf = (frame: PooledFrame, side: MessageSide) => {
+    if (!indexes.has(frame)) {
+      const { facts, bytes, subjects } = unpooled(frame);
+      const start = frames.at(-1)?.stored[1] ?? 0;
+      const keys = keyLists.indexOf({ facts, bytes }, side);
+      const subjectList = getOrCreate(subjectLists, JSON.stringify(subjects), () => subjectLists.size);
+      indexes.set(frame, frames.push({ ...facts, stored: [start, start + bytes.length], subjectList, ...(keys !== null && { keys }) }) - 1);
+      parts.push(bytes);
+    }
+    return indexes.get(frame) as number;
+  };
+  const exchanges = sample.all().map(({ line, frames: [request, response] }) => ({
+    ...line,
+    clientId: line.clientId && safeText(line.clientId),
+    principal: line.principal && safeText(line.principal),
+    subject: named(line.subject),
+    result: named(line.result),
+    request: indexOf(request, 'request'),
+    response: response === undefined ? null : indexOf(response, 'response'),
+  }));
+  const { pages, ...shown } = run.isRedacted ? withoutOriginals(overview) : overview;
+  const files = withShortNames(record.files);
+  const report = {
+    ...withSafeStrings({ ...run, ...shown, record: { ...record, files }, files: files.map(({ name }) => name) }),
+    // The contents are large, and are made safe when they are opened.
+    pages: pages.map(({ content, ...page }) => ({ ...withSafeStrings(page), content })),
+    body: withSafeStrings(body.map(bodySection)),
+    exchanges: exchanges.sort(compareLines),
+    steps: withSafeStrings(steps),
+    stepsNote,
+    exchangeCount: sample.seen,
+    proofs: Object.fromEntries([...sample.proofs].flatMap(([packet, proof]) => (proof === null ? [] : [[packet, proof.line.id]]))),
+    frames,
+    keyLists: keyLists.all,
+    subjectLists: Array.from(subjectLists.keys(), (list) => (JSON.parse(list) as string[]).map(named) as SubjectKey[]),
+  };
+  return { report, bytes: Buffer.concat(parts) };
+}
+
+/** Removes the parts of an overview that still hold unredacted data: the arguments of suggested commands, and the topic ids. */
+function withoutOriginals(overview: Contents): Contents {
+  const withoutCommand = <Item>(item: Item) => ({ ...item, see: [] });
+  return { ...overview, topicNames: {}, findings: overview.findings.map(withoutCommand), pages: overview.pages.map(withoutCommand) };
+}
+
+/** Formats the times on the pages of subjects, as the terminal does. */
+export function pageClock(record: SummaryRecord): (time: string | null) => string {
+  const times = new RowTimes('utc', record);
+  return (time) => times.clock(time);
+}
+
+function compareLines(one: ExchangeLine, other: ExchangeLine): number {
+  if (one.time !== other.time) return (one.time ?? '') < (other.time ?? '') ? -1 : 1;
+  return one.first[0] - other.first[0] || one.first[1] - other.first[1] || one.correlationId - other.correlationId;
+}
+
+/** Removes the folders. Duplicate names get their position in the list as a suffix. */
+function withShortNames(files: readonly CaptureFile[]): CaptureFile[] {
+  const shortName = (file: CaptureFile) => (file.name === '-' ? 'standard input' : withoutFolders(file.name));
+  const names = files.map(shortName);
+  return files.map((file, index) => {
+    const name = shortName(file);
+    return { ...file, name: names.indexOf(name) === names.lastIndexOf(name) ? name : `${name} (${index + 1})` };
+  });
+}
+
+function withSafeStrings<Data>(data: Data): Data {
+  return JSON.parse(JSON.stringify(data, withSafeText)) as Data;
+}

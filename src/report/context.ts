@@ -1,0 +1,61 @@
+import { createContext } from 'preact';
+import { useContext } from 'preact/hooks';
+import type { MessageView } from '../output/report/message-view.ts';
+import type { ListedExchange, Report } from '../output/report/report.ts';
+import type { MessageSide } from '../protocol/schema/schemas.ts';
+import type { OverviewFinding, SubjectKey, SubjectPage, TimeSpan } from '../wording/report.ts';
+import type { TimeAxis } from './time-axis.ts';
+import type { View } from './view.ts';
+
+/** Actions that are available only when the report runs in a browser. */
+export interface Browser {
+  setView(change: Partial<View>): void;
+  read(files: readonly File[]): void;
+  message(exchange: ListedExchange, side: MessageSide): Promise<MessageView>;
+}
+
+export interface PageState {
+  readonly report: Report;
+  readonly view: View;
+  /** Null while the `report` command renders the static HTML. */
+  readonly browser: Browser | null;
+  /** The pages that each name leads to. */
+  readonly pages: ReadonlyMap<SubjectKey, readonly SubjectPage[]>;
+  readonly axis: TimeAxis;
+  readonly selection: TimeSpan | null;
+  /** The part of `axis` that the timeline shows: the selection, or all of it. */
+  readonly zoomed: TimeAxis;
+  /** The subjects of the selected finding, and the time span of that finding and its symptoms. */
+  readonly highlight: { readonly span: TimeSpan | null; readonly subjects: ReadonlySet<SubjectKey> };
+  /** The subjects whose chart lines are emphasised: those of the selected finding, or of all findings if none is selected. */
+  readonly emphasis: ReadonlySet<SubjectKey>;
+}
+
+export const PageContext = createContext<PageState | null>(null);
+
+export function usePage(): PageState {
+  return useContext(PageContext) as PageState;
+}
+
+/** A finding, followed by all findings that it caused directly or indirectly. */
+export function withSymptoms(finding: OverviewFinding, all: readonly OverviewFinding[]): OverviewFinding[] {
+  return [finding, ...all.filter(({ causedBy }) => causedBy === finding.id).flatMap((symptom) => withSymptoms(symptom, all))];
+}
+
+/** The place of a packet's time on the time axis, which has the aligned clock of the analysis. */
+export function axisMillis(time: string | null, shiftMs = 0): number {
+  return Date.parse(time ?? '') - shiftMs;
+}
+
+export function isSelected(time: number | null, selection: TimeSpan | null): boolean {
+  return selection === null || (time !== null && time >= selection.start && time < selection.end);
+}
+
+export function highlightOf({ findings }: Report, id: string): PageState['highlight'] {
+  const chosen = findings.filter((finding) => finding.id === id).flatMap((finding) => withSymptoms(finding, findings));
+  const times = chosen.flatMap(({ span }) => (span === null ? [] : [span.start, span.end]));
+  return {
+    span: times.length === 0 ? null : { start: Math.min(...times), end: Math.max(...times) },
+    subjects: new Set(chosen[0]?.subjects),
+  };
+}

@@ -1,0 +1,106 @@
+// The HTML report: the code that runs in the browser. tools/report.ts bundles this folder into one file, dist/report.html.
+//
+// analysis/queries/report/ computes the report's findings, timeline lanes and chart series from the cluster model. A second pass over the
+// captures collects the exchanges that are their evidence (output/report/). The views in views/ are Preact components (https://preactjs.com)
+// of that data and of the URL fragment (view.ts). The charts are plain SVG (views/plot.tsx).
+//
+// The `report` command renders the same views into the file, for readers without scripts (fill-report.tsx). Captures dropped on the page are
+// read by a Web Worker (worker.ts). The terminal and the page draw message trees from the same rows (output/tree/message-rows.ts).
+
+import { render } from 'preact';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import type { PageData, Report, StoredFrame } from '../output/report/report.ts';
+import type { Browser } from './context.ts';
+import { Dissector } from './dissector.ts';
+import { titleOf } from './format.ts';
+import { unpacked } from './unpacked.ts';
+import { useView } from './use-view.ts';
+import { parseView } from './view.ts';
+import { FileButton } from './views/controls.tsx';
+import { ReportPage } from './views/report-view.tsx';
+
+function App({ embedded }: { readonly embedded: PageData | null }) {
+  const [data, setData] = useState(embedded);
+  const [view, setView] = useView();
+  const [progress, setProgress] = useState<number | null>(null);
+  const [status, setStatus] = useState('');
+  const dissector = useMemo(() => new Dissector(setProgress), []);
+
+  async function read(files: readonly File[]): Promise<void> {
+    if (files.length === 0 || progress !== null) return;
+    setProgress(0);
+    setStatus(`Reading ${files.map(({ name }) => name).join(', ')} …`);
+    try {
+      setData(await dissector.ask({ kind: 'read', files }));
+      if (data !== null) setView(parseView(''));
+      setStatus('');
+    } catch (error) {
+      setStatus((error as Error).message);
+    }
+    setProgress(null);
+  }
+
+  useEffect(() => {
+    window.ondragover = (event) => event.preventDefault();
+    window.ondrop = (event) => {
+      event.preventDefault();
+      void read([...(event.dataTransfer?.files ?? [])]);
+    };
+    if (data === null || progress !== null) return;
+    document.title = [view.page, titleOf(data.report), 'kafka-dissect'].filter(Boolean).join(' – ');
+    document.documentElement.dataset['ready'] = titleOf(data.report);
+  });
+
+  const message = useMemo(() => data && messageReader(data, dissector), [data, dissector]);
+
+  function content() {
+    if (progress !== null) return <progress value={progress} aria-label="Reading the captures" />;
+    if (data && message) return <ReportPage report={data.report} view={view} browser={{ setView, read, message }} />;
+    return <Welcome onChoose={read} />;
+  }
+
+  return (
+    <>
+      <p role="status">{status}</p>
+      {content()}
+    </>
+  );
+}
+
+function Welcome({ onChoose }: { readonly onChoose: Browser['read'] }) {
+  return (
+    <div id="welcome">
+      <h1>What happened in this Kafka cluster?</h1>
+      <p>Drop captures here: pcap or pcapng, plain, compressed with gzip or zstd, or in a zip or tar archive. Several are read as one.</p>
+      <FileButton label="Choose captures" onChoose={onChoose} />
+      <p class="soft">They are read on this machine.</p>
+    </div>
+  );
+}
+
+function messageReader({ report: { frames, topicNames, isRedacted }, bytes }: PageData, dissector: Dissector): Browser['message'] {
+  const frameAt = (index: number) => {
+    const facts = frames[index] as StoredFrame;
+    return { facts, bytes: bytes.slice(...facts.stored) };
+  };
+  return ({ request, response, correlationId }, side) =>
+    dissector.ask({
+      kind: 'message',
+      request: frameAt(request),
+      response: side === 'request' || response === null ? null : frameAt(response),
+      correlationId,
+      topicNames,
+      isRedacted,
+    });
+}
+
+async function embeddedData(): Promise<PageData> {
+  const report = JSON.parse(new TextDecoder().decode(await unpacked('report-data'))) as Report;
+  return { report, bytes: new Uint8Array(await unpacked('frames')) };
+}
+
+document.documentElement.classList.add('live');
+const root = document.getElementById('app') as HTMLElement;
+const embedded = root.hasChildNodes() ? await embeddedData() : null;
+root.replaceChildren();
+render(<App embedded={embedded} />, root);

@@ -1,0 +1,126 @@
+import { useMemo } from 'preact/hooks';
+import { bytesText, durationText } from '../../base/text/quantities.ts';
+import type { Chart, MeasuredAt, TimeSpan } from '../../wording/report.ts';
+import { usePage } from '../context.ts';
+import { amount } from '../format.ts';
+import { Name, SectionLink } from './controls.tsx';
+import { Plot } from './plot.tsx';
+import { type HoverState, Track, UnseenBands } from './tracks.tsx';
+
+interface ChartStyle {
+  readonly title: string;
+  /** The unit of the numbers in the legend. */
+  readonly unit: string;
+  readonly about: string;
+  readonly legend: 'perSecond' | 'total' | 'peak';
+  readonly format?: (value: number) => string;
+  /** The minimum top of the y axis, so that the noise of a healthy cluster looks small. Ignored while a single series is isolated. */
+  readonly leastTop?: number;
+}
+
+const styles: Readonly<Record<Chart['kind'], ChartStyle>> = {
+  produced: {
+    title: 'Produced',
+    unit: 'records/s',
+    legend: 'perSecond',
+    about: 'Records when they were sent, without those that were refused',
+  },
+  consumed: { title: 'Consumed', unit: 'records/s', legend: 'perSecond', about: 'Records that consumers fetched' },
+  errors: { title: 'Errors', unit: 'total', legend: 'total', about: 'Error codes in responses' },
+  latency: {
+    title: 'p95 latency',
+    unit: 'peak',
+    legend: 'peak',
+    leastTop: 40,
+    format: durationText,
+    about: 'By broker, without the wait that a Fetch asks for',
+  },
+  lag: {
+    title: 'Consumer lag',
+    unit: 'peak, records',
+    legend: 'peak',
+    leastTop: 40,
+    about: 'High watermark minus committed offset',
+  },
+  network: {
+    title: 'Network',
+    unit: 'per second',
+    legend: 'perSecond',
+    format: (bytes) => bytesText(Math.round(bytes)),
+    about: 'TCP payload in both directions, by client host',
+  },
+  describes: { title: 'DescribeConfigs', unit: 'requests', legend: 'total', about: 'Requests by client id' },
+};
+
+/** `at broker 1`, `by 10.0.0.7` */
+function placeText({ side, name }: MeasuredAt, { kind }: Chart): string {
+  // A broker's own requests show the latency of other brokers too.
+  if (side === 'broker') return kind === 'latency' ? `seen at ${name}` : `at ${name}`;
+  return kind === 'produced' || kind === 'consumed' ? `by ${name}` : `for ${name}`;
+}
+
+/** A chart, and a legend with the values for `span`. Clicking a legend entry beside its link isolates that series. */
+export function ChartTrack({ chart, span, pointed }: HoverState & { readonly chart: Chart; readonly span: TimeSpan }) {
+  const { report, axis, zoomed, view, browser, emphasis } = usePage();
+  const { title, unit, about, legend, leastTop = 0, format = amount } = styles[chart.kind];
+  const isLevel = legend === 'peak';
+  const isolated = chart.series.find(({ name }) => name === view[chart.kind]);
+  const lines = useMemo(() => {
+    const hasSubject = !isolated && chart.kind !== 'describes' && chart.series.some(({ subject }) => emphasis.has(subject));
+    return chart.series
+      .map(({ values, subject }, colour) => ({
+        values: zoomed.intervals.map((interval) => axis[isLevel ? 'peak' : 'perSecond'](values, interval)),
+        colour,
+        isFaded: hasSubject && !emphasis.has(subject),
+      }))
+      .filter(({ colour }) => !isolated || chart.series[colour] === isolated);
+  }, [chart, axis, zoomed, emphasis, isLevel, isolated]);
+  const label = (
+    <>
+      <p title={about}>
+        <span>
+          <strong>{title}</strong> {report.measuredAt && <bdi>{placeText(report.measuredAt, chart)}</bdi>}
+        </span>{' '}
+        <span class="soft">{unit}</span>
+      </p>
+      <ul class="legend">
+        {chart.series.map((series, colour) => {
+          const value = axis[legend](series.values, span);
+          const isAlone = series === isolated;
+          return (
+            <li key={series} class={`series${colour}${isolated && !isAlone ? ' off' : ''}`}>
+              <button
+                type="button"
+                aria-pressed={isAlone}
+                aria-label={`Show only ${series.name}`}
+                title={isAlone ? 'Show all series' : 'Show only this series'}
+                onClick={() => browser?.setView({ [chart.kind]: isAlone ? '' : series.name })}
+              />
+              <Name {...series} /> <span class="number">{value === null ? '–' : format(value)}</span>
+            </li>
+          );
+        })}
+      </ul>
+      {chart.omitted > 0 && (
+        <p class="soft">
+          {amount(chart.omitted)} more, not drawn
+          {browser && chart.kind !== 'errors' && <SectionLink id="search-draw">Choose one to draw</SectionLink>}
+        </p>
+      )}
+    </>
+  );
+  return (
+    <Track kind={`chart ${chart.kind}`} label={label} pointed={pointed}>
+      {browser && <UnseenBands />}
+      {browser && (
+        <Plot
+          axis={zoomed}
+          lines={lines}
+          leastTop={isolated ? 0 : leastTop}
+          isStacked={legend === 'total'}
+          format={(top) => `${format(top)}${isLevel ? '' : '/s'}`}
+        />
+      )}
+    </Track>
+  );
+}

@@ -1,0 +1,191 @@
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { groupBy, type NonEmpty } from '../../base/collections.ts';
+import { countText, pluralize } from '../../base/text/quantities.ts';
+import { packetKey } from '../../output/report/report.ts';
+import type { Claim, LinkedText, Series, SubjectKey, SubjectPage, TimeSpan } from '../../wording/report.ts';
+import { usePage } from '../context.ts';
+import { spanText } from '../format.ts';
+import { fragmentOf, type View } from '../view.ts';
+
+const SHOWN_LINKS = 12;
+const MIN_FOLDED_CLIENTS = 3;
+const nameOrder = new Intl.Collator('en', { numeric: true });
+
+export function FileButton({ label, onChoose }: { readonly label: string; readonly onChoose: (files: readonly File[]) => void }) {
+  return (
+    <label class="open">
+      {label}
+      <input type="file" multiple onChange={({ currentTarget }) => onChoose([...(currentTarget.files ?? [])])} />
+    </label>
+  );
+}
+
+interface ViewInput {
+  readonly name: keyof View;
+  readonly label: string;
+}
+
+export function Search({ name, label, onEnter }: ViewInput & { onEnter?(): void }) {
+  const { view, browser } = usePage();
+  if (browser === null) return null;
+  return (
+    <input
+      id={`search-${name}`}
+      type="search"
+      aria-label={label}
+      placeholder={label}
+      value={view[name]}
+      onInput={({ currentTarget }) => browser.setView({ [name]: currentTarget.value })}
+      onKeyDown={({ key, isComposing }) => key === 'Enter' && !isComposing && onEnter?.()}
+    />
+  );
+}
+
+export function Checkbox({ name, label }: ViewInput) {
+  const { view, browser } = usePage();
+  const isChecked = view[name] !== '';
+  return (
+    <label>
+      <input type="checkbox" checked={isChecked} onChange={() => browser?.setView({ [name]: isChecked ? '' : '1' })} /> {label}
+    </label>
+  );
+}
+
+/** A name from the capture, highlighted while the selected finding is about it. */
+export function Name({ name, subject }: Pick<Series, 'name' | 'subject'>) {
+  return (
+    <bdi title={name}>
+      <PageLink subject={subject}>{usePage().highlight.subjects.has(subject) ? <mark>{name}</mark> : name}</PageLink>
+    </bdi>
+  );
+}
+
+/** A link to a subject's page. It is plain text if the subject has no page, or if that page is the one shown. */
+export function PageLink({ subject, children }: { readonly subject: SubjectKey; readonly children: ComponentChildren }) {
+  const { view, browser, pages } = usePage();
+  const isShown = (page: SubjectPage) => page.subjects.includes(view.page as SubjectKey);
+  if (browser === null || pages.get(subject)?.every(isShown) !== false) return children;
+  return <a href={fragmentOf({ ...view, page: subject })}>{children}</a>;
+}
+
+/** Links to those of the subjects that have a page. */
+export function PageLinks({ subjects }: { readonly subjects: readonly SubjectKey[] }) {
+  const { pages } = usePage();
+  const own = new Set(subjects.flatMap((subject) => pages.get(subject) ?? []));
+  const link = ({ subjects: [subject] }: SubjectPage) => (
+    <bdi key={subject}>
+      <PageLink subject={subject}>{subject}</PageLink>
+    </bdi>
+  );
+  return <PageList pages={[...own]} most={SHOWN_LINKS} link={link} />;
+}
+
+interface PageListProps {
+  /** The most important first. */
+  readonly pages: readonly SubjectPage[];
+  /** Further entries are behind a button. */
+  readonly most: number;
+  link(page: SubjectPage): ComponentChildren;
+  /** What is unusual about a subject. Clients share an entry only if this is equal. */
+  remarkOf?(page: SubjectPage): string | undefined;
+}
+
+export const byName = (one: SubjectPage, other: SubjectPage) => nameOrder.compare(one.name, other.name);
+
+/** Names that lead to pages. The clients of a service share an entry, which opens to them. */
+export function PageList({ pages, most, link, remarkOf }: PageListProps) {
+  const services = groupBy(pages, (page) => (page.service ? `${page.service} ${remarkOf?.(page) ?? ''}` : page));
+  const entries = [...services.values()].flatMap((same) =>
+    same.length < MIN_FOLDED_CLIENTS ? same.map((page) => [page]) : [same],
+  ) as NonEmpty<SubjectPage>[];
+  const entry = (same: NonEmpty<SubjectPage>) => {
+    const [first] = same;
+    const remark = remarkOf?.(first) && <span class="notable"> ({remarkOf(first)})</span>;
+    if (same.length === 1)
+      return (
+        <span key={first}>
+          {link(first)}
+          {remark}
+        </span>
+      );
+    const label = (
+      <>
+        <bdi>{first.service}</bdi> ({pluralize(same.length, 'client id')}){remark}
+      </>
+    );
+    return <Expandable key={first} label={label} content={() => same.toSorted(byName).map(link)} />;
+  };
+  const others = entries.slice(most).sort(([one], [other]) => byName(one, other));
+  return (
+    <>
+      {entries.slice(0, most).map(entry)}
+      {others.length > 0 && <Expandable label={`and ${countText(others.flat().length)} more`} content={() => others.map(entry)} />}
+    </>
+  );
+}
+
+/** A button with names that it shows below itself. They are rendered only then, since there may be thousands. */
+function Expandable({ label, content }: { readonly label: ComponentChildren; content(): ComponentChildren }) {
+  const [isOpen, setOpen] = useState(false);
+  if (usePage().browser === null) return <span>{label}</span>;
+  return (
+    <>
+      <button type="button" class="text folded" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        {label}
+      </button>
+      {isOpen && <span class="names">{content()}</span>}
+    </>
+  );
+}
+
+/** A text in which each name leads to its page. */
+export function Linked({ text }: { readonly text: LinkedText }) {
+  return (
+    <bdi>
+      {text.map((part) =>
+        typeof part === 'string' ? (
+          part
+        ) : (
+          <PageLink key={part} subject={part[1]}>
+            {part[0]}
+          </PageLink>
+        ),
+      )}
+    </bdi>
+  );
+}
+
+/** A button that shows the selected time range and clears it. Used on sections that are filtered by that range. */
+export function SelectedTime({ time, action }: { readonly time?: TimeSpan; readonly action?: string }) {
+  const { selection, browser } = usePage();
+  if (selection === null) return null;
+  return (
+    <button type="button" class="chip" title="Show the whole capture" onClick={() => browser?.setView({ time: '' })}>
+      {spanText(time ?? selection)} {action ? <strong>{action}</strong> : <span aria-hidden="true">×</span>}
+    </button>
+  );
+}
+
+/** The packet that is the evidence for a finding or change, linked to its exchange if the report includes that exchange. */
+export function EvidenceLink({ at }: Pick<Claim, 'at'>) {
+  const { report, browser } = usePage();
+  if (at === null) return null;
+  const exchange = report.proofs[packetKey(at)];
+  const packet = `packet ${at.number}${report.files.length > 1 ? ` of ${report.files[at.capture]}` : ''}`;
+  if (exchange === undefined || browser === null) return <span>{packet}</span>;
+  return <ExchangeLink exchange={exchange} text={`Show the exchange (${packet})`} />;
+}
+
+/** A link to an exchange, or plain text if the report doesn't include the exchange. */
+export function ExchangeLink({ exchange, text }: { readonly exchange: string | undefined; readonly text: string }) {
+  const { view } = usePage();
+  if (exchange === undefined) return <span>{text}</span>;
+  return <a href={fragmentOf({ ...view, exchange, side: '', section: 'exchange' })}>{text}</a>;
+}
+
+/** A link that scrolls to a section of the main page, and keeps the view. */
+export function SectionLink({ id, children }: { readonly id: string; readonly children: ComponentChildren }) {
+  const { view, browser } = usePage();
+  return <a href={browser === null ? `#${id}` : fragmentOf({ ...view, section: id })}>{children}</a>;
+}

@@ -1,0 +1,126 @@
+import { useMemo } from 'preact/hooks';
+import { countText, millisText, pluralize } from '../../base/text/quantities.ts';
+import type { ListedExchange, Report } from '../../output/report/report.ts';
+import type { SubjectPage } from '../../wording/report.ts';
+import { axisMillis, isSelected, usePage } from '../context.ts';
+import { clock, matcher } from '../format.ts';
+import { exchangesOf, kindOf, serverName, useChosenSubject } from '../subjects.ts';
+import { Checkbox, Search, SelectedTime } from './controls.tsx';
+import { ExchangeDetail } from './exchange-detail.tsx';
+import { Rows } from './rows.tsx';
+import { ChosenSubject } from './subject-links.tsx';
+import { useMedia } from './use-media.ts';
+
+/** The exchanges of the selected time, and the chosen one below them. */
+export function Exchanges() {
+  const { report, view, pages, selection, browser } = usePage();
+  const { exchanges, exchangeCount } = report;
+  const { search, failed, slowest } = view;
+  const isNarrow = useMedia('(max-width: 800px)');
+  const page = useChosenSubject();
+  const ofSubject = useMemo(() => (page ? exchangesOf(page, report) : exchanges), [page, report, exchanges]);
+  const listed = useMemo(() => {
+    const matches = matcher(search);
+    const found = ofSubject.filter(
+      (each) =>
+        (!failed || each.isBad) &&
+        isSelected(axisMillis(each.time, report.clockShiftsMs[each.first[0]]), selection) &&
+        matches(searchedText(each, report)),
+    );
+    return slowest ? found.sort((one, other) => (other.latencyMs ?? -1) - (one.latencyMs ?? -1)) : found;
+  }, [report, ofSubject, search, failed, slowest, selection]);
+  const chosen = view.exchange === '' ? listed[0] : exchanges.find(({ id }) => id === view.exchange);
+  const choose = (index: number) => browser?.setView({ exchange: listed[index]?.id ?? '' });
+
+  function row(index: number, id: string) {
+    const { time, clientId, server, api, subject, result, isBad, latencyMs } = listed[index] as ListedExchange;
+    return (
+      <div key={id} id={id} role="option" class="row" aria-selected={listed[index] === chosen} onClick={() => choose(index)}>
+        <span class="soft">{clock(time, 3)}</span>
+        <bdi>{clientId ?? '(null)'}</bdi>
+        <bdi class="soft" title={server}>
+          {serverName(pages, server)}
+        </bdi>
+        <span>
+          <strong>{api}</strong> <bdi>{subject}</bdi>
+        </span>
+        <bdi class={isBad ? 'bad' : ''}>{result}</bdi>
+        <span class="number soft">{latencyMs !== null && millisText(latencyMs)}</span>
+      </div>
+    );
+  }
+
+  return (
+    <section id="exchanges">
+      <div class="bar">
+        <h2>Exchanges</h2>
+        <ChosenSubject />
+        <SelectedTime />
+        <span id="found" class="soft" aria-live="polite">
+          {countText(listed.length)} of {countText(exchanges.length)}
+        </span>
+        <Search name="search" label="Search API, client, user, topic, config key, error, packet:2010" />
+        <Checkbox name="failed" label="failed only" />
+        <Checkbox name="slowest" label="slowest first" />
+      </div>
+      {exchanges.length < exchangeCount && (
+        <p class="soft">
+          A sample of the {pluralize(exchangeCount, 'exchange')}: the most common kinds are thinned out, so that rare APIs, errors and slow
+          responses stay. For all of a shorter time, make a report with <code>--since</code> and <code>--until</code>.
+        </p>
+      )}
+      {page && <SubjectNote page={page} />}
+      {listed.length === 0 ? (
+        <p class="empty">No exchange on this page matches.</p>
+      ) : (
+        <>
+          <div class="titles" aria-hidden="true">
+            <span>Time</span>
+            <span>Client</span>
+            <span>Broker</span>
+            <span>Request</span>
+            <span>Result</span>
+            <span class="number">Latency</span>
+          </div>
+          <Rows
+            id="list"
+            role="listbox"
+            label="Exchanges"
+            count={listed.length}
+            rowPixels={isNarrow ? 62 : 26}
+            active={chosen ? listed.indexOf(chosen) : -1}
+            row={row}
+            onMove={choose}
+          />
+        </>
+      )}
+      <section id="exchange" tabIndex={-1} aria-label="The chosen exchange">
+        {chosen ? (
+          <ExchangeDetail exchange={chosen} />
+        ) : (
+          view.exchange && <p class="empty">The exchange of this link is not on this page.</p>
+        )}
+      </section>
+    </section>
+  );
+}
+
+/** Where the list differs from what a reader would expect for a subject. */
+function SubjectNote({ page }: { readonly page: SubjectPage }) {
+  const { pages } = usePage();
+  const kind = kindOf(page);
+  const isInOtherClusters = (kind === 'topic' || kind === 'group') && page.subjects.some((key) => (pages.get(key)?.length ?? 0) > 1);
+  return (
+    <>
+      {kind === 'group' && <p class="soft">A Fetch names no group. For the fetches of a member, choose its client.</p>}
+      {isInOtherClusters && <p class="soft">The list includes the {kind}s of other clusters that have this name.</p>}
+    </>
+  );
+}
+
+function searchedText(exchange: ListedExchange, { frames, keyLists }: Report): string {
+  const { id, api, clientId, principal, client, server, version, subject, result, first, last, request, response } = exchange;
+  const keys = [request, response].map((frame) => keyLists[frames[frame ?? -1]?.keys ?? -1]);
+  const packets = `packet:${first[1]} packet:${last?.[1] ?? ''}`;
+  return [id, api, clientId ?? '(null)', principal, client, server, `v${version}`, subject, result, packets, ...keys].join(' ');
+}
