@@ -6,17 +6,17 @@ import { build, type OutputOptions, type Plugin, rolldown } from 'rolldown';
 import { packageVersion } from '../src/base/platform/version.ts';
 import { inlineVersion } from './inline-version.ts';
 
-// Builds dist/report.html, the single file without data that `kafka-dissect report` fills. The page's worker runs the same stages as the
+// Builds dist/report.html, the single file without data that `kafka-dissect report` fills. The report's worker runs the same stages as the
 // command. It uses pako for gzip, because `DecompressionStream` doesn't report where a gzip member ends.
 //
-// The Content Security Policy allows the page's script and its style by their hashes and forbids everything else, so text from a
-// capture can't run as code, and no data leaves the page.
+// The Content Security Policy allows the report's script and its style by their hashes and forbids everything else, so text from a
+// capture can't run as code, and no data leaves the report.
 
-/** The licence files of the bundled packages, which every copy of the page must include. */
+/** The licence files of the bundled packages, which every copy of the report must include. */
 const BUNDLED = ['preact/LICENSE', 'preact-render-to-string/LICENSE', 'pako/LICENSE', 'fzstd/LICENSE', 'xxhash-wasm/LICENSE.md'];
 const platform = resolve('src/base/platform');
 
-/** Code that needs Node is in src/base/platform. In the page, a file of the same name in src/base/platform/browser replaces it. */
+/** Code that needs Node is in src/base/platform. In the report, a file of the same name in src/base/platform/browser replaces it. */
 const browser: Plugin = {
   name: 'browser',
   resolveId(source, importer) {

@@ -2,7 +2,7 @@
 //
 // - `wire/` reads numbers and strings from bytes, and computes checksums and hashes.
 // - `text/` formats quantities, config values and command lines.
-// - `platform/` wraps what only Node provides. The build of the report page substitutes the files of the same name in `platform/browser/`.
+// - `platform/` wraps what only Node provides. The build of the HTML report substitutes the files of the same name in `platform/browser/`.
 
 /** An array with at least one item. */
 export type NonEmpty<Item> = [Item, ...Item[]];

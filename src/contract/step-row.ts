@@ -39,14 +39,14 @@ export interface StepRow extends PacketRef {
   readonly text: string;
 }
 
-export interface PageStep extends StepRow {
-  /** How far the clock of `firstTime` is ahead of the page's time axis. */
+export interface ReportStep extends StepRow {
+  /** How far the clock of `firstTime` is ahead of the report's time axis. */
   readonly shiftMs?: number;
 }
 
-/** The trace that the `report` page shows. */
-export interface PageSteps {
-  readonly steps: readonly PageStep[];
+/** The trace that the HTML report shows. */
+export interface ReportSteps {
+  readonly steps: readonly ReportStep[];
   /** A note on what the trace leaves out; empty if it is complete. */
   readonly stepsNote: string;
 }

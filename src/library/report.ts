@@ -6,10 +6,10 @@ import { bodyRows } from '../analysis/queries/body/body.ts';
 import type { DependsOn } from '../analysis/queries/body/configs.ts';
 import { PageFacts } from '../analysis/queries/describe/page-facts.ts';
 import { Axis } from '../analysis/queries/report/axis.ts';
-import { OverviewContext } from '../analysis/queries/report/context.ts';
+import { ReportContext } from '../analysis/queries/report/context.ts';
 import { Labels, type ShowMessage } from '../analysis/queries/report/labels.ts';
 import { linkedBlocks } from '../analysis/queries/report/linked-blocks.ts';
-import { overviewOf } from '../analysis/queries/report/report-analysis.ts';
+import { reportAnalysis } from '../analysis/queries/report/report-analysis.ts';
 import { subjectPages } from '../analysis/queries/report/subject-pages.ts';
 import { activityHandler } from '../analysis/read/activity.ts';
 import { everySubjectHandlers, pageAndBodyHandlers, summaryBodyHandlers } from '../analysis/read/details/every-subject.ts';
@@ -18,32 +18,32 @@ import type { Handler } from '../analysis/read/handler.ts';
 import { allHandlers } from '../analysis/read/index.ts';
 import { stepHandler } from '../analysis/read/steps.ts';
 import { Scope } from '../analysis/scope/scope.ts';
-import { pageSteps } from '../analysis/trace/report-steps.ts';
+import { reportSteps } from '../analysis/trace/report-steps.ts';
 import { Tracer } from '../analysis/trace/tracer.ts';
 import type { BlocksRow } from '../contract/block-rows.ts';
 import type { SummaryRecord } from '../contract/records.ts';
-import type { PageSteps } from '../contract/step-row.ts';
+import type { ReportSteps } from '../contract/step-row.ts';
 import type { DecodedExchangeSink } from '../dissection/interfaces.ts';
 import { Filter } from '../filters/filter.ts';
-import { MAX_PAGE_TRACE_BYTES } from '../limits.ts';
+import { MAX_REPORT_TRACE_BYTES } from '../limits.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Redactor } from '../redact/redactor.ts';
 import { PacketNames } from '../request/instants.ts';
 import { SECTION_ROWS } from '../wording/description.ts';
 import { messageText } from '../wording/message.ts';
-import type { LinkedText, Overview, SubjectPage } from '../wording/report.ts';
+import type { LinkedText, ReportAnalysis, SubjectPage } from '../wording/report.ts';
 import { type AnalysisPass, analysisPass } from './answer.ts';
 import type { Pass } from './reading.ts';
 
-/** Keeps a sample of exchanges for the page. It prefers those that are the evidence for findings and changes. */
+/** Keeps a sample of exchanges for the report. It prefers those that are the evidence for findings and changes. */
 interface Sample extends DecodedExchangeSink {
   preview(decoded: DecodedExchange): void;
   skips(first: PacketPosition, apiKey: number): boolean;
-  prove(claims: readonly (Overview['findings'][number] | Overview['marks'][number])[]): void;
+  prove(claims: readonly (ReportAnalysis['findings'][number] | ReportAnalysis['marks'][number])[]): void;
 }
 
-/** The captures of a report, as the command or the page's worker reads them. */
+/** The captures of a report, as the command or the browser's worker reads them. */
 interface ReportSource {
   readonly captures: readonly string[];
   readonly filter?: Filter | null;
@@ -65,7 +65,7 @@ interface PageStores {
   readonly activity: Activity;
 }
 
-type Contents = Overview & PageSteps & { readonly pages: readonly SubjectPage[]; readonly body: readonly BlocksRow<LinkedText>[] };
+type Contents = ReportAnalysis & ReportSteps & { readonly pages: readonly SubjectPage[]; readonly body: readonly BlocksRow<LinkedText>[] };
 
 /**
  * Reads the data of a report. Which exchanges are the evidence for the findings is known only at the end, so files are read a second time
@@ -83,9 +83,9 @@ export async function readReport(source: ReportSource, sample: Sample): Promise<
       sample.preview(decoded);
     },
   };
-  const { record, overview, pages } = await (readAgain ? analyse(source, {}, [preview]) : analyse(source, sampling, []));
-  const contents = { ...overview, pages: pages ?? (await pagesOfFilteredReport(source, record, overview)) };
-  sample.prove([...overview.findings, ...overview.marks]);
+  const { record, analysis, pages } = await (readAgain ? analyse(source, {}, [preview]) : analyse(source, sampling, []));
+  const contents = { ...analysis, pages: pages ?? (await pagesOfFilteredReport(source, record, analysis)) };
+  sample.prove([...analysis.findings, ...analysis.marks]);
   await readAgain?.({ ...sampling, topicNames, skips: (first, apiKey) => sample.skips(first, apiKey) });
   return { record, contents };
 }
@@ -98,7 +98,7 @@ async function analyse(source: ReportSource, pass: Pass, others: readonly Handle
   const { captures, filter = null, redactor, read, onAnalysed } = source;
   const scope = new Scope(filter);
   const activity = new Activity();
-  const tracer = new Tracer(scope, { show: redactor?.value, maxBytes: MAX_PAGE_TRACE_BYTES });
+  const tracer = new Tracer(scope, { show: redactor?.value, maxBytes: MAX_REPORT_TRACE_BYTES });
   const details = new Details(scope.model);
   const hasPages = filter === null || filter.isTimeOnly;
   const { observer, report, failedChecks } = passWith(
@@ -108,9 +108,9 @@ async function analyse(source: ReportSource, pass: Pass, others: readonly Handle
   );
   const record = await read({ ...pass, filter, observer, report, failedChecks, namesTopics: true });
   const model = withInferredNodeIds(observer.finish(record));
-  const { steps, stepsNote } = pageSteps(tracer, model);
-  const overview = {
-    ...overviewOf(model, activity, { captures, scope, show: showOf(source), clock: source.clockOf(record) }),
+  const { steps, stepsNote } = reportSteps(tracer, model);
+  const analysis = {
+    ...reportAnalysis(model, activity, { captures, scope, show: showOf(source), clock: source.clockOf(record) }),
     body: bodyOf(source, scope, details, record),
     steps: steps.map((step) => redactor?.row(step) ?? step),
     stepsNote,
@@ -118,8 +118,8 @@ async function analyse(source: ReportSource, pass: Pass, others: readonly Handle
   onAnalysed?.(scope);
   return {
     record: { ...record, unread: unreadData(model) },
-    overview,
-    pages: hasPages ? pagesOf(source, { scope, details, activity }, record, overview) : null,
+    analysis,
+    pages: hasPages ? pagesOf(source, { scope, details, activity }, record, analysis) : null,
   };
 }
 
@@ -133,7 +133,7 @@ function passWith(scope: Scope, ofAll: readonly Handler[], ofMatches: readonly H
 }
 
 /** As in `describe`, a page counts all exchanges of the time window. Under any other filter, that needs a pass of its own. */
-async function pagesOfFilteredReport(source: ReportSource, record: SummaryRecord, overview: Overview): Promise<SubjectPage[]> {
+async function pagesOfFilteredReport(source: ReportSource, record: SummaryRecord, analysis: ReportAnalysis): Promise<SubjectPage[]> {
   if (source.readAgain === null) return [];
   const { since, until, localTime } = source.filter?.options ?? {};
   const scope = new Scope(Filter.of({ since, until, localTime }));
@@ -142,21 +142,26 @@ async function pagesOfFilteredReport(source: ReportSource, record: SummaryRecord
   const { observer } = passWith(scope, everySubjectHandlers(details, scope), [activityHandler(activity)]);
   if (!(await source.readAgain({ observer, namesTopics: true }))) return [];
   withInferredNodeIds(observer.finish(record));
-  return pagesOf(source, { scope, details, activity }, record, overview);
+  return pagesOf(source, { scope, details, activity }, record, analysis);
 }
 
-function pagesOf(source: ReportSource, { scope, details, activity }: PageStores, record: SummaryRecord, overview: Overview): SubjectPage[] {
+function pagesOf(
+  source: ReportSource,
+  { scope, details, activity }: PageStores,
+  record: SummaryRecord,
+  analysis: ReportAnalysis,
+): SubjectPage[] {
   const options = { scope, details, showSecrets: false, packets: new PacketNames(source.captures), hasKey: null };
   // The browser has no manual of the config keys, and a dropped capture must give the same report as the command.
   const facts = new PageFacts(options, { clock: source.clockOf(record), explain: () => null, maxRows: SECTION_ROWS });
-  const context = new OverviewContext(scope.model, new Axis(scope.span), {
+  const context = new ReportContext(scope.model, new Axis(scope.span), {
     captures: source.captures,
     scope,
     show: showOf(source),
     clock: facts.style.clock,
   });
-  context.feature(overview.findings);
-  return subjectPages(facts, context, activity, overview, source.filter?.isTimeOnly === false);
+  context.feature(analysis.findings);
+  return subjectPages(facts, context, activity, analysis, source.filter?.isTimeOnly === false);
 }
 
 function bodyOf(source: ReportSource, scope: Scope, details: Details, record: SummaryRecord): BlocksRow<LinkedText>[] {

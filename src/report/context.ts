@@ -3,7 +3,7 @@ import { useContext } from 'preact/hooks';
 import type { MessageView } from '../output/report/message-view.ts';
 import type { ListedExchange, Report } from '../output/report/report.ts';
 import type { MessageSide } from '../protocol/schema/schemas.ts';
-import type { OverviewFinding, SubjectKey, SubjectPage, TimeSpan } from '../wording/report.ts';
+import type { ReportFinding, SubjectKey, SubjectPage, TimeSpan } from '../wording/report.ts';
 import type { TimeAxis } from './time-axis.ts';
 import type { View } from './view.ts';
 
@@ -14,7 +14,7 @@ export interface Browser {
   message(exchange: ListedExchange, side: MessageSide): Promise<MessageView>;
 }
 
-export interface PageState {
+export interface ReportState {
   readonly report: Report;
   readonly view: View;
   /** Null while the `report` command renders the static HTML. */
@@ -31,14 +31,14 @@ export interface PageState {
   readonly emphasis: ReadonlySet<SubjectKey>;
 }
 
-export const PageContext = createContext<PageState | null>(null);
+export const ReportStateContext = createContext<ReportState | null>(null);
 
-export function usePage(): PageState {
-  return useContext(PageContext) as PageState;
+export function useReport(): ReportState {
+  return useContext(ReportStateContext) as ReportState;
 }
 
 /** A finding, followed by all findings that it caused directly or indirectly. */
-export function withSymptoms(finding: OverviewFinding, all: readonly OverviewFinding[]): OverviewFinding[] {
+export function withSymptoms(finding: ReportFinding, all: readonly ReportFinding[]): ReportFinding[] {
   return [finding, ...all.filter(({ causedBy }) => causedBy === finding.id).flatMap((symptom) => withSymptoms(symptom, all))];
 }
 
@@ -51,7 +51,7 @@ export function isSelected(time: number | null, selection: TimeSpan | null): boo
   return selection === null || (time !== null && time >= selection.start && time < selection.end);
 }
 
-export function highlightOf({ findings }: Report, id: string): PageState['highlight'] {
+export function highlightOf({ findings }: Report, id: string): ReportState['highlight'] {
   const chosen = findings.filter((finding) => finding.id === id).flatMap((finding) => withSymptoms(finding, findings));
   const times = chosen.flatMap(({ span }) => (span === null ? [] : [span.start, span.end]));
   return {

@@ -2,7 +2,7 @@ import { unpacked } from './unpacked.ts';
 import type { Reply, WorkerRequest, WorkerResults } from './worker-messages.ts';
 
 /**
- * The client of the Web Worker, which reads captures and decodes messages so that the page stays responsive. The first request starts the
+ * The client of the Web Worker, which reads captures and decodes messages so that the report stays responsive. The first request starts the
  * worker.
  */
 export class Dissector {
@@ -26,7 +26,7 @@ export class Dissector {
     });
   }
 
-  /** Starts a classic worker from a blob: a page opened from a file can't load a worker by URL, nor start a module worker. */
+  /** Starts a classic worker from a blob: a report opened from a file can't load a worker by URL, nor start a module worker. */
   async #start(): Promise<Worker> {
     const url = URL.createObjectURL(new Blob([await unpacked('worker')], { type: 'text/javascript' }));
     const policy = window.trustedTypes?.createPolicy('worker', { createScriptURL: (own: string) => own });

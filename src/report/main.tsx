@@ -4,12 +4,12 @@
 // captures collects the exchanges that are their evidence (output/report/). The views in views/ are Preact components (https://preactjs.com)
 // of that data and of the URL fragment (view.ts). The charts are plain SVG (views/plot.tsx).
 //
-// The `report` command renders the same views into the file, for readers without scripts (fill-report.tsx). Captures dropped on the page are
-// read by a Web Worker (worker.ts). The terminal and the page draw message trees from the same rows (output/tree/message-rows.ts).
+// The `report` command renders the same views into the file, for readers without scripts (fill-report.tsx). Captures dropped on the report are
+// read by a Web Worker (worker.ts). The terminal and the report draw message trees from the same rows (output/tree/message-rows.ts).
 
 import { render } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import type { PageData, Report, StoredFrame } from '../output/report/report.ts';
+import type { Report, ReportData, StoredFrame } from '../output/report/report.ts';
 import type { Browser } from './context.ts';
 import { Dissector } from './dissector.ts';
 import { titleOf } from './format.ts';
@@ -17,9 +17,9 @@ import { unpacked } from './unpacked.ts';
 import { useView } from './use-view.ts';
 import { parseView } from './view.ts';
 import { FileButton } from './views/controls.tsx';
-import { ReportPage } from './views/report-view.tsx';
+import { ReportView } from './views/report-view.tsx';
 
-function App({ embedded }: { readonly embedded: PageData | null }) {
+function App({ embedded }: { readonly embedded: ReportData | null }) {
   const [data, setData] = useState(embedded);
   const [view, setView] = useView();
   const [progress, setProgress] = useState<number | null>(null);
@@ -55,7 +55,7 @@ function App({ embedded }: { readonly embedded: PageData | null }) {
 
   function content() {
     if (progress !== null) return <progress value={progress} aria-label="Reading the captures" />;
-    if (data && message) return <ReportPage report={data.report} view={view} browser={{ setView, read, message }} />;
+    if (data && message) return <ReportView report={data.report} view={view} browser={{ setView, read, message }} />;
     return <Welcome onChoose={read} />;
   }
 
@@ -78,7 +78,7 @@ function Welcome({ onChoose }: { readonly onChoose: Browser['read'] }) {
   );
 }
 
-function messageReader({ report: { frames, topicNames, isRedacted }, bytes }: PageData, dissector: Dissector): Browser['message'] {
+function messageReader({ report: { frames, topicNames, isRedacted }, bytes }: ReportData, dissector: Dissector): Browser['message'] {
   const frameAt = (index: number) => {
     const facts = frames[index] as StoredFrame;
     return { facts, bytes: bytes.slice(...facts.stored) };
@@ -94,7 +94,7 @@ function messageReader({ report: { frames, topicNames, isRedacted }, bytes }: Pa
     });
 }
 
-async function embeddedData(): Promise<PageData> {
+async function embeddedData(): Promise<ReportData> {
   const report = JSON.parse(new TextDecoder().decode(await unpacked('report-data'))) as Report;
   return { report, bytes: new Uint8Array(await unpacked('frames')) };
 }

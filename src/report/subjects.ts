@@ -1,13 +1,13 @@
 import { hostOf } from '../contract/address.ts';
 import type { ListedExchange, Report } from '../output/report/report.ts';
 import type { SubjectKey, SubjectPage } from '../wording/report.ts';
-import { type PageState, usePage } from './context.ts';
+import { type ReportState, useReport } from './context.ts';
 
 type Sender = Pick<ListedExchange, 'client' | 'clientId'>;
 
 /** The subject that is drawn, and whose exchanges are listed. */
 export function useChosenSubject(): SubjectPage | undefined {
-  const { view, pages } = usePage();
+  const { view, pages } = useReport();
   return pages.get(view.subject as SubjectKey)?.[0];
 }
 
@@ -32,7 +32,7 @@ export function exchangesOf(page: SubjectPage, { exchanges, frames, subjectLists
 }
 
 /** `broker 1`, or the address if the capture doesn't show the node id. */
-export function serverName(pages: PageState['pages'], address: string): string {
+export function serverName(pages: ReportState['pages'], address: string): string {
   const [page, other] = pages.get(`broker ${address}`) ?? [];
   return page === undefined || other !== undefined || page.name.includes(address) ? address : page.name;
 }

@@ -1,12 +1,12 @@
 import type { MessageChoice, MessageView } from '../output/report/message-view.ts';
-import type { PageData } from '../output/report/report.ts';
+import type { ReportData } from '../output/report/report.ts';
 
-/** A request from the page to its worker. */
+/** A request from the report to its worker. */
 export type WorkerRequest = { readonly kind: 'read'; readonly files: readonly File[] } | ({ readonly kind: 'message' } & MessageChoice);
 
 /** The worker's result for each kind of request. */
 export interface WorkerResults {
-  readonly read: PageData;
+  readonly read: ReportData;
   readonly message: MessageView;
 }
 

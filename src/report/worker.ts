@@ -6,8 +6,8 @@ import type { ReadSettings } from '../library/settings.ts';
 import { topicKeyDependencies } from '../output/explain/key-docs/topic.ts';
 import { ExchangeSample } from '../output/report/exchange-sample.ts';
 import { messageView } from '../output/report/message-view.ts';
-import type { PageData } from '../output/report/report.ts';
-import { pageClock, pageData } from '../output/report/report-data.ts';
+import type { ReportData } from '../output/report/report.ts';
+import { pageClock, reportData } from '../output/report/report-data.ts';
 import { messages } from '../protocol/schema/messages/messages.ts';
 import { Schemas } from '../protocol/schema/schemas.ts';
 import type { Reply, WorkerRequest } from './worker-messages.ts';
@@ -18,7 +18,7 @@ interface WorkerScope {
   postMessage(reply: Reply): void;
 }
 
-/** Progress is reported to the page in steps of at least this fraction. */
+/** Progress is reported to the report in steps of at least this fraction. */
 const PROGRESS_STEP = 0.005;
 
 const scope = globalThis as unknown as WorkerScope;
@@ -34,7 +34,7 @@ scope.onmessage = async ({ data }) => {
   }
 };
 
-async function read(files: readonly File[]): Promise<PageData> {
+async function read(files: readonly File[]): Promise<ReportData> {
   const captures = files.map(({ name }) => name);
   const inputs = files.map((file): CaptureInput => ({ name: file.name, blob: file })) as unknown as readonly NodeInput[];
   const size = files.reduce((sum, file) => sum + file.size, 0);
@@ -43,7 +43,11 @@ async function read(files: readonly File[]): Promise<PageData> {
   const sample = new ExchangeSample();
   const source = { captures, dependsOn: topicKeyDependencies, clockOf: pageClock, read: reader(0), readAgain };
   const { record, contents } = await readReport(source, sample);
-  return pageData({ record, checksums: [], inputArguments: captures, isRedacted: false, isFiltered: false, caveats: [] }, contents, sample);
+  return reportData(
+    { record, checksums: [], inputArguments: captures, isRedacted: false, isFiltered: false, caveats: [] },
+    contents,
+    sample,
+  );
 }
 
 function withProgress(size: number, pass: 0 | 1): ReadSettings {

@@ -4,7 +4,7 @@ import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { DescribePage, Section } from './description.ts';
 import type { FindingLine } from './finding-lines.ts';
 
-// The data that the `report` page shows about the cluster. Times are milliseconds since 1970. Texts are ready to display, and already
+// The data that the HTML report shows about the cluster. Times are milliseconds since 1970. Texts are ready to display, and already
 // redacted if that was requested.
 
 export interface TimeSpan {
@@ -25,16 +25,16 @@ export function unlinked(text: LinkedText): string {
 /** A value for each interval of the time axis; null where the capture doesn't show one. */
 export type Values = readonly (number | null)[];
 
-export interface Overview {
+export interface ReportAnalysis {
   /** Null unless the capture was taken at one broker of several. */
   readonly capturedAt: CapturePoint | null;
   /** The boundaries of the intervals of the time axis. Empty if the packets have no timestamps. */
   readonly edges: readonly number[];
   /** How far the clock of each file is ahead of the time axis; empty unless the clocks were aligned. */
   readonly clockShiftsMs: readonly number[];
-  readonly findings: readonly OverviewFinding[];
+  readonly findings: readonly ReportFinding[];
   /** The errors and failed connection attempts that no finding reports, the most frequent first. */
-  readonly failures: readonly OverviewFailure[];
+  readonly failures: readonly ReportFailure[];
   readonly marks: readonly Mark[];
   readonly configs: readonly Lane[];
   readonly brokers: readonly Lane[];
@@ -86,7 +86,7 @@ export interface SubjectPage {
 
 export interface PageContent extends Omit<DescribePage<LinkedText>, 'related'> {
   readonly related: readonly SubjectKey[];
-  /** On the time axis of the overview. */
+  /** On the time axis of the report. */
   readonly charts: readonly Chart[];
 }
 
@@ -98,7 +98,7 @@ export interface Claim {
   readonly at: PacketId | null;
 }
 
-export interface OverviewFinding extends Pick<Claim, 'at'>, Pick<FindingRow, 'code' | 'severity' | 'see' | 'routine'> {
+export interface ReportFinding extends Pick<Claim, 'at'>, Pick<FindingRow, 'code' | 'severity' | 'see' | 'routine'> {
   /** It says that TLS connections were not decrypted, and what to do. */
   readonly isAboutKeys?: true;
   /** `Evidence` if the command `see` lists the exchanges that the finding counted. */
@@ -111,7 +111,7 @@ export interface OverviewFinding extends Pick<Claim, 'at'>, Pick<FindingRow, 'co
   readonly lines: readonly FindingLine<LinkedText>[];
 }
 
-export interface OverviewFailure extends Claim {
+export interface ReportFailure extends Claim {
   readonly span: TimeSpan | null;
 }
 

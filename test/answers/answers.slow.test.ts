@@ -13,7 +13,7 @@ import { type Case, type Command, type Dissect, readCases } from './cases.ts';
 import { type ExpectedExchange, exchangeMismatches, textMismatches } from './mismatches.ts';
 
 const TERMINAL = { columns: 100, rows: 50 };
-const MAX_PAGE_LINES = 120;
+const MAX_REPORT_LINES = 120;
 
 for (const known of readCases()) {
   test.serial(`known answers: ${known.name}`, async (t) => {
@@ -58,5 +58,5 @@ async function checkPage(t: ExecutionContext, known: Case, page: Command) {
   t.is(code, 0, `${commandLine}\n${stderr}`);
   t.deepEqual(textMismatches(stdout.replaceAll(/\s+/g, ' '), page), [], `${commandLine}\n${known.answer ?? ''}`);
   t.deepEqual(tooWide, [], commandLine);
-  t.true(lines.length <= MAX_PAGE_LINES, `${commandLine} prints ${lines.length} lines`);
+  t.true(lines.length <= MAX_REPORT_LINES, `${commandLine} prints ${lines.length} lines`);
 }

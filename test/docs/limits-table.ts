@@ -41,13 +41,13 @@ const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] 
     'The page says that it counted the first ones.',
   ],
   [mebibytes(limits.MAX_TRACE_BYTES), 'Memory for a trace', 'The trace ends early. Select fewer clients or a shorter time.'],
-  [count(limits.MAX_PAGE_EXCHANGES), 'Exchanges in an HTML report', 'The report keeps a sample.'],
+  [count(limits.MAX_REPORT_EXCHANGES), 'Exchanges in an HTML report', 'The report keeps a sample.'],
   [
-    mebibytes(limits.MAX_PAGE_SUBJECT_TEXT),
+    mebibytes(limits.MAX_REPORT_SUBJECT_TEXT),
     'Text of the pages in an HTML report',
     'The report says how many are left out. `describe` prints any of them.',
   ],
-  [count(limits.MAX_PAGE_SUBJECTS), 'Names in an HTML report that are links', 'The least busy ones are plain text.'],
+  [count(limits.MAX_REPORT_SUBJECTS), 'Names in an HTML report that are links', 'The least busy ones are plain text.'],
   [mebibytes(limits.MAX_PASTE_BYTES), 'Input of `decode`', 'It is refused.'],
 ];
 

@@ -5,10 +5,10 @@ import { traffic } from '../../src/index.ts';
 import {
   DIAGNOSTICS_SHOWN_PER_CODE,
   MAX_CHART_SERIES,
-  MAX_PAGE_EXCHANGES,
-  MAX_PAGE_POOL_BYTES,
   MAX_PROXY_HEADER_BYTES,
   MAX_REMEMBERED_BYTES,
+  MAX_REPORT_EXCHANGES,
+  MAX_REPORT_POOL_BYTES,
   MAX_RETRIED_BATCHES,
   MAX_SERIES_POINTS,
   MAX_SHEET_COLUMNS,
@@ -166,8 +166,8 @@ test.serial('lines no longer mark a commit that goes back beyond MAX_REMEMBERED_
 });
 
 for (const [name, count, topicBytes] of [
-  ['MAX_PAGE_EXCHANGES', MAX_PAGE_EXCHANGES + 1, 1],
-  ['MAX_PAGE_POOL_BYTES', Math.ceil(MAX_PAGE_POOL_BYTES / LONG_NAME_BYTES), LONG_NAME_BYTES],
+  ['MAX_REPORT_EXCHANGES', MAX_REPORT_EXCHANGES + 1, 1],
+  ['MAX_REPORT_POOL_BYTES', Math.ceil(MAX_REPORT_POOL_BYTES / LONG_NAME_BYTES), LONG_NAME_BYTES],
 ] as const) {
   test.serial(`report keeps half of the exchanges beyond ${name}, and says so`, async (t) => {
     const capture = repeatedly(count, (link, id) =>

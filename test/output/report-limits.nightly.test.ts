@@ -5,12 +5,12 @@ import { sumOf } from '../../src/base/collections.ts';
 import { observe } from '../../src/library/reading.ts';
 import {
   MAX_CHART_SERIES,
-  MAX_PAGE_BYTES,
-  MAX_PAGE_EXCHANGES,
-  MAX_PAGE_FRAME_BYTES,
-  MAX_PAGE_POOL_BYTES,
-  MAX_PAGE_ROWS,
-  MAX_PAGE_SUBJECT_TEXT,
+  MAX_REPORT_BYTES,
+  MAX_REPORT_EXCHANGES,
+  MAX_REPORT_FRAME_BYTES,
+  MAX_REPORT_POOL_BYTES,
+  MAX_REPORT_ROWS,
+  MAX_REPORT_SUBJECT_TEXT,
 } from '../../src/limits.ts';
 import { ExchangeSample } from '../../src/output/report/exchange-sample.ts';
 import { packetKey } from '../../src/output/report/report.ts';
@@ -31,7 +31,7 @@ const noise = (seed: number, length = TEXT_BYTES) =>
     .update(String(seed))
     .digest('base64');
 
-test('beyond MAX_PAGE_EXCHANGES the common exchanges are thinned out evenly, and the rare one and the proof stay', (t) => {
+test('beyond MAX_REPORT_EXCHANGES the common exchanges are thinned out evenly, and the rare one and the proof stay', (t) => {
   const sample = new ExchangeSample();
   const common = exchangeOf();
   const { request } = common.exchange;
@@ -40,19 +40,19 @@ test('beyond MAX_PAGE_EXCHANGES the common exchanges are thinned out evenly, and
     sample.exchange({ ...common, exchange: { ...common.exchange, correlationId: id, request: { ...request, first: at(id) } } });
   const proofs = [1, 2, 3, 4, 5, 6];
   sample.prove(proofs.map((id) => ({ text: [], at: at(id) })));
-  range(MAX_PAGE_EXCHANGES).forEach(add);
-  t.is(sample.all().length, MAX_PAGE_EXCHANGES);
+  range(MAX_REPORT_EXCHANGES).forEach(add);
+  t.is(sample.all().length, MAX_REPORT_EXCHANGES);
   sample.exchange(exchangeOf({ response: null, reason: 'connection-reset' }));
   const ids = sample.all().map(({ line }) => line.correlationId);
   t.is(sample.all().filter(({ frames }) => frames.length === 1).length, 1);
   t.true(proofs.every((id) => ids.includes(id)));
-  for (const isIn of [(id: number) => id < MAX_PAGE_EXCHANGES / 2, (id: number) => id % 2 === 0]) {
-    t.true(Math.abs(ids.filter(isIn).length - MAX_PAGE_EXCHANGES / 4) < 20);
+  for (const isIn of [(id: number) => id < MAX_REPORT_EXCHANGES / 2, (id: number) => id % 2 === 0]) {
+    t.true(Math.abs(ids.filter(isIn).length - MAX_REPORT_EXCHANGES / 4) < 20);
   }
 });
 
-test('beyond MAX_PAGE_POOL_BYTES exchanges are thinned out, but equal frames count once', (t) => {
-  const count = Math.ceil(MAX_PAGE_POOL_BYTES / TEXT_BYTES);
+test('beyond MAX_REPORT_POOL_BYTES exchanges are thinned out, but equal frames count once', (t) => {
+  const count = Math.ceil(MAX_REPORT_POOL_BYTES / TEXT_BYTES);
   const kept = (nameOf: (index: number) => string) => {
     const sample = new ExchangeSample();
     for (const index of range(count)) {
@@ -68,11 +68,14 @@ test('beyond MAX_PAGE_POOL_BYTES exchanges are thinned out, but equal frames cou
   t.true(Math.abs(kept(String) - count / 2) < 5);
 });
 
-test('a frame is cut at MAX_PAGE_FRAME_BYTES, and its tree says so', async (t) => {
-  const configs = range(Math.ceil(MAX_PAGE_FRAME_BYTES / TEXT_BYTES)).map((index) => ({ key: `k${index}`, value: 'x'.repeat(TEXT_BYTES) }));
+test('a frame is cut at MAX_REPORT_FRAME_BYTES, and its tree says so', async (t) => {
+  const configs = range(Math.ceil(MAX_REPORT_FRAME_BYTES / TEXT_BYTES)).map((index) => ({
+    key: `k${index}`,
+    value: 'x'.repeat(TEXT_BYTES),
+  }));
   const page = await pageOf(captureFile(captureOf(connectionOnPort('ui', 1, describeConfigs(0, 'topic:a', configs)))));
   const { bytes, rows } = viewOf(page, page.report.exchanges[0], 'response');
-  t.is(bytes.length, MAX_PAGE_FRAME_BYTES);
+  t.is(bytes.length, MAX_REPORT_FRAME_BYTES);
   t.regex(rows.at(-1)?.error ?? '', /too large for this page/);
 });
 
@@ -86,32 +89,32 @@ test('a response that is too large to decode whole is redacted all the same', as
   t.is(report.exchanges[0]?.result, '9.0 MB');
 });
 
-test('a page stays below MAX_PAGE_BYTES, says what it left out, and keeps its proofs', async (t) => {
-  const reads = range(Math.ceil(MAX_PAGE_BYTES / TEXT_BYTES)).map((at) =>
+test('a page stays below MAX_REPORT_BYTES, says what it left out, and keeps its proofs', async (t) => {
+  const reads = range(Math.ceil(MAX_REPORT_BYTES / TEXT_BYTES)).map((at) =>
     describeConfigs(at, `topic:t${at}`, [{ key: 'k', value: noise(at) }]),
   );
   const { html, report } = await pageOf(
     captureFile(captureOf(connectionOnPort('ui', 1, reads), connectionOnPort('ops', 2, alter(9, 'topic:a', [['retention.ms', 0, '1']])))),
   );
-  t.true(Buffer.byteLength(html) <= MAX_PAGE_BYTES);
+  t.true(Buffer.byteLength(html) <= MAX_REPORT_BYTES);
   t.true(html.includes(`left out to keep this page small: ${reads.length + 1 - report.exchanges.length} exchanges`));
   t.is(proofOf(report, report.marks[0])?.clientId, 'ops');
 });
 
-test('pages that would exceed MAX_PAGE_BYTES are left out, the last ones first', async (t) => {
+test('pages that would exceed MAX_REPORT_BYTES are left out, the last ones first', async (t) => {
   // The keys repeat, to fit into the model, but only beyond the 32 KiB window of gzip.
   const configsOf = (topic: number) =>
     range(20).map((index) => ({ key: noise(-1 - 20 * (topic % 4) - index, 900), value: noise(20 * topic + index, 240), source: 1 }));
   const reads = range(300).map((at) => describeConfigs(at, `topic:t${at}`, configsOf(at)));
   const { html, report } = await pageOf(captureFile(captureOf(connectionOnPort('ui', 1, reads))));
-  t.true(Buffer.byteLength(html) <= MAX_PAGE_BYTES);
+  t.true(Buffer.byteLength(html) <= MAX_REPORT_BYTES);
   const size = sumOf(report.pages, ({ content }) => content?.length ?? 0);
-  t.true(size > 0 && size < 0.9 * MAX_PAGE_SUBJECT_TEXT, String(size));
+  t.true(size > 0 && size < 0.9 * MAX_REPORT_SUBJECT_TEXT, String(size));
   t.regex(html, /no room for the pages of \d+ names/);
 });
 
 test('the second pass has the names of topic ids, and skips the exchanges of other APIs too', async (t) => {
-  const beats = range(MAX_PAGE_EXCHANGES + 500).map((at) => heartbeat(at / 100));
+  const beats = range(MAX_REPORT_EXCHANGES + 500).map((at) => heartbeat(at / 100));
   const file = captureFile(captureOf(connectionOnPort('c', 1, beats)));
   const sample = new ExchangeSample();
   await observe([file], {}, { apis: 'all', exchanges: { exchange: (decoded) => sample.preview(decoded) } });
@@ -124,8 +127,8 @@ test('the second pass has the names of topic ids, and skips the exchanges of oth
   t.is(names[0], 'orders');
 });
 
-test('topics and changes beyond MAX_PAGE_ROWS are counted', async (t) => {
-  const script = range(MAX_PAGE_ROWS + 1).flatMap((at) => [
+test('topics and changes beyond MAX_REPORT_ROWS are counted', async (t) => {
+  const script = range(MAX_REPORT_ROWS + 1).flatMap((at) => [
     produce(at, { [`t${at}-0`]: { records: [batch(at === 7 ? 1 : 2)] } }),
     alter(at + 0.5, 'topic:a', [['segment.jitter.ms', 0, String(at)]]),
   ]);
@@ -141,13 +144,13 @@ test('series beyond MAX_CHART_SERIES are counted together', (t) => {
 });
 
 test('the sample of a file, which the first pass chooses, is that of a single pass', async (t) => {
-  const writes = range(MAX_PAGE_EXCHANGES + 500).map((at) => produce(at / 100, { 'a-0': { records: [batch(1)] } }));
+  const writes = range(MAX_REPORT_EXCHANGES + 500).map((at) => produce(at / 100, { 'a-0': { records: [batch(1)] } }));
   const file = captureFile(captureOf(connectionOnPort('p', 1, writes)));
   const sample = new ExchangeSample();
   await observe([file], {}, { apis: 'all', exchanges: sample });
   const { report } = await pageOf(file);
   t.is(report.exchangeCount, writes.length);
-  t.true(report.exchanges.length < MAX_PAGE_EXCHANGES);
+  t.true(report.exchanges.length < MAX_REPORT_EXCHANGES);
   t.deepEqual(
     report.exchanges.map(({ id }) => id),
     sample.all().map(({ line }) => line.id),
@@ -155,7 +158,7 @@ test('the sample of a file, which the first pass chooses, is that of a single pa
 });
 
 test('the second pass skips a Produce unless it is sampled, or one of its packets may be a proof', async (t) => {
-  const writes = range(MAX_PAGE_EXCHANGES + 500).map((at) => produce(at / 100, { 'a-0': { records: [batch(1)] } }, { takes: 0.005 }));
+  const writes = range(MAX_REPORT_EXCHANGES + 500).map((at) => produce(at / 100, { 'a-0': { records: [batch(1)] } }, { takes: 0.005 }));
   const file = captureFile(captureOf(connectionOnPort('p', 1, writes)));
   const sample = new ExchangeSample();
   const all: Exchange[] = [];
@@ -169,7 +172,7 @@ test('the second pass skips a Produce unless it is sampled, or one of its packet
   await observe([file], {}, { apis: 'all', exchanges: { exchange: preview } });
   sample.prove([]);
   const skipped = all.filter(({ request, apiKey }) => sample.skips(request.first, apiKey));
-  t.true(skipped.length > MAX_PAGE_EXCHANGES / 3);
+  t.true(skipped.length > MAX_REPORT_EXCHANGES / 3);
   t.false(skipped.includes(all[5001] as Exchange));
 
   const cited = skipped[100] as Exchange;

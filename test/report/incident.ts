@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { type MessageView, messageView } from '../../src/output/report/message-view.ts';
-import { type ListedExchange, type PageData, packetKey, type Report, type StoredFrame } from '../../src/output/report/report.ts';
+import { type ListedExchange, packetKey, type Report, type ReportData, type StoredFrame } from '../../src/output/report/report.ts';
 import { messages } from '../../src/protocol/schema/messages/messages.ts';
 import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
 import type { FindingLabel } from '../../src/wording/finding-lines.ts';
-import { type Claim, type OverviewFinding, unlinked } from '../../src/wording/report.ts';
+import { type Claim, type ReportFinding, unlinked } from '../../src/wording/report.ts';
 import { connectionOnPort, leaders, range } from '../helpers/group-lab.ts';
 import { alter, captureOf, describeConfigs, type ScriptedConnection } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
@@ -77,7 +77,7 @@ export function manyTopics(count: number): Uint8Array {
   return captureOf(connectionOnPort('app', 1, topicNames(0, ...names), produce(1, { [`t${count - 2}-0`]: { records: [batch(1)] } })));
 }
 
-export interface WrittenPage extends PageData {
+export interface WrittenPage extends ReportData {
   readonly html: string;
   /** All the text that can be extracted from the page, including its decompressed report data and frames. */
   readonly everything: string;
@@ -105,7 +105,7 @@ const schemas = new Schemas();
 schemas.add(messages);
 
 /** Decodes the request or the response of an exchange in the same way as the page's web worker. */
-export function viewOf({ report, bytes }: PageData, exchange: ListedExchange | undefined, side: MessageSide): MessageView {
+export function viewOf({ report, bytes }: ReportData, exchange: ListedExchange | undefined, side: MessageSide): MessageView {
   const { request, response, correlationId } = exchange as ListedExchange;
   const frameAt = (index: number | null) => {
     const facts = report.frames[index as number] as StoredFrame;
@@ -134,6 +134,6 @@ export function removeCaptures(): void {
 }
 
 /** The lines of a finding that have this label, as one text; null if it has none. */
-export function textUnder(label: FindingLabel, finding: OverviewFinding | undefined): string | null {
+export function textUnder(label: FindingLabel, finding: ReportFinding | undefined): string | null {
   return finding?.lines.flatMap((line) => (line.label === label ? unlinked(line.text) : [])).join(' ') || null;
 }

@@ -3,7 +3,7 @@ import test from 'ava';
 import { sumOf } from '../../src/base/collections.ts';
 import { countText } from '../../src/base/text/quantities.ts';
 import { summary } from '../../src/index.ts';
-import { MAX_PAGE_BLOCK_TEXT, MAX_PAGE_SUBJECT_TEXT, MAX_PAGE_SUBJECTS } from '../../src/limits.ts';
+import { MAX_REPORT_BLOCK_TEXT, MAX_REPORT_SUBJECT_TEXT, MAX_REPORT_SUBJECTS } from '../../src/limits.ts';
 import { contentOf, type Report } from '../../src/output/report/report.ts';
 import { unlinked } from '../../src/wording/report.ts';
 import { scenes as changeScenes } from '../analysis/rules/requests/change-broke-requests.scenes.ts';
@@ -81,16 +81,16 @@ test('a name in two clusters leads to both pages, and a client without an id to 
   t.regex(titlesOf('client (no client id)').join(), /10\.0\.0\.\d+$/);
 });
 
-test('a report has at most MAX_PAGE_SUBJECTS names and MAX_PAGE_SUBJECT_TEXT of pages, the busiest first', async (t) => {
-  const { report, html } = await pageOf(captureFile(manyTopics(MAX_PAGE_SUBJECTS)));
+test('a report has at most MAX_REPORT_SUBJECTS names and MAX_REPORT_SUBJECT_TEXT of pages, the busiest first', async (t) => {
+  const { report, html } = await pageOf(captureFile(manyTopics(MAX_REPORT_SUBJECTS)));
   const { pages } = report;
-  t.is(pages.length, MAX_PAGE_SUBJECTS);
-  const busiest = `t${MAX_PAGE_SUBJECTS - 2}`;
+  t.is(pages.length, MAX_REPORT_SUBJECTS);
+  const busiest = `t${MAX_REPORT_SUBJECTS - 2}`;
   t.like(pages.filter(({ subjects: [own] }) => own.startsWith('topic')).map(contentOf)[0], {
     title: ['topic ', [`"${busiest}"`, `topic ${busiest}`]],
   });
   const size = sumOf(pages, ({ content }) => content?.length ?? 0);
-  t.true(size <= MAX_PAGE_SUBJECT_TEXT && size > 0.99 * MAX_PAGE_SUBJECT_TEXT, String(size));
+  t.true(size <= MAX_REPORT_SUBJECT_TEXT && size > 0.99 * MAX_REPORT_SUBJECT_TEXT, String(size));
   t.like(pages.at(-1), { content: null, see: ['describe', '--topic'] });
   const omitted = countText(pages.filter(({ content }) => content === null).length);
   t.regex(html, new RegExp(`no room for the pages of at least ${omitted} names. To print one: <code>kafka-dissect describe NAME `));
@@ -164,12 +164,12 @@ for (const words of [
   });
 }
 
-test('the blocks of topics have at most MAX_PAGE_BLOCK_TEXT characters, and the others are counted', async (t) => {
+test('the blocks of topics have at most MAX_REPORT_BLOCK_TEXT characters, and the others are counted', async (t) => {
   const writes = range(200).map((topic) => produce(1 + topic, { [`t${topic}-0`]: { records: [batch(1)] } }));
   const writers = range(10).map((port) => connectionOnPort(`writer${'abcdefghij'[port]}`, port, writes));
   const { report, html } = await pageOf(captureFile(captureOf(...writers)));
   const { blocks = [], omitted = 0 } = report.body[0] ?? {};
-  t.true(omitted > 0 && JSON.stringify(blocks).length < 1.01 * MAX_PAGE_BLOCK_TEXT);
+  t.true(omitted > 0 && JSON.stringify(blocks).length < 1.01 * MAX_REPORT_BLOCK_TEXT);
   t.is(blocks.length + omitted, 200);
   t.true(html.includes(`Not shown: ${omitted} more topics.`));
 });

@@ -6,13 +6,13 @@ import type { SummaryRecord } from '../../contract/records.ts';
 import type { Filter } from '../../filters/filter.ts';
 import type { Pass } from '../../library/reading.ts';
 import { readReport } from '../../library/report.ts';
-import { MAX_PAGE_BYTES } from '../../limits.ts';
+import { MAX_REPORT_BYTES } from '../../limits.ts';
 import { topicKeyDependencies } from '../../output/explain/key-docs/topic.ts';
 import { ExchangeSample } from '../../output/report/exchange-sample.ts';
-import type { PageData, Report } from '../../output/report/report.ts';
-import { pageClock, pageData } from '../../output/report/report-data.ts';
+import type { Report, ReportData } from '../../output/report/report.ts';
+import { pageClock, reportData } from '../../output/report/report-data.ts';
 import type { SubjectPage } from '../../wording/report.ts';
-import { emptyPage, fillPage } from '../empty-report.ts';
+import { emptyReport, fillReport } from '../empty-report.ts';
 import { fileSha256 } from '../io/file-digest.ts';
 import type { OutputFile } from '../io/output-file.ts';
 import type { Run } from '../run/run.ts';
@@ -61,7 +61,7 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
   const inputArguments = inputs.canReadAgain && redactor === null ? inputs.words : null;
   const checksums = run.isInterrupted ? [] : await checksumsOf(record, run);
   const facts = { record, checksums, caveats, inputArguments, isRedacted: redactor !== null, isFiltered: filter !== null };
-  file.write(fittedPage((pages) => pageData(facts, { ...contents, pages }, sample), contents.pages, sample));
+  file.write(fittedReport((pages) => reportData(facts, { ...contents, pages }, sample), contents.pages, sample));
   if (!run.isQuiet && run.streams.errorTerminal !== null) run.conclude(`wrote ${file.name}: ${findingsText(contents.findings)}`);
 }
 
@@ -89,16 +89,16 @@ function findingsText(findings: readonly { readonly severity: string }[]): strin
 }
 
 /**
- * Drops exchanges, and then the last pages of subjects, until the report fits MAX_PAGE_BYTES. Its size is known only after compression, so
+ * Drops exchanges, and then the last pages of subjects, until the report fits MAX_REPORT_BYTES. Its size is known only after compression, so
  * this may take several attempts.
  */
-function fittedPage(data: (pages: readonly SubjectPage[]) => PageData, pages: readonly SubjectPage[], sample: ExchangeSample): string {
+function fittedReport(data: (pages: readonly SubjectPage[]) => ReportData, pages: readonly SubjectPage[], sample: ExchangeSample): string {
   let kept = pages.filter(({ content }) => content !== null).length;
   for (;;) {
     const fitting = pages.map((page, at) => (at < kept ? page : { ...page, content: null }));
     const { report, bytes } = data(fitting);
-    const html = fillPage(emptyPage(), report, { report: packed(jsonBytes(report)), bytes: packed(bytes) });
-    const share = MAX_PAGE_BYTES / Buffer.byteLength(html);
+    const html = fillReport(emptyReport(), report, { report: packed(jsonBytes(report)), bytes: packed(bytes) });
+    const share = MAX_REPORT_BYTES / Buffer.byteLength(html);
     if (share >= 1) return html;
     if (sample.shrink(0.8 * share)) continue;
     if (kept === 0) return html;

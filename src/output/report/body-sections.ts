@@ -1,5 +1,5 @@
 import type { BlocksRow } from '../../contract/block-rows.ts';
-import { MAX_PAGE_BLOCK_TEXT } from '../../limits.ts';
+import { MAX_REPORT_BLOCK_TEXT } from '../../limits.ts';
 import type { LinkedText } from '../../wording/report.ts';
 import { type BlockLine, blockLines } from '../tables/block-lines.ts';
 
@@ -13,7 +13,7 @@ export interface BodySection extends Omit<BlocksRow<LinkedText>, 'blocks'> {
 /** The first blocks of a row, as many as the report has room for. The others are counted. */
 export function bodySection(row: BlocksRow<LinkedText>): BodySection {
   const blocks: BlockLine<LinkedText>[][] = [];
-  let room = MAX_PAGE_BLOCK_TEXT;
+  let room = MAX_REPORT_BLOCK_TEXT;
   for (const block of row.blocks) {
     const lines = blockLines(block, BLOCK_ROOM);
     room -= JSON.stringify(lines).length;

@@ -1,6 +1,6 @@
 import { countWhile, sumOf } from '../../base/collections.ts';
 import { bytesText } from '../../base/text/quantities.ts';
-import { MAX_PAGE_EXCHANGES, MAX_PAGE_POOL_BYTES } from '../../limits.ts';
+import { MAX_REPORT_EXCHANGES, MAX_REPORT_POOL_BYTES } from '../../limits.ts';
 import { Describer } from '../../phrases/describer.ts';
 import type { Show } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -60,10 +60,10 @@ export class ExchangeSample {
   preview(decoded: DecodedExchange): void {
     this.seen++;
     this.#previewed.offer(decoded, keyOf);
-    this.#previewed.shrinkTo(MAX_PAGE_EXCHANGES);
+    this.#previewed.shrinkTo(MAX_REPORT_EXCHANGES);
     const { apiKey, request } = decoded.exchange;
     const span = spanOf(decoded.exchange);
-    if (span === Number.POSITIVE_INFINITY && this.#neededPackets.size < MAX_PAGE_EXCHANGES) this.#neededPackets.add(request.first.number);
+    if (span === Number.POSITIVE_INFINITY && this.#neededPackets.size < MAX_REPORT_EXCHANGES) this.#neededPackets.add(request.first.number);
     else if (span > (this.#longestSpans.get(apiKey) ?? 0)) this.#longestSpans.set(apiKey, span);
   }
 
@@ -77,12 +77,12 @@ export class ExchangeSample {
   exchange(decoded: DecodedExchange): void {
     if (this.#previewed.size === 0) this.seen++;
     let kept: KeptExchange | undefined;
-    if (this.#isProof(decoded.exchange) && this.#pool.bytes <= MAX_PAGE_POOL_BYTES) {
+    if (this.#isProof(decoded.exchange) && this.#pool.bytes <= MAX_REPORT_POOL_BYTES) {
       kept = this.#keep(decoded);
       this.#pin(kept);
     }
     if (this.#isChosen(decoded)) this.#sampled.offer(decoded, () => (kept ? retained(kept) : this.#keep(decoded)));
-    this.#fit(MAX_PAGE_EXCHANGES, MAX_PAGE_POOL_BYTES);
+    this.#fit(MAX_REPORT_EXCHANGES, MAX_REPORT_POOL_BYTES);
   }
 
   /** Marks as proofs the exchanges that have a frame beginning or ending in a claim's packet. Applies to kept and to future exchanges. */

@@ -3,35 +3,35 @@ import type { BlocksRow } from '../../contract/block-rows.ts';
 import { withoutFolders } from '../../contract/capture-name.ts';
 import type { CaptureFile } from '../../contract/provenance.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
-import type { PageSteps } from '../../contract/step-row.ts';
+import type { ReportSteps } from '../../contract/step-row.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
-import type { LinkedText, Overview, SubjectKey } from '../../wording/report.ts';
+import type { LinkedText, ReportAnalysis, SubjectKey } from '../../wording/report.ts';
 import { safeText } from '../safe-text.ts';
 import { RowTimes } from '../tables/row-times.ts';
 import { bodySection } from './body-sections.ts';
 import type { ExchangeSample } from './exchange-sample.ts';
 import { type PooledFrame, unpooled } from './frame-pool.ts';
 import { KeyLists } from './key-lists.ts';
-import { type ExchangeLine, type PageData, type Report, type StoredFrame, withSafeText } from './report.ts';
+import { type ExchangeLine, type Report, type ReportData, type StoredFrame, withSafeText } from './report.ts';
 
 export type RunFacts = Pick<Report, 'record' | 'checksums' | 'inputArguments' | 'isRedacted' | 'isFiltered' | 'caveats'>;
 
-type Contents = Overview & Pick<Report, 'pages'>;
+type Contents = ReportAnalysis & Pick<Report, 'pages'>;
 
 const TOPIC_ID = /[\w-]{22}/g;
 
-export function pageData(
+export function reportData(
   { record, ...run }: RunFacts,
-  { steps, stepsNote, body, ...overview }: Contents & PageSteps & { readonly body: readonly BlocksRow<LinkedText>[] },
+  { steps, stepsNote, body, ...analysis }: Contents & ReportSteps & { readonly body: readonly BlocksRow<LinkedText>[] },
   sample: ExchangeSample,
-): PageData {
+): ReportData {
   const frames: StoredFrame[] = [];
   const parts: Uint8Array[] = [];
   const indexes = new Map<PooledFrame, number>();
   const keyLists = new KeyLists();
   const subjectLists = new Map<string, number>();
   // The name of a topic may come later in the capture than an exchange with its id.
-  const named = (text: string) => safeText(text.replace(TOPIC_ID, (id) => overview.topicNames[id] ?? id));
+  const named = (text: string) => safeText(text.replace(TOPIC_ID, (id) => analysis.topicNames[id] ?? id));
   const indexOf = (frame: PooledFrame, side: MessageSide) => {
     if (!indexes.has(frame)) {
       const { facts, bytes, subjects } = unpooled(frame);
@@ -52,7 +52,7 @@ export function pageData(
     request: indexOf(request, 'request'),
     response: response === undefined ? null : indexOf(response, 'response'),
   }));
-  const { pages, ...shown } = run.isRedacted ? withoutOriginals(overview) : overview;
+  const { pages, ...shown } = run.isRedacted ? withoutOriginals(analysis) : analysis;
   const files = withShortNames(record.files);
   const report = {
     ...withSafeStrings({ ...run, ...shown, record: { ...record, files }, files: files.map(({ name }) => name) }),
@@ -71,10 +71,10 @@ export function pageData(
   return { report, bytes: Buffer.concat(parts) };
 }
 
-/** Removes the parts of an overview that still hold unredacted data: the arguments of suggested commands, and the topic ids. */
-function withoutOriginals(overview: Contents): Contents {
+/** Removes the parts of a report that still hold unredacted data: the arguments of suggested commands, and the topic ids. */
+function withoutOriginals(analysis: Contents): Contents {
   const withoutCommand = <Item>(item: Item) => ({ ...item, see: [] });
-  return { ...overview, topicNames: {}, findings: overview.findings.map(withoutCommand), pages: overview.pages.map(withoutCommand) };
+  return { ...analysis, topicNames: {}, findings: analysis.findings.map(withoutCommand), pages: analysis.pages.map(withoutCommand) };
 }
 
 /** Formats the times on the pages of subjects, as the terminal does. */

@@ -3,14 +3,14 @@
 // (message-view.ts).
 
 import type { SummaryRecord } from '../../contract/records.ts';
-import type { PageSteps } from '../../contract/step-row.ts';
+import type { ReportSteps } from '../../contract/step-row.ts';
 import type { DecodeError } from '../../protocol/decode/decoded.ts';
-import type { Overview, PacketId, PageContent, SubjectKey, SubjectPage } from '../../wording/report.ts';
+import type { PacketId, PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../../wording/report.ts';
 import { safeText } from '../safe-text.ts';
 import type { BodySection } from './body-sections.ts';
 
 /** All data that the HTML report shows. Its strings have no control characters. */
-export interface Report extends Overview, PageSteps {
+export interface Report extends ReportAnalysis, ReportSteps {
   /** The most important first. */
   readonly pages: readonly SubjectPage[];
   /** The blocks of topics and of configs that `summary` prints. A section without anything to show is absent. */
@@ -40,7 +40,7 @@ export interface Report extends Overview, PageSteps {
 }
 
 /** A report, and the concatenated bytes of its frames. */
-export interface PageData {
+export interface ReportData {
   readonly report: Report;
   readonly bytes: Uint8Array;
 }
@@ -94,7 +94,7 @@ export interface FrameFacts {
 export type ByteRange = readonly [start: number, end: number];
 
 export interface StoredFrame extends FrameFacts {
-  /** Where its visible bytes are in {@link PageData.bytes}. */
+  /** Where its visible bytes are in {@link ReportData.bytes}. */
   readonly stored: ByteRange;
   /** An index into {@link Report.keyLists}; absent for a frame without config keys. */
   readonly keys?: number;
@@ -117,4 +117,4 @@ export function packetKey({ capture, number }: PacketId): string {
 }
 
 /** Writes a report into the empty HTML page. `packed` has the data as gzip in base64, which has no character that could end an HTML element. */
-export type FillPage = (empty: string, report: Report, packed: Readonly<Record<keyof PageData, string>>) => string;
+export type FillReport = (empty: string, report: Report, packed: Readonly<Record<keyof ReportData, string>>) => string;

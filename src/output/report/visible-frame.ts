@@ -1,4 +1,4 @@
-import { MAX_PAGE_FRAME_BYTES } from '../../limits.ts';
+import { MAX_REPORT_FRAME_BYTES } from '../../limits.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Frame } from '../../pipeline/kafka/exchange.ts';
 import { decodeFrame } from '../../protocol/decode/decode-frame.ts';
@@ -27,7 +27,7 @@ export function visibleFrame(exchange: DecodedExchange, side: MessageSide, frame
   const ranges: ByteRange[] = decoded === null ? [[FIXED_HEADER_END[side], all]] : hiddenRanges(decoded, exchange.forwarded?.[side]);
   const parts: Uint8Array[] = [];
   const hidden: ByteRange[] = [];
-  let room = MAX_PAGE_FRAME_BYTES;
+  let room = MAX_REPORT_FRAME_BYTES;
   let length = 0;
   for (const [start, end] of [...ranges.sort(([one], [other]) => one - other), [all, all] as const]) {
     const part = frame.bytes.subarray(length, Math.min(start, length + room));
@@ -61,7 +61,7 @@ function missingText({ bytes, damage, size }: Frame, length: number): string | n
 export function withoutHugeResponse(decoded: DecodedExchange): DecodedExchange {
   const { exchange, response } = decoded;
   if (response === null || exchange.response === null || !isHugeDescribeConfigs(response.plan, response.bytes)) return decoded;
-  const bytes = response.bytes.subarray(0, MAX_PAGE_FRAME_BYTES);
+  const bytes = response.bytes.subarray(0, MAX_REPORT_FRAME_BYTES);
   return {
     ...decoded,
     exchange: { ...exchange, response: { ...exchange.response, bytes, damage: null } },

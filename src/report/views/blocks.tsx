@@ -2,7 +2,7 @@ import { pluralize } from '../../base/text/quantities.ts';
 import type { BodySection } from '../../output/report/body-sections.ts';
 import { BLOCK_TITLES, type BlockLine } from '../../output/tables/block-lines.ts';
 import { type LinkedText, unlinked } from '../../wording/report.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { matcher } from '../format.ts';
 import { Linked } from './controls.tsx';
 import { DrawLink } from './subject-links.tsx';
@@ -14,7 +14,7 @@ const NOUNS = { topics: 'topic', configs: 'resource' } as const;
 
 /** The overrides that DescribeConfigs responses show, as in `summary`. */
 export function ConfigBlocks() {
-  const section = usePage().report.body.find(({ kind }) => kind === 'configs');
+  const section = useReport().report.body.find(({ kind }) => kind === 'configs');
   if (section === undefined) return null;
   return (
     <section id="overrides">

@@ -1,10 +1,10 @@
-import { isSelected, usePage } from '../context.ts';
+import { isSelected, useReport } from '../context.ts';
 import { clock } from '../format.ts';
 import { EvidenceLink, Linked, SelectedTime } from './controls.tsx';
 
 /** Config changes and other admin operations in the selected time. */
 export function Changes() {
-  const { report, selection } = usePage();
+  const { report, selection } = useReport();
   const marks = report.marks.filter(({ time }) => isSelected(time, selection));
   return (
     <section id="changes">

@@ -1,7 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import { bytesText, durationText } from '../../base/text/quantities.ts';
 import type { Chart, MeasuredAt, TimeSpan } from '../../wording/report.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { amount } from '../format.ts';
 import { Name, SectionLink } from './controls.tsx';
 import { Plot } from './plot.tsx';
@@ -61,7 +61,7 @@ function placeText({ side, name }: MeasuredAt, { kind }: Chart): string {
 
 /** A chart, and a legend with the values for `span`. Clicking a legend entry beside its link isolates that series. */
 export function ChartTrack({ chart, span, pointed }: HoverState & { readonly chart: Chart; readonly span: TimeSpan }) {
-  const { report, axis, zoomed, view, browser, emphasis } = usePage();
+  const { report, axis, zoomed, view, browser, emphasis } = useReport();
   const { title, unit, about, legend, leastTop = 0, format = amount } = styles[chart.kind];
   const isLevel = legend === 'peak';
   const isolated = chart.series.find(({ name }) => name === view[chart.kind]);

@@ -1,6 +1,6 @@
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import type { ConfigTable } from '../../output/report/config-tables.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { matcher } from '../format.ts';
 import { Checkbox, Search } from './controls.tsx';
 
@@ -9,7 +9,7 @@ const SHOWN_ROWS = 1000;
 
 /** The keys, values and sources of a DescribeConfigs response, under the name of each resource. */
 export function Configs({ tables, missing }: { readonly tables: readonly ConfigTable[]; readonly missing: string | null }) {
-  const { view } = usePage();
+  const { view } = useReport();
   const matches = matcher(view.configs);
   const found = tables.flatMap((table) => {
     const { resource, error } = table;

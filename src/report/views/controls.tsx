@@ -4,7 +4,7 @@ import { groupBy, type NonEmpty } from '../../base/collections.ts';
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import { packetKey } from '../../output/report/report.ts';
 import type { Claim, LinkedText, Series, SubjectKey, SubjectPage, TimeSpan } from '../../wording/report.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { spanText } from '../format.ts';
 import { fragmentOf, type View } from '../view.ts';
 
@@ -27,7 +27,7 @@ interface ViewInput {
 }
 
 export function Search({ name, label, onEnter }: ViewInput & { onEnter?(): void }) {
-  const { view, browser } = usePage();
+  const { view, browser } = useReport();
   if (browser === null) return null;
   return (
     <input
@@ -43,7 +43,7 @@ export function Search({ name, label, onEnter }: ViewInput & { onEnter?(): void 
 }
 
 export function Checkbox({ name, label }: ViewInput) {
-  const { view, browser } = usePage();
+  const { view, browser } = useReport();
   const isChecked = view[name] !== '';
   return (
     <label>
@@ -56,14 +56,14 @@ export function Checkbox({ name, label }: ViewInput) {
 export function Name({ name, subject }: Pick<Series, 'name' | 'subject'>) {
   return (
     <bdi title={name}>
-      <PageLink subject={subject}>{usePage().highlight.subjects.has(subject) ? <mark>{name}</mark> : name}</PageLink>
+      <PageLink subject={subject}>{useReport().highlight.subjects.has(subject) ? <mark>{name}</mark> : name}</PageLink>
     </bdi>
   );
 }
 
 /** A link to a subject's page. It is plain text if the subject has no page, or if that page is the one shown. */
 export function PageLink({ subject, children }: { readonly subject: SubjectKey; readonly children: ComponentChildren }) {
-  const { view, browser, pages } = usePage();
+  const { view, browser, pages } = useReport();
   const isShown = (page: SubjectPage) => page.subjects.includes(view.page as SubjectKey);
   if (browser === null || pages.get(subject)?.every(isShown) !== false) return children;
   return <a href={fragmentOf({ ...view, page: subject })}>{children}</a>;
@@ -71,7 +71,7 @@ export function PageLink({ subject, children }: { readonly subject: SubjectKey; 
 
 /** Links to those of the subjects that have a page. */
 export function PageLinks({ subjects }: { readonly subjects: readonly SubjectKey[] }) {
-  const { pages } = usePage();
+  const { pages } = useReport();
   const own = new Set(subjects.flatMap((subject) => pages.get(subject) ?? []));
   const link = ({ subjects: [subject] }: SubjectPage) => (
     <bdi key={subject}>
@@ -128,7 +128,7 @@ export function PageList({ pages, most, link, remarkOf }: PageListProps) {
 /** A button with names that it shows below itself. They are rendered only then, since there may be thousands. */
 function Expandable({ label, content }: { readonly label: ComponentChildren; content(): ComponentChildren }) {
   const [isOpen, setOpen] = useState(false);
-  if (usePage().browser === null) return <span>{label}</span>;
+  if (useReport().browser === null) return <span>{label}</span>;
   return (
     <>
       <button type="button" class="text folded" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
@@ -158,7 +158,7 @@ export function Linked({ text }: { readonly text: LinkedText }) {
 
 /** A button that shows the selected time range and clears it. Used on sections that are filtered by that range. */
 export function SelectedTime({ time, action }: { readonly time?: TimeSpan; readonly action?: string }) {
-  const { selection, browser } = usePage();
+  const { selection, browser } = useReport();
   if (selection === null) return null;
   return (
     <button type="button" class="chip" title="Show the whole capture" onClick={() => browser?.setView({ time: '' })}>
@@ -169,7 +169,7 @@ export function SelectedTime({ time, action }: { readonly time?: TimeSpan; reado
 
 /** The packet that is the evidence for a finding or change, linked to its exchange if the report includes that exchange. */
 export function EvidenceLink({ at }: Pick<Claim, 'at'>) {
-  const { report, browser } = usePage();
+  const { report, browser } = useReport();
   if (at === null) return null;
   const exchange = report.proofs[packetKey(at)];
   const packet = `packet ${at.number}${report.files.length > 1 ? ` of ${report.files[at.capture]}` : ''}`;
@@ -179,13 +179,13 @@ export function EvidenceLink({ at }: Pick<Claim, 'at'>) {
 
 /** A link to an exchange, or plain text if the report doesn't include the exchange. */
 export function ExchangeLink({ exchange, text }: { readonly exchange: string | undefined; readonly text: string }) {
-  const { view } = usePage();
+  const { view } = useReport();
   if (exchange === undefined) return <span>{text}</span>;
   return <a href={fragmentOf({ ...view, exchange, side: '', section: 'exchange' })}>{text}</a>;
 }
 
-/** A link that scrolls to a section of the main page, and keeps the view. */
+/** A link that scrolls to a section of the main view, and keeps the view. */
 export function SectionLink({ id, children }: { readonly id: string; readonly children: ComponentChildren }) {
-  const { view, browser } = usePage();
+  const { view, browser } = useReport();
   return <a href={browser === null ? `#${id}` : fragmentOf({ ...view, section: id })}>{children}</a>;
 }

@@ -1,6 +1,6 @@
 import { groupBy } from '../../base/collections.ts';
 import type { ClientTraits, SubjectPage } from '../../wording/report.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { matcher } from '../format.ts';
 import { kindOf } from '../subjects.ts';
 import { byName, Name, PageList, Search } from './controls.tsx';
@@ -14,7 +14,7 @@ const link = ({ name, subjects: [subject] }: SubjectPage) => <Name key={subject}
 
 /** The names that lead to pages, the most important first, with what is unusual about a client. */
 export function Directory() {
-  const { report, view } = usePage();
+  const { report, view } = useReport();
   const matches = matcher(view.names);
   const found = report.pages.filter((page) => matches(searchedText(page)));
   const byKind = groupBy(found, kindOf);

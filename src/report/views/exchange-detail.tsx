@@ -3,7 +3,7 @@ import { exactMillisText, pluralize } from '../../base/text/quantities.ts';
 import { endpointsFilter } from '../../contract/wireshark-filter.ts';
 import type { MessageView } from '../../output/report/message-view.ts';
 import type { ListedExchange, Report } from '../../output/report/report.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { clock, commandOf } from '../format.ts';
 import { Configs } from './config-table.tsx';
 import { Checkbox, Linked } from './controls.tsx';
@@ -14,7 +14,7 @@ const SIZE_BYTES = 4;
 const WRITES = /^(Produce|Envelope|OffsetCommit|Create|Delete|Alter|IncrementalAlter)/;
 
 export function ExchangeDetail({ exchange }: { readonly exchange: ListedExchange }) {
-  const { report, view, browser } = usePage();
+  const { report, view, browser } = useReport();
   const { api, version, clientId, server, isBad } = exchange;
   const wantsRequest = view.side === '' ? WRITES.test(api) && !isBad : view.side === 'request';
   const side = wantsRequest || exchange.response === null ? 'request' : 'response';

@@ -2,7 +2,7 @@ import { useMemo } from 'preact/hooks';
 import { countText, millisText, pluralize } from '../../base/text/quantities.ts';
 import type { ListedExchange, Report } from '../../output/report/report.ts';
 import type { SubjectPage } from '../../wording/report.ts';
-import { axisMillis, isSelected, usePage } from '../context.ts';
+import { axisMillis, isSelected, useReport } from '../context.ts';
 import { clock, matcher } from '../format.ts';
 import { exchangesOf, kindOf, serverName, useChosenSubject } from '../subjects.ts';
 import { Checkbox, Search, SelectedTime } from './controls.tsx';
@@ -13,7 +13,7 @@ import { useMedia } from './use-media.ts';
 
 /** The exchanges of the selected time, and the chosen one below them. */
 export function Exchanges() {
-  const { report, view, pages, selection, browser } = usePage();
+  const { report, view, pages, selection, browser } = useReport();
   const { exchanges, exchangeCount } = report;
   const { search, failed, slowest } = view;
   const isNarrow = useMedia('(max-width: 800px)');
@@ -107,7 +107,7 @@ export function Exchanges() {
 
 /** Where the list differs from what a reader would expect for a subject. */
 function SubjectNote({ page }: { readonly page: SubjectPage }) {
-  const { pages } = usePage();
+  const { pages } = useReport();
   const kind = kindOf(page);
   const isInOtherClusters = (kind === 'topic' || kind === 'group') && page.subjects.some((key) => (pages.get(key)?.length ?? 0) > 1);
   return (

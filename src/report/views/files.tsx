@@ -1,9 +1,9 @@
 import { fileText } from '../../wording/provenance.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 
 /** Identifies the captures that the report was made from. */
 export function Files() {
-  const { record, checksums } = usePage().report;
+  const { record, checksums } = useReport().report;
   return (
     <section id="files" aria-label="Files">
       <h2>Files</h2>

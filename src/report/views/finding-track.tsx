@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
-import type { OverviewFinding, TimeSpan } from '../../wording/report.ts';
-import { usePage } from '../context.ts';
+import type { ReportFinding, TimeSpan } from '../../wording/report.ts';
+import { useReport } from '../context.ts';
 import { spanText } from '../format.ts';
 import type { TimeAxis } from '../time-axis.ts';
 import { kindOf, NO_FINDING } from './findings.tsx';
@@ -15,7 +15,7 @@ const TITLE_SHARE = 0.35;
 const MIN_SHARE = 0.006;
 
 interface Placed {
-  readonly finding: OverviewFinding;
+  readonly finding: ReportFinding;
   readonly span: TimeSpan;
   readonly row: number;
   /** The part of its row that the bar and the title may take. */
@@ -24,7 +24,7 @@ interface Placed {
 
 /** A bar for the time span of each finding. Clicking a bar or its title selects the finding. */
 export function FindingTrack({ pointed }: HoverState) {
-  const { report, axis, zoomed } = usePage();
+  const { report, axis, zoomed } = useReport();
   // The rows are those of the whole axis, so that zooming doesn't move the charts under the pointer.
   const placed = useMemo(() => placedOn(axis, report.findings), [report, axis]);
   if (placed.length === 0) return null;
@@ -42,7 +42,7 @@ export function FindingTrack({ pointed }: HoverState) {
 }
 
 function Bar({ finding, span, row, room }: Placed) {
-  const { view, browser, zoomed } = usePage();
+  const { view, browser, zoomed } = useReport();
   const { id, title, routine } = finding;
   const isChosen = view.finding === id;
   const description = `${kindOf(finding)}: ${title}, ${spanText(span)}`;
@@ -74,10 +74,10 @@ function Bar({ finding, span, row, room }: Placed) {
 }
 
 /** Puts each finding in the first row with room for it, the root causes first. */
-function placedOn(axis: TimeAxis, findings: readonly OverviewFinding[]): Placed[] {
+function placedOn(axis: TimeAxis, findings: readonly ReportFinding[]): Placed[] {
   const rows: Placed[][] = Array.from({ length: TITLED_ROWS }, () => []);
   const untitled: Placed[] = [];
-  const rank = ({ causedBy, routine }: OverviewFinding) => Number(causedBy !== null) + 2 * Number(routine !== undefined);
+  const rank = ({ causedBy, routine }: ReportFinding) => Number(causedBy !== null) + 2 * Number(routine !== undefined);
   for (const finding of findings.toSorted((one, other) => rank(one) - rank(other))) {
     const { span } = finding;
     if (span === null || !axis.overlaps(span)) continue;

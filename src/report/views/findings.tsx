@@ -6,10 +6,10 @@ import { hidesTraffic } from '../../contract/unread.ts';
 import type { Report } from '../../output/report/report.ts';
 import { OTHER_FAILURES } from '../../wording/description.ts';
 import { literal, messageText } from '../../wording/message.ts';
-import { type OverviewFailure, type OverviewFinding, unlinked } from '../../wording/report.ts';
+import { type ReportFailure, type ReportFinding, unlinked } from '../../wording/report.ts';
 import { routineLine } from '../../wording/routine.ts';
 import { noFaultText } from '../../wording/verdict.ts';
-import { highlightOf, usePage, withSymptoms } from '../context.ts';
+import { highlightOf, useReport, withSymptoms } from '../context.ts';
 import { commandOf, spanText } from '../format.ts';
 import { fragmentOf } from '../view.ts';
 import { EvidenceLink, Linked, PageLinks, SectionLink } from './controls.tsx';
@@ -21,17 +21,17 @@ const SHOWN_FAILURES = 3;
 /** The `view.finding` for "all closed". An empty string can't mean that, because the first finding is open by default. */
 export const NO_FINDING = 'none';
 
-const isProblem = ({ severity }: OverviewFinding) => severity === 'problem';
+const isProblem = ({ severity }: ReportFinding) => severity === 'problem';
 
 /** The word before a finding's title. */
-export function kindOf(finding: OverviewFinding): 'security' | 'routine' | 'symptom' | OverviewFinding['severity'] {
+export function kindOf(finding: ReportFinding): 'security' | 'routine' | 'symptom' | ReportFinding['severity'] {
   if (isSecurityRisk(finding)) return 'security';
   if (finding.routine !== undefined) return 'routine';
   return finding.causedBy === null ? finding.severity : 'symptom';
 }
 
 /** Splits the root causes, worst first, into those above and below the charts. The caveats are always above. */
-export function placedCauses({ findings }: Report): Record<'above' | 'below', OverviewFinding[]> {
+export function placedCauses({ findings }: Report): Record<'above' | 'below', ReportFinding[]> {
   const causes = findings.filter((each) => each.causedBy === null && !isSecurityRisk(each) && each.routine === undefined);
   // The first cause is open, and so shows the titles of its symptoms.
   const symptoms = findings.filter(({ causedBy }) => causedBy === causes[0]?.id);
@@ -42,7 +42,7 @@ export function placedCauses({ findings }: Report): Record<'above' | 'below', Ov
 
 /** The worst root causes, and at the end the security risks. */
 export function Findings() {
-  const { report, view } = usePage();
+  const { report, view } = useReport();
   const { above, below } = placedCauses(report);
   const risks = report.findings.filter(isSecurityRisk);
   const opened = view.finding === '' ? (above[0] ?? risks[0]) : undefined;
@@ -74,12 +74,12 @@ export function MoreFindings() {
       <div class="bar">
         <h2>More findings</h2>
       </div>
-      <FindingList findings={placedCauses(usePage().report).below} />
+      <FindingList findings={placedCauses(useReport().report).below} />
     </section>
   );
 }
 
-function alsoText(findings: readonly OverviewFinding[]): string {
+function alsoText(findings: readonly ReportFinding[]): string {
   const problems = findings.filter(isProblem).length;
   const notices = findings.length - problems;
   const counts = [problems > 0 && pluralize(problems, 'more problem'), notices > 0 && pluralize(notices, 'notice')];
@@ -88,7 +88,7 @@ function alsoText(findings: readonly OverviewFinding[]): string {
 
 /** One line that names the routine events, and opens to their findings. It is open while one of them is selected. */
 function Routine() {
-  const { report, view } = usePage();
+  const { report, view } = useReport();
   const [isOpen, setOpen] = useState(false);
   const findings = report.findings.filter(({ routine }) => routine !== undefined);
   const line = routineLine(findings.map(({ routine = '' }) => literal(routine)));
@@ -104,8 +104,8 @@ function Routine() {
 }
 
 function Failures() {
-  const { failures } = usePage().report;
-  const list = (part: readonly OverviewFailure[]) => (
+  const { failures } = useReport().report;
+  const list = (part: readonly ReportFailure[]) => (
     <ul class="findings">
       {part.map(({ text, span, at }) => (
         <li key={unlinked(text)}>
@@ -135,9 +135,9 @@ function Failures() {
 }
 
 interface FindingListProps {
-  readonly findings: readonly OverviewFinding[];
+  readonly findings: readonly ReportFinding[];
   /** The finding that is open without being selected. */
-  readonly opened?: OverviewFinding | undefined;
+  readonly opened?: ReportFinding | undefined;
 }
 
 function FindingList({ findings, opened }: FindingListProps) {
@@ -152,8 +152,8 @@ function FindingList({ findings, opened }: FindingListProps) {
 }
 
 /** One line, which opens to the details and the symptoms. A cause stays open while one of its symptoms is selected. */
-function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; readonly isOpened: boolean }) {
-  const { report, view, browser } = usePage();
+function Finding({ finding, isOpened }: { readonly finding: ReportFinding; readonly isOpened: boolean }) {
+  const { report, view, browser } = useReport();
   const { id, causedBy, severity, title, span } = finding;
   const chain = withSymptoms(finding, report.findings);
   const isChosen = view.finding === id;
@@ -178,8 +178,8 @@ function Finding({ finding, isOpened }: { readonly finding: OverviewFinding; rea
   );
 }
 
-function Details({ finding: { id, lines, at, see, seeLabel, subjects } }: { readonly finding: OverviewFinding }) {
-  const { report, view, browser, axis } = usePage();
+function Details({ finding: { id, lines, at, see, seeLabel, subjects } }: { readonly finding: ReportFinding }) {
+  const { report, view, browser, axis } = useReport();
   const isLinked = (subject: string) => lines.flatMap(({ text }) => text).some((part) => typeof part !== 'string' && part[1] === subject);
   const command = commandOf(report, see);
   const span = browser && highlightOf(report, id).span;

@@ -2,7 +2,7 @@ import { useMemo } from 'preact/hooks';
 import { getOrCreate } from '../../base/collections.ts';
 import { bytesText, durationText, pluralize } from '../../base/text/quantities.ts';
 import { undecryptedConnections } from '../../contract/unread.ts';
-import { MAX_PAGE_SUBJECTS } from '../../limits.ts';
+import { MAX_REPORT_SUBJECTS } from '../../limits.ts';
 import type { BodySection } from '../../output/report/body-sections.ts';
 import type { Report } from '../../output/report/report.ts';
 import { capturePointText } from '../../wording/capture-point.ts';
@@ -10,7 +10,7 @@ import { isBlank } from '../../wording/description.ts';
 import { DUPLICATES_NOTE, SHOW_DUPLICATES } from '../../wording/duplicates.ts';
 import type { SubjectKey, SubjectPage } from '../../wording/report.ts';
 import { unreadTexts } from '../../wording/unread.ts';
-import { highlightOf, PageContext, type PageState, usePage } from '../context.ts';
+import { highlightOf, type ReportState, ReportStateContext, useReport } from '../context.ts';
 import { commandOf, day, spanText, titleOf } from '../format.ts';
 import { TimeAxis } from '../time-axis.ts';
 import { ConfigBlocks } from './blocks.tsx';
@@ -25,7 +25,7 @@ import { PageSection, Subject } from './subject.tsx';
 import { hasTimeline, Timeline } from './timeline.tsx';
 import { Topics } from './topics.tsx';
 
-export function ReportPage({ report, view, browser }: Pick<PageState, 'report' | 'view' | 'browser'>) {
+export function ReportView({ report, view, browser }: Pick<ReportState, 'report' | 'view' | 'browser'>) {
   const axis = useMemo(() => new TimeAxis(report.edges), [report]);
   const selection = useMemo(() => axis.parse(view.time), [axis, view.time]);
   const zoomed = useMemo(() => (selection === null ? axis : axis.within(selection)), [axis, selection]);
@@ -33,19 +33,19 @@ export function ReportPage({ report, view, browser }: Pick<PageState, 'report' |
   const emphasis = useMemo(() => (highlight.subjects.size > 0 ? highlight.subjects : subjectsOfIncident(report)), [report, highlight]);
   const pages = useMemo(() => pagesByKey(report), [report]);
   return (
-    <PageContext.Provider value={{ report, view, browser, pages, axis, selection, zoomed, highlight, emphasis }}>
+    <ReportStateContext.Provider value={{ report, view, browser, pages, axis, selection, zoomed, highlight, emphasis }}>
       {report.caveats.map((caveat) => (
         <p key={caveat} class="banner">
           {caveat}
         </p>
       ))}
       {view.page === '' ? <Sections /> : <Subject />}
-    </PageContext.Provider>
+    </ReportStateContext.Provider>
   );
 }
 
-/** The sections of the main page, in order. `id` is that of the element that `View` renders, and `label` is the text of its link. */
-function sectionsOf({ report, browser }: PageState) {
+/** The sections of the main view, in order. `id` is that of the element that `View` renders, and `label` is the text of its link. */
+function sectionsOf({ report, browser }: ReportState) {
   const hasBlocks = (kind: BodySection['kind']) => report.body.some((section) => section.kind === kind);
   return [
     { id: 'findings', label: 'Findings', View: Findings, isShown: true },
@@ -63,7 +63,7 @@ function sectionsOf({ report, browser }: PageState) {
 }
 
 function Sections() {
-  const sections = sectionsOf(usePage());
+  const sections = sectionsOf(useReport());
   return (
     <>
       <Header />
@@ -83,20 +83,20 @@ function Sections() {
 }
 
 function Connections() {
-  const { connections } = usePage().report;
+  const { connections } = useReport().report;
   return (
     <article id="connections">{connections.map((section) => !isBlank(section) && <PageSection key={section} {...section} />)}</article>
   );
 }
 
 function Load() {
-  const { load, openConnections } = usePage().report;
+  const { load, openConnections } = useReport().report;
   return (
     <article id="load">{[load, openConnections].map((section) => !isBlank(section) && <PageSection key={section} {...section} />)}</article>
   );
 }
 
-function pagesByKey({ pages }: Report): PageState['pages'] {
+function pagesByKey({ pages }: Report): ReportState['pages'] {
   const byKey = new Map<SubjectKey, SubjectPage[]>();
   for (const page of pages) for (const key of page.subjects) getOrCreate(byKey, key, () => []).push(page);
   return byKey;
@@ -109,12 +109,12 @@ function subjectsOfIncident({ findings }: Report): ReadonlySet<SubjectKey> {
 }
 
 function OmittedPages() {
-  const { report } = usePage();
+  const { report } = useReport();
   const count = report.pages.filter(({ content }) => content === null).length;
   if (count === 0) return null;
   const command = commandOrTemplate(report, ['describe', 'NAME']);
   // The names beyond that limit are not listed, and so not counted.
-  const bound = report.pages.length === MAX_PAGE_SUBJECTS ? 'at least ' : '';
+  const bound = report.pages.length === MAX_REPORT_SUBJECTS ? 'at least ' : '';
   return (
     <p class="soft">
       There was no room for the pages of {bound}
@@ -124,7 +124,7 @@ function OmittedPages() {
 }
 
 function SkippedDuplicates() {
-  const { report } = usePage();
+  const { report } = useReport();
   if (report.record.duplicatesSkipped === undefined) return null;
   return (
     <p class="soft">
@@ -140,7 +140,7 @@ function commandOrTemplate(report: Report, words: readonly string[]): string | n
 }
 
 function Header() {
-  const { report, axis, browser } = usePage();
+  const { report, axis, browser } = useReport();
   const { packets, bytes } = report.record;
   const inFinding = report.findings.some(({ isAboutKeys }) => isAboutKeys) ? undecryptedConnections(report.record.unread) : [];
   const unread = unreadTexts(report.record.unread.filter((each) => !inFinding.includes(each)));

@@ -1,9 +1,9 @@
 import { useMemo } from 'preact/hooks';
 import { groupBy } from '../../base/collections.ts';
 import { pluralize } from '../../base/text/quantities.ts';
-import type { PageStep, StepRow } from '../../contract/step-row.ts';
+import type { ReportStep, StepRow } from '../../contract/step-row.ts';
 import { brokersText, clientKey, clientNames, spanText, withoutSetup } from '../../wording/steps.ts';
-import { axisMillis, usePage } from '../context.ts';
+import { axisMillis, useReport } from '../context.ts';
 import { clock } from '../format.ts';
 import { isSentBy, useChosenSubject } from '../subjects.ts';
 import { Checkbox, ExchangeLink, PageLinks, SelectedTime } from './controls.tsx';
@@ -12,14 +12,14 @@ const STYLES = { error: 'bad', change: 'change', routine: '', connection: 'soft'
 
 /** The trace of one client in the selected time. Clients with errors come first, then those with changes. */
 export function Steps() {
-  const { report, view, selection, browser } = usePage();
+  const { report, view, selection, browser } = useReport();
   const clients = useMemo(() => clientsOf(report.steps), [report]);
   const exchanges = useMemo(() => groupBy(report.exchanges, ({ time, client, api }) => `${time} ${client} ${api}`), [report]);
   const subject = useChosenSubject();
   const ofSubject = subject && clients.find(({ steps: [first] }) => isSentBy(subject, first));
   const chosen = clients.find(({ name }) => name === view.client) ?? ofSubject ?? clients[0];
   if (chosen === undefined) return null;
-  const isInTime = ({ firstTime, shiftMs, durationMs }: PageStep) => {
+  const isInTime = ({ firstTime, shiftMs, durationMs }: ReportStep) => {
     const start = axisMillis(firstTime, shiftMs);
     return selection === null || (start < selection.end && start + (durationMs ?? 0) >= selection.start);
   };

@@ -2,25 +2,25 @@ import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { pluralize } from '../../base/text/quantities.ts';
 import type { SubjectKey, SubjectPage } from '../../wording/report.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { exchangesOf, isSentBy, useChosenSubject } from '../subjects.ts';
 import { fragmentOf, type View } from '../view.ts';
 
-/** A link to a section of the main page, with a subject chosen. Earlier choices that would hide its exchanges or steps are dropped. */
+/** A link to a section of the main view, with a subject chosen. Earlier choices that would hide its exchanges or steps are dropped. */
 function linkTo(view: View, subject: SubjectKey, section: string): string {
   return fragmentOf({ ...view, page: '', subject, section, draw: '', client: '', search: '', failed: '', exchange: '' });
 }
 
 /** A link that draws a subject. There is none for a name without a page, or with a page in each of several clusters. */
 export function DrawLink({ subject, children }: { readonly subject: SubjectKey; readonly children: ComponentChildren }) {
-  const { view, browser, pages, report } = usePage();
+  const { view, browser, pages, report } = useReport();
   if (browser === null || pages.get(subject)?.length !== 1 || report.edges.length === 0) return null;
   return <a href={linkTo(view, subject, 'subject')}>{children}</a>;
 }
 
-/** From a subject's page to what the main page has about it. */
+/** From a subject's page to what the main view has about it. */
 export function SubjectLinks({ page, hasCharts }: { readonly page: SubjectPage; readonly hasCharts: boolean }) {
-  const { report, view } = usePage();
+  const { report, view } = useReport();
   const [own] = page.subjects;
   const { length } = useMemo(() => exchangesOf(page, report), [page, report]);
   const isSample = report.exchanges.length < report.exchangeCount;
@@ -41,7 +41,7 @@ export function SubjectLinks({ page, hasCharts }: { readonly page: SubjectPage; 
 
 /** A button that names the chosen subject and clears it. Used on the sections that show only that subject. */
 export function ChosenSubject() {
-  const { browser } = usePage();
+  const { browser } = useReport();
   const page = useChosenSubject();
   if (page === undefined) return null;
   return (

@@ -2,7 +2,7 @@ import { useMemo, useRef } from 'preact/hooks';
 import { countText } from '../../base/text/quantities.ts';
 import { contentOf } from '../../output/report/report.ts';
 import type { SubjectPage } from '../../wording/report.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { matcher } from '../format.ts';
 import { kindOf, useChosenSubject } from '../subjects.ts';
 import { ChartTrack } from './chart-track.tsx';
@@ -14,7 +14,7 @@ const SHOWN_MATCHES = 10;
 
 /** The end of the timeline: a search for a subject, and the charts of the chosen one. */
 export function SubjectTracks({ pointed }: HoverState) {
-  const { view, report, browser } = usePage();
+  const { view, report, browser } = useReport();
   const page = useChosenSubject();
   const section = useRef<HTMLDivElement>(null);
   const drawFirstMatch = () => section.current?.querySelector<HTMLElement>('.matches a')?.click();
@@ -35,7 +35,7 @@ export function SubjectTracks({ pointed }: HoverState) {
 }
 
 function Matches() {
-  const { report, view } = usePage();
+  const { report, view } = useReport();
   const matches = matcher(view.draw);
   const found = report.pages.map(({ subjects: [own] }) => own).filter(matches);
   // The name that was typed in full comes before the longer ones that contain it.
@@ -54,7 +54,7 @@ function Matches() {
 }
 
 function Charts({ page, pointed }: HoverState & { readonly page: SubjectPage }) {
-  const { report, zoomed } = usePage();
+  const { report, zoomed } = useReport();
   const charts = useMemo(() => contentOf(page)?.charts, [page]);
   const kind = kindOf(page);
   if (charts === undefined) return <p class="empty">The charts of this {kind} are left out to keep the report small.</p>;

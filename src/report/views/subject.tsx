@@ -3,7 +3,7 @@ import { pluralize } from '../../base/text/quantities.ts';
 import { contentOf } from '../../output/report/report.ts';
 import { absenceText, isBlank, type Section } from '../../wording/description.ts';
 import { type LinkedText, type PageContent, type SubjectKey, type SubjectPage, unlinked } from '../../wording/report.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { commandOf, day, spanText, titleOf } from '../format.ts';
 import { fragmentOf } from '../view.ts';
 import { byName, Linked, PageLinks } from './controls.tsx';
@@ -11,7 +11,7 @@ import { SubjectLinks } from './subject-links.tsx';
 
 /** The pages of `describe` for the name in the URL: one for each cluster that has the name. */
 export function Subject() {
-  const { report, view, pages } = usePage();
+  const { report, view, pages } = useReport();
   const chosen = pages.get(view.page as SubjectKey) ?? [];
   const isService = chosen.length > 0 && view.page.startsWith('service ');
   return (
@@ -29,7 +29,7 @@ export function Subject() {
 
 /** A service, such as `cart-*`, has no page of its own. */
 function Service({ clients }: { readonly clients: readonly SubjectPage[] }) {
-  const { view } = usePage();
+  const { view } = useReport();
   return (
     <article>
       <Title text={[view.page]} />
@@ -71,7 +71,7 @@ function Omitted({ page }: { readonly page: SubjectPage }) {
 
 /** If the capture came from a pipe, the command has a placeholder for it. A redacted report has no commands. */
 function Command({ label, words }: { readonly label: string; readonly words: readonly string[] }) {
-  const { report } = usePage();
+  const { report } = useReport();
   if (report.isRedacted) return null;
   return (
     <p class="advice">
@@ -82,7 +82,7 @@ function Command({ label, words }: { readonly label: string; readonly words: rea
 
 function Content({ page, content }: { readonly page: SubjectPage; readonly content: PageContent }) {
   const { title, introduction, captureNote = [], caveats = [], sections, related, charts } = content;
-  const { report, axis } = usePage();
+  const { report, axis } = useReport();
   const absent = sections.filter((section) => section.absent !== undefined);
   return (
     <>

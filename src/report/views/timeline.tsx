@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { durationText } from '../../base/text/quantities.ts';
 import type { Report } from '../../output/report/report.ts';
 import type { Lane, TimeSpan } from '../../wording/report.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { clock, day, spanText } from '../format.ts';
 import { ChartTrack } from './chart-track.tsx';
 import { SelectedTime } from './controls.tsx';
@@ -31,7 +31,7 @@ function lanesOf({ configs, brokers, groups, network }: Report): Lane[] {
 
 /** Findings, marks, lanes and charts over one time axis. Dragging selects a time and zooms to it. */
 export function Timeline() {
-  const { report, axis, zoomed, browser } = usePage();
+  const { report, axis, zoomed, browser } = useReport();
   const [pointer, setPointer] = useState<Pointer | null>(null);
   const [anchor, setAnchor] = useState<Pointer | null>(null);
   const between = (one: Pointer, other: Pointer) =>
@@ -87,7 +87,7 @@ export function Timeline() {
 }
 
 function Ruler({ pointed }: { readonly pointed: TimeSpan | null }) {
-  const { axis, zoomed, selection, browser } = usePage();
+  const { axis, zoomed, selection, browser } = useReport();
   const { step, times } = zoomed.ticks();
   const [, interval = axis] = axis.intervals;
   const hint = browser ? `UTC, in steps of ${durationText(interval.end - interval.start)} · drag to zoom` : 'UTC';
@@ -120,7 +120,7 @@ function Ruler({ pointed }: { readonly pointed: TimeSpan | null }) {
 
 /** Moves one end of the selection with the keyboard. Its range is the whole capture, also while the timeline is zoomed. */
 function Handle({ edge }: { readonly edge: keyof TimeSpan }) {
-  const { axis, selection, browser } = usePage();
+  const { axis, selection, browser } = useReport();
   const span = selection ?? { start: axis.start, end: axis.end };
   const move = (index: number) => {
     const moved = { ...span, [edge]: axis.edges[index] };

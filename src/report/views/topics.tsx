@@ -1,7 +1,7 @@
 import { bytesText, countText } from '../../base/text/quantities.ts';
 import { BLOCK_TITLES } from '../../output/tables/block-lines.ts';
 import type { Series, TimeSpan, TopicTraffic } from '../../wording/report.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { amount, matcher } from '../format.ts';
 import type { TimeAxis } from '../time-axis.ts';
 import { Blocks } from './blocks.tsx';
@@ -28,7 +28,7 @@ const columns = [
 
 /** How each topic is used, in the words of `summary`. Those are about the whole capture, so a selected time shows the rates instead. */
 export function Topics() {
-  const { report, view, selection, browser } = usePage();
+  const { report, view, selection, browser } = useReport();
   const section = report.body.find(({ kind }) => kind === 'topics');
   const hasRates = report.topics.length > 0;
   const showsRates = hasRates && (view.rates !== '' || selection !== null);
@@ -52,7 +52,7 @@ export function Topics() {
 
 /** Producers → topics → groups, with their rates in the selected time and the lag at its end. */
 function Rates() {
-  const { report, view, axis, selection, browser } = usePage();
+  const { report, view, axis, selection, browser } = useReport();
   const isReversed = view.sort.startsWith('-');
   const sorted = columns.find(({ id }) => id === view.sort.replace('-', '')) ?? columns[2];
   const matches = matcher(view.topics);
@@ -127,7 +127,7 @@ function TopicRow({ row }: { readonly row: Row }) {
 }
 
 function Clients({ clients, isConsumer = false }: { readonly clients: Row['producers']; readonly isConsumer?: boolean }) {
-  const { isFiltered } = usePage().report;
+  const { isFiltered } = useReport().report;
   if (clients.length === 0) return <span class="soft">{isFiltered ? 'none match' : 'unknown'}</span>;
   return clients.map((client) => (
     <div key={`${client.subject} ${client.name}`} class="client">

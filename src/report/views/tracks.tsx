@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { type Band, type Lane, type Mark, type TimeSpan, unlinked } from '../../wording/report.ts';
-import { usePage } from '../context.ts';
+import { useReport } from '../context.ts';
 import { clock, spanText } from '../format.ts';
 import type { TimeAxis } from '../time-axis.ts';
 import { Name } from './controls.tsx';
@@ -26,7 +26,7 @@ interface TrackProps extends HoverState {
 
 /** A row of the timeline, with the overlays that span all rows: marks of changes, the selected finding, and the pointer. */
 export function Track({ kind, label, children, pointed }: TrackProps) {
-  const { report, zoomed: axis, highlight } = usePage();
+  const { report, zoomed: axis, highlight } = useReport();
   const lines = useMemo(
     () => [...new Set(report.marks.flatMap(({ time }) => (time !== null && axis.includes(time) ? axis.x(time) : [])))],
     [report, axis],
@@ -50,7 +50,7 @@ export function Track({ kind, label, children, pointed }: TrackProps) {
 }
 
 export function LaneTrack({ lane, pointed }: HoverState & { readonly lane: Lane }) {
-  const { zoomed: axis } = usePage();
+  const { zoomed: axis } = useReport();
   const bands = lane.bands.filter((band) => axis.overlaps(band));
   const named = bands.filter(({ text }) => text !== '');
   const isShort = ({ start, end }: Band) => axis.share(end) - axis.share(start) < MIN_TEXT_SHARE;
@@ -82,7 +82,7 @@ export function LaneTrack({ lane, pointed }: HoverState & { readonly lane: Lane 
 
 /** The periods of a chart in which the capture may lack traffic. */
 export function UnseenBands() {
-  const { report, zoomed } = usePage();
+  const { report, zoomed } = useReport();
   const bands = report.unseen.filter(({ start, end }) => start < zoomed.end && end > zoomed.start);
   if (bands.length === 0) return null;
   return (
@@ -96,7 +96,7 @@ export function UnseenBands() {
 
 function BandBox({ band, text }: { readonly band: Band; readonly text: string }) {
   return (
-    <foreignObject {...usePage().zoomed.box(band)} height="100%">
+    <foreignObject {...useReport().zoomed.box(band)} height="100%">
       <div class={`band ${band.tone}`} title={band.text && `${band.text}, ${spanText(band)}`}>
         {text}
       </div>
@@ -109,7 +109,7 @@ function BandBox({ band, text }: { readonly band: Band; readonly text: string })
  * rows.
  */
 export function MarkTrack({ pointed }: HoverState) {
-  const { report, zoomed: axis } = usePage();
+  const { report, zoomed: axis } = useReport();
   const flags = useMemo(() => flagsOf(report.marks, axis), [report, axis]);
   // Zooming doesn't change the height, which would move the charts under the pointer.
   const rows = Math.min(FLAG_ROWS, report.marks.length);

@@ -3,7 +3,7 @@ import { sumOf } from '../../../src/base/collections.ts';
 import { dissect, type TraceSettings, trace } from '../../../src/index.ts';
 import { observe, type Pass } from '../../../src/library/reading.ts';
 import { readReport } from '../../../src/library/report.ts';
-import { MAX_PAGE_STEP_TEXT, MAX_PAGE_TRACE_BYTES, MAX_TRACE_BYTES } from '../../../src/limits.ts';
+import { MAX_REPORT_STEP_TEXT, MAX_REPORT_TRACE_BYTES, MAX_TRACE_BYTES } from '../../../src/limits.ts';
 import { columnsOf } from '../../../src/output/text.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
 import { connectionOnPort, heartbeat, join, leave, range, sync } from '../../helpers/group-lab.ts';
@@ -191,13 +191,13 @@ async function pageOf(file: string) {
   return (await readReport(source, { exchange() {}, prove() {}, preview() {}, skips: () => false })).contents;
 }
 
-test("a page's trace ends at MAX_PAGE_TRACE_BYTES, and says when", async (t) => {
-  const { stepsNote } = await pageOf(scratchFile(t, 'a.pcap', manyClients(Math.ceil(MAX_PAGE_TRACE_BYTES / (2 * ID_BYTES)))));
+test("a page's trace ends at MAX_REPORT_TRACE_BYTES, and says when", async (t) => {
+  const { stepsNote } = await pageOf(scratchFile(t, 'a.pcap', manyClients(Math.ceil(MAX_REPORT_TRACE_BYTES / (2 * ID_BYTES)))));
   t.regex(stepsNote, /nothing after \S+Z is counted/);
 });
 
-test('a page keeps steps up to MAX_PAGE_STEP_TEXT, and says so', async (t) => {
-  const count = Math.ceil(MAX_PAGE_STEP_TEXT / ID_BYTES);
+test('a page keeps steps up to MAX_REPORT_STEP_TEXT, and says so', async (t) => {
+  const count = Math.ceil(MAX_REPORT_STEP_TEXT / ID_BYTES);
   const overview = await pageOf(scratchFile(t, 'a.pcap', manyClients(count)));
   t.true(overview.steps.length > count / 2 && overview.steps.length < count);
   t.regex(overview.stepsNote, /left out/);

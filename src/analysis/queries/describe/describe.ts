@@ -12,7 +12,7 @@ import { involves } from '../replicas.ts';
 import { historyRows } from '../timeline.ts';
 import { TrafficQuery } from '../traffic.ts';
 import { configuredResources, lastValueRow, lastValuesOf } from './last-values.ts';
-import { indexPage } from './overview.ts';
+import { overviewPage } from './overview.ts';
 import { type DescribeOptions, NO_STYLE, PageFacts, type PageStyle } from './page-facts.ts';
 import { pageOf } from './pages.ts';
 import { findingsAbout } from './problem-sections.ts';
@@ -38,7 +38,7 @@ function chosenPages(facts: PageFacts, choice: SubjectChoice): DescribePage[] {
   if (pages) return pages.map((each) => subjectPage(facts, each));
   const resources = chosenResources(facts, choice);
   const isEmpty = resources.length === 0 && Object.values(subjects).every(({ length }) => length === 0);
-  if (!isEmpty || choice.filter === null) return [indexPage(facts, subjects, resources, choice.filter !== null)];
+  if (!isEmpty || choice.filter === null) return [overviewPage(facts, subjects, resources, choice.filter !== null)];
   const isByNodeId = /^broker:\d+$/i.test(choice.filter.options.resource ?? '');
   return isByNodeId ? unidentifiedBrokerPages(facts) : [];
 }

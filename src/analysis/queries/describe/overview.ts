@@ -31,7 +31,7 @@ import { type Subjects, topicOption } from './subjects.ts';
 import { after, type Column, listOf, name, sentences, size, table, topicName } from './table.ts';
 
 /** The overrides of some resources, and a list of the subjects that have a page. `isChosen`: the subjects are those that a pattern matched. */
-export function indexPage(facts: PageFacts, subjects: Subjects, resources: readonly Configured[], isChosen: boolean): DescribePage {
+export function overviewPage(facts: PageFacts, subjects: Subjects, resources: readonly Configured[], isChosen: boolean): DescribePage {
   const { topics, groups, clients, brokers } = subjects;
   const chosen = new Set(topics);
   const largest = facts.flows.find(({ topic, role }) => role !== 'follower' && chosen.has(topic))?.topic ?? topics[0];

@@ -13,7 +13,7 @@ export function millisOf(at: PacketTime | null): number | null {
   return at !== null && Math.abs(at.seconds) < MAX_SECONDS ? at.seconds * 1000 + Math.floor(at.nanos / 1e6) : null;
 }
 
-/** The time axis of the page. It divides the capture into intervals that line up with the buckets of the model's time series. */
+/** The time axis of the report. It divides the capture into intervals that line up with the buckets of the model's time series. */
 export class Axis {
   /** The boundaries of the intervals, in seconds since 1970; empty if the capture has no timestamps. */
   readonly edges: readonly number[] = [];

@@ -7,7 +7,7 @@ import { type Activity, OTHERS } from '../../model/activity.ts';
 import type { CoarseLatency } from '../../model/coarse-latency.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened } from './bands.ts';
-import { OTHERS_LABEL, type OverviewContext } from './context.ts';
+import { OTHERS_LABEL, type ReportContext } from './context.ts';
 import type { Label } from './labels.ts';
 
 const BROKER_LANES = 6;
@@ -16,7 +16,7 @@ const UP_MILLIS = 5000;
 const outageTexts: Readonly<Record<Outage['kind'], string>> = { shutdown: 'shut down', stopped: 'down', unresponsive: 'not responding' };
 
 /** Each broker with all its listeners. A controller's listener is included only if a problem names it, or if there are no brokers. */
-function brokersOf(context: OverviewContext, { servers }: Activity) {
+function brokersOf(context: ReportContext, { servers }: Activity) {
   // Listeners that failed together count as one broker, even if no message shows that they have the same node id.
   const failed = new Map(outages(context.model).flatMap((outage) => outage.servers.map((server) => [server, outage])));
   const labelOf = (server: Server) => context.broker(failed.get(server)?.seenAt ?? server, failed.get(server)?.nodeId);
@@ -31,7 +31,7 @@ function brokersOf(context: OverviewContext, { servers }: Activity) {
   }));
 }
 
-export function latencyChart(context: OverviewContext, activity: Activity, isWanted = (_broker: Label) => true): Chart[] {
+export function latencyChart(context: ReportContext, activity: Activity, isWanted = (_broker: Label) => true): Chart[] {
   const { axis } = context;
   const candidates = brokersOf(context, activity)
     .filter(isWanted)
@@ -50,7 +50,7 @@ export function latencyChart(context: OverviewContext, activity: Activity, isWan
  * A broker's lane shows its outages and offline log directories. It is up around its responses, and otherwise unknown. Brokers with
  * identical bands share a lane, unless a problem names them.
  */
-export function brokerLanes(context: OverviewContext, activity: Activity): Lane[] {
+export function brokerLanes(context: ReportContext, activity: Activity): Lane[] {
   const edges = context.axis.millis;
   if (edges.length === 0) return [];
   const first = edges[0] as number;

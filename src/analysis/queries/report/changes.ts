@@ -3,14 +3,14 @@ import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
 import { type ConfigValue, isStaticValue } from '../../../configs/values.ts';
 import { actionMessage, valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted, isCreation } from '../../../configs/writes.ts';
-import { MAX_PAGE_ROWS } from '../../../limits.ts';
+import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { compareTimes, isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import type { Band, Lane, LinkedText, Mark, OverviewFinding } from '../../../wording/report.ts';
+import type { Band, Lane, LinkedText, Mark, ReportFinding } from '../../../wording/report.ts';
 import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
 import * as say from '../../findings/say.ts';
@@ -24,7 +24,7 @@ import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import { millisOf } from './axis.ts';
-import type { OverviewContext } from './context.ts';
+import type { ReportContext } from './context.ts';
 import type { Label } from './labels.ts';
 
 const CONFIG_LANES = 8;
@@ -50,7 +50,7 @@ function isShownSeparately({ op, by, inherited }: ConfigChange): boolean {
 /**
  * Config changes and other admin operations, in order of time. If there are too many, harmful ones and those cited by findings are kept.
  */
-export function marksOf(context: OverviewContext, findings: readonly OverviewFinding[]): Mark[] {
+export function marksOf(context: ReportContext, findings: readonly ReportFinding[]): Mark[] {
   const { scope, model } = context;
   const operations = adminOperations(context.model).filter(({ request }) => scope.hasRequest(request));
   const own = chosenChanges(scope).filter(isShownSeparately);
@@ -95,7 +95,7 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
   return context
     .take(
       events.sort((one, other) => Number(other.isHarmful) - Number(one.isHarmful) || place(one) - place(other)),
-      MAX_PAGE_ROWS,
+      MAX_REPORT_ROWS,
       'change',
     )
     .sort((one, other) => compareTimes(one.at, other.at))
@@ -110,7 +110,7 @@ export function marksOf(context: OverviewContext, findings: readonly OverviewFin
 }
 
 /** Between brokers and controllers, the client id is the node id. Any client may use such an id, so the host must also be that node's. */
-function senderName(context: OverviewContext, by: RequestInfo): LinkedText {
+function senderName(context: ReportContext, by: RequestInfo): LinkedText {
   const { id, host, nodeId } = by.client;
   const linkTo = ({ name, subject }: Label) => [[name, subject] as const];
   if (nodeId !== null) return linkTo(context.broker(by.server, nodeId));
@@ -133,7 +133,7 @@ function effectSuffix(alike: Changes): Message {
 }
 
 /** One lane for each changed config. Resources on which the config changed in the same way share a lane. */
-export function configLanes(context: OverviewContext): Lane[] {
+export function configLanes(context: ReportContext): Lane[] {
   const { model, axis } = context;
   if (axis.edges.length === 0) return [];
   const hasEffect = (change: ConfigChange) => change.op !== 'CREATE' && mayHaveEffect(change);
@@ -177,7 +177,7 @@ function startOf({ at, by, inherited }: ConfigChange): number | null {
   return millisOf(by === null ? (inherited.at(-1)?.write.sentAt ?? at) : at);
 }
 
-function bandsOf(context: OverviewContext, steps: Changes): Band[] {
+function bandsOf(context: ReportContext, steps: Changes): Band[] {
   const edges = context.axis.millis;
   const [{ key, from: original, resource, at, server }] = steps;
   const { writes = [] } = context.model.configs.get(resource.type, resource.name, server) ?? {};

@@ -1,4 +1,4 @@
-import type { Chart, OverviewFinding, SubjectKey, Values } from '../../../wording/report.ts';
+import type { Chart, ReportFinding, SubjectKey, Values } from '../../../wording/report.ts';
 import type { Model } from '../../model/model.ts';
 import type { Counter } from '../../model/series.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -7,7 +7,7 @@ import type { Axis } from './axis.ts';
 import { type Label, Labels, type ShowMessage } from './labels.ts';
 import { unseenReasons } from './unseen.ts';
 
-export interface OverviewOptions {
+export interface ReportOptions {
   readonly captures: readonly string[];
   readonly scope: Scope;
   readonly show: ShowMessage;
@@ -17,16 +17,16 @@ export interface OverviewOptions {
 
 export const OTHERS_LABEL: Label = { name: '(others)', subject: 'others' };
 
-/** A series, lane or table row for which the page may have no room. Those with more weight are preferred. */
+/** A series, lane or table row for which the report may have no room. Those with more weight are preferred. */
 export interface Candidate extends Label {
   readonly weight: number;
 }
 
-/** The number of chart colours that the page has. */
+/** The number of chart colours that the report has. */
 const CHART_LINES = 5;
 
-/** State shared by all parts of an overview: the time axis, the formatting of names, and the ranking of items when not all of them fit. */
-export class OverviewContext extends Labels {
+/** State shared by all parts of a report: the time axis, the formatting of names, and the ranking of items when not all of them fit. */
+export class ReportContext extends Labels {
   readonly scope: Scope;
   readonly traffic: TrafficQuery['chosen'];
   readonly axis: Axis;
@@ -36,7 +36,7 @@ export class OverviewContext extends Labels {
   /** The subjects of problems, each with a rank that follows the order of the first problem that names it. */
   readonly #featured = new Map<SubjectKey, number>();
 
-  constructor(model: Model, axis: Axis, { scope, show }: OverviewOptions) {
+  constructor(model: Model, axis: Axis, { scope, show }: ReportOptions) {
     super(model, show);
     this.traffic = new TrafficQuery(scope).chosen;
     this.scope = scope;
@@ -55,7 +55,7 @@ export class OverviewContext extends Labels {
   }
 
   /** Prefers the subjects of problems and symptoms from now on. */
-  feature(findings: readonly OverviewFinding[]): void {
+  feature(findings: readonly ReportFinding[]): void {
     for (const { severity, causedBy, subjects } of findings) {
       if (severity !== 'problem' && causedBy === null) continue;
       const place = this.#featured.size;

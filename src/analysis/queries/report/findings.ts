@@ -2,20 +2,20 @@ import { commandLabel } from '../../../base/text/filter-words.ts';
 import { hostOf } from '../../../contract/address.ts';
 import { isCaveat } from '../../../contract/findings.ts';
 import { isoTime } from '../../../contract/time.ts';
-import { MAX_PAGE_ROWS } from '../../../limits.ts';
+import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { linesInForm } from '../../../wording/finding-lines.ts';
-import type { OverviewFinding, SubjectKey } from '../../../wording/report.ts';
+import type { ReportFinding, SubjectKey } from '../../../wording/report.ts';
 import type { Linked } from '../../findings/link.ts';
 import type { About } from '../../findings/rule.ts';
 import * as say from '../../findings/say.ts';
 import type { Found } from '../findings.ts';
 import { millisOf } from './axis.ts';
-import type { OverviewContext } from './context.ts';
+import type { ReportContext } from './context.ts';
 
 /** The findings of `summary`, in the same order. If there are too many, symptoms are dropped before causes. */
-export function findingsOf(context: OverviewContext, all: readonly Found[]): OverviewFinding[] {
+export function findingsOf(context: ReportContext, all: readonly Found[]): ReportFinding[] {
   const ranked = all.toSorted((one, other) => rank(one.linked) - rank(other.linked));
-  const kept = new Set(context.take(ranked, MAX_PAGE_ROWS, 'finding'));
+  const kept = new Set(context.take(ranked, MAX_REPORT_ROWS, 'finding'));
   return all.filter((each) => kept.has(each)).map((each) => findingOf(context, each));
 }
 
@@ -24,7 +24,7 @@ function rank({ rule, cause }: Linked): number {
   return cause ? 2 : 1;
 }
 
-function findingOf(context: OverviewContext, { linked: { finding }, wording, row }: Found): OverviewFinding {
+function findingOf(context: ReportContext, { linked: { finding }, wording, row }: Found): ReportFinding {
   const { id = '', causedBy = null, code, severity, see } = row;
   const { first, last, proof } = finding;
   const [start = null, end] = [first, last].map((time) => (time === null || isoTime(time) === null ? null : millisOf(time)));
@@ -46,7 +46,7 @@ function findingOf(context: OverviewContext, { linked: { finding }, wording, row
   };
 }
 
-function subjectsOf(context: OverviewContext, about: About): SubjectKey[] {
+function subjectsOf(context: ReportContext, about: About): SubjectKey[] {
   const { brokers = [], servers = [], topics = [], groups = [], clients = [], hosts = [], errors = [], configKeys = [] } = about;
   const labels = [
     ...brokers.map((broker) => context.brokerLabel(broker)),

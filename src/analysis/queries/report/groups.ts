@@ -7,13 +7,13 @@ import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.
 import type { Ending, Member } from '../../model/members.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened, MIN_BAND_SHARE } from './bands.ts';
-import type { OverviewContext } from './context.ts';
+import type { ReportContext } from './context.ts';
 
 const GROUP_LANES = 3;
 const endingTexts: Readonly<Record<Ending, string>> = { left: 'member left', removed: 'member removed', fenced: 'member fenced' };
 
 /** A lane for each group that a problem names, if it rebalanced or lost a member. */
-export function groupLanes(context: OverviewContext): Lane[] {
+export function groupLanes(context: ReportContext): Lane[] {
   const rebalances = groupBy(rebalancesOf(context.model), ({ group }) => group);
   const lanes = [...memberships(context.model).values()].flatMap(({ group, members }) => {
     const label = context.groupLabel(group);
@@ -24,7 +24,7 @@ export function groupLanes(context: OverviewContext): Lane[] {
   return context.take(context.ranked(lanes), GROUP_LANES, 'group lane').map(({ weight, ...lane }) => lane);
 }
 
-function laneOf({ axis }: OverviewContext, all: readonly Rebalance[], members: readonly Member[]): Pick<Lane, 'detail' | 'bands'> | null {
+function laneOf({ axis }: ReportContext, all: readonly Rebalance[], members: readonly Member[]): Pick<Lane, 'detail' | 'bands'> | null {
   const start = axis.millis[0] ?? 0;
   const end = axis.millis.at(-1) ?? 0;
   const leastMillis = MIN_BAND_SHARE * (end - start);

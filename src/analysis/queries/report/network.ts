@@ -10,7 +10,7 @@ import { bothWays, pathKey, paths } from '../../inference/network/paths.ts';
 import { chosenPaths } from '../paths.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened, MIN_BAND_SHARE } from './bands.ts';
-import type { OverviewContext } from './context.ts';
+import type { ReportContext } from './context.ts';
 
 const NETWORK_LANES = 5;
 /** Longer than within any one region. */
@@ -20,7 +20,7 @@ const LONG_ROUND_TRIP_MILLIS = 100;
  * A lane for each client host with a network fault and each follower with a slow network, the most severe first. Without faults, there is
  * one lane for all hosts. Only the faults in `harmful`, and silent servers, are drawn red.
  */
-export function networkLanes(context: OverviewContext, harmful: ReadonlySet<Subject>): Lane[] {
+export function networkLanes(context: ReportContext, harmful: ReadonlySet<Subject>): Lane[] {
   const start = context.axis.millis[0];
   const end = context.axis.millis.at(-1);
   if (start === undefined || end === undefined) return [];
@@ -81,7 +81,7 @@ function occurrencesOf({ paths, stalls, first, millis }: PathFault) {
 }
 
 /** TCP payload bytes by client host. This chart needs no TLS keys. */
-export function bytesChart(context: OverviewContext): Chart[] {
+export function bytesChart(context: ReportContext): Chart[] {
   const candidates = groupByFields(chosenPaths(context.scope), ({ host }) => host).map((paths) => {
     const counters = paths.flatMap(({ toServer, toClient }) => [...toServer.counters, ...toClient.counters]);
     const weight = sumOf(paths, (path) => bothWays(path, 'bytes'));

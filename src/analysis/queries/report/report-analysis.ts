@@ -1,17 +1,17 @@
-// This folder computes the data of the `report` page from the model: findings, lanes (states over time, drawn as coloured bands), chart
+// This folder computes the data of the HTML report from the model: findings, lanes (states over time, drawn as coloured bands), chart
 // series and the pages of `describe`. The exchanges that are the evidence for the findings are collected in a second pass over the captures (`library/report.ts`).
 
 import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import { hostOf } from '../../../contract/address.ts';
 import type { ProfileRow } from '../../../contract/profile-row.ts';
-import { MAX_PAGE_ROWS } from '../../../limits.ts';
+import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { codeName } from '../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../protocol/schema/error-codes.ts';
 import { PacketNames } from '../../../request/instants.ts';
 import { SECTION_ROWS } from '../../../wording/description.ts';
 import { withoutNormalEnd } from '../../../wording/normal-end.ts';
 import { sharedTraitTexts, unusualFirst } from '../../../wording/profiles.ts';
-import type { Chart, ClientTraits, Overview, OverviewFailure } from '../../../wording/report.ts';
+import type { Chart, ClientTraits, ReportAnalysis, ReportFailure } from '../../../wording/report.ts';
 import { capturePoint } from '../../inference/capture-point.ts';
 import { pathFaults } from '../../inference/network/path-faults.ts';
 import { type Activity, OTHERS } from '../../model/activity.ts';
@@ -27,7 +27,7 @@ import { profileRows } from '../profiles/profiles.ts';
 import { Axis, millisOf } from './axis.ts';
 import { brokerLanes, latencyChart } from './brokers.ts';
 import { configLanes, marksOf } from './changes.ts';
-import { OTHERS_LABEL, OverviewContext, type OverviewOptions } from './context.ts';
+import { OTHERS_LABEL, ReportContext, type ReportOptions } from './context.ts';
 import { findingsOf } from './findings.ts';
 import { groupLanes } from './groups.ts';
 import type { Label } from './labels.ts';
@@ -36,10 +36,10 @@ import { bytesChart, networkLanes } from './network.ts';
 import { lagChart, throughputChart, topicNames, topicTraffic } from './traffic.ts';
 import { measuredAt, unseenBands } from './unseen.ts';
 
-/** What the page of `report` shows. */
-export function overviewOf(model: Model, activity: Activity, options: OverviewOptions): Overview {
+/** What the HTML report shows. */
+export function reportAnalysis(model: Model, activity: Activity, options: ReportOptions): ReportAnalysis {
   // The axis covers only the selected time window. Outside it, the charts would wrongly suggest that there was no traffic.
-  const context = new OverviewContext(model, new Axis(options.scope.span), options);
+  const context = new ReportContext(model, new Axis(options.scope.span), options);
   const packets = new PacketNames(options.captures);
   const found = findingsIn(options.scope, packets);
   const findings = findingsOf(context, foldedFindings(found, options.scope, packets));
@@ -53,7 +53,7 @@ export function overviewOf(model: Model, activity: Activity, options: OverviewOp
     edges: context.axis.millis,
     clockShiftsMs: model.capture.shiftsNanos.map((nanos) => nanos / 1e6),
     findings,
-    failures: context.take(otherFailures(options.scope, found), MAX_PAGE_ROWS, 'failure').map((each) => failureOf(context, each)),
+    failures: context.take(otherFailures(options.scope, found), MAX_REPORT_ROWS, 'failure').map((each) => failureOf(context, each)),
     marks: marksOf(context, findings),
     configs: configLanes(context),
     brokers: brokerLanes(context, activity),
@@ -83,7 +83,7 @@ export function overviewOf(model: Model, activity: Activity, options: OverviewOp
   };
 }
 
-function failureOf(context: OverviewContext, failure: OtherFailure): OverviewFailure {
+function failureOf(context: ReportContext, failure: OtherFailure): ReportFailure {
   const { first, last, error } = failure;
   const start = millisOf(first);
   const end = millisOf(last);
@@ -94,15 +94,15 @@ function failureOf(context: OverviewContext, failure: OtherFailure): OverviewFai
   };
 }
 
-function clientTraits(context: OverviewContext, { scope, captures }: OverviewOptions): ClientTraits[] {
+function clientTraits(context: ReportContext, { scope, captures }: ReportOptions): ClientTraits[] {
   const { model, filter, matches } = scope;
   const chosen = [...model.clients.all()].filter((client) => filter === null || matches.clients.has(client));
   const byId = groupBy(chosen, ({ id }) => id);
   const labelOf = ({ clientId, client }: ProfileRow) =>
     clientId ? context.label('client', clientId) : context.label('host', hostOf(client));
-  const rows = unusualFirst(profileRows(scope, new PacketNames(captures), MAX_PAGE_ROWS)).map(withoutNormalEnd);
+  const rows = unusualFirst(profileRows(scope, new PacketNames(captures), MAX_REPORT_ROWS)).map(withoutNormalEnd);
   const bySubject = groupBy(rows, (row) => labelOf(row).subject);
-  return [...bySubject.values()].slice(0, MAX_PAGE_ROWS).map((same) => {
+  return [...bySubject.values()].slice(0, MAX_REPORT_ROWS).map((same) => {
     const [first] = same;
     const hostCount = first.clientId ? unique(byId.get(first.clientId) ?? [], ({ host }) => host).length : 1;
     return { ...labelOf(first), traits: sharedTraitTexts(same, hostCount) };
@@ -119,7 +119,7 @@ function errorLabel(code: number): Label {
 }
 
 function countChart<Key>(
-  context: OverviewContext,
+  context: ReportContext,
   kind: Chart['kind'],
   counters: Map<Key | typeof OTHERS, Counter>,
   labelOf: (key: Key) => Label,

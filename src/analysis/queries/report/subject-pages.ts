@@ -1,11 +1,11 @@
 import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import { scaledToHeap } from '../../../base/platform/heap.ts';
 import { filterWords, withOptions } from '../../../base/text/filter-words.ts';
-import { MAX_PAGE_SUBJECT_TEXT, MAX_PAGE_SUBJECTS } from '../../../limits.ts';
+import { MAX_REPORT_SUBJECT_TEXT, MAX_REPORT_SUBJECTS } from '../../../limits.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { DescribePage } from '../../../wording/description.ts';
 import type { Message } from '../../../wording/message.ts';
-import type { Overview, PageContent, SubjectKey, SubjectPage } from '../../../wording/report.ts';
+import type { PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../../../wording/report.ts';
 import { byServiceKey, serviceId } from '../../../wording/service-name.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { tcpConnections } from '../../entities/connections.ts';
@@ -17,7 +17,7 @@ import { EverySubject } from '../../scope/subject-choice.ts';
 import type { PageFacts } from '../describe/page-facts.ts';
 import { pageOf } from '../describe/pages.ts';
 import { brokerOption, chosenSubjects, clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from '../describe/subjects.ts';
-import type { OverviewContext } from './context.ts';
+import type { ReportContext } from './context.ts';
 import type { Label, Labels } from './labels.ts';
 import { linkedSection } from './linked-section.ts';
 import { subjectCharts } from './subject-charts.ts';
@@ -45,31 +45,31 @@ interface Candidate {
 
 /**
  * Lists the subjects that findings name, then the unusual clients, and then the busiest subjects of each kind in turn. Their pages are
- * built in that order, until the report has no more room. `isFiltered`: only the subjects that the overview names are listed.
+ * built in that order, until the report has no more room. `isFiltered`: only the subjects that the report names are listed.
  */
 export function subjectPages(
   facts: PageFacts,
-  context: OverviewContext,
+  context: ReportContext,
   activity: Activity,
-  overview: Overview,
+  analysis: ReportAnalysis,
   isFiltered: boolean,
 ): SubjectPage[] {
   const featured = [
-    ...overview.findings.flatMap(({ subjects }) => subjects),
-    ...keysOf(overview.clients.filter(({ traits }) => traits.length > 0)),
+    ...analysis.findings.flatMap(({ subjects }) => subjects),
+    ...keysOf(analysis.clients.filter(({ traits }) => traits.length > 0)),
   ];
   const places = new Map([...new Set(featured)].map((key, place) => [key, place]));
-  const named = new Set([...featured, ...tabledSubjects(overview)]);
+  const named = new Set([...featured, ...tabledSubjects(analysis)]);
   const ranked = candidatesByKind(facts, context, new Set(featured))
     .flatMap((kind) => kind.sort((one, other) => other.weight - one.weight).map((candidate, turn) => ({ candidate, turn })))
     .map(({ candidate, turn }) => {
       const keys = [...new Set([candidate.label.subject, ...candidate.aliases])] as [SubjectKey, ...SubjectKey[]];
-      const ordinaryPlace = places.size + turn + (candidate.isMinor ? MAX_PAGE_SUBJECTS : 0);
+      const ordinaryPlace = places.size + turn + (candidate.isMinor ? MAX_REPORT_SUBJECTS : 0);
       return { candidate, keys, place: Math.min(...keys.map((key) => places.get(key) ?? ordinaryPlace)) };
     })
     .filter(({ keys }) => !isFiltered || keys.some((key) => named.has(key)))
     .sort((one, other) => one.place - other.place)
-    .slice(0, MAX_PAGE_SUBJECTS);
+    .slice(0, MAX_REPORT_SUBJECTS);
 
   const byOptions = groupBy(ranked, ({ candidate }) => candidate.options.join(' '));
   const relatedTo = (options: readonly string[]) => byOptions.get(options.join(' '))?.map(({ keys }) => keys[0]) ?? [];
@@ -78,7 +78,7 @@ export function subjectPages(
     ...linkedPage(pageOf(facts, subjects), context, relatedTo),
     charts: subjectCharts(context, activity, facts, label, subjects),
   });
-  let room = scaledToHeap(MAX_PAGE_SUBJECT_TEXT);
+  let room = scaledToHeap(MAX_REPORT_SUBJECT_TEXT);
   return ranked.map(({ candidate: { label, options, subjects, service }, keys }, index) => {
     const isWanted = room > 0 && (index < MIN_PAGES || facts.visitedItems < MAX_VISITED_ITEMS);
     const content = isWanted ? JSON.stringify(contentOf(label, { ...NO_SUBJECTS, ...subjects })) : null;
@@ -95,7 +95,7 @@ export function subjectPages(
 
 const keysOf = (labels: readonly Label[]) => labels.map(({ subject }) => subject);
 
-function tabledSubjects({ topics, clients, brokers }: Overview): SubjectKey[] {
+function tabledSubjects({ topics, clients, brokers }: ReportAnalysis): SubjectKey[] {
   return keysOf([...topics.flatMap((topic) => [topic, ...topic.producers, ...topic.consumers]), ...clients, ...brokers]);
 }
 

@@ -1,5 +1,5 @@
 import { groupBy, maxOf, sumOf } from '../../../base/collections.ts';
-import { MAX_PAGE_ROWS } from '../../../limits.ts';
+import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { typed } from '../../../wording/message.ts';
 import type { Chart, TopicTraffic, Values } from '../../../wording/report.ts';
 import { isGenericId } from '../../../wording/service-name.ts';
@@ -8,11 +8,11 @@ import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/of
 import type { Flow } from '../../entities/topics.ts';
 import { byServiceInTopic, type Service, serviceCell } from '../../findings/services.ts';
 import { knownLagSums } from '../../inference/consumers/lag-coverage.ts';
-import type { Candidate, OverviewContext } from './context.ts';
+import type { Candidate, ReportContext } from './context.ts';
 import type { Label } from './labels.ts';
 
 /** The number of table lines for the producers and consumers of all topics together. */
-const CLIENT_LINES = 4 * MAX_PAGE_ROWS;
+const CLIENT_LINES = 4 * MAX_REPORT_ROWS;
 const MAX_LINES_PER_CELL = 20;
 
 type Item = Flow | CommittedOffset;
@@ -29,7 +29,7 @@ function candidate<Own extends readonly Item[]>({ name, subject }: Label, own: O
 }
 
 /** Divides flows and offsets among the lines of a chart, or of a table. */
-type Split = (context: OverviewContext, items: readonly Item[]) => (Candidate & { readonly own: readonly Item[] })[];
+type Split = (context: ReportContext, items: readonly Item[]) => (Candidate & { readonly own: readonly Item[] })[];
 
 export const perTopic: Split = (context, items) => byTopic(items).map((own) => candidate(context.topicLabel(own[0].topic), own));
 
@@ -49,7 +49,7 @@ export const perUser: Split = (context, items) => {
 };
 
 /** The records produced to each topic. The records consumed are drawn too if the capture has no producer, or none for a problem's topic. */
-export function throughputChart(context: OverviewContext): Chart[] {
+export function throughputChart(context: ReportContext): Chart[] {
   const { flows } = context.traffic;
   const produced = recordsChart(context, 'producer', flows, perTopic);
   const written = new Set(flowsIn(flows, 'producer').map(({ topic }) => topic));
@@ -59,7 +59,7 @@ export function throughputChart(context: OverviewContext): Chart[] {
   return produced.length === 0 || missesProblem ? [...produced, ...recordsChart(context, 'consumer', flows, perTopic)] : produced;
 }
 
-export function recordsChart(context: OverviewContext, role: 'producer' | 'consumer', flows: readonly Flow[], split: Split): Chart[] {
+export function recordsChart(context: ReportContext, role: 'producer' | 'consumer', flows: readonly Flow[], split: Split): Chart[] {
   const active = flowsIn(flows, role).filter(({ records, recordsRefused }) => records + recordsRefused > 0);
   const lines = split(context, active).map(({ name, subject, weight, own }) => ({
     name,
@@ -70,7 +70,7 @@ export function recordsChart(context: OverviewContext, role: 'producer' | 'consu
   return context.chart(role === 'producer' ? 'produced' : 'consumed', lines);
 }
 
-export function lagChart(context: OverviewContext, offsets = context.traffic.lags, split = perUser): Chart[] {
+export function lagChart(context: ReportContext, offsets = context.traffic.lags, split = perUser): Chart[] {
   const lines = split(context, lagsIn(offsets)).map(({ name, subject, own }) => {
     const lags = lagsIn(own);
     return { name, subject, weight: maxOf(lagOverTime(lags), ({ value }) => value), values: () => lagValues(context, lags) };
@@ -78,11 +78,11 @@ export function lagChart(context: OverviewContext, offsets = context.traffic.lag
   return context.chart('lag', lines);
 }
 
-export function topicTraffic(context: OverviewContext): TopicTraffic[] {
+export function topicTraffic(context: ReportContext): TopicTraffic[] {
   const { traffic } = context;
   const all = [...traffic.flows.filter(({ role }) => role !== 'follower'), ...traffic.lags];
   const candidates = byTopic(all).map((own) => candidate(context.topicLabel(own[0].topic), own));
-  const topics = context.take(context.ranked(candidates), MAX_PAGE_ROWS, 'topic');
+  const topics = context.take(context.ranked(candidates), MAX_REPORT_ROWS, 'topic');
   const lines = Math.min(MAX_LINES_PER_CELL, Math.floor(CLIENT_LINES / topics.length / 2));
   const ranked = (items: readonly Item[]) => context.ranked(perUser(context, items));
   const seriesOf = ({ name, subject, own }: Label & { own: readonly Item[] }, role: Flow['role']) => ({
@@ -106,7 +106,7 @@ export function topicTraffic(context: OverviewContext): TopicTraffic[] {
 }
 
 /** A service leads to the page of its largest client. */
-function serviceLabel(context: OverviewContext, service: Service<Flow>, all: readonly Service<Flow>[]): Label {
+function serviceLabel(context: ReportContext, service: Service<Flow>, all: readonly Service<Flow>[]): Label {
   const { id } = service.clients[0];
   const sharesId = isGenericId(id) && all.some((other) => other !== service && other.clients[0].id === id);
   const label = context.label('client', id);
@@ -114,13 +114,13 @@ function serviceLabel(context: OverviewContext, service: Service<Flow>, all: rea
 }
 
 /** Topic names by topic id, for exchanges that contain only the id. */
-export function topicNames(context: OverviewContext): Record<string, string> {
+export function topicNames(context: ReportContext): Record<string, string> {
   const named = byTopic(context.traffic.flows).filter(([{ topic }]) => !topic.isUnnamed && topic.id !== null);
   const kept = context.ranked(named.map((own) => candidate(context.topicLabel(own[0].topic), own))).slice(0, CLIENT_LINES);
   return Object.fromEntries(kept.map(({ own: [{ topic }] }) => [topic.id, context.text(typed('topic', topic.name, topic.name))]));
 }
 
 /** The lag at the end of each interval. */
-function lagValues(context: OverviewContext, lags: readonly CommittedOffset[]): Values {
+function lagValues(context: ReportContext, lags: readonly CommittedOffset[]): Values {
   return lags.length === 0 ? [] : context.levels(knownLagSums(context.model, lags, context.axis.edges.slice(1)));
 }

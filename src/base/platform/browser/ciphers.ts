@@ -1,4 +1,4 @@
-// The page reports encrypted connections but doesn't decrypt them. `kafka-dissect report --keylog` writes a page with them decrypted.
+// The report reports encrypted connections but doesn't decrypt them. `kafka-dissect report --keylog` writes a report with them decrypted.
 
 export const canDecrypt: boolean = false;
 

@@ -1,6 +1,6 @@
 import type { ByteSource } from '../byte-source.ts';
 
-/** A capture that was dropped on the page. */
+/** A capture that was dropped on the report. */
 export interface CaptureInput {
   readonly name: string;
   readonly blob: Blob;
