@@ -20,7 +20,7 @@ const CONTRACT = [...DECODING, ...EXCHANGE, PLATFORM, 'contract/'];
 const RECORDS = [...CONTRACT, 'wording/'];
 const MODEL = [...RECORDS, ...FACTS, 'request/', 'configs/', 'analysis/model/'];
 const INFERENCE = [...MODEL, 'analysis/entities/', 'analysis/inference/'];
-const FINDINGS = [...INFERENCE, 'analysis/findings/'];
+const FINDINGS = [...INFERENCE, 'analysis/wording/', 'analysis/findings/'];
 /** Only handlers know the fields of messages. */
 const NO_FIELDS = ['views', 'walk', 'values', 'results'].map((name) => `!protocol/decode/${name}.ts`);
 /** Rules get brokers and hosts from entities/. They never import each other, and share code only within their subject. */
@@ -63,6 +63,7 @@ const LAYERS = {
   'analysis/model/': [...MODEL, ...NO_FIELDS],
   'analysis/entities/': [...MODEL, ...NO_FIELDS],
   'analysis/inference/': [...INFERENCE, ...NO_FIELDS],
+  'analysis/wording/': [...INFERENCE, ...NO_FIELDS],
   'analysis/findings/': [...FINDINGS, ...NO_FIELDS],
   'analysis/rules/index.ts': [...FINDINGS, 'analysis/rules/'],
   'analysis/rules/*/shared/': RULE,

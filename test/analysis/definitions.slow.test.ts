@@ -1,5 +1,5 @@
 import test from 'ava';
-import * as say from '../../src/analysis/findings/say.ts';
+import * as say from '../../src/analysis/wording/say.ts';
 import type { ExchangeRecord } from '../../src/contract/records.ts';
 import { summary, trace } from '../../src/index.ts';
 import { messageText } from '../../src/wording/message.ts';

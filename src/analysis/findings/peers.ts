@@ -8,8 +8,8 @@ import { literal, type Message, message, messageText } from '../../wording/messa
 import { isGenericId, serviceKey } from '../../wording/service-name.ts';
 import { type Model, memoized } from '../model/model.ts';
 import type { Profile } from '../model/profiles.ts';
+import * as say from '../wording/say.ts';
 import type { Sentences } from './rule.ts';
-import * as say from './say.ts';
 
 // Compares clients that failed with a peer: a client that succeeded at the same operation. Each rule decides which clients are comparable.
 

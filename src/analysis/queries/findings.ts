@@ -12,8 +12,6 @@ import { type Fold, fold, isFolded } from '../findings/fold.ts';
 import { type Linked, link } from '../findings/link.ts';
 import { render, type Wording } from '../findings/render.ts';
 import type { Finding, Rule } from '../findings/rule.ts';
-import * as say from '../findings/say.ts';
-import { knownIds } from '../findings/services.ts';
 import { withConfigValues } from '../findings/wording/config-values.ts';
 import { memoized } from '../model/model.ts';
 import { rules } from '../rules/index.ts';
@@ -21,6 +19,8 @@ import { chosenFindings } from '../scope/chosen-findings.ts';
 import type { Scope } from '../scope/scope.ts';
 import { suggestedPage } from '../scope/suggested-page.ts';
 import { suggestion } from '../scope/suggestion.ts';
+import * as say from '../wording/say.ts';
+import { knownIds } from '../wording/services.ts';
 
 export interface Found {
   readonly linked: Linked;

@@ -5,10 +5,10 @@ import { codeName } from '../../protocol/schema/enums.ts';
 import type { Client } from '../../request/request-info.ts';
 import { countClients } from '../../wording/client-count.ts';
 import { type Message, message, messageText, withMessages } from '../../wording/message.ts';
-import * as say from '../findings/say.ts';
-import { byService, consumerName, type Service, serviceOf } from '../findings/services.ts';
 import type { ClientLoad } from '../model/requests.ts';
 import type { Scope } from '../scope/scope.ts';
+import * as say from '../wording/say.ts';
+import { byService, consumerName, type Service, serviceOf } from '../wording/services.ts';
 import { hostText } from './host-text.ts';
 
 const MEASURES: readonly LoadMeasure[] = ['requests', 'requestBytes', 'responseBytes', 'newConnections'];

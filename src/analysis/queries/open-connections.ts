@@ -4,11 +4,11 @@ import type { Client } from '../../request/request-info.ts';
 import { type Message, message, messageText, withMessages } from '../../wording/message.ts';
 import { connectionCount, countConnections } from '../entities/connection-counts.ts';
 import { type Connection, isForKafka, tcpConnections } from '../entities/connections.ts';
-import * as say from '../findings/say.ts';
-import { byService, type Service, serviceOf } from '../findings/services.ts';
 import { wouldShowClosing } from '../inference/coverage.ts';
 import { type Model, memoized } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
+import * as say from '../wording/say.ts';
+import { byService, type Service, serviceOf } from '../wording/services.ts';
 import { hostText } from './host-text.ts';
 
 const LISTED_SERVICES = 10;

@@ -17,7 +17,6 @@ import type { Connection } from '../entities/connections.ts';
 import { brokersOf, countResponses, type Failure, failurePartsOf, resourceOfFailure } from '../entities/failures.ts';
 import { sentence } from '../findings/render.ts';
 import type { Finding, Sentences } from '../findings/rule.ts';
-import * as say from '../findings/say.ts';
 import { attemptsSentence, beginningOf, brokerHostSentence } from '../findings/wording/attempts.ts';
 import { hintOf } from '../findings/wording/hints.ts';
 import { outcomeSentence } from '../findings/wording/recoveries.ts';
@@ -28,6 +27,7 @@ import { outageBehindFailure, reportedFailures, routineFailures } from '../infer
 import { THROTTLED } from '../model/errors.ts';
 import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
+import * as say from '../wording/say.ts';
 import { type Found, linkedFindings } from './findings.ts';
 
 /** A broker gives these to the clients of a partition whose leader has changed. */

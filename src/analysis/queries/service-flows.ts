@@ -1,7 +1,7 @@
 import { groupBy, sumOf } from '../../base/collections.ts';
 import type { Flow } from '../entities/topics.ts';
-import { byServiceInTopic, isWorthFolding, type Service } from '../findings/services.ts';
 import type { Model } from '../model/model.ts';
+import { byServiceInTopic, isWorthFolding, type Service } from '../wording/services.ts';
 
 /** An instance is named if it wrote this share of its service's records, which must be enough to rule out chance. */
 const DOMINANT_SHARE = 0.8;

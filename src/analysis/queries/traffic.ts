@@ -22,13 +22,13 @@ import { type CommittedOffset, committedOffsetsOf } from '../entities/offsets.ts
 import { type ShareDelivery, type ShareOffset, shareDeliveriesIn, shareOffsetsIn, totalDeliveries } from '../entities/shares.ts';
 import { type Flow, flowsOf, logsOf, type Partition, type PartitionLog, type Topic } from '../entities/topics.ts';
 import { codecsText, plus, sumOfFlows } from '../entities/traffic.ts';
-import { type Service, serviceCell } from '../findings/services.ts';
 import { offsetsBeforeResumption } from '../inference/consumers/resumptions.ts';
 import { isUnsubscribed } from '../inference/consumers/subscribers.ts';
 import { latestAssignor } from '../inference/groups/assignors.ts';
 import type { Model } from '../model/model.ts';
 import type { Role } from '../model/traffic-events.ts';
 import type { Scope } from '../scope/scope.ts';
+import { type Service, serviceCell } from '../wording/services.ts';
 import { hostText } from './host-text.ts';
 import { hasLag, isCommitted, LagQuery, lagOf, lagSum, type Offset, rounded } from './lag.ts';
 import { LeaderQuery } from './leaders.ts';

@@ -2,10 +2,10 @@ import { unique } from '../../base/collections.ts';
 import { capturePointText } from '../../wording/capture-point.ts';
 import { literal, type Message, message } from '../../wording/message.ts';
 import { brokerAt, brokerWithId } from '../entities/brokers.ts';
-import * as say from '../findings/say.ts';
 import { capturedBroker, capturePoint, wouldShowAllBrokers } from '../inference/capture-point.ts';
 import type { Coordinator } from '../model/details/details.ts';
 import type { Model } from '../model/model.ts';
+import * as say from '../wording/say.ts';
 
 /**
  * Why a capture may lack a group: only its coordinator receives its heartbeats and commits. `named` are the coordinators that

@@ -1,8 +1,8 @@
 import { groupBy, sumOf } from '../../base/collections.ts';
 import { literal, type Message, message } from '../../wording/message.ts';
 import { type Flow, flowsOf } from '../entities/topics.ts';
-import * as say from '../findings/say.ts';
 import type { Model } from '../model/model.ts';
+import * as say from '../wording/say.ts';
 
 const LISTED_IDS = 10;
 

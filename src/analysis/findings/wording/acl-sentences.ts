@@ -20,8 +20,8 @@ import type { Failure } from '../../entities/failures.ts';
 import { type MissingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { nearestBy } from '../../inference/requests/nearest-entry.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import type { Finding, Sentences } from '../rule.ts';
-import * as say from '../say.ts';
 
 /** A refused request, and what the ACLs that the capture shows say about it. */
 export type Refusal = AclDecision & {

@@ -6,7 +6,7 @@ import { brokersOnHost, type Connection, isProxyHeader, isTls } from '../../enti
 import { isHelloGivenUp, SHORTEST_TIMEOUT_MILLIS } from '../../inference/connections/failed-attempts.ts';
 import { proxyFailures } from '../../inference/connections/proxy-failures.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 import { range } from './range.ts';
 
 /** `3 connections from 10.0.0.9 to broker 1 (10.0.0.1:9092): refused`, for connections with the same server and outcome. */

@@ -3,7 +3,7 @@ import { isAfter, spanOf } from '../../../request/instants.ts';
 import { type Message, message, messageText } from '../../../wording/message.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { sizeErrors } from '../../model/errors.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 
 /**
  * The smallest batch that was refused for its size, beside the largest one that its topic accepted from any client. Unless the limit

@@ -3,7 +3,7 @@ import type { ConfigChange } from '../../../configs/facts.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 import { configsMessage } from './config-changes.ts';
 
 /** Instead of an undo, which would overwrite a later decision. */

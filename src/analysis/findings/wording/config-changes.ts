@@ -10,8 +10,8 @@ import { type Batch, type Changes, isBlindDelete } from '../../inference/configs
 import type { Override } from '../../inference/configs/overrides.ts';
 import { caveatOfChange } from '../../inference/configs/unused-values.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import type { Sentences } from '../rule.ts';
-import * as say from '../say.ts';
 
 // The sentences of findings about config changes. The words for a single change are in configs/wording.ts.
 

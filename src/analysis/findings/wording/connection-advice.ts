@@ -1,7 +1,7 @@
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 import { clientSetting, lacksSetting } from './client-settings.ts';
 
 // Advice that several rules about connections and the network give.

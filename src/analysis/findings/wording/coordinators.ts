@@ -1,6 +1,6 @@
 import { type Message, message } from '../../../wording/message.ts';
 import { type MissingCoordinator, transactionalIdOf } from '../../inference/brokers/coordinators.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 
 /** `group "a"`, `transactional id "b"` */
 export function coordinatedName({ failure }: MissingCoordinator): Message {

@@ -1,7 +1,7 @@
 import { message } from '../../../wording/message.ts';
 import type { Topic } from '../../entities/topics.ts';
+import * as say from '../../wording/say.ts';
 import type { Line } from '../rule.ts';
-import * as say from '../say.ts';
 
 /** Says which of the topics have an inferred name, if any. */
 export function inferredNamesSentence(topics: readonly Topic[]): Line {

@@ -2,7 +2,7 @@ import { type Message, message } from '../../../wording/message.ts';
 import { withSharedId } from '../../inference/consumers/consumers.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 
 /** `client "worker-1"`; with its connection where other members have the same client id: `client "rdkafka" (10.0.0.9:40000)`. */
 export function memberName(model: Model, member: Member): Message {

@@ -4,7 +4,7 @@ import type { OutOfSyncPeriod } from '../../inference/brokers/isr.ts';
 import { type Outage, outageBehind } from '../../inference/brokers/outages.ts';
 import { shortIsrs } from '../../inference/requests/short-isrs.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 
 /** The periods in which a leader refused records for its short ISR. */
 export const refusingPeriods = memoized((model) => new Set([...shortIsrs(model).values()].flat()));

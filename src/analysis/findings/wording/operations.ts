@@ -10,8 +10,8 @@ import { addedPartitionsInUse } from '../../inference/producers/added-partitions
 import { accessOutcome } from '../../inference/requests/access-outcomes.ts';
 import type { Model } from '../../model/model.ts';
 import type { OffsetMove } from '../../model/offsets.ts';
+import * as say from '../../wording/say.ts';
 import { type About, type Finding, findingFrom, type Sentences } from '../rule.ts';
-import * as say from '../say.ts';
 import { noFurtherChange } from './config-outcomes.ts';
 import { newPartitionsSentence } from './partition-increases.ts';
 import { namesInQuotas } from './quota-sentences.ts';

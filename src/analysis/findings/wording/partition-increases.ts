@@ -3,8 +3,8 @@ import { type Message, message } from '../../../wording/message.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { PartitionIncrease } from '../../inference/requests/partition-increases.ts';
 import { hasSameId } from '../../model/partition-counts.ts';
+import * as say from '../../wording/say.ts';
 import type { Sentences } from '../rule.ts';
-import * as say from '../say.ts';
 
 /** The increases between the same counts in one cluster. One sentence describes them all. */
 export function alikeIncreases(increases: readonly PartitionIncrease[]): NonEmpty<PartitionIncrease>[] {

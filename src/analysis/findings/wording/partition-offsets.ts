@@ -1,7 +1,7 @@
 import { groupByFields, unique } from '../../../base/collections.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Partition } from '../../entities/topics.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 
 export interface PartitionOffset {
   readonly partition: Partition;

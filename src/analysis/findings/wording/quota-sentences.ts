@@ -14,8 +14,8 @@ import {
   userOfQuota,
 } from '../../inference/requests/quota-decisions.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import type { Finding, Sentences } from '../rule.ts';
-import * as say from '../say.ts';
 import { UNKNOWN_USER } from './acl-sentences.ts';
 
 interface Explanation extends Pick<Finding, 'probableCause' | 'action'> {

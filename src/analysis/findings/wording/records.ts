@@ -1,5 +1,5 @@
 import { type Message, message } from '../../../wording/message.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 
 /** The records in some error responses. Several responses may be about the same records, so their sum is an upper bound. */
 export function recordsMessage(records: number, responses: number): Message {

@@ -12,7 +12,7 @@ import { brokersOf, type Failure, seriesOf } from '../../entities/failures.ts';
 import { dataPathApis } from '../../inference/requests/triage.ts';
 import { sizeErrors } from '../../model/errors.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 
 /** These depend on the records, values or offsets in a request, which we don't compare with those of a later one. */
 const contentErrors = errorCodesOf(

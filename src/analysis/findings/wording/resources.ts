@@ -1,7 +1,7 @@
 import { Group } from '../../entities/groups.ts';
 import type { AnyResource } from '../../entities/resources.ts';
 import { Topic } from '../../entities/topics.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 
 /** The distinct resources that requests to one cluster named: topics, groups and others. */
 export function resourcesOf(all: readonly AnyResource[]) {

@@ -1,7 +1,7 @@
 import type { Message } from '../../../wording/message.ts';
+import * as say from '../../wording/say.ts';
 import { sentence } from '../render.ts';
 import type { Sentences } from '../rule.ts';
-import * as say from '../say.ts';
 
 /** Several sentences for one slot or one piece of advice, without the last full stop; null if there are none. */
 export function inSentences(first: Message, ...others: Sentences): Message;

@@ -1,6 +1,6 @@
 import { type Message, message } from '../../../wording/message.ts';
 import type { OutOfSyncPeriod } from '../../inference/brokers/isr.ts';
-import * as say from '../say.ts';
+import * as say from '../../wording/say.ts';
 
 /** `partition 0 of topic "a" had only 1 of 2 replicas in sync`, for the partitions with the shortest ISR; null without any. */
 export function shortIsrSentence(periods: readonly OutOfSyncPeriod[]): Message | null {

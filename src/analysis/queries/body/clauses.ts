@@ -2,7 +2,7 @@ import { bytesText } from '../../../base/text/quantities.ts';
 import type { Clause, Statement } from '../../../contract/block-rows.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message, messageText, withMessages } from '../../../wording/message.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 import type { PageFacts } from '../describe/page-facts.ts';
 import type { Quantity } from '../describe/quantity.ts';
 import { numberRanges } from '../describe/table.ts';

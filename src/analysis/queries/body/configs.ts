@@ -8,7 +8,7 @@ import { BROKER, BROKER_LOGGER, codeName, resourceTypes, TOPIC } from '../../../
 import { literal, message, messageText, withMessages } from '../../../wording/message.ts';
 import { plainName } from '../../../wording/resources.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 import { isIdentity, isOverride, overriddenText, resourceNames, settingText } from '../describe/config-sections.ts';
 import { symptomsOf } from '../describe/config-symptoms.ts';
 import { configuredResources, type LastValue, lastValuesOf } from '../describe/last-values.ts';

@@ -1,9 +1,9 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import type { Clause } from '../../../contract/block-rows.ts';
 import { literal, message } from '../../../wording/message.ts';
-import * as say from '../../findings/say.ts';
 import type { KeyCount } from '../../model/details/key-sample.ts';
 import type { Writer } from '../../model/details/writers.ts';
+import * as say from '../../wording/say.ts';
 import { clause } from './clauses.ts';
 
 /** With fewer records, one key may have most of them by chance. */

@@ -4,11 +4,11 @@ import { DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../../protocol/schema/ap
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { type ClientBehaviour, RIGHT_AFTER_MILLIS } from '../../model/details/client-behaviour.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import { Writer } from '../../model/details/writers.ts';
 import { isOffScale } from '../../model/percentiles.ts';
+import * as say from '../../wording/say.ts';
 import type { PageFacts } from './page-facts.ts';
 import { count, quantityText } from './quantity.ts';
 import { millis } from './table.ts';

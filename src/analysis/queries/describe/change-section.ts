@@ -17,7 +17,6 @@ import { groupAt } from '../../entities/groups.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { topicAt } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import {
   caveatSentences,
   configsMessage,
@@ -32,6 +31,7 @@ import { overridesOf } from '../../inference/configs/overrides.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { AccessConcerns } from './access-section.ts';
 import { type Event, eventSection } from './events.ts';
 import { ANY_SUBJECT, failuresOfClients, lookup } from './lookups.ts';

@@ -8,8 +8,8 @@ import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { secondsOf } from '../../model/series.ts';
+import * as say from '../../wording/say.ts';
 import { clientOffsetsInTopics } from './lookups.ts';
 import type { PageFacts, SeenOffsets } from './page-facts.ts';
 

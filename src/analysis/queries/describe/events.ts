@@ -3,7 +3,7 @@ import { inOrder } from '../../../request/instants.ts';
 import type { Section, SectionRow } from '../../../wording/description.ts';
 import type { Message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 import type { PageFacts } from './page-facts.ts';
 import { sentences, table } from './table.ts';
 

@@ -8,7 +8,6 @@ import { assignedPartitions, type MemberTopics, subscribedTopics } from '../../e
 import { connectionOf } from '../../entities/connections.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isMemberOf, membersOf } from '../../entities/memberships.ts';
-import * as say from '../../findings/say.ts';
 import { hasDropped } from '../../inference/blind-spots.ts';
 import { departuresWithoutLeaving } from '../../inference/connections/departures.ts';
 import { commitsWithoutJoining } from '../../inference/consumers/consumer-groups.ts';
@@ -20,6 +19,7 @@ import { sessionTimeoutOf } from '../../inference/groups/timeouts.ts';
 import type { DescribedMember } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
 import { memoized } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { emptySection } from './empty-sections.ts';
 import { lookup, usagesAbout } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';

@@ -5,7 +5,7 @@ import { literal, message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import type { Partition, PartitionLog, Topic } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 import { type Volume, volumeAt } from '../brokers.ts';
 import { configsOf, lastValuesOf } from './last-values.ts';
 import { lookup } from './lookups.ts';

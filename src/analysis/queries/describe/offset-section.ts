@@ -7,10 +7,10 @@ import { assignedPartitions, type MemberTopics, subscribedTopics } from '../../e
 import type { Group } from '../../entities/groups.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
-import * as say from '../../findings/say.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { showsAllMembers } from '../../inference/consumers/subscribers.ts';
 import { secondsAt } from '../../model/series.ts';
+import * as say from '../../wording/say.ts';
 import { isCommitted, type Offset } from '../lag.ts';
 import { emptySection } from './empty-sections.ts';
 import { absenceOf, describedMembersOf } from './group-sections.ts';

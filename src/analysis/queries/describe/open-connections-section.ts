@@ -2,8 +2,8 @@ import type { Section } from '../../../wording/description.ts';
 import { literal, message, messageOf } from '../../../wording/message.ts';
 import { notableConnectionRows, OPEN_CONNECTIONS_TITLE, openConnectionsNote } from '../../../wording/open-connections.ts';
 import type { Connection } from '../../entities/connections.ts';
-import * as say from '../../findings/say.ts';
 import type { Scope } from '../../scope/scope.ts';
+import * as say from '../../wording/say.ts';
 import { openConnectionRows } from '../open-connections.ts';
 import { table } from './table.ts';
 

@@ -15,13 +15,13 @@ import { type Broker, brokerAt, brokerWithId, clusterIdOf } from '../../entities
 import { type Group, groupAt } from '../../entities/groups.ts';
 import { groupOfMember } from '../../entities/memberships.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
-import * as say from '../../findings/say.ts';
-import { byService, isWorthFolding, knownIds } from '../../findings/services.ts';
 import { range } from '../../findings/wording/range.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { capturedBroker, onlyBrokerOf } from '../../inference/capture-point.ts';
 import { latestAssignor } from '../../inference/groups/assignors.ts';
 import { clientsWithPollInterval } from '../../inference/groups/poll-timeouts.ts';
+import * as say from '../../wording/say.ts';
+import { byService, isWorthFolding, knownIds } from '../../wording/services.ts';
 import { chosenHeaderOnly } from '../header-facts.ts';
 import { profileRow } from '../profiles/profiles.ts';
 import { accessSection } from './access-section.ts';

@@ -10,9 +10,9 @@ import { defaultOf, keyInLibrary, libraryOf } from '../../../wording/client-libr
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message, messageOf } from '../../../wording/message.ts';
 import type { Flow } from '../../entities/topics.ts';
-import * as say from '../../findings/say.ts';
-import type { Service } from '../../findings/services.ts';
 import { resourcesMessage } from '../../findings/wording/config-changes.ts';
+import * as say from '../../wording/say.ts';
+import type { Service } from '../../wording/services.ts';
 import { flowsAbout } from './lookups.ts';
 import type { PageFacts } from './page-facts.ts';
 import { listOf, name, namesOnOwnPage, table, topicName } from './table.ts';

@@ -1,5 +1,5 @@
 import { literal, type Message, message } from '../../../wording/message.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 
 /** The part of a page's facts that formats an ISO time. */
 interface Clock {

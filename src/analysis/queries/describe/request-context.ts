@@ -2,11 +2,11 @@ import { maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.t
 import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { range } from '../../findings/wording/range.ts';
 import type { SentRequest } from '../../model/details/request-log.ts';
 import type { Model } from '../../model/model.ts';
 import { SparseTimeHistogram } from '../../model/percentiles.ts';
+import * as say from '../../wording/say.ts';
 
 // Compares the requests that came just before an error or a close with the client's other requests, and with the limits that it declared.
 

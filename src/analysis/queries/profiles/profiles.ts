@@ -9,10 +9,10 @@ import { literal, type Message, messageText, typed, withMessages } from '../../.
 import { isJavaClient, profileSettings } from '../../../wording/profile-settings.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import { sentence } from '../../findings/render.ts';
-import * as say from '../../findings/say.ts';
 import type { Model } from '../../model/model.ts';
 import { LISTED_VALUES, type Profile } from '../../model/profiles.ts';
 import type { Scope } from '../../scope/scope.ts';
+import * as say from '../../wording/say.ts';
 import { hostText } from '../host-text.ts';
 import { type ClientFacts, factsOf, LISTED_TOPICS, type TopicUse } from './client-facts.ts';
 import type { Line } from './line.ts';

@@ -5,12 +5,12 @@ import { apiNames, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { codeName } from '../../../protocol/schema/enums.ts';
 import { literal, message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
-import * as say from '../../findings/say.ts';
 import { onlyBrokerOf } from '../../inference/capture-point.ts';
 import { clientsWithUnknownTransit } from '../../inference/network/transit.ts';
 import type { Model } from '../../model/model.ts';
 import type { Profile } from '../../model/profiles.ts';
 import type { RequestTimeBreakdown } from '../../model/time-breakdown.ts';
+import * as say from '../../wording/say.ts';
 import { type Line, line } from './line.ts';
 
 // The sentences of a profile on where the time of each request cycle goes: to the broker, to a wait that the client asked for, or to the

@@ -6,10 +6,10 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { totalDeliveries } from '../../entities/shares.ts';
 import type { Flow } from '../../entities/topics.ts';
 import { codecsText } from '../../entities/traffic.ts';
-import * as say from '../../findings/say.ts';
 import { apiOutweighingRecords } from '../../inference/requests/main-api.ts';
 import type { Model } from '../../model/model.ts';
 import type { DeliveryCounts } from '../../model/shares.ts';
+import * as say from '../../wording/say.ts';
 import type { ClientFacts, TopicRead, TopicUse } from './client-facts.ts';
 import { type Line, line } from './line.ts';
 

@@ -7,7 +7,7 @@ import { linesInForm } from '../../../wording/finding-lines.ts';
 import type { ReportFinding, SubjectKey } from '../../../wording/report.ts';
 import type { Linked } from '../../findings/link.ts';
 import type { About } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 import type { Found } from '../findings.ts';
 import { millisOf } from './axis.ts';
 import type { ReportContext } from './context.ts';

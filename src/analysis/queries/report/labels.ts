@@ -5,8 +5,8 @@ import type { LinkedText, Series, SubjectKey } from '../../../wording/report.ts'
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Topic } from '../../entities/topics.ts';
-import * as say from '../../findings/say.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 
 export type Label = Pick<Series, 'name' | 'subject'>;
 

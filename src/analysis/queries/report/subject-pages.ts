@@ -9,11 +9,11 @@ import type { PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../..
 import { byServiceKey, serviceId } from '../../../wording/service-name.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { tcpConnections } from '../../entities/connections.ts';
-import * as say from '../../findings/say.ts';
-import { knownIds } from '../../findings/services.ts';
 import type { Activity } from '../../model/activity.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { EverySubject } from '../../scope/subject-choice.ts';
+import * as say from '../../wording/say.ts';
+import { knownIds } from '../../wording/services.ts';
 import type { PageFacts } from '../describe/page-facts.ts';
 import { pageOf } from '../describe/pages.ts';
 import { brokerOption, chosenSubjects, clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from '../describe/subjects.ts';

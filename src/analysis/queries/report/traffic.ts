@@ -6,8 +6,8 @@ import { isGenericId } from '../../../wording/service-name.ts';
 import type { Group } from '../../entities/groups.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/offsets.ts';
 import type { Flow } from '../../entities/topics.ts';
-import { byServiceInTopic, type Service, serviceCell } from '../../findings/services.ts';
 import { knownLagSums } from '../../inference/consumers/lag-coverage.ts';
+import { byServiceInTopic, type Service, serviceCell } from '../../wording/services.ts';
 import type { Candidate, ReportContext } from './context.ts';
 import type { Label } from './labels.ts';
 

@@ -1,8 +1,8 @@
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
+import * as say from '../../wording/say.ts';
 import { unansweredWaits } from './shared/wait-finding.ts';
 
 export const answerOverdue: Rule = {

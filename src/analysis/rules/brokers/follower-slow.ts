@@ -4,11 +4,11 @@ import { elapsed, spanOf } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import { type Flow, flowsOf } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { type FollowerPace, hasSlowNetwork, isLeader, type SlowFollower, slowFollowers } from '../../inference/brokers/slow-followers.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
+import * as say from '../../wording/say.ts';
 
 /** More than the round trip between regions that a stretched cluster accepts by design. */
 const HARMFUL_MILLIS = 250;

@@ -7,11 +7,11 @@ import { type Broker, offlineLogDirsOf } from '../../entities/brokers.ts';
 import { failuresOf } from '../../entities/failures.ts';
 import { partitionHistories } from '../../entities/replicas.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { outOfSyncPeriods } from '../../inference/brokers/isr.ts';
 import { outageBehind } from '../../inference/brokers/outages.ts';
 import type { Model } from '../../model/model.ts';
 import type { OfflineLogDir } from '../../model/servers.ts';
+import * as say from '../../wording/say.ts';
 
 export const logDirOffline: Rule = {
   code: 'log-dir-offline',

@@ -12,12 +12,12 @@ import { message } from '../../../wording/message.ts';
 import { type Broker, isOneCluster } from '../../entities/brokers.ts';
 import { descriptionsByBroker, topicOfConfig } from '../../entities/resources.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
 import { resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 
 export const brokersDisagree: Rule = {
   code: 'brokers-disagree',

@@ -4,11 +4,11 @@ import { valuesMessage } from '../../../configs/wording.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { authorMessage, configsInShort, configsMessage, unconfirmedSentence, verbOf } from '../../findings/wording/config-changes.ts';
 import { endSentences } from '../../findings/wording/config-outcomes.ts';
 import { senderKeyOf } from '../../inference/configs/batches.ts';
 import { conflictingWrites } from '../../inference/configs/config-harm.ts';
+import * as say from '../../wording/say.ts';
 import { changeFinding } from './shared/change-finding.ts';
 
 export const changeUndone: Rule = {

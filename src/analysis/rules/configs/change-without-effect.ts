@@ -9,7 +9,6 @@ import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Finding, OwnFields, Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import {
   authorMessage,
   configsInShort,
@@ -26,6 +25,7 @@ import { type Changes, senderKeyOf } from '../../inference/configs/batches.ts';
 import { isMissing } from '../../inference/configs/outcomes.ts';
 import { interruptionAfter } from '../../inference/interruptions.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { changeFinding } from './shared/change-finding.ts';
 import { replicasAfter } from './shared/read-back.ts';
 

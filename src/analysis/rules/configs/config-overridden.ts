@@ -7,7 +7,6 @@ import { BROKER } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
 import {
   authorMessage,
@@ -19,6 +18,7 @@ import {
 import { alterations } from '../../inference/configs/config-harm.ts';
 import { type Override, overridesOf } from '../../inference/configs/overrides.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { changeFinding } from './shared/change-finding.ts';
 
 export const configOverridden: Rule = {

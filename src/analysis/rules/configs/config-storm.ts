@@ -3,7 +3,7 @@ import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import { hasSeveralClusters } from '../../entities/brokers.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 
 /** Hosts that share a client id and ask about once each are starting up, as in a deployment. They are not polling. */
 const MIN_REQUESTS_PER_HOST = 2;

@@ -5,10 +5,10 @@ import { ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { replacementAction, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { senderKeyOf } from '../../inference/configs/batches.ts';
 import { hasKnownOverrides } from '../../inference/configs/redundant-writes.ts';
+import * as say from '../../wording/say.ts';
 import { writeFinding } from './shared/change-finding.ts';
 
 export const configsReplaced: Rule = {

@@ -3,7 +3,6 @@ import { fallbackMessage, valueMessage } from '../../../configs/wording.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { literal, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { mayDeleteRecords, undoMessage } from '../../findings/wording/config-advice.ts';
 import {
   authorMessage,
@@ -15,6 +14,7 @@ import {
 import { inSentences } from '../../findings/wording/sentences.ts';
 import { batches } from '../../inference/configs/batches.ts';
 import { alterations, cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
+import * as say from '../../wording/say.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
 
 export const configsReset: Rule = {

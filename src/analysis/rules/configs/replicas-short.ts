@@ -8,11 +8,11 @@ import { literal, message } from '../../../wording/message.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import { logsOf, type Topic } from '../../entities/topics.ts';
 import { aboutResource, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { configsMessage, conflictSentence, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import type { Model } from '../../model/model.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
+import * as say from '../../wording/say.ts';
 
 const KEY = 'min.insync.replicas';
 

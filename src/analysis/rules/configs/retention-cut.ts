@@ -2,7 +2,6 @@ import { valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { undoMessage } from '../../findings/wording/config-advice.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
@@ -10,6 +9,7 @@ import { type Batch, batches, type Changes } from '../../inference/configs/batch
 import { alterations, cutsRetention, DELETION_MILLIS } from '../../inference/configs/config-harm.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
+import * as say from '../../wording/say.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
 import { staticFinding, staticUndoMessage } from './shared/static-finding.ts';
 

@@ -14,7 +14,6 @@ import type { Operation } from '../../entities/operations.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
 import { resourcesInShort, resourcesMessage } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
@@ -22,6 +21,7 @@ import { inSentences } from '../../findings/wording/sentences.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { writeFinding } from './shared/change-finding.ts';
 import { controllerDefaultFindings } from './shared/controller-defaults.ts';
 

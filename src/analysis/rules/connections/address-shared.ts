@@ -10,9 +10,9 @@ import { countResponses, failuresOf } from '../../entities/failures.ts';
 import { serverAt } from '../../entities/servers.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import type { SeenIds } from '../../model/bootstraps.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 
 const wrongBroker = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR');
 

@@ -12,10 +12,10 @@ import { spanOf } from '../../../request/instants.ts';
 import { isJavaClientSince } from '../../../wording/client-libraries.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import type { Model } from '../../model/model.ts';
 import type { Profile } from '../../model/profiles.ts';
+import * as say from '../../wording/say.ts';
 
 /** The config calls that the Java admin client fails by itself, without a request, if the broker lacks a version of an API. */
 const NEEDED_VERSIONS = [

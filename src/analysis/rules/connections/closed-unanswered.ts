@@ -7,7 +7,6 @@ import type { Server } from '../../../request/server.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { connectionOf, isProxyHeader, peerHost, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import {
   idleTimeoutAdvice,
   olderVersionAdvice,
@@ -18,6 +17,7 @@ import {
 } from '../../findings/wording/connection-advice.ts';
 import { usesTls } from '../../inference/connections/unanswered-hellos.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { type Closing, closedFor, type Explanation } from './shared/closings.ts';
 import { closedByProxies } from './shared/proxy-closings.ts';
 

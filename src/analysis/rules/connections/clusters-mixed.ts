@@ -4,7 +4,7 @@ import { spanOf } from '../../../request/instants.ts';
 import { message, typed } from '../../../wording/message.ts';
 import { flowsByClient } from '../../entities/topics.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
 export const clustersMixed: Rule = {

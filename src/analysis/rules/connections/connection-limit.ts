@@ -1,8 +1,8 @@
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { shortConnections } from '../../inference/connections/short-connections.ts';
+import * as say from '../../wording/say.ts';
 import { perServer } from './shared/per-server.ts';
 import { serverNameSentence } from './shared/server-names.ts';
 

@@ -2,8 +2,8 @@ import { groupByFields, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { requestsLike } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { versionKey } from '../../model/requests.ts';
+import * as say from '../../wording/say.ts';
 import { closings } from './shared/closings.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 

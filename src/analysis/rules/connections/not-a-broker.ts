@@ -10,9 +10,9 @@ import { isAdvertised, isAdvertisedPort } from '../../entities/brokers.ts';
 import { beginsWith, connectionOf, tcpConnections } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { theClient } from '../../findings/wording/connection-advice.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { clientsInBrief, perServer } from './shared/per-server.ts';
 
 /** How the first reply of each protocol begins. */

@@ -4,7 +4,7 @@ import { message } from '../../../wording/message.ts';
 import { resolved, speaksPlaintextKafka } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { atServers } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 
 export const notAKafkaClient: Rule = {
   code: 'not-a-kafka-client',

@@ -1,9 +1,9 @@
 import { message } from '../../../wording/message.ts';
 import { isProxyHeader, isTls, tcpConnections } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { useTlsAdvice } from '../../findings/wording/connection-advice.ts';
 import { clientsOf } from '../../inference/network/paths.ts';
+import * as say from '../../wording/say.ts';
 import { perServer } from './shared/per-server.ts';
 
 export const plainToTls: Rule = {

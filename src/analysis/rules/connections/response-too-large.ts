@@ -5,8 +5,8 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { connectionOf, mayLackCloses } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { commonLibrary } from '../../findings/wording/client-settings.ts';
+import * as say from '../../wording/say.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
 /** A client closes the connection as soon as it has read the size of the response. */

@@ -1,7 +1,7 @@
 import { groupByFields } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { atServers, findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 
 export const responsesOutOfOrder: Rule = {
   code: 'responses-out-of-order',

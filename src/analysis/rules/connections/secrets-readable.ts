@@ -6,9 +6,9 @@ import { spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { message } from '../../../wording/message.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { theClient } from '../../findings/wording/connection-advice.ts';
 import { exposuresOf } from '../../inference/connections/exposures.ts';
+import * as say from '../../wording/say.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
 const isSuspect = (key: string) => isSecretKey(key) || /pwd|pass|secret|credential/i.test(key);

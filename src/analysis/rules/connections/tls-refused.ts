@@ -12,9 +12,9 @@ import {
 } from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { atServers } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
 import { SEND_SERVER_NAME, serverNameSentence } from './shared/server-names.ts';

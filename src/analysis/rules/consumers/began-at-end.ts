@@ -6,11 +6,11 @@ import { message } from '../../../wording/message.ts';
 import { type FetchPosition, type GroupStart, groupStartsOf } from '../../entities/positions.ts';
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { positionsOfConsumer } from '../../inference/consumers/partition-consumers.ts';
 import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
+import * as say from '../../wording/say.ts';
 import { groupConfigAt } from './shared/share-groups.ts';
 import { aboutConsumers, fullNames, shortName } from './shared/wording.ts';
 

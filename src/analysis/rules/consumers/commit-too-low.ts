@@ -2,11 +2,11 @@ import { groupBy, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { type CommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { positionsOfGroup } from '../../inference/consumers/partition-consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import type { Model } from '../../model/model.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
+import * as say from '../../wording/say.ts';
 import { fullNames } from './shared/wording.ts';
 
 /** A sign is a reread, or a low commit that was not corrected soon. With only one or two, the last record may just have taken long to process. */

@@ -9,7 +9,6 @@ import { groupOfMember, membersOf } from '../../entities/memberships.ts';
 import { knownSince, offsetsByGroup } from '../../entities/offsets.ts';
 import type { Harm } from '../../findings/harm.ts';
 import { aboutResource, type Finding, lastRequestAt, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { hasDropped } from '../../inference/blind-spots.ts';
@@ -23,6 +22,7 @@ import { type Member, POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
+import * as say from '../../wording/say.ts';
 import { fetchObstacles } from './shared/causes.ts';
 import { countedPartitions } from './shared/wording.ts';
 

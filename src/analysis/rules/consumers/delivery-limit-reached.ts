@@ -4,10 +4,10 @@ import { compareTimes } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { type SharePartition, shareDeliveriesIn, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { type Acquisition, hasExpired, MIN_DELIVERY_LIMIT } from '../../model/share-partitions.ts';
+import * as say from '../../wording/say.ts';
 import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
 
 const LIMIT_KEY = 'share.delivery.count.limit';

@@ -5,10 +5,10 @@ import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound, type OccurrenceCount } from '../../model/fetchers.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 
 const MIN_SPINS = 100;
 /** A correctly configured client may spin for up to this long while it looks for a new leader. */

@@ -5,8 +5,8 @@ import { spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { fetchersByBroker } from '../../entities/positions.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH } from '../../model/fetchers.ts';
+import * as say from '../../wording/say.ts';
 
 /** A connection loses a session or two when a broker restarts or its consumer pauses. */
 const MIN_LOSSES = 3;

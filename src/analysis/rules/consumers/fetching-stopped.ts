@@ -7,7 +7,6 @@ import { memberships } from '../../entities/memberships.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import { flowsByClient } from '../../entities/topics.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { MIN_INTERVALS, type Span, STALL_FACTOR, waitingSince } from '../../inference/consumers/commit-rhythm.ts';
 import { MIN_RECORDS } from '../../inference/consumers/commit-stalls.ts';
 import { grewAt, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
@@ -18,6 +17,7 @@ import { usualSilenceSeconds } from '../../inference/rare-pauses.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
+import * as say from '../../wording/say.ts';
 import { aboutConsumers, countedPartitions, fullNames } from './shared/wording.ts';
 
 /** The time in which records arrived in a partition and a connection did not fetch them. */

@@ -4,9 +4,9 @@ import { message } from '../../../wording/message.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import type { Model } from '../../model/model.ts';
 import { type ExpiredLocks, INVALID_RECORD_STATE } from '../../model/share-partitions.ts';
+import * as say from '../../wording/say.ts';
 import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
 
 const LOCK_KEY = 'share.record.lock.duration.ms';

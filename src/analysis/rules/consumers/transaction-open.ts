@@ -7,12 +7,12 @@ import { type Writer, writersOf } from '../../entities/producers.ts';
 import { guessByTopic } from '../../entities/topics.ts';
 import { countClients, type Harm } from '../../findings/harm.ts';
 import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { RARE_SHARE, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { type StableOffsetWait, waitMillis } from '../../model/fetch-position.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { aboutConsumers, fullNames } from './shared/wording.ts';
 
 /** The `transaction.timeout.ms` of Kafka Streams: ordinary transactions are far shorter. */

@@ -6,12 +6,12 @@ import { topicsByGroup } from '../../entities/assignments.ts';
 import { failuresOf } from '../../entities/failures.ts';
 import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import type { Member, Status } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { groupFields } from './shared/group-findings.ts';
 
 /**

@@ -7,11 +7,11 @@ import { memberships } from '../../entities/memberships.ts';
 import { offsetsByGroup } from '../../entities/offsets.ts';
 import type { Partition, Topic } from '../../entities/topics.ts';
 import type { Rule, Sentences } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
 import type { Model } from '../../model/model.ts';
 import type { Participant } from '../../model/participants.ts';
+import * as say from '../../wording/say.ts';
 import { groupFields } from './shared/group-findings.ts';
 
 /** A mismatch must last this long. A member that rejects its assignment rejoins at once, and the others follow at their next heartbeat. */

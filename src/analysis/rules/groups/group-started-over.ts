@@ -3,10 +3,10 @@ import { elapsed, isAfter, type Span, spanOf } from '../../../request/instants.t
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { type CountedSpan, effectiveRebalances, isGone } from '../../entities/memberships.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { endOf, rejoinLoops } from '../../inference/groups/rejoins.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { groupFields, rebalanced } from './shared/group-findings.ts';
 
 /** A few members that start one by one cause fewer rebalances than this. */

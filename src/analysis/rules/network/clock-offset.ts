@@ -1,7 +1,7 @@
 import type { ClockOffset, OffsetChange } from '../../../pipeline/tcp/connection-facts.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 
 /** NTP keeps hosts closer than this. */
 const MIN_OFFSET_MILLIS = 100;

@@ -2,10 +2,10 @@ import { sumOf } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { commonLibrary } from '../../findings/wording/client-settings.ts';
 import { theClient } from '../../findings/wording/connection-advice.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { fromAndTo, perFault } from './shared/fault-finding.ts';
 
 export const nagleDelay: Rule = {

@@ -2,11 +2,11 @@ import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { MIN_RTO_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import { bothWays } from '../../inference/network/paths.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { otherHosts, type Parties, perFault, servedMeanwhile, slowestProduce } from './shared/fault-finding.ts';
 
 /** From this loss rate on, loss affects the 99th percentile of request latency. */

@@ -1,8 +1,8 @@
 import { message } from '../../../wording/message.ts';
 import { otherSide } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { idleTimeoutAdvice } from '../../findings/wording/connection-advice.ts';
+import * as say from '../../wording/say.ts';
 import { idleBefore, perFault } from './shared/fault-finding.ts';
 
 export const resetInTransit: Rule = {

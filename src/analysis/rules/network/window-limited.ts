@@ -5,11 +5,11 @@ import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { otherSide } from '../../entities/connections.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { commonLibrary } from '../../findings/wording/client-settings.ts';
 import type { Cause } from '../../inference/network/causes.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { fromAndTo, type Parties, perFault, slowestProduce } from './shared/fault-finding.ts';
 
 export const windowLimited: Rule = {

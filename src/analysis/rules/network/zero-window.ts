@@ -1,8 +1,8 @@
 import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { longestOf, runsOf } from '../../inference/network/path-faults.ts';
+import * as say from '../../wording/say.ts';
 import { fromAndTo, othersServed, perFault } from './shared/fault-finding.ts';
 
 /** From this many pauses on, they are probably by design: a consumer that reads only while it polls, or a throttled producer. */

@@ -2,7 +2,7 @@ import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { type Loss, possibleLossesOf } from '../../entities/losses.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 import { byPartition, factsOf, lossEvents, lossFinding, recordsAtOffsets } from './shared/loss-events.ts';
 
 export const offsetsWentBack: Rule = {

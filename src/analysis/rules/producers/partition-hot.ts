@@ -4,7 +4,7 @@ import { message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { logsOf, type PartitionLog, type Topic } from '../../entities/topics.ts';
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
+import * as say from '../../wording/say.ts';
 
 const MIN_RECORDS = 200;
 /** A hot partition receives at least this multiple of the records of the second busiest. */

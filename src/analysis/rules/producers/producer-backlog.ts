@@ -4,12 +4,12 @@ import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
-import { byService } from '../../findings/services.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import { exceedsError, heightOf, MIN_RISE_SECONDS, type Rise, riseOf, risesIn } from '../../inference/trend.ts';
 import type { Sender } from '../../model/producers.ts';
 import { instantAt, type Point, secondsAt } from '../../model/series.ts';
+import * as say from '../../wording/say.ts';
+import { byService } from '../../wording/services.ts';
 
 const MIN_GROWTH_MILLIS = 3000;
 const MIN_STEP_MILLIS = 2000;

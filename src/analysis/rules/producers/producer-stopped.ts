@@ -4,13 +4,13 @@ import { REQUEST_TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { message } from '../../../wording/message.ts';
 import { type Flow, flowsOf } from '../../entities/topics.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { hasDropped } from '../../inference/blind-spots.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { usualSilenceSeconds } from '../../inference/rare-pauses.ts';
 import { isFatalToProducer, reportedErrors } from '../../inference/requests/triage.ts';
 import type { Model } from '../../model/model.ts';
 import { MIN_PAUSE_SECONDS } from '../../model/thinning.ts';
+import * as say from '../../wording/say.ts';
 
 /** A producer that wrote for a shorter time may be a job that has finished. */
 const MIN_STEADY_MILLIS = 10_000;

@@ -4,10 +4,10 @@ import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { duplicatesOf } from '../../entities/producers.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { clientSetting, lacksSetting } from '../../findings/wording/client-settings.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 
 export const recordsDuplicated: Rule = {
   code: 'records-duplicated',

@@ -2,8 +2,8 @@ import { groupByFields, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { skewedRecordsOf } from '../../entities/producers.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { ageWhenSentMillis, isSkewed, type SkewedRecords } from '../../model/producers.ts';
+import * as say from '../../wording/say.ts';
 
 const WRONG_UNITS = [
   ['seconds', 1e3],

@@ -3,10 +3,10 @@ import { elapsed, spanOf } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import { topicsWrittenBy } from '../../entities/producers.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { type Timeouts, timeoutsOf } from '../../inference/producers/timeouts.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 
 export const transactionTimedOut: Rule = {
   code: 'transaction-timed-out',

@@ -3,7 +3,6 @@ import { spanOf } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { operationFindings } from '../../findings/wording/operations.ts';
 import {
   alikeIncreases,
@@ -17,6 +16,7 @@ import { adminOperations } from '../../inference/requests/operations.ts';
 import { type PartitionIncrease, unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import { replacements } from '../../inference/requests/replacements.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { changedConfigs, replacementFinding } from './shared/replacement-finding.ts';
 
 const OF_OTHER_RULES = new Set<Operation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);

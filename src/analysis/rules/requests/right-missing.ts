@@ -4,7 +4,6 @@ import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { aclResourceMessage } from '../../../wording/access.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule, Sentences, Slots } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import {
   aclMessage,
   explainRefusal,
@@ -19,6 +18,7 @@ import { inSentences } from '../../findings/wording/sentences.ts';
 import { type MissingAcl, missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
 import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 import { type ErrorSummary, errorFinding, frequencyMessage, summarize } from './shared/error-findings.ts';
 import { peerSentences } from './shared/error-peers.ts';
 

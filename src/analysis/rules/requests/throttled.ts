@@ -3,9 +3,9 @@ import { quotaKeysOf } from '../../../protocol/schema/quotas.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { explainThrottle, namesInQuotas } from '../../findings/wording/quota-sentences.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
+import * as say from '../../wording/say.ts';
 import { type ErrorSummary, effectSentence, errorFinding, summarize } from './shared/error-findings.ts';
 
 /** All hosts with the same client id and principal share a quota (`ClientQuotaManager`). */

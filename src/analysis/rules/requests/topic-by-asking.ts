@@ -9,11 +9,11 @@ import { message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import * as say from '../../findings/say.ts';
 import { millisCapturedBefore } from '../../inference/coverage.ts';
 import { creations } from '../../inference/requests/operations.ts';
 import { replacementAt } from '../../inference/requests/replacements.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
 
 /** A topic that appears more than this long after the request was not auto-created by it. */
 const CREATION_MILLIS = 10_000;

@@ -5,13 +5,13 @@ import { literal, message } from '../../../../wording/message.ts';
 import { committedOffsetsOf } from '../../../entities/offsets.ts';
 import { countClients } from '../../../findings/harm.ts';
 import { lastRequestAt } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import { successorOf } from '../../../inference/brokers/controllers.ts';
 import { brokerOf, ISR_MILLIS, mayHost, newAddressOf, type Outage, waitsByCause } from '../../../inference/brokers/outages.ts';
 import { withQueued } from '../../../inference/brokers/waits.ts';
 import { capturedUntil } from '../../../inference/coverage.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';
+import * as say from '../../../wording/say.ts';
 import { describeWaits } from './wait-finding.ts';
 
 const consumedTopics = memoized((model) => unique(committedOffsetsOf(model), ({ topic }) => topic));

@@ -5,13 +5,13 @@ import { Server } from '../../../../request/server.ts';
 import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type Subject, sentBy } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import { hasFollowers } from '../../../inference/brokers/isr.ts';
 import { outageAt, waitsByCause } from '../../../inference/brokers/outages.ts';
 import { type Delayed, type Wait, waitsByFault } from '../../../inference/brokers/waits.ts';
 import { lacksTcpEvidence } from '../../../inference/coverage.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
+import * as say from '../../../wording/say.ts';
 
 /** With more client ids, their hosts would make a sentence too long. */
 const CLIENTS_WITH_HOSTS = 2;

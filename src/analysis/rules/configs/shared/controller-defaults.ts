@@ -7,10 +7,10 @@ import { literal, message } from '../../../../wording/message.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
 import { requestsLike } from '../../../findings/evidence.ts';
 import type { Finding } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import { resourcesInShort, resourcesMessage } from '../../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../../findings/wording/config-values.ts';
 import type { Model } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 import { writeFinding } from './change-finding.ts';
 
 /** What the controller decides if a CreateTopics request leaves it open (KIP-464, `ReplicationControlManager.createTopic`). */

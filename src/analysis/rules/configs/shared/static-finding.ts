@@ -3,11 +3,11 @@ import { valuesMessage } from '../../../../configs/wording.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { entitiesOfConfigs } from '../../../entities/resources.ts';
 import type { Finding } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import { keysMessage, resourcesMessage } from '../../../findings/wording/config-changes.ts';
 import { inSentences } from '../../../findings/wording/sentences.ts';
 import type { StaticChange } from '../../../inference/configs/static-changes.ts';
 import type { Model } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 import { findingWithOutcome } from './change-finding.ts';
 
 /** This many keys are listed with their values. */

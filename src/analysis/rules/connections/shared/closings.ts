@@ -16,7 +16,6 @@ import {
 } from '../../../entities/connections.ts';
 import { blockedDuring } from '../../../findings/harm.ts';
 import { atServers, type Finding, findingFrom, type Sentences } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import { outageConnections } from '../../../inference/brokers/outages.ts';
 import { mayBeEndedByStop } from '../../../inference/brokers/stops.ts';
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
@@ -27,6 +26,7 @@ import { pathKey } from '../../../inference/network/paths.ts';
 import type { Unanswered } from '../../../model/connections.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { versionKey } from '../../../model/requests.ts';
+import * as say from '../../../wording/say.ts';
 import { comparedUnanswered } from './connection-peers.ts';
 
 /** The default of `socket.request.max.bytes`. */

@@ -6,9 +6,9 @@ import { hasSeveralClusters, isOneCluster } from '../../../entities/brokers.ts';
 import { type Connection, carriesKafka, isTls, tcpConnections } from '../../../entities/connections.ts';
 import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed } from '../../../findings/peers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import type { Unanswered } from '../../../model/connections.ts';
 import { type Model, memoized } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 
 /** The members of a failed connection that the comparison needs. */
 type Failed = Pick<Connection, 'host' | 'server' | 'first' | 'last' | 'stream'>;

@@ -2,8 +2,8 @@ import type { Server } from '../../../../request/server.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { isAdvertised, mayBeOneCluster } from '../../../entities/brokers.ts';
 import { brokersOnHost, type Connection } from '../../../entities/connections.ts';
-import * as say from '../../../findings/say.ts';
 import { type Model, memoized } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 
 const respondingBrokers = memoized((model) =>
   [...model.servers.states.values()].flatMap(({ server, lastResponse }) =>

@@ -4,10 +4,10 @@ import { message } from '../../../../wording/message.ts';
 import { connectionCount } from '../../../entities/connection-counts.ts';
 import type { Connection } from '../../../entities/connections.ts';
 import { atServers, type Finding } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import { outageAt, outageConnections } from '../../../inference/brokers/outages.ts';
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
 import type { Model } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 import { serverNameSentence } from './server-names.ts';
 
 type Pair = readonly [closed: Connection, attempt: Connection];

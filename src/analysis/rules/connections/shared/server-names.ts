@@ -1,8 +1,8 @@
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Connection } from '../../../entities/connections.ts';
 import { serverNameOf } from '../../../entities/servers.ts';
-import * as say from '../../../findings/say.ts';
 import type { Model } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 
 /** Says which server names the ClientHellos of these connections had. False if the capture has none of them in full. */
 export function serverNameSentence(model: Model, group: readonly Pick<Connection, 'stream'>[]): Message | false {

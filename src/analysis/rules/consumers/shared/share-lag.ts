@@ -4,9 +4,9 @@ import { elapsed, spanOf } from '../../../../request/instants.ts';
 import { message } from '../../../../wording/message.ts';
 import { shareOffsetsIn } from '../../../entities/shares.ts';
 import { type Finding, findingFrom } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import { MIN_RISE_SECONDS } from '../../../inference/trend.ts';
 import type { Model } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 
 /** Two reports can't tell growth from jitter, so the lag must grow by this many records, and by this factor. */
 const MIN_GROWTH_RECORDS = 100;

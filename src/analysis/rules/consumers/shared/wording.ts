@@ -3,7 +3,7 @@ import { type Message, message } from '../../../../wording/message.ts';
 import type { Reading } from '../../../entities/positions.ts';
 import type { Partition } from '../../../entities/topics.ts';
 import type { About } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
+import * as say from '../../../wording/say.ts';
 
 // How findings name consumers.
 

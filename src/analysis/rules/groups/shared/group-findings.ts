@@ -5,9 +5,9 @@ import type { Group } from '../../../entities/groups.ts';
 import type { CountedSpan, Membership } from '../../../entities/memberships.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { aboutResource, type Finding } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import { clientSetting, lacksSetting } from '../../../findings/wording/client-settings.ts';
 import type { Model } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 
 /**
  * The fields of a finding that name a group and its coordinator. The evidence is the group's trace, which starts at `since` if the cause

@@ -7,12 +7,12 @@ import { type Message, message } from '../../../../wording/message.ts';
 import { type Connection, connectionsOf, type Stall } from '../../../entities/connections.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { atServers, type Finding, type OwnFields } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import type { PathFault } from '../../../inference/network/path-faults.ts';
 import { faultsOf } from '../../../inference/network/path-faults.ts';
 import { clientsOf, hasDataWithin, type Path, pathsTo } from '../../../inference/network/paths.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
+import * as say from '../../../wording/say.ts';
 
 // Fields and phrases that all findings about network faults share.
 

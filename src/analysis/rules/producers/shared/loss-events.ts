@@ -7,7 +7,7 @@ import type { Loss } from '../../../entities/losses.ts';
 import type { Partition } from '../../../entities/topics.ts';
 import { requestsLike } from '../../../findings/evidence.ts';
 import { type Finding, findingFrom, type OwnFields, type Sentences } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
+import * as say from '../../../wording/say.ts';
 
 const NAMED_PARTITIONS = 3;
 

@@ -2,11 +2,11 @@ import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import * as say from '../../../findings/say.ts';
 import { clientSetting } from '../../../findings/wording/client-settings.ts';
 import { withMinIsrAdvice } from '../../../findings/wording/min-isr-advice.ts';
 import { shortIsrs } from '../../../inference/requests/short-isrs.ts';
 import type { Model } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 import type { ErrorSummary } from './error-findings.ts';
 import { reasonsOf } from './error-reasons.ts';
 

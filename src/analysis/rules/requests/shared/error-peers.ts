@@ -10,11 +10,11 @@ import { membersOf } from '../../../entities/memberships.ts';
 import { type Flow, flowsOf, type Topic } from '../../../entities/topics.ts';
 import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed, servedApi } from '../../../findings/peers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import { dataPathApis } from '../../../inference/requests/triage.ts';
 import type { AcceptedLogin } from '../../../model/logins.ts';
 import type { Member } from '../../../model/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 import { type ErrorSummary, membershipErrors } from './error-findings.ts';
 
 // Decides which successful clients (peers) can be compared with the clients that got errors:

@@ -3,11 +3,11 @@ import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import type { Finding, Line } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import type { Hint } from '../../../findings/wording/hints.ts';
 import { successSentence } from '../../../findings/wording/recoveries.ts';
 import { inSentences } from '../../../findings/wording/sentences.ts';
 import type { Model } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 import type { ErrorSummary } from './error-findings.ts';
 import { peerSentences } from './error-peers.ts';
 

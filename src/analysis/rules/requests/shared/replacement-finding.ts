@@ -8,11 +8,11 @@ import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type Failure, failuresOf } from '../../../entities/failures.ts';
 import { aboutResource, type Finding, type Sentences } from '../../../findings/rule.ts';
-import * as say from '../../../findings/say.ts';
 import { operationFinding } from '../../../findings/wording/operations.ts';
 import { unknownTopicErrors } from '../../../inference/requests/blame.ts';
 import type { Replacement } from '../../../inference/requests/replacements.ts';
 import { type Model, memoized } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
 
 /** At most this many changed configs get a sentence of their own. */
 const MAX_DESCRIBED = 3;

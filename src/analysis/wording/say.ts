@@ -16,7 +16,7 @@ import type { Group } from '../entities/groups.ts';
 import type { Partition, Topic } from '../entities/topics.ts';
 import type { Model } from '../model/model.ts';
 
-// The phrases that findings' titles and sentences are made of.
+// The names, numbers and lists that the sentences of findings, pages and `summary` are made of.
 
 const MAX_LISTED = 3;
 /** Naming this many client ids takes no more room than naming their service. */

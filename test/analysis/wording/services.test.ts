@@ -1,7 +1,7 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
-import { byService } from '../../../src/analysis/findings/services.ts';
 import { TrafficQuery } from '../../../src/analysis/queries/traffic.ts';
+import { byService } from '../../../src/analysis/wording/services.ts';
 import { Cells } from '../../../src/output/tables/cells.ts';
 import { showTraffic } from '../../../src/output/tables/flow-tables.ts';
 import { RowTimes } from '../../../src/output/tables/row-times.ts';
