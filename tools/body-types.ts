@@ -5,7 +5,7 @@ import { hasVersion } from '../src/protocol/schema/versions.ts';
 const VERSIONS = Array.from({ length: 64 }, (_, version) => version);
 const SCALARS: Readonly<Record<string, string>> = { bool: 'boolean', string: 'string', uuid: 'string', bytes: 'Buffer', records: 'Buffer' };
 
-/** The source of `schema/messages/bodies.ts`: the types of the views in `decode/views.ts`. */
+/** The source of `schema/generated/bodies.ts`: the types of the views in `decode/views.ts`. */
 export function bodyTypes(definitions: readonly MessageDefinition[]): string {
   const lines = definitions.map((definition) => {
     const versions = VERSIONS.filter((version) => hasVersion(definition.validVersions, version));

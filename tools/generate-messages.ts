@@ -1,5 +1,5 @@
 /**
- * Writes src/protocol/schema/messages/ from the message definitions in Kafka's jars: `npm run messages`. For a new release of Kafka put it first in
+ * Writes src/protocol/schema/generated/ from the message definitions in Kafka's jars: `npm run messages`. For a new release of Kafka put it first in
  * KAFKA_RELEASES (tools/kafka-releases.ts) and run it; test/differential/kafka-jars.nightly.test.ts then compares the files with every jar.
  */
 import { writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { readKafkaDefinitions } from './kafka-definitions.ts';
 import { aheadOf, isGenerated, KAFKA_RELEASES, kafkaClients, kafkaLibrary, OWN_TOPICS } from './kafka-releases.ts';
 import { unionOfDefinitions } from './union-of-definitions.ts';
 
-const FOLDER = join('src', 'protocol', 'schema', 'messages');
+const FOLDER = join('src', 'protocol', 'schema', 'generated');
 
 function literal(value: object): string {
   return JSON.stringify(value)

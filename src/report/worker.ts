@@ -8,7 +8,7 @@ import { ExchangeSample } from '../output/report/exchange-sample.ts';
 import { messageView } from '../output/report/message-view.ts';
 import type { ReportData } from '../output/report/report.ts';
 import { pageClock, reportData } from '../output/report/report-data.ts';
-import { messages } from '../protocol/schema/messages/messages.ts';
+import { messages } from '../protocol/schema/generated/messages.ts';
 import { Schemas } from '../protocol/schema/schemas.ts';
 import type { Reply, WorkerRequest } from './worker-messages.ts';
 

@@ -1,7 +1,7 @@
 import type { StructValue } from '../../src/protocol/decode/values.ts';
 import { encodeFrame } from '../../src/protocol/encode/encode.ts';
 import { WireWriter } from '../../src/protocol/encode/wire-writer.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { configsOf, type Described } from './configs.ts';
 import type { Random } from './random.ts';

@@ -1,7 +1,7 @@
 import test from 'ava';
 import type { ExchangeRecord } from '../../src/contract/records.ts';
 import { type EncodableStruct, encodeFrame } from '../../src/protocol/encode/encode.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { type Conversation, pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { runCli } from '../helpers/run-cli.ts';

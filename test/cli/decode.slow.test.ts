@@ -9,7 +9,7 @@ import { isWhole } from '../../src/paste/pasted-frame.ts';
 import { type EncodableStruct, encodeFrame } from '../../src/protocol/encode/encode.ts';
 import { smallestInstance } from '../../src/protocol/encode/smallest-instance.ts';
 import { ALTER_CONFIGS, apiFacts, apiNames, ENVELOPE } from '../../src/protocol/schema/api-keys.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import type { MessagePlan } from '../../src/protocol/schema/plan.ts';
 import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
 import { goldenFrames } from '../helpers/golden-frames.ts';

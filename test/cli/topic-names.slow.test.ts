@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { apiNames, topicNameApis } from '../../src/protocol/schema/api-keys.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import type { PlanNode } from '../../src/protocol/schema/plan.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { changed, range } from '../helpers/group-lab.ts';

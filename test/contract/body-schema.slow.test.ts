@@ -7,7 +7,7 @@ import { secretEntries } from '../../src/protocol/decode/secrets.ts';
 import { bodyValue } from '../../src/protocol/decode/values.ts';
 import { encodeFrame } from '../../src/protocol/encode/encode.ts';
 import { apiNames } from '../../src/protocol/schema/api-keys.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { parseVersions } from '../../src/protocol/schema/versions.ts';
 import { arbitraryStruct, planOf } from '../helpers/messages.ts';

@@ -8,7 +8,7 @@ import { MAX_FRAME_BYTES } from '../../src/limits.ts';
 import type { DecodedExchange } from '../../src/pipeline/kafka/decoded-exchange.ts';
 import { type EncodableStruct, encodeFrame } from '../../src/protocol/encode/encode.ts';
 import { apiNames } from '../../src/protocol/schema/api-keys.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Kind } from '../../src/protocol/schema/plan.ts';
 import { parseVersions } from '../../src/protocol/schema/versions.ts';
 import { Random } from '../bench/random.ts';

@@ -4,9 +4,9 @@ import type { FieldDefinition, MessageDefinition } from '../../src/protocol/sche
 import { describeConfigsRequest, describeConfigsResponse } from '../../src/protocol/schema/describe-configs.ts';
 import { configOperations, configSources, configTypes, resourceTypes } from '../../src/protocol/schema/enums.ts';
 import { errorNames } from '../../src/protocol/schema/error-codes.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
+import { ownRecords } from '../../src/protocol/schema/generated/records.ts';
 import { requestHeader, responseHeader } from '../../src/protocol/schema/headers.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
-import { ownRecords } from '../../src/protocol/schema/messages/records.ts';
 import { hasVersion, parseVersions } from '../../src/protocol/schema/versions.ts';
 import { readKafkaDefinitions } from '../../tools/kafka-definitions.ts';
 import { aheadOf, isGenerated, KAFKA_RELEASES, kafkaClients, kafkaLibrary, OWN_TOPICS } from '../../tools/kafka-releases.ts';

@@ -3,7 +3,7 @@ import { TokenOwners } from '../../src/dissection/token-owners.ts';
 import { MAX_DELEGATION_TOKENS } from '../../src/limits.ts';
 import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
 import type { Decoded } from '../../src/protocol/decode/decoded.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { frame } from '../helpers/lab.ts';
 import { planOf } from '../helpers/messages.ts';

@@ -3,7 +3,7 @@ import { namedResources } from '../../src/filters/named-resources.ts';
 import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
 import { MessageContext } from '../../src/protocol/decode/message-context.ts';
 import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
 import { frame } from '../helpers/lab.ts';
 import { configRecord, recordBatch } from '../helpers/record-batch.ts';

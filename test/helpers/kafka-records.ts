@@ -6,7 +6,7 @@ import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
 import { MessageContext } from '../../src/protocol/decode/message-context.ts';
 import type { RecordsShown } from '../../src/protocol/decode/records/record-values.ts';
 import { bodyValue, type StructValue, type Value } from '../../src/protocol/decode/values.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
 
 /** A frame encoded by Kafka's own classes, and the body that they decode from it. Byte fields in the body are in base64. */

@@ -6,7 +6,7 @@ import type { DecodedExchangeSink, ExchangeFilter, Totals, TrafficObserver } fro
 import { MAX_FRAME_BYTES } from '../../src/limits.ts';
 import { type EncodableStruct, encodeFrame } from '../../src/protocol/encode/encode.ts';
 import { configKey, keysOfEveryRelease } from '../../src/protocol/schema/config-keys.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import type { MessageSide } from '../../src/protocol/schema/schemas.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { type CapturedPacket, type Endpoint, Flag, pcapFile, tcpConversation } from './packets.ts';

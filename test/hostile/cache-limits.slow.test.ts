@@ -4,7 +4,7 @@ import { ClusterIds } from '../../src/dissection/cluster-ids.ts';
 import { MAX_CLUSTER_ADDRESSES, MAX_MEMO_BYTES, MAX_REPEAT_BYTES } from '../../src/limits.ts';
 import { PrintedExchanges } from '../../src/output/exchanges/repeats.ts';
 import { FrameMemo } from '../../src/protocol/decode/frame-memo.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { frame, metadata } from '../helpers/lab.ts';
 import { planOf } from '../helpers/messages.ts';

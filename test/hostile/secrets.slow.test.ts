@@ -1,6 +1,6 @@
 import test from 'ava';
 import { encodeFrame } from '../../src/protocol/encode/encode.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { captureOf, metadata } from '../helpers/lab.ts';
 import { planOf } from '../helpers/messages.ts';

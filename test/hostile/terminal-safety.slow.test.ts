@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { encodeFrame } from '../../src/protocol/encode/encode.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { planOf, withRawTags } from '../helpers/messages.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';

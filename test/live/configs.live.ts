@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
 import { bodyValue, type StructValue } from '../../src/protocol/decode/values.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { faultsOf, isOmission } from '../configs/simulation/checker.ts';
 import { EMPTY_CLUSTER, type Read, type State, stateAfter, type Write } from '../configs/simulation/cluster.ts';

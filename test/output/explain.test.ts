@@ -3,7 +3,7 @@ import test from 'ava';
 import { Chalk } from 'chalk';
 import { explainPage, newestVersion } from '../../src/output/explain/explain.ts';
 import { createTheme } from '../../src/output/theme.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { matchesGolden } from './golden.ts';
 

@@ -7,7 +7,7 @@ import type { Decoded } from '../../src/protocol/decode/decoded.ts';
 import { secretEntries } from '../../src/protocol/decode/secrets.ts';
 import { bodyValue, type Value } from '../../src/protocol/decode/values.ts';
 import { encodeFrame } from '../../src/protocol/encode/encode.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import type { MessagePlan } from '../../src/protocol/schema/plan.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { parseVersions } from '../../src/protocol/schema/versions.ts';

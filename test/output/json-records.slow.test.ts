@@ -2,7 +2,7 @@ import test from 'ava';
 import { ByteBuffer } from '../../src/output/byte-buffer.ts';
 import { appendJson } from '../../src/output/ndjson/value-json.ts';
 import { encodeFrame } from '../../src/protocol/encode/encode.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import type { MessagePlan } from '../../src/protocol/schema/plan.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { kafkaFrames, printedRecords } from '../helpers/kafka-records.ts';

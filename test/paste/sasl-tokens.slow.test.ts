@@ -1,7 +1,7 @@
 import test from 'ava';
 import { type FrameHints, FrameReader } from '../../src/paste/frame-reader.ts';
 import { apiFacts, apiNames, SASL_AUTHENTICATE } from '../../src/protocol/schema/api-keys.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { findToken } from '../../src/protocol/schema/sasl-tokens.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { goldenFrames } from '../helpers/golden-frames.ts';

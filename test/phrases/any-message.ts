@@ -1,6 +1,6 @@
 import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
 import { apiKeyNamed } from '../../src/protocol/schema/api-keys.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Kind, type PlanNode } from '../../src/protocol/schema/plan.ts';
 import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
 import type { ScriptedExchange } from '../helpers/lab.ts';

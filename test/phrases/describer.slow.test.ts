@@ -1,7 +1,7 @@
 import test from 'ava';
 import { MAX_REMEMBERED_BYTES } from '../../src/limits.ts';
 import { Recent } from '../../src/protocol/decode/records/recent.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { parseVersions } from '../../src/protocol/schema/versions.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { epoch, join, leaders, leave, listOffsets, offsetFetch, sync } from '../helpers/group-lab.ts';

@@ -1,6 +1,6 @@
 import type { Value } from '../../src/protocol/decode/values.ts';
 import type { EncodableStruct } from '../../src/protocol/encode/encode.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Kind, type PlanNode } from '../../src/protocol/schema/plan.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { changed, join, leave, range } from '../helpers/group-lab.ts';

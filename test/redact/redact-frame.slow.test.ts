@@ -3,7 +3,7 @@ import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
 import type { Decoded } from '../../src/protocol/decode/decoded.ts';
 import { bodyValue, type Value } from '../../src/protocol/decode/values.ts';
 import { encodeFrame } from '../../src/protocol/encode/encode.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { Pseudonyms } from '../../src/redact/pseudonyms.ts';
 import { redactDecoded } from '../../src/redact/redact-frame.ts';

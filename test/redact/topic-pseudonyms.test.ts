@@ -3,7 +3,7 @@ import { namedResources } from '../../src/filters/named-resources.ts';
 import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
 import type { Value } from '../../src/protocol/decode/values.ts';
 import { encodeFrame } from '../../src/protocol/encode/encode.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Kind, type PlanNode } from '../../src/protocol/schema/plan.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { parseVersions } from '../../src/protocol/schema/versions.ts';

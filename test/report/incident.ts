@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { type MessageView, messageView } from '../../src/output/report/message-view.ts';
 import { type ListedExchange, packetKey, type Report, type ReportData, type StoredFrame } from '../../src/output/report/report.ts';
-import { messages } from '../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
 import type { FindingLabel } from '../../src/wording/finding-lines.ts';
 import { type Claim, type ReportFinding, unlinked } from '../../src/wording/report.ts';

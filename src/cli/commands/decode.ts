@@ -8,7 +8,7 @@ import { isWhole } from '../../paste/pasted-frame.ts';
 import { MessageContext } from '../../protocol/decode/message-context.ts';
 import { wrongChecksums } from '../../protocol/decode/records/wrong-checksums.ts';
 import { mayHoldSecrets } from '../../protocol/decode/secrets.ts';
-import { messages } from '../../protocol/schema/messages/messages.ts';
+import { messages } from '../../protocol/schema/generated/messages.ts';
 import { Schemas } from '../../protocol/schema/schemas.ts';
 import { chosenSide } from '../arguments/chosen-side.ts';
 import type { Arguments } from '../arguments/command.ts';

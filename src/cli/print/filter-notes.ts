@@ -8,7 +8,7 @@ import { parseTexts } from '../../filters/pattern.ts';
 import { commandText } from '../../output/shell.ts';
 import { RowTimes, type TimeSpan } from '../../output/tables/row-times.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
-import { brokerKeyNames, otherKeyNames } from '../../protocol/schema/configs/key-names.ts';
+import { brokerKeyNames, otherKeyNames } from '../../protocol/schema/generated/key-names.ts';
 import { undecryptedLines } from '../../wording/unread.ts';
 import type { Run } from '../run/run.ts';
 

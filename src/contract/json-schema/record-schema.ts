@@ -4,7 +4,7 @@
 import { recordSchemas } from '#record-schemas';
 import type { MessageDefinition } from '../../protocol/schema/definition.ts';
 import { describeConfigsRequest, describeConfigsResponse } from '../../protocol/schema/describe-configs.ts';
-import { messages } from '../../protocol/schema/messages/messages.ts';
+import { messages } from '../../protocol/schema/generated/messages.ts';
 import { SCHEMA_VERSION } from '../records.ts';
 import { bodySchema } from './body-schema.ts';
 import type { JsonSchema } from './json-schema.ts';

@@ -10,8 +10,8 @@ import {
   type KeyRevision,
   overridingKeys,
 } from '../../protocol/schema/config-keys.ts';
-import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../protocol/schema/configs/key-table.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
+import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../protocol/schema/generated/key-table.ts';
 import { paint, type Theme } from '../theme.ts';
 import { wrapText } from '../wrap.ts';
 import { MAX_COLUMNS } from './code-docs.ts';

@@ -1,7 +1,7 @@
 import { configEntries, keysAsked } from '../../protocol/decode/configs.ts';
 import { resourceEntries } from '../../protocol/decode/resources.ts';
 import { configApis } from '../../protocol/decode/secrets.ts';
-import { messages } from '../../protocol/schema/messages/messages.ts';
+import { messages } from '../../protocol/schema/generated/messages.ts';
 import { type MessageSide, Schemas } from '../../protocol/schema/schemas.ts';
 import { safeText } from '../safe-text.ts';
 import { decodeRestored, restoredBytes, type VisibleFrame } from './visible-frame.ts';

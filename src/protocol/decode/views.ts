@@ -1,4 +1,4 @@
-import type { Bodies } from '../schema/messages/bodies.ts';
+import type { Bodies } from '../schema/generated/bodies.ts';
 import { Kind, type PlanNode } from '../schema/plan.ts';
 import { contentBuffer, float64At, numberAt, textAt, uuidAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS } from './decoded.ts';

@@ -1,4 +1,4 @@
-import { brokerKeyNames, otherKeyNames } from './configs/key-names.ts';
+import { brokerKeyNames, otherKeyNames } from './generated/key-names.ts';
 
 let plainConfigs: ReadonlySet<string> | null = null;
 

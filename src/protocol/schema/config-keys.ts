@@ -1,5 +1,5 @@
-import { keyTable, NEWEST_RELEASE, OLDEST_RELEASE } from './configs/key-table.ts';
 import { BROKER, CLIENT_METRICS, GROUP, TOPIC } from './enums.ts';
+import { keyTable, NEWEST_RELEASE, OLDEST_RELEASE } from './generated/key-table.ts';
 
 /** A resource type, or one of Kafka's Java clients. */
 export type KeyOwner = 'topic' | 'broker' | 'group' | 'client-metrics' | 'producer' | 'consumer' | 'admin';

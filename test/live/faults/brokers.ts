@@ -3,7 +3,7 @@ import { decodeFrame } from '../../../src/protocol/decode/decode-frame.ts';
 import { bodyValue } from '../../../src/protocol/decode/values.ts';
 import type { Bodies } from '../../../src/protocol/decode/views.ts';
 import { API_VERSIONS, METADATA } from '../../../src/protocol/schema/api-keys.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { planOf } from '../../helpers/messages.ts';
 import { freePorts } from '../broker.ts';

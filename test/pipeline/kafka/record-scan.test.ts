@@ -7,7 +7,7 @@ import { BatchHeaders } from '../../../src/protocol/decode/records/batch-headers
 import { bodyValue } from '../../../src/protocol/decode/values.ts';
 import { auxAt, nodeAt } from '../../../src/protocol/decode/walk.ts';
 import { type EncodableStruct, encodeFrame } from '../../../src/protocol/encode/encode.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { Kind, type MessagePlan } from '../../../src/protocol/schema/plan.ts';
 import { scanSteps } from '../../../src/protocol/schema/scan-steps.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';

@@ -3,7 +3,7 @@ import { SchemaValidator } from '../../../src/dissection/frame-validator.ts';
 import { MemoryBudget } from '../../../src/pipeline/kafka/memory-budget.ts';
 import { UnclassifiedStream } from '../../../src/pipeline/kafka/unclassified-stream.ts';
 import { type Direction, opposite } from '../../../src/pipeline/tcp/stream-sink.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { describeConfigsRequest, describeConfigsResponse, request, response, string } from '../../helpers/kafka-script.ts';
 import { bigEndian, concat } from '../../helpers/packets.ts';

@@ -4,7 +4,7 @@ import { firstError } from '../../../src/protocol/decode/first-error.ts';
 import type { StructValue } from '../../../src/protocol/decode/values.ts';
 import { NO_ENTRY, nodeAt } from '../../../src/protocol/decode/walk.ts';
 import { encodeFrame } from '../../../src/protocol/encode/encode.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { planOf } from '../../helpers/messages.ts';
 

@@ -5,7 +5,7 @@ import { readSaslToken } from '../../../src/protocol/decode/sasl.ts';
 import { secretEntries } from '../../../src/protocol/decode/secrets.ts';
 import { bodyValue, type StructValue } from '../../../src/protocol/decode/values.ts';
 import { encodeFrame } from '../../../src/protocol/encode/encode.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 
 const ENVELOPE = 58;

@@ -8,7 +8,7 @@ import { outlineOf } from '../../../src/protocol/decode/outline.ts';
 import { entryOf, partialViewOf } from '../../../src/protocol/decode/views.ts';
 import { auxAt, NO_ENTRY } from '../../../src/protocol/decode/walk.ts';
 import { type EncodableStruct, encodeFrame } from '../../../src/protocol/encode/encode.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { type MessageSide, Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { arbitraryBody } from '../../helpers/message-arbitrary.ts';
 import { arbitraryRawTags, withRawTags } from '../../helpers/messages.ts';

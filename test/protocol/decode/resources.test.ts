@@ -2,7 +2,7 @@ import test from 'ava';
 import { decodeFrame } from '../../../src/protocol/decode/decode-frame.ts';
 import { resourcesOf } from '../../../src/protocol/decode/resources.ts';
 import { encodeFrame } from '../../../src/protocol/encode/encode.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { goldenFrames } from '../../helpers/golden-frames.ts';
 import { decodeHex, frameHex, planOf } from '../../helpers/messages.ts';

@@ -4,7 +4,7 @@ import { secretFields } from '../../../src/protocol/decode/secret-fields.ts';
 import { mayHoldSecrets, secretEntries } from '../../../src/protocol/decode/secrets.ts';
 import type { StructValue } from '../../../src/protocol/decode/values.ts';
 import { encodeFrame } from '../../../src/protocol/encode/encode.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { type MessageSide, Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { planOf } from '../../helpers/messages.ts';
 

@@ -8,7 +8,7 @@ import { mayHoldSecrets, secretEntries } from '../../../src/protocol/decode/secr
 import { bodyValue, type StructValue } from '../../../src/protocol/decode/values.ts';
 import { encodeFrame } from '../../../src/protocol/encode/encode.ts';
 import { BROKER, TOPIC } from '../../../src/protocol/schema/enums.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { planOf } from '../../helpers/messages.ts';
 

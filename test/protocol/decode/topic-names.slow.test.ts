@@ -3,7 +3,7 @@ import { MAX_TOPIC_NAMES } from '../../../src/limits.ts';
 import { decodeFrame } from '../../../src/protocol/decode/decode-frame.ts';
 import { METADATA_TOPIC, NO_TOPIC_ID, TopicNames } from '../../../src/protocol/decode/topic-names.ts';
 import { encodeFrame } from '../../../src/protocol/encode/encode.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import type { MessagePlan } from '../../../src/protocol/schema/plan.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 

@@ -4,7 +4,7 @@ import { Word } from '../../../src/protocol/decode/decoded.ts';
 import { bodyValue } from '../../../src/protocol/decode/values.ts';
 import { encodeFrame } from '../../../src/protocol/encode/encode.ts';
 import { smallestInstance } from '../../../src/protocol/encode/smallest-instance.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import type { MessagePlan } from '../../../src/protocol/schema/plan.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { parseVersions } from '../../../src/protocol/schema/versions.ts';

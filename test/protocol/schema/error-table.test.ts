@@ -4,7 +4,7 @@ import { configKeys, isClientKey } from '../../../src/protocol/schema/config-key
 import { configsOfError, decidingConfigs } from '../../../src/protocol/schema/deciding-configs.ts';
 import { errorNames } from '../../../src/protocol/schema/error-codes.ts';
 import { errorFacts, errorsByApi, errorTable } from '../../../src/protocol/schema/error-table.ts';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { operationsByApi, requiredAcl } from '../../../src/protocol/schema/required-acls.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { messages } from '../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { beginsWithThrottleTime } from '../../../src/protocol/schema/throttle-time.ts';
 
 for (const { apiKey, type, name, fields } of messages) {

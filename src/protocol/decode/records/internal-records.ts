@@ -1,8 +1,8 @@
 import { int16 } from '../../../base/wire/bytes.ts';
 import type { MessageDefinition } from '../../schema/definition.ts';
 import { controlRecordTypes } from '../../schema/enums.ts';
-import { messages } from '../../schema/messages/messages.ts';
-import { ownRecords } from '../../schema/messages/records.ts';
+import { messages } from '../../schema/generated/messages.ts';
+import { ownRecords } from '../../schema/generated/records.ts';
 import { parseVersions } from '../../schema/versions.ts';
 import { textAt } from '../content.ts';
 import { DataDecoder } from '../data-decoder.ts';

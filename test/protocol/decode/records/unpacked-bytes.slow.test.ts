@@ -6,7 +6,7 @@ import { type Decoded, ENTRY_WORDS } from '../../../../src/protocol/decode/decod
 import { MessageContext } from '../../../../src/protocol/decode/message-context.ts';
 import { nodeAt } from '../../../../src/protocol/decode/walk.ts';
 import { encodeFrame } from '../../../../src/protocol/encode/encode.ts';
-import { messages } from '../../../../src/protocol/schema/messages/messages.ts';
+import { messages } from '../../../../src/protocol/schema/generated/messages.ts';
 import { Kind, type MessagePlan } from '../../../../src/protocol/schema/plan.ts';
 import { Schemas } from '../../../../src/protocol/schema/schemas.ts';
 import { recordBatch } from '../../../helpers/record-batch.ts';
