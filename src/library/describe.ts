@@ -1,7 +1,7 @@
 import { withInferredNodeIds } from '../analysis/inference/brokers/node-ids.ts';
 import { Details } from '../analysis/model/details/details.ts';
 import { describePages, describeRows } from '../analysis/queries/describe/describe.ts';
-import type { PageStyle } from '../analysis/queries/describe/page-facts.ts';
+import type { SectionStyle } from '../analysis/queries/shared/scope-facts.ts';
 import { clientDetails } from '../analysis/read/details/clients.ts';
 import { fetchDetails } from '../analysis/read/details/fetches.ts';
 import { memberDetails } from '../analysis/read/details/members.ts';
@@ -60,7 +60,7 @@ export interface DescribeAnswer extends Answer<DescribeRow> {
   /** The options that name the subject; null for the index. */
   readonly subject: Filter | null;
   /** Call this after the captures have been read. */
-  pages(record: SummaryRecord, style: PageStyle): DescribePage[];
+  pages(record: SummaryRecord, style: SectionStyle): DescribePage[];
   /** Where to capture instead, if the subject is a group that was not found. */
   missingGroupHints(): Message[];
 }

@@ -4,13 +4,13 @@ import { Activity } from '../analysis/model/activity.ts';
 import { Details } from '../analysis/model/details/details.ts';
 import { bodyRows } from '../analysis/queries/body/body.ts';
 import type { DependsOn } from '../analysis/queries/body/configs.ts';
-import { PageFacts } from '../analysis/queries/describe/page-facts.ts';
 import { Axis } from '../analysis/queries/report/axis.ts';
 import { ReportContext } from '../analysis/queries/report/context.ts';
 import { Labels, type ShowMessage } from '../analysis/queries/report/labels.ts';
 import { linkedBlocks } from '../analysis/queries/report/linked-blocks.ts';
 import { reportAnalysis } from '../analysis/queries/report/report-analysis.ts';
 import { subjectPages } from '../analysis/queries/report/subject-pages.ts';
+import { ScopeFacts } from '../analysis/queries/shared/scope-facts.ts';
 import { activityHandler } from '../analysis/read/activity.ts';
 import { everySubjectHandlers, pageAndBodyHandlers, summaryBodyHandlers } from '../analysis/read/details/every-subject.ts';
 import { allCountHandlers } from '../analysis/read/filtered-counts.ts';
@@ -153,7 +153,7 @@ function pagesOf(
 ): SubjectPage[] {
   const options = { scope, details, showSecrets: false, packets: new PacketNames(source.captures), hasKey: null };
   // The browser has no manual of the config keys, and a dropped capture must give the same report as the command.
-  const facts = new PageFacts(options, { clock: source.clockOf(record), explain: () => null, maxRows: SECTION_ROWS });
+  const facts = new ScopeFacts(options, { clock: source.clockOf(record), explain: () => null, maxRows: SECTION_ROWS });
   const context = new ReportContext(scope.model, new Axis(scope.span), {
     captures: source.captures,
     scope,

@@ -1,6 +1,6 @@
 import { Details } from '../analysis/model/details/details.ts';
-import { NO_STYLE, PageFacts } from '../analysis/queries/describe/page-facts.ts';
-import { chosenSubjects } from '../analysis/queries/describe/subjects.ts';
+import { NO_STYLE, ScopeFacts } from '../analysis/queries/shared/scope-facts.ts';
+import { chosenSubjects } from '../analysis/queries/shared/subjects.ts';
 import { nodeDetails } from '../analysis/read/details/nodes.ts';
 import { requestDetails } from '../analysis/read/details/requests.ts';
 import { allHandlers } from '../analysis/read/index.ts';
@@ -27,7 +27,7 @@ export function subjectNamesAnswer(): Answer<SubjectName> {
     rows(record) {
       pass.observer.finish(record);
       const options = { scope, details, showSecrets: false, packets: new PacketNames([]), hasKey: null };
-      const { topics, groups, clients, brokers } = chosenSubjects(new PageFacts(options, NO_STYLE), choice);
+      const { topics, groups, clients, brokers } = chosenSubjects(new ScopeFacts(options, NO_STYLE), choice);
       return [
         ...named(
           'topic',

@@ -4,9 +4,9 @@ import test from 'ava';
 import { withInferredNodeIds } from '../../src/analysis/inference/brokers/node-ids.ts';
 import { waits, waitsByFault } from '../../src/analysis/inference/brokers/waits.ts';
 import { Details } from '../../src/analysis/model/details/details.ts';
-import { NO_STYLE, PageFacts } from '../../src/analysis/queries/describe/page-facts.ts';
 import { pageOf } from '../../src/analysis/queries/describe/pages.ts';
-import { chosenSubjects, NO_SUBJECTS, type Subjects } from '../../src/analysis/queries/describe/subjects.ts';
+import { NO_STYLE, ScopeFacts } from '../../src/analysis/queries/shared/scope-facts.ts';
+import { chosenSubjects, NO_SUBJECTS, type Subjects } from '../../src/analysis/queries/shared/subjects.ts';
 import { everySubjectHandlers } from '../../src/analysis/read/details/every-subject.ts';
 import { allHandlers } from '../../src/analysis/read/index.ts';
 import { rules } from '../../src/analysis/rules/index.ts';
@@ -54,7 +54,7 @@ const UNAVOIDABLE: Readonly<Record<string, RegExp>> = {
 };
 
 interface Analysed {
-  readonly facts: PageFacts;
+  readonly facts: ScopeFacts;
   /** `names` are those by which another capture may know the subject: a topic's name or id, and a broker's addresses. */
   readonly pages: readonly { readonly names: readonly string[]; readonly page: DescribePage }[];
 }
@@ -67,7 +67,7 @@ async function analysed(segments: readonly Segment[]): Promise<Analysed> {
   const record = await observe(captureInputs(captureFrom(segments)), {}, pass);
   const model = withInferredNodeIds(pass.observer.finish(record));
   const options = { scope, details, showSecrets: false, packets: new PacketNames(['']), hasKey: null };
-  const facts = new PageFacts(options, { ...NO_STYLE, maxRows: Number.POSITIVE_INFINITY, listsAllFindings: true });
+  const facts = new ScopeFacts(options, { ...NO_STYLE, maxRows: Number.POSITIVE_INFINITY, listsAllFindings: true });
   const { topics, groups, clients, brokers } = chosenSubjects(facts, new EverySubject(model));
   const named = (kind: string, names: readonly (string | null)[], subjects: Partial<Subjects>) => ({
     names: names.flatMap((name) => (name === null ? [] : `${kind} ${name}`)),

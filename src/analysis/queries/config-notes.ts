@@ -14,7 +14,7 @@ import type { Model } from '../model/model.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import type { TimelineOptions } from './broker-values.ts';
 import { resourceMembers } from './config-members.ts';
-import { configuredResources, type LastValue, lastValuesOf } from './describe/last-values.ts';
+import { configuredResources, type LastValue, lastValuesOf } from './shared/last-values.ts';
 
 export interface NotedValue extends LastValue {
   /** Why the value may not count, in our own words. */

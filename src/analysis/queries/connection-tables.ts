@@ -2,12 +2,12 @@ import type { ConnectionTableRow, TextMember } from '../../contract/block-rows.t
 import type { Section } from '../../wording/description.ts';
 import { literal, type Message, messageText, withMessages } from '../../wording/message.ts';
 import type { Scope } from '../scope/scope.ts';
-import { closeSection } from './describe/close-section.ts';
-import { headerSection } from './describe/header-section.ts';
-import type { PageStyle } from './describe/page-facts.ts';
+import { closeSection } from './shared/close-section.ts';
+import { headerSection } from './shared/header-section.ts';
+import type { SectionStyle } from './shared/scope-facts.ts';
 
 /** The tables about connections that `summary` shares with a broker's page and the report. */
-export function connectionTableRows(scope: Scope, clock: PageStyle['clock']): ConnectionTableRow[] {
+export function connectionTableRows(scope: Scope, clock: SectionStyle['clock']): ConnectionTableRow[] {
   const maxRows = Number.POSITIVE_INFINITY;
   return [tableRow('servers', headerSection(scope, { maxRows, clock })), tableRow('closes', closeSection(scope, maxRows))].filter(
     ({ rows }) => rows.length > 0,

@@ -1,4 +1,4 @@
-import { NO_STYLE } from '../../analysis/queries/describe/page-facts.ts';
+import { NO_STYLE } from '../../analysis/queries/shared/scope-facts.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { undecryptedConnections } from '../../contract/unread.ts';

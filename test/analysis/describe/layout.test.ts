@@ -1,6 +1,6 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
-import { ABNORMAL, after, type Column, name, numberList, table } from '../../../src/analysis/queries/describe/table.ts';
+import { ABNORMAL, after, type Column, name, numberList, table } from '../../../src/analysis/queries/shared/table.ts';
 import { type Extras, TablePrinter } from '../../../src/output/tables/table.ts';
 import { createTheme } from '../../../src/output/theme.ts';
 import type { Section } from '../../../src/wording/description.ts';

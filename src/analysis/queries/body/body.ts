@@ -6,8 +6,8 @@ import { SECTION_ROWS } from '../../../wording/description.ts';
 import type { Details } from '../../model/details/details.ts';
 import { chosenFindings } from '../../scope/chosen-findings.ts';
 import type { ConfigOptions } from '../config-members.ts';
-import { PageFacts, type PageStyle } from '../describe/page-facts.ts';
 import { linkedFindings } from '../findings.ts';
+import { ScopeFacts, type SectionStyle } from '../shared/scope-facts.ts';
 import { TrafficQuery } from '../traffic.ts';
 import { configBlocks, type DependsOn } from './configs.ts';
 import { Relevance } from './relevance.ts';
@@ -23,11 +23,11 @@ export interface BodyStyle {
 /** A section without anything to show has no row. */
 export function* bodyRows(
   options: ConfigOptions & BodyStyle & { readonly details: Details },
-  clock: PageStyle['clock'],
+  clock: SectionStyle['clock'],
 ): Generator<BodyRow> {
   const { scope, isFull, dependsOn } = options;
   const maxRows = isFull ? Number.POSITIVE_INFINITY : SECTION_ROWS;
-  const facts = new PageFacts({ ...options, hasKey: null }, { clock, explain: () => null, maxRows });
+  const facts = new ScopeFacts({ ...options, hasKey: null }, { clock, explain: () => null, maxRows });
   const findings = [...chosenFindings(linkedFindings(scope.model), scope)];
   const relevance = new Relevance(facts, findings, new TrafficQuery(scope).uses);
   for (const row of [topicBlocks(facts, relevance), configBlocks(facts, relevance, dependsOn)])

@@ -3,9 +3,9 @@ import type { Clause, Statement } from '../../../contract/block-rows.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message, messageText, withMessages } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
-import type { Quantity } from '../describe/quantity.ts';
-import { numberRanges } from '../describe/table.ts';
+import type { Quantity } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { numberRanges } from '../shared/table.ts';
 
 /** Entries that are false, null or undefined are left out. */
 export type Clauses = readonly (Clause | false | null | undefined)[];
@@ -28,7 +28,7 @@ export function statement<More extends object>(name: Message, clauses: Clauses, 
 }
 
 /** Whether a filter leaves out some of the requests in the time window. That something wasn't counted then doesn't mean that it is absent. */
-export function hidesRequests({ scope }: PageFacts): boolean {
+export function hidesRequests({ scope }: ScopeFacts): boolean {
   return scope.exchanges?.isTimeOnly === false;
 }
 
@@ -42,14 +42,14 @@ export function roughly(value: number): Message {
 }
 
 /** The mean over the time that the summary covers; 0 if that time is too short or unknown. */
-function perSecond({ scope }: PageFacts, count: number): number {
+function perSecond({ scope }: ScopeFacts, count: number): number {
   const { start, end } = scope.span;
   const seconds = elapsed(start, end) / 1000;
   return seconds >= MIN_RATE_SECONDS ? count / seconds : 0;
 }
 
 /** `386 records (9.6/s)`, `at least 20 records (0.5/s, 12 kB/s)` */
-export function recordsText(facts: PageFacts, { value, bound }: Quantity, bytes = 0): Message {
+export function recordsText(facts: ScopeFacts, { value, bound }: Quantity, bytes = 0): Message {
   const rate = perSecond(facts, value);
   const byteRate = perSecond(facts, bytes);
   const rates = say.joined(', ', message`${roughly(rate)}/s`, byteRate >= NOTABLE_BYTE_RATE && literal(`${bytesText(byteRate)}/s`));

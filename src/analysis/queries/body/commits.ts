@@ -10,10 +10,10 @@ import { offsetsBeforeResumption } from '../../inference/consumers/resumptions.t
 import { isUnsubscribed } from '../../inference/consumers/subscribers.ts';
 import { secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
-import { lagOver } from '../describe/partition-offsets.ts';
-import { type Quantity, quantityText } from '../describe/quantity.ts';
 import { isCommitted, type Offset } from '../lag.ts';
+import { lagOver } from '../shared/partition-offsets.ts';
+import { type Quantity, quantityText } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { type Clauses, clause, partitionsText, roughly } from './clauses.ts';
 
 /** A healthy consumer commits every 5 s by default (`auto.commit.interval.ms`), so a record is uncommitted for less than twice that. */
@@ -31,7 +31,7 @@ export interface GroupUse {
 }
 
 /** How fast a group commits in a topic, and its lag. How long it has stalled is left to its finding, if it has one. */
-export function commitClauses(facts: PageFacts, use: GroupUse, fetched: ReadonlySet<Partition>, hasFinding: boolean): Clauses {
+export function commitClauses(facts: ScopeFacts, use: GroupUse, fetched: ReadonlySet<Partition>, hasFinding: boolean): Clauses {
   const { model } = facts;
   const { topic, offsets } = use;
   if (offsets.length === 0) return [noCommitClause(facts, use)];
@@ -61,7 +61,7 @@ export function commitClauses(facts: PageFacts, use: GroupUse, fetched: Readonly
   ];
 }
 
-function noCommitClause({ model }: PageFacts, { group, topic, flows }: GroupUse): Clause | null {
+function noCommitClause({ model }: ScopeFacts, { group, topic, flows }: GroupUse): Clause | null {
   const isShareGroup = flows.some(({ shareGroup }) => shareGroup !== null);
   if (isShareGroup || blindSpotOf(model, 'commits', { topics: [topic], group }) !== null) return null;
   const hasTried = flows.some(({ request }) => {
@@ -72,7 +72,7 @@ function noCommitClause({ model }: PageFacts, { group, topic, flows }: GroupUse)
 }
 
 /** `lag 0`, `lag 564 → 1,198`, `lag ≥ 20 in 1 of 6 partitions`. It doesn't repeat `statedPartitions`, the count in the clause before it. */
-function lagText(facts: PageFacts, lag: Quantity | null, firstLag: number | null, statedPartitions: number): Message {
+function lagText(facts: ScopeFacts, lag: Quantity | null, firstLag: number | null, statedPartitions: number): Message {
   if (lag === null) return literal('lag not seen');
   const { known = 0, all = null } = lag.partitions ?? {};
   const which = all === null ? say.pluralize(known, 'partition') : message`${say.number(known)} of ${say.pluralize(all, 'partition')}`;
@@ -89,7 +89,7 @@ interface Move {
 }
 
 /** Measured between commits, so that the commit interval doesn't look like a difference. None if the group's offsets were reset. */
-function movesOf({ scope }: PageFacts, offsets: readonly CommittedOffset[]): Move[] {
+function movesOf({ scope }: ScopeFacts, offsets: readonly CommittedOffset[]): Move[] {
   const start = secondsAt(scope.span.start);
   const moves = offsets.flatMap((offset) => {
     const { partition, committed, log } = offset;
@@ -113,7 +113,7 @@ function isBehind(moves: readonly Move[]): boolean {
 }
 
 /** The rates in the fetched partitions in which commits fall behind, unless those are all the partitions of the group's rate. */
-export function behindClause(facts: PageFacts, offsets: readonly Offset[], fetched: ReadonlySet<Partition>): Clause | null {
+export function behindClause(facts: ScopeFacts, offsets: readonly Offset[], fetched: ReadonlySet<Partition>): Clause | null {
   const moves = movesOf(facts, offsets.filter(isCommitted));
   const ofFetched = moves.filter(({ partition }) => fetched.has(partition));
   const slow = ofFetched.filter(({ committed, written }) => committed < BEHIND_SHARE * written);
@@ -126,7 +126,7 @@ export function behindClause(facts: PageFacts, offsets: readonly Offset[], fetch
 }
 
 /** A rate is measured between commits, so it says nothing about a long time after the last one. */
-function lastCommitText(facts: PageFacts, offsets: readonly CommittedOffset[]): Message {
+function lastCommitText(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message {
   const times = offsets.flatMap(({ committed }) => committed.seen ?? []);
   if (times.length === 0) return [];
   const { last } = spanOf(times);

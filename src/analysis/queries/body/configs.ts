@@ -10,9 +10,9 @@ import { plainName } from '../../../wording/resources.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import * as say from '../../wording/say.ts';
 import { isIdentity, isOverride, overriddenText, resourceNames, settingText } from '../describe/config-sections.ts';
-import { symptomsOf } from '../describe/config-symptoms.ts';
-import { configuredResources, type LastValue, lastValuesOf } from '../describe/last-values.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
+import { symptomsOf } from '../shared/config-symptoms.ts';
+import { configuredResources, type LastValue, lastValuesOf } from '../shared/last-values.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clause, statement } from './clauses.ts';
 import type { Relevance } from './relevance.ts';
 
@@ -31,7 +31,7 @@ interface Described {
 }
 
 /** What the DescribeConfigs responses show of overrides, as it was at the end of the time window. */
-export function configBlocks(facts: PageFacts, relevance: Relevance, dependsOn: DependsOn): BlocksRow {
+export function configBlocks(facts: ScopeFacts, relevance: Relevance, dependsOn: DependsOn): BlocksRow {
   const { model, scope } = facts;
   const isDescribed = ({ resource }: Configured) =>
     resource.type !== BROKER_LOGGER &&
@@ -63,7 +63,7 @@ export function configBlocks(facts: PageFacts, relevance: Relevance, dependsOn: 
   return withMessages(row, { note });
 }
 
-function resourceBlock(facts: PageFacts, { configured, values }: Described, isRelevant: boolean, dependsOn: DependsOn): Block {
+function resourceBlock(facts: ScopeFacts, { configured, values }: Described, isRelevant: boolean, dependsOn: DependsOn): Block {
   const { resource } = configured;
   const own = values.filter((last) => isOwn(configured, last));
   const others = values.filter((last) => !own.includes(last) && !isIdentity(resource, last));

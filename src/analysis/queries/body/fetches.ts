@@ -15,9 +15,9 @@ import { ageWhenSentMillis } from '../../model/producers.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { rereadCounter, volumeOf } from '../describe/flow-sections.ts';
-import { oncePerCapture } from '../describe/lookups.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
 import { offsetsByFlow } from '../describe/timestamp-section.ts';
+import { oncePerCapture } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { flowKey } from '../traffic.ts';
 import { type Clauses, clause, hidesRequests, recordsText } from './clauses.ts';
 import { logsOfTopics } from './partitions.ts';
@@ -28,7 +28,7 @@ const IN_FLIGHT_SECONDS = 1;
 const CONFIRMED_SECONDS = 7;
 
 /** What some consumers fetched from one topic. */
-export function fetchClauses(facts: PageFacts, flows: readonly Flow[]): Clauses {
+export function fetchClauses(facts: ScopeFacts, flows: readonly Flow[]): Clauses {
   const records = volumeOf(facts, flows, 'consumer', 'records');
   if (records === null) return [clause(literal('fetched records not counted'))];
   const volume = recordsText(facts, records);
@@ -45,7 +45,7 @@ export function fetchClauses(facts: PageFacts, flows: readonly Flow[]): Clauses 
 }
 
 /** For a group or a member without reads of a topic. The rest of its line is about all brokers and hosts, so this names the captured ones. */
-export function noFetchClause(facts: PageFacts, subject: Subject): Clause | null {
+export function noFetchClause(facts: ScopeFacts, subject: Subject): Clause | null {
   const { model } = facts;
   if (hidesRequests(facts) || blindSpotOf(model, 'reads', subject) !== null) return null;
   const brokers = capturedPartOfCluster(model);
@@ -60,7 +60,7 @@ function activeAt({ behind, request }: FetchPosition): number {
 }
 
 /** The latest position of some consumers in each partition that they fetched. None if some may have been dropped. */
-export function latestPositions(facts: PageFacts, flows: readonly Flow[]): FetchPosition[] {
+export function latestPositions(facts: ScopeFacts, flows: readonly Flow[]): FetchPosition[] {
   if (hasDropped(facts.model, 'positions')) return [];
   const positions = flows.flatMap((flow) => positionsByFlow(facts).get(flowKey(flow)) ?? []);
   return Array.from(groupBy(positions, ({ partition }) => partition).values(), (all) =>
@@ -69,12 +69,12 @@ export function latestPositions(facts: PageFacts, flows: readonly Flow[]): Fetch
 }
 
 /** When a client closed its last connection; null if it is still connected. */
-export function disconnectionOf({ model }: PageFacts, client: Client): PacketPosition | null {
+export function disconnectionOf({ model }: ScopeFacts, client: Client): PacketPosition | null {
   return model.profiles.of(client)?.lifeCycle.end?.at ?? null;
 }
 
 /** Whether the consumers had fetched all records when they disconnected, or else at the end. Null if that isn't known. */
-function hasReachedLogEnd(facts: PageFacts, flows: readonly Flow[]): boolean | null {
+function hasReachedLogEnd(facts: ScopeFacts, flows: readonly Flow[]): boolean | null {
   // Fetch positions are as of the capture's end.
   if (facts.scope.filter?.options.until !== undefined) return null;
   const positions = latestPositions(facts, flows);
@@ -98,7 +98,7 @@ function hasReachedLogEnd(facts: PageFacts, flows: readonly Flow[]): boolean | n
 }
 
 /** Whether the reading of a partition may have continued outside the capture. */
-function mayFetchElsewhere({ model }: PageFacts, position: FetchPosition): boolean {
+function mayFetchElsewhere({ model }: ScopeFacts, position: FetchPosition): boolean {
   const { partition, request, group, deliveredTo } = position;
   // A leader that refers a consumer to a follower returns no records (KIP-392).
   if (deliveredTo < 0) return true;
@@ -111,7 +111,7 @@ function mayFetchElsewhere({ model }: PageFacts, position: FetchPosition): boole
   );
 }
 
-function oldRecordClause(facts: PageFacts, flows: readonly Flow[]): Clause | null {
+function oldRecordClause(facts: ScopeFacts, flows: readonly Flow[]): Clause | null {
   const reads = flows.flatMap((flow) => offsetsByFlow(facts).get(flowKey(flow)) ?? []);
   const ageMillis = maxOf(reads, ({ request, times }) => ageWhenSentMillis(request, times.oldest));
   return ageMillis > OLD_RECORD_MILLIS ? clause(message`its oldest record was ${say.duration(ageMillis)} old`, true) : null;

@@ -9,9 +9,9 @@ import type { Model } from '../../model/model.ts';
 import type { Profile } from '../../model/profiles.ts';
 import * as say from '../../wording/say.ts';
 import { byService, serviceCell } from '../../wording/services.ts';
-import { oncePerCapture } from '../describe/lookups.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
 import { hasOnlyPrepared } from '../profiles/progress-lines.ts';
+import { oncePerCapture } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clause, statement } from './clauses.ts';
 
 // The clients that connected during the capture, and then neither wrote nor read. No flow shows them.
@@ -31,12 +31,12 @@ const idleProfilesByTopic = oncePerCapture((facts) => {
   return groupBy(asked, ({ topic }) => topic);
 });
 
-export function topicsOfIdleClients(facts: PageFacts): Topic[] {
+export function topicsOfIdleClients(facts: ScopeFacts): Topic[] {
   return [...idleProfilesByTopic(facts).keys()].filter(({ name }) => facts.scope.hasResource({ type: TOPIC, name }));
 }
 
 /** The services that asked for a topic's metadata and went no further. */
-export function idleClientsOf(facts: PageFacts, topic: Topic): TopicUser[] {
+export function idleClientsOf(facts: ScopeFacts, topic: Topic): TopicUser[] {
   const { model } = facts;
   const hasAllBrokers = wouldShowAllBrokers(model);
   const asked = idleProfilesByTopic(facts).get(topic) ?? [];
@@ -56,7 +56,7 @@ export function idleClientsOf(facts: PageFacts, topic: Topic): TopicUser[] {
 }
 
 /** Names those that asked for no particular topic. Where the capture has all brokers, their profiles say the same. */
-export function idleClientsRemark(facts: PageFacts): Clause | null {
+export function idleClientsRemark(facts: ScopeFacts): Clause | null {
   const { model } = facts;
   const clients = idleProfiles(facts).flatMap(({ client, askedTopics: names }) => (names.length === 0 ? client : []));
   if (clients.length === 0 || wouldShowAllBrokers(model)) return null;

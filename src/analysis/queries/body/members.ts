@@ -11,9 +11,9 @@ import * as say from '../../wording/say.ts';
 import { byService, type Service, serviceCell } from '../../wording/services.ts';
 import { volumeOf } from '../describe/flow-sections.ts';
 import { absenceOf, describedMembersOf, isOutOfSight } from '../describe/group-sections.ts';
-import { offsetsAbout, positionsOfClients } from '../describe/lookups.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
-import { clientNames } from '../describe/table.ts';
+import { offsetsAbout, positionsOfClients } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { clientNames } from '../shared/table.ts';
 import { type Clauses, clause, partitionsText, statement } from './clauses.ts';
 import { latestPositions, noFetchClause } from './fetches.ts';
 
@@ -21,7 +21,7 @@ import { latestPositions, noFetchClause } from './fetches.ts';
 const MAX_CLIENT_LINES = 4;
 
 /** How many members a group has, and what each of them does with a topic. `flows` are the group's reads of it. */
-export function groupMembers(facts: PageFacts, group: Group, topic: Topic, flows: readonly Flow[]) {
+export function groupMembers(facts: ScopeFacts, group: Group, topic: Topic, flows: readonly Flow[]) {
   const { model } = facts;
   const byClient = groupBy(facts.membersOf(group), (member) => facts.requestOf(member).client);
   const flowsOf = groupBy(flows, ({ request }) => request.client);
@@ -40,7 +40,7 @@ export function groupMembers(facts: PageFacts, group: Group, topic: Topic, flows
 }
 
 /** `3 members seen`, `1 member seen (claim-scorer)`. Members on other hosts may be missing from the capture. */
-function countClause(facts: PageFacts, group: Group, members: readonly Member[], services: readonly Service<Client>[], hasLines: boolean) {
+function countClause(facts: ScopeFacts, group: Group, members: readonly Member[], services: readonly Service<Client>[], hasLines: boolean) {
   const present = members.filter((member) => absenceOf(facts, member) === null).length + describedMembersOf(facts, group).length;
   const [service] = services;
   if (members.length + present === 0) return service ? clause(message`client ${serviceCell(facts.model, service, group.id)}`) : null;
@@ -66,7 +66,7 @@ interface Part {
   readonly flows: readonly Flow[];
 }
 
-function memberClauses(facts: PageFacts, part: Part): Clauses {
+function memberClauses(facts: ScopeFacts, part: Part): Clauses {
   const { group, topic, clients, members, flows } = part;
   const absences = members.map((member) => absenceOf(facts, member));
   const absence = absences.includes(null) ? null : absences.at(-1);
@@ -83,13 +83,13 @@ function memberClauses(facts: PageFacts, part: Part): Clauses {
   ];
 }
 
-function noPartitionText(facts: PageFacts, members: readonly Member[]): Message {
+function noPartitionText(facts: ScopeFacts, members: readonly Member[]): Message {
   const isUnassigned = (member: Member) => facts.topicsOf(member)?.assignment?.every(({ partitions }) => partitions.length === 0);
   return literal(members.length > 0 && members.every(isUnassigned) ? 'assigned no partition' : 'its partitions in this topic are unknown');
 }
 
 /** The latest assignment, or else the partitions that the clients fetched or committed. */
-function partitionsOfPart(facts: PageFacts, { group, topic, clients, members }: Part): number[] {
+function partitionsOfPart(facts: ScopeFacts, { group, topic, clients, members }: Part): number[] {
   const present = members.filter((member) => absenceOf(facts, member) === null);
   const assignments = (present.length > 0 ? present : members.slice(-1)).map((member) => facts.topicsOf(member));
   const assigned = assignments

@@ -6,21 +6,21 @@ import { type Flow, logsOf, type Topic } from '../../entities/topics.ts';
 import { range } from '../../findings/wording/range.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import * as say from '../../wording/say.ts';
-import { lookup, offsetsAbout } from '../describe/lookups.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
-import { type Quantity, quantityText } from '../describe/quantity.ts';
 import { growthOf, partitionsOf, writtenCounter } from '../describe/topic-sections.ts';
+import { lookup, offsetsAbout } from '../shared/lookups.ts';
+import { type Quantity, quantityText } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { type Clauses, clause, hidesRequests, partitionsText } from './clauses.ts';
 
 /** Up to this many partitions, the records of each are listed. */
 const MAX_LISTED_PARTITIONS = 4;
 
 /** A topic's partitions and replicas, and how the written records are spread over them. `flows` are those of the topic. */
-export function partitionClauses(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Clauses {
+export function partitionClauses(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Clauses {
   return [...replicaClauses(facts, topic), ...writtenClauses(facts, topic, flows)];
 }
 
-function replicaClauses(facts: PageFacts, topic: Topic): Clauses {
+function replicaClauses(facts: ScopeFacts, topic: Topic): Clauses {
   const partitions = partitionsOf(facts, topic);
   if (partitions.length === 0) return [];
   const states = partitions.flatMap((partition) => {
@@ -50,7 +50,7 @@ export const logsOfTopics = lookup(
   ({ topic }) => [topic],
 );
 
-function writtenClauses(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Clauses {
+function writtenClauses(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Clauses {
   if (!flows.some(({ role }) => role === 'producer')) return [noWriteClause(facts, topic, flows)];
   const logs = logsOfTopics(facts, [topic]).sort((one, other) => one.index - other.index);
   const unconfirmed = logs.flatMap(({ index, recordsUnconfirmed: value }) => (value ? { index, value } : []));
@@ -72,7 +72,7 @@ function writtenClauses(facts: PageFacts, topic: Topic, flows: readonly Flow[]):
 }
 
 /** "No write seen" above the lines of readers would seem to contradict them. */
-function noWriteClause(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Clause | null {
+function noWriteClause(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Clause | null {
   if (hidesRequests(facts) || blindSpotOf(facts.model, 'writes', { topics: [topic] }) !== null) return null;
   if (logsOfTopics(facts, [topic]).some(({ partition }) => growthOf(facts, partition) > 0))
     return clause(literal('its writers are outside the capture'));
@@ -86,7 +86,7 @@ interface PartitionCount extends Quantity {
 }
 
 /** `partition 0 got 320 records, partition 5 none` if one partition stands out, and otherwise the {@link listedText}. */
-function spreadText(facts: PageFacts, counts: readonly PartitionCount[]): Message {
+function spreadText(facts: ScopeFacts, counts: readonly PartitionCount[]): Message {
   const got = literal('got');
   const busiest = counts.reduce((one, other) => (other.value > one.value ? other : one));
   const others = counts.filter((each) => each !== busiest);
@@ -99,7 +99,7 @@ function spreadText(facts: PageFacts, counts: readonly PartitionCount[]): Messag
 }
 
 /** `partitions 0 to 2 got 49, ≥ 37 and 58 records`, `12 partitions got 3 to 45 records each` */
-function listedText(facts: PageFacts, counts: readonly PartitionCount[], verb: Message): Message {
+function listedText(facts: ScopeFacts, counts: readonly PartitionCount[], verb: Message): Message {
   const start = message`${partitionsText(counts.map(({ index }) => index))} ${verb}`;
   const values = counts.map(({ value }) => value);
   if (counts.length > MAX_LISTED_PARTITIONS)

@@ -6,10 +6,10 @@ import type { FetchPosition } from '../../entities/positions.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import { mayHaveGroupOf } from '../../inference/blind-spots.ts';
 import { byServiceInTopic, serviceCell } from '../../wording/services.ts';
-import { offsetsAbout } from '../describe/lookups.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
-import { name } from '../describe/table.ts';
 import { hasLag, type Offset } from '../lag.ts';
+import { offsetsAbout } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { name } from '../shared/table.ts';
 import { clause, partitionsText, statement } from './clauses.ts';
 import { behindClause, commitClauses, type GroupUse } from './commits.ts';
 import { disconnectionOf, fetchClauses, latestPositions, noFetchClause } from './fetches.ts';
@@ -17,7 +17,7 @@ import { groupMembers } from './members.ts';
 import type { Relevance } from './relevance.ts';
 
 /** The groups that read a topic or have offsets in it, and the services whose group isn't known. `flows` are the topic's consumers. */
-export function readersOf(facts: PageFacts, topic: Topic, flows: readonly Flow[], relevance: Relevance) {
+export function readersOf(facts: ScopeFacts, topic: Topic, flows: readonly Flow[], relevance: Relevance) {
   // A Fetch names no group, so the reads of a client that is in several can't be divided among them.
   const byGroup = groupBy(flows, (flow) => {
     const [group = null, other] = facts.groupsOf(flow);
@@ -48,13 +48,13 @@ export function readersOf(facts: PageFacts, topic: Topic, flows: readonly Flow[]
   return [...ofGroups, ...ofServices];
 }
 
-function unknownGroupText(facts: PageFacts, flows: readonly Flow[]): Message {
+function unknownGroupText(facts: ScopeFacts, flows: readonly Flow[]): Message {
   if (flows.some((flow) => facts.groupsOf(flow).length > 0)) return literal('in several groups');
   return literal(flows.some(({ request }) => mayHaveGroupOf(facts.model, request.client)) ? 'group unknown' : 'group not seen');
 }
 
 /** A capture at one broker often has the commits of more partitions than it has fetches for. The fetches then get a line of their own. */
-function groupUser(facts: PageFacts, use: GroupUse, hasFinding: boolean): TopicUser {
+function groupUser(facts: ScopeFacts, use: GroupUse, hasFinding: boolean): TopicUser {
   const { group, topic, flows, offsets } = use;
   const { summary, members } = groupMembers(facts, group, topic, flows);
   const fetches = flows.length > 0 ? fetchClauses(facts, flows) : [noFetchClause(facts, { topics: [topic], group })];

@@ -4,8 +4,8 @@ import type { Group } from '../../entities/groups.ts';
 import { offsetsByGroup } from '../../entities/offsets.ts';
 import { flowsByClient, type Topic } from '../../entities/topics.ts';
 import type { Linked } from '../../findings/link.ts';
-import { flowsAbout } from '../describe/lookups.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
+import { flowsAbout } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
 
 /** A finding about more subjects of one kind than this, such as a broker's outage, singles out none of them. */
 const MAX_SUBJECTS = 10;
@@ -26,7 +26,7 @@ export class Relevance {
   readonly #levels = new Map<Topic | Group | string, number>();
 
   /** `uses` are the flows and offsets that match the filter, those of the largest topic first. */
-  constructor(facts: PageFacts, findings: readonly Linked[], uses: readonly Use[]) {
+  constructor(facts: ScopeFacts, findings: readonly Linked[], uses: readonly Use[]) {
     const { model, scope } = facts;
     const byTopic = groupBy(uses, ({ topic }) => topic);
     this.#groupsByTopic = new Map(Array.from(byTopic, ([topic, own]) => [topic, new Set(own.map(({ group }) => group))]));

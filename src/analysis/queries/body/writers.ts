@@ -14,8 +14,8 @@ import { ACKS_ALL } from '../../model/traffic.ts';
 import * as say from '../../wording/say.ts';
 import { type Service, serviceCell } from '../../wording/services.ts';
 import { volumeOf } from '../describe/flow-sections.ts';
-import { oncePerCapture } from '../describe/lookups.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
+import { oncePerCapture } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { flowKey } from '../traffic.ts';
 import { type Clauses, clause, recordsText, roughly, statement } from './clauses.ts';
 import { keyClause } from './keys.ts';
@@ -38,7 +38,7 @@ const writersByFlow = oncePerCapture(({ model, details }) =>
 );
 
 /** What one service wrote to a topic, and how. */
-export function writerOf(facts: PageFacts, service: Service<Flow>): TopicUser {
+export function writerOf(facts: ScopeFacts, service: Service<Flow>): TopicUser {
   const flows = service.items;
   const sum = sumOfFlows(flows);
   const writers = flows.flatMap((flow) => writersByFlow(facts).get(flowKey(flow)) ?? []);
@@ -53,7 +53,7 @@ export function writerOf(facts: PageFacts, service: Service<Flow>): TopicUser {
   return statement(serviceCell(facts.model, service, sum.topic.name), clauses, { kind: 'writer', members: [] } as const);
 }
 
-function volumeClauses(facts: PageFacts, flows: readonly Flow[], sum: Flow): Clauses {
+function volumeClauses(facts: ScopeFacts, flows: readonly Flow[], sum: Flow): Clauses {
   if (sum.records === 0 && sum.recordsRefused > 0) return [];
   const records = volumeOf(facts, flows, 'producer', 'records');
   if (records === null) return [clause(literal('records not counted'))];
@@ -102,7 +102,7 @@ function acksClause({ acks, latency }: Flow): Clause | null {
 }
 
 /** Old records alone prove no backlog, since an application may set their timestamps. */
-function ageClauses({ model }: PageFacts, writers: readonly Writer[]): Clauses {
+function ageClauses({ model }: ScopeFacts, writers: readonly Writer[]): Clauses {
   const median = Writer.recordAgesOf(writers)?.p50 ?? 0;
   if (median < NOTABLE_AGE_MILLIS) return [];
   const isUnusual = median >= UNUSUAL_AGE_MILLIS;

@@ -11,21 +11,21 @@ import { namedResource } from '../../entities/resources.ts';
 import { quotaClientOf, quotasFor, userOfQuota } from '../../inference/requests/quota-decisions.ts';
 import type { NamedResource } from '../../model/errors.ts';
 import * as say from '../../wording/say.ts';
-import { failuresOfClients, oncePerCapture } from './lookups.ts';
-import type { PageFacts } from './page-facts.ts';
-import type { Subjects } from './subjects.ts';
-import { sentences, table } from './table.ts';
+import { failuresOfClients, oncePerCapture } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import type { Subjects } from '../shared/subjects.ts';
+import { sentences, table } from '../shared/table.ts';
 
 /** Which ACLs and quotas concern the subjects of a page. */
 export class AccessConcerns {
-  readonly #facts: PageFacts;
+  readonly #facts: ScopeFacts;
   /** A request of each of the subjects' clients, with its principal. */
   readonly #requests: readonly RequestInfo[];
   readonly #principals: ReadonlySet<string | null>;
   /** The subjects, and the resources that they were refused. */
   readonly #resources: readonly NamedResource[];
 
-  constructor(facts: PageFacts, { clients, topics, groups }: Subjects) {
+  constructor(facts: ScopeFacts, { clients, topics, groups }: Subjects) {
     const { model } = facts;
     const profiles = clients.flatMap((client) => model.profiles.of(client) ?? []);
     const refused = failuresOfClients(facts, clients).flatMap(({ resource }) => resource ?? []);
@@ -58,7 +58,7 @@ const lastEvidence = oncePerCapture((facts) => {
 });
 
 /** The ACLs and quotas that applied at the end. `server` is any server of the subjects' cluster. */
-export function accessSection(facts: PageFacts, subjects: Subjects, server: Server | undefined): Section {
+export function accessSection(facts: ScopeFacts, subjects: Subjects, server: Server | undefined): Section {
   const { model } = facts;
   const at = lastEvidence(facts);
   if (server === undefined || at === null) return { title: 'ACLs and quotas' };

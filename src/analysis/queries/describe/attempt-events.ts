@@ -10,11 +10,11 @@ import { range } from '../../findings/wording/range.ts';
 import { failedConnections, isHelloGivenUp } from '../../inference/connections/failed-attempts.ts';
 import { lacksOneDirection } from '../../inference/coverage.ts';
 import * as say from '../../wording/say.ts';
+import { connectionsAbout, lookup, oncePerCapture } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { keysOf, type Subjects, soleClient } from '../shared/subjects.ts';
 import { hasOtherClients } from './connection-section.ts';
 import type { Event } from './events.ts';
-import { connectionsAbout, lookup, oncePerCapture } from './lookups.ts';
-import type { PageFacts } from './page-facts.ts';
-import { keysOf, type Subjects, soleClient } from './subjects.ts';
 
 /** Connections without a Kafka request have no client id, so only their host relates them to a client. */
 const attemptsAbout = lookup(
@@ -34,11 +34,11 @@ const healthChecksAt = lookup(
   ({ linked }) => linked.finding.about.servers ?? [],
 );
 
-function isHealthCheck(facts: PageFacts, { host, server, clientBytes }: Connection): boolean {
+function isHealthCheck(facts: ScopeFacts, { host, server, clientBytes }: Connection): boolean {
   return clientBytes === 0 && healthChecksAt(facts, [server]).some(({ linked }) => linked.finding.about.hosts?.includes(host));
 }
 
-export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
+export function failedAttempts(facts: ScopeFacts, subjects: Subjects): Event[] {
   const { model } = facts;
   const isFailed = (each: Connection) =>
     each.outcome !== 'open' && (each.serverBytes === 0 || each.outcome === 'closed-by-server' || isHelloGivenUp(each));
@@ -74,7 +74,7 @@ export function failedAttempts(facts: PageFacts, subjects: Subjects): Event[] {
 }
 
 /** How long a client stayed without any connection while its host retransmitted a SYN. */
-function nextConnectionSentence(facts: PageFacts, client: Client | undefined, failed: readonly Connection[]): Message | false {
+function nextConnectionSentence(facts: ScopeFacts, client: Client | undefined, failed: readonly Connection[]): Message | false {
   if (failed.some(hasDroppedPeers) || (client && facts.model.network.withDroppedConnections.has(client))) return false;
   const own = inOrder(connectionsAbout(facts, [client]));
   const ends = own.flatMap(({ ended }) => ended ?? []).sort(compareTimes);
@@ -91,7 +91,7 @@ function nextConnectionSentence(facts: PageFacts, client: Client | undefined, fa
 }
 
 /** An advertised host name may stand for any address, so this needs brokers that are all advertised by their addresses. */
-function unlistedSentence({ brokers }: PageFacts, { broker }: Connection): Message | false {
+function unlistedSentence({ brokers }: ScopeFacts, { broker }: Connection): Message | false {
   const listed = brokers.members.filter((each) => brokers.listeners.has(each));
   if (broker.nodeId !== null || listed.length === 0 || listed.some(({ servers }) => servers.length === 0)) return false;
   const addresses = listed.flatMap(({ servers }) => servers.map(say.server));
@@ -107,7 +107,7 @@ const alertsAbout = lookup(
   ({ host, server }, { model }) => [host, brokerAt(model, server)],
 );
 
-export function tlsAlerts(facts: PageFacts, subjects: Subjects): Event[] {
+export function tlsAlerts(facts: ScopeFacts, subjects: Subjects): Event[] {
   const { model } = facts;
   return alertsAbout(facts, keysOf(subjects)).map(({ alert, first, last, server, connections }) => {
     const where = message`${say.pluralize(connections, 'TLS connection')} to ${say.listener(model, server)}`;

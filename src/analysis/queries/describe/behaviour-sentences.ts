@@ -9,12 +9,12 @@ import type { ApiUsage } from '../../model/details/request-log.ts';
 import { Writer } from '../../model/details/writers.ts';
 import { isOffScale } from '../../model/percentiles.ts';
 import * as say from '../../wording/say.ts';
-import type { PageFacts } from './page-facts.ts';
-import { count, quantityText } from './quantity.ts';
-import { millis } from './table.ts';
+import { count, quantityText } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { millis } from '../shared/table.ts';
 
 /** Where the time of some clients goes, and what they ask for. `usages` are all their requests. */
-export function behaviourSentences(facts: PageFacts, usages: readonly ApiUsage[]): Sentences {
+export function behaviourSentences(facts: ScopeFacts, usages: readonly ApiUsage[]): Sentences {
   const clients = unique(usages, ({ request }) => request.client);
   const all = clients.flatMap((client) => facts.details.behaviours.get(client) ?? []);
   const sum = (member: 'sharedConnections' | 'producesDuringFetch' | 'producesAfterFetch' | 'forAllKeys' | 'forAllTopics') =>
@@ -44,7 +44,7 @@ export function behaviourSentences(facts: PageFacts, usages: readonly ApiUsage[]
 }
 
 /** Requests of several APIs can wait at the same time, so the shares may add up to more than 100 %. */
-function waitingSentence(facts: PageFacts, usages: readonly ApiUsage[], all: readonly ClientBehaviour[]): Message | false {
+function waitingSentence(facts: ScopeFacts, usages: readonly ApiUsage[], all: readonly ClientBehaviour[]): Message | false {
   const activeMillis = sumOf([...groupBy(usages, ({ request }) => request.client).values()], (own) => {
     const { first, last } = spanOf(own.map(({ request, last }) => ({ first: request.sentAt, last })));
     return elapsed(first, last);

@@ -6,13 +6,13 @@ import { type Broker, brokerWithId, clusterIdOf } from '../../entities/brokers.t
 import { outOfSyncPeriods } from '../../inference/brokers/isr.ts';
 import { brokerOf, newAddressOf, outages } from '../../inference/brokers/outages.ts';
 import * as say from '../../wording/say.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { name, table } from '../shared/table.ts';
 import { offerSentences } from './connection-section.ts';
 import { type Event, eventSection } from './events.ts';
-import type { PageFacts } from './page-facts.ts';
-import { name, table } from './table.ts';
 
 /** Its rack, and whether its cluster still lists it. */
-export function brokerIntroduction(facts: PageFacts, broker: Broker): Message {
+export function brokerIntroduction(facts: ScopeFacts, broker: Broker): Message {
   const { rack, isListed } = facts.brokers.row(broker);
   const { latest, own } = facts.brokers.listingsOf(broker);
   return say.joined(
@@ -26,7 +26,7 @@ export function brokerIntroduction(facts: PageFacts, broker: Broker): Message {
 }
 
 /** When a broker was stopped or unresponsive, and when its replicas were out of sync. */
-export function availabilitySection(facts: PageFacts, broker: Broker): Section {
+export function availabilitySection(facts: ScopeFacts, broker: Broker): Section {
   const { model, scope } = facts;
   const unavailable = message`the ${broker.isController ? 'controller' : 'broker'} became unavailable`;
   const events = outages(model)
@@ -62,7 +62,7 @@ function isrReturnSentence(openPeriods: number, allPeriods: number): Message {
 }
 
 /** The addresses that were advertised for a broker, beside those at which clients reached it. */
-export function listenerSection(facts: PageFacts, broker: Broker): Section {
+export function listenerSection(facts: ScopeFacts, broker: Broker): Section {
   const { model, details } = facts;
   const all = [...details.nodes.listeners.values()].filter(({ server }) => clusterIdOf(model, server) === broker.clusterId);
   const own = all.filter(({ nodeId, server }) => brokerWithId(model, nodeId, server) === broker);

@@ -32,15 +32,15 @@ import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
+import { ANY_SUBJECT, failuresOfClients, lookup } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { concerning, keysOf, type Mentioned, NO_SUBJECTS, type Subjects, soleClient } from '../shared/subjects.ts';
 import { AccessConcerns } from './access-section.ts';
 import { type Event, eventSection } from './events.ts';
-import { ANY_SUBJECT, failuresOfClients, lookup } from './lookups.ts';
-import type { PageFacts } from './page-facts.ts';
-import { concerning, keysOf, type Mentioned, NO_SUBJECTS, type Subjects, soleClient } from './subjects.ts';
 import { movedKeySentences } from './topic-sections.ts';
 
 /** The keys of a write's author and resource. Which subjects a broker's config concerns is left to {@link mentionedIn}. */
-function keysOfWrite(facts: PageFacts, resource: Resource, server: Server, by: RequestInfo | null): unknown[] {
+function keysOfWrite(facts: ScopeFacts, resource: Resource, server: Server, by: RequestInfo | null): unknown[] {
   if (resource.type === BROKER || resource.type === BROKER_LOGGER) return [ANY_SUBJECT];
   return keysOf({ ...mentionedIn(facts, NO_SUBJECTS, resource, [], server), clients: by ? [by.client] : [] });
 }
@@ -61,7 +61,7 @@ const otherWritesAbout = lookup(
 );
 
 /** The config changes and admin operations that concern the subjects, or that they made. Refused config changes are included. */
-export function changeSection(facts: PageFacts, subjects: Subjects): Section {
+export function changeSection(facts: ScopeFacts, subjects: Subjects): Section {
   const isConcerned = concerning(subjects);
   const isAbout = (resource: Resource, keys: readonly string[], server: Server, by: RequestInfo | null) =>
     isConcerned({ ...mentionedIn(facts, subjects, resource, keys, server), clients: by ? [by.client] : [] });
@@ -85,7 +85,7 @@ export function changeSection(facts: PageFacts, subjects: Subjects): Section {
 
 /** A broker's config concerns a topic if the topic inherits it, or if it is a topic's key that was set on brokers by mistake. */
 function mentionedIn(
-  { model }: PageFacts,
+  { model }: ScopeFacts,
   subjects: Subjects,
   { type, name }: Resource,
   keys: readonly string[],
@@ -107,7 +107,7 @@ function mentionedIn(
 type Actor = (request: RequestInfo) => Message;
 
 /** One event for equal changes of one client. A request that deletes keys which may never have been set often names dozens of them. */
-function changeEvents({ model }: PageFacts, changes: readonly ConfigChange[], actor: Actor): Event[] {
+function changeEvents({ model }: ScopeFacts, changes: readonly ConfigChange[], actor: Actor): Event[] {
   const sameAs = ({ by, resource, key, from, to, effect, op, edit, conflictingRead }: ConfigChange) => {
     const mayDeleteNothing = op === 'DELETE' && (effect === 'none' || effect === 'unknown');
     // All loggers below a changed one follow it.
@@ -156,7 +156,7 @@ function repeatsOf(writes: number, targets: number): Message {
   return writes > targets ? message`, ${say.times(writes)}${targets > 1 ? ' in all' : ''}` : [];
 }
 
-function writeEvents(facts: PageFacts, writes: readonly ConfigWrite[], actor: Actor): Event[] {
+function writeEvents(facts: ScopeFacts, writes: readonly ConfigWrite[], actor: Actor): Event[] {
   const sameAs = ({ client, apiKey, resource, edits, errorCode, validateOnly, layout }: ConfigWrite) => [
     [client.serial, apiKey, resource.type],
     [edits, layout, errorCode, validateOnly],
@@ -168,7 +168,7 @@ function writeEvents(facts: PageFacts, writes: readonly ConfigWrite[], actor: Ac
   }));
 }
 
-function writeSentences({ model, options }: PageFacts, writes: NonEmpty<ConfigWrite>, actor: Actor): Sentences {
+function writeSentences({ model, options }: ScopeFacts, writes: NonEmpty<ConfigWrite>, actor: Actor): Sentences {
   const [write] = writes;
   const { resource, edits, errorCode, validateOnly, layout } = write;
   const settings = edits.map(({ key, op, value }) => {
@@ -208,7 +208,7 @@ const operationsNaming = lookup(
   },
 );
 
-function operationsAbout(facts: PageFacts, subjects: Subjects): Operation[] {
+function operationsAbout(facts: ScopeFacts, subjects: Subjects): Operation[] {
   const isConcerned = concerning(subjects);
   const access = new AccessConcerns(facts, subjects);
   const refusedUsers = new Set(failuresOfClients(facts, subjects.clients).map(({ details }) => details.login?.user));
@@ -222,7 +222,7 @@ function operationsAbout(facts: PageFacts, subjects: Subjects): Operation[] {
   );
 }
 
-function operationEvents(facts: PageFacts, operations: readonly Operation[], actor: Actor): Event[] {
+function operationEvents(facts: ScopeFacts, operations: readonly Operation[], actor: Actor): Event[] {
   return groupByFields(operations, (each) => [each.request.client.serial, { ...each, request: null, target: null }]).map((alike) => ({
     ...spanOf(alike.map(({ request }) => request.sentAt)),
     weight: 3,
@@ -242,7 +242,7 @@ const configsOfTopics = lookup(
 );
 
 /** The deletions and new creations of topics whose requests are not in the capture. */
-function loggedTopicEvents(facts: PageFacts, { topics }: Subjects): Event[] {
+function loggedTopicEvents(facts: ScopeFacts, { topics }: Subjects): Event[] {
   const { model, scope } = facts;
   return configsOfTopics(facts, topics).flatMap(({ resource, server }) =>
     topicEventsOf(resource).flatMap((event) => {
@@ -261,7 +261,7 @@ const increasesOfTopics = lookup(
 );
 
 /** Such a change happened between the last response with the old count and the first one with the new count. */
-function increaseEvents(facts: PageFacts, { topics }: Subjects): Event[] {
+function increaseEvents(facts: ScopeFacts, { topics }: Subjects): Event[] {
   return increasesOfTopics(facts, topics)
     .filter(({ from, to }) => facts.scope.overlaps(from.request.answeredAt, to.request.answeredAt))
     .map((increase) => ({

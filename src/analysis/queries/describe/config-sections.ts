@@ -31,10 +31,10 @@ import type { Sentences } from '../../findings/rule.ts';
 import { hasUnreadTraffic } from '../../inference/blind-spots.ts';
 import * as say from '../../wording/say.ts';
 import { type NotedValue, withCaveats } from '../config-notes.ts';
-import { symptomsOf } from './config-symptoms.ts';
-import { type LastValue, lastValuesOf } from './last-values.ts';
-import type { PageFacts } from './page-facts.ts';
-import { after, type Column, name, table } from './table.ts';
+import { symptomsOf } from '../shared/config-symptoms.ts';
+import { type LastValue, lastValuesOf } from '../shared/last-values.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { after, type Column, name, table } from '../shared/table.ts';
 
 /** The order of a resource's configs on its page, the highest first. */
 const Rank = { explaining: 5, own: 4, inherited: 3, always: 2, static: 1, default: 0 } as const;
@@ -72,7 +72,7 @@ function isRevealed(resource: Resource, { key, source, isDescribed }: LastValue)
 
 /** The values of a resource that a page lists: its overrides and those that `isAdded` selects, or with `--key` those keys. */
 function shownValues(
-  { options, style }: PageFacts,
+  { options, style }: ScopeFacts,
   { resource }: Configured,
   all: readonly NotedValue[],
   isAdded = (_: LastValue) => false,
@@ -81,11 +81,11 @@ function shownValues(
   return all.filter((last) => options.hasKey?.(last.key) ?? (isAdded(last) || (isOverride(resource.type, last) && !isSkipped(last))));
 }
 
-function valuesOf({ model, options }: PageFacts, configured: Configured): NotedValue[] {
+function valuesOf({ model, options }: ScopeFacts, configured: Configured): NotedValue[] {
   return withCaveats(model, configured, lastValuesOf(configured, options));
 }
 
-function valueText({ options }: PageFacts, { key, value, isSecret }: Pick<LastValue, 'key' | 'value' | 'isSecret'>): Message {
+function valueText({ options }: ScopeFacts, { key, value, isSecret }: Pick<LastValue, 'key' | 'value' | 'isSecret'>): Message {
   if (value === null) return literal(describedValueText(null, isSecret));
   if (isSecret && !options.showSecrets) return literal(SENSITIVE);
   const meaning = meaningOf(key, value);
@@ -95,7 +95,7 @@ function valueText({ options }: PageFacts, { key, value, isSecret }: Pick<LastVa
 
 /** `retention.ms=30 days`, `log.retention.hours=72 (3 d)` */
 export function settingText(
-  facts: PageFacts,
+  facts: ScopeFacts,
   last: Pick<LastValue, 'key' | 'value' | 'isSecret' | 'isOutdated' | 'conflictsWith'>,
 ): Message {
   const { key, value, isSecret } = last;
@@ -113,7 +113,7 @@ function doubtOf({ isOutdated, conflictsWith }: Pick<LastValue, 'isOutdated' | '
 }
 
 /** `overrides the broker's log.retention.hours=72`, for a topic's or group's own value. Null if the capture doesn't show what it hides. */
-export function overriddenText(facts: PageFacts, { resource, server }: Configured, last: LastValue): Message | null {
+export function overriddenText(facts: ScopeFacts, { resource, server }: Configured, last: LastValue): Message | null {
   const { model, scope } = facts;
   if (resource.type === BROKER || !last.isSet || last.isSecret || last.isDeleted) return null;
   const levels = model.configs.history.levelsAt(server);
@@ -143,7 +143,7 @@ interface Row {
 }
 
 /** `timeOf` gives the time of a value, if the section's note doesn't. */
-function valueColumns<Item extends Row>(facts: PageFacts, timeOf: (last: LastValue) => Message | null = () => null): Column<Item>[] {
+function valueColumns<Item extends Row>(facts: ScopeFacts, timeOf: (last: LastValue) => Message | null = () => null): Column<Item>[] {
   return [
     { heading: 'key', of: ({ last }) => literal(visibleText(last.key)) },
     { heading: 'value', of: ({ last }) => valueText(facts, last) },
@@ -162,7 +162,7 @@ function remarks<Item>(rows: readonly Item[], remarkOf: (row: Item) => string | 
  * others. With `--key`, those keys instead.
  */
 export function configSection(
-  facts: PageFacts,
+  facts: ScopeFacts,
   configured: Configured | undefined,
   title = 'Configs',
   isIncluded = (_: LastValue) => true,
@@ -228,7 +228,7 @@ function decidingKeysOf(resourceType: number): readonly string[] {
 }
 
 /** On a terminal, many static configs get a table of their own. It needs no column for the source, so that long values fit. */
-export function brokerConfigSections(facts: PageFacts, configured: Configured | undefined): Section[] {
+export function brokerConfigSections(facts: ScopeFacts, configured: Configured | undefined): Section[] {
   const whole = configSection(facts, configured);
   if (configured === undefined || !facts.style.width || whole.facts?.length) return [whole];
   const isStatic = ({ source }: LastValue) => source === STATIC_BROKER_CONFIG;
@@ -238,7 +238,7 @@ export function brokerConfigSections(facts: PageFacts, configured: Configured | 
 }
 
 /** The loggers whose level differs from that of their nearest ancestor. A broker doesn't say whether a level is set or inherited. */
-export function loggerSection(facts: PageFacts, configured: Configured, title = 'Loggers'): Section {
+export function loggerSection(facts: ScopeFacts, configured: Configured, title = 'Loggers'): Section {
   const all = lastValuesOf(configured, facts.options);
   const byName = new Map(all.map((last) => [last.key, last]));
   const parentOf = ({ key }: LastValue) => parentLoggers(key).flatMap((parent) => byName.get(parent) ?? [])[0];
@@ -287,7 +287,7 @@ interface Part {
  * The overrides of many resources, or with `--key` those keys. Resources with the same values share their rows. What topics and groups
  * inherit from the brokers is listed apart, since most of them have it in common.
  */
-export function overrideSections(facts: PageFacts, resources: readonly Configured[]): Section[] {
+export function overrideSections(facts: ScopeFacts, resources: readonly Configured[]): Section[] {
   const { hasKey } = facts.options;
   const own: Part[] = [];
   const ofBrokers: Part[] = [];
@@ -332,7 +332,7 @@ function noteOnEmpty(parts: readonly Part[], isForKey: boolean): Message | undef
 }
 
 /** Groups the parts of one cluster and type that have the same values. */
-function alike({ model }: PageFacts, parts: readonly Part[]): NonEmpty<Part>[] {
+function alike({ model }: ScopeFacts, parts: readonly Part[]): NonEmpty<Part>[] {
   return groupByFields(parts, ({ configured: { resource, server }, values }) => [
     resource.type,
     clusterIdOf(model, server),
@@ -341,7 +341,7 @@ function alike({ model }: PageFacts, parts: readonly Part[]): NonEmpty<Part>[] {
 }
 
 function indexTable<Item extends Row>(
-  facts: PageFacts,
+  facts: ScopeFacts,
   title: string,
   rows: readonly Item[],
   first: Column<Item> | false,
@@ -352,7 +352,7 @@ function indexTable<Item extends Row>(
   return table({ style }, title, rows, [first, ...valueColumns<Item>(facts), column], { ...words, prose });
 }
 
-function partSection(facts: PageFacts, title: string, parts: readonly Part[], note: Message | undefined, isBrief = false): Section {
+function partSection(facts: ScopeFacts, title: string, parts: readonly Part[], note: Message | undefined, isBrief = false): Section {
   const rows = alike(facts, parts).flatMap((same) => same[0].values.map((last, at) => ({ last, same: at === 0 ? same : null })));
   return indexTable(
     facts,
@@ -364,7 +364,7 @@ function partSection(facts: PageFacts, title: string, parts: readonly Part[], no
 }
 
 /** A broker withholds the values of the keys that it doesn't know, so those keys are only named, unless they have a caveat. */
-function brokerSection(facts: PageFacts, same: NonEmpty<Part>): Section {
+function brokerSection(facts: ScopeFacts, same: NonEmpty<Part>): Section {
   const [{ values }] = same;
   const isWithheld = ({ value, isSecret, caveat }: NotedValue) => value === null && isSecret && caveat === null;
   const rows = values.filter((last) => !isWithheld(last)).map((last) => ({ last }));
@@ -376,7 +376,7 @@ function brokerSection(facts: PageFacts, same: NonEmpty<Part>): Section {
 }
 
 /** `topic orders`, `topics a, b, c`; in brief, `40 topics`. */
-export function resourceNames({ model, style }: PageFacts, parts: NonEmpty<Pick<Part, 'configured'>>, isBrief = false): Message {
+export function resourceNames({ model, style }: ScopeFacts, parts: NonEmpty<Pick<Part, 'configured'>>, isBrief = false): Message {
   const all = parts.map(({ configured }) => configured);
   const { resource, server } = parts[0].configured;
   const noun = plainName(codeName(resourceTypes, resource.type));

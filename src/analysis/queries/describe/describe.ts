@@ -9,30 +9,30 @@ import * as say from '../../wording/say.ts';
 import { hostText } from '../host-text.ts';
 import { profileRow } from '../profiles/profiles.ts';
 import { involves } from '../replicas.ts';
+import { configuredResources, lastValueRow, lastValuesOf } from '../shared/last-values.ts';
+import { type DescribeOptions, NO_STYLE, ScopeFacts, type SectionStyle } from '../shared/scope-facts.ts';
+import { brokerOption, chosenSubjects, NO_SUBJECTS, type Subjects, subjectsOfPages, unidentifiedBrokers } from '../shared/subjects.ts';
 import { historyRows } from '../timeline.ts';
 import { TrafficQuery } from '../traffic.ts';
-import { configuredResources, lastValueRow, lastValuesOf } from './last-values.ts';
 import { overviewPage } from './overview.ts';
-import { type DescribeOptions, NO_STYLE, PageFacts, type PageStyle } from './page-facts.ts';
 import { pageOf } from './pages.ts';
 import { findingsAbout } from './problem-sections.ts';
 import { firstOfEachKind, pagesWithTrouble } from './related-pages.ts';
-import { brokerOption, chosenSubjects, NO_SUBJECTS, type Subjects, subjectsOfPages, unidentifiedBrokers } from './subjects.ts';
 
 function isChosenResource(choice: SubjectChoice, type: number, name: string): boolean {
   return choice.filter === null || choice.hasResource(type, name) || (type === BROKER_LOGGER && choice.hasResource(BROKER, name));
 }
 
-function chosenResources({ model }: PageFacts, choice: SubjectChoice): Configured[] {
+function chosenResources({ model }: ScopeFacts, choice: SubjectChoice): Configured[] {
   return configuredResources(model).filter(({ resource: { type, name } }) => isChosenResource(choice, type, name));
 }
 
 /** The pages for a choice: one for each cluster that has its subject, or an index. None if nothing matches. */
-export function describePages(options: DescribeOptions, choice: SubjectChoice, style: PageStyle): DescribePage[] {
-  return chosenPages(new PageFacts(options, style), choice).map((page) => ({ ...page, related: firstOfEachKind(page.related) }));
+export function describePages(options: DescribeOptions, choice: SubjectChoice, style: SectionStyle): DescribePage[] {
+  return chosenPages(new ScopeFacts(options, style), choice).map((page) => ({ ...page, related: firstOfEachKind(page.related) }));
 }
 
-function chosenPages(facts: PageFacts, choice: SubjectChoice): DescribePage[] {
+function chosenPages(facts: ScopeFacts, choice: SubjectChoice): DescribePage[] {
   const subjects = chosenSubjects(facts, choice);
   const pages = choice.filter && subjectsOfPages(subjects, choice);
   if (pages) return pages.map((each) => subjectPage(facts, each));
@@ -43,13 +43,13 @@ function chosenPages(facts: PageFacts, choice: SubjectChoice): DescribePage[] {
   return isByNodeId ? unidentifiedBrokerPages(facts) : [];
 }
 
-function subjectPage(facts: PageFacts, subjects: Subjects): DescribePage {
+function subjectPage(facts: ScopeFacts, subjects: Subjects): DescribePage {
   const page = pageOf(facts, subjects);
   return { ...page, related: pagesWithTrouble(facts, page) };
 }
 
 /** For a node id in a capture that shows none: the page of its only broker, or a list of its brokers. */
-function unidentifiedBrokerPages(facts: PageFacts): DescribePage[] {
+function unidentifiedBrokerPages(facts: ScopeFacts): DescribePage[] {
   const brokers = unidentifiedBrokers(facts);
   if (brokers.length === 0) return [];
   if (brokers.length > 1)
@@ -70,7 +70,7 @@ function unidentifiedBrokerPages(facts: PageFacts): DescribePage[] {
 export function* describeRows(options: DescribeOptions, choice: SubjectChoice): Generator<DescribeRow> {
   const { scope, packets, hasKey } = options;
   const { model } = scope;
-  const facts = new PageFacts(options, NO_STYLE);
+  const facts = new ScopeFacts(options, NO_STYLE);
   const subjects = chosenSubjects(facts, choice);
   const isAll = choice.filter === null;
   const hasSubject = isAll || Object.values(subjects).some(({ length }) => length > 0);
@@ -95,7 +95,7 @@ export function* describeRows(options: DescribeOptions, choice: SubjectChoice): 
 }
 
 /** The replicas of the chosen topics, and those that the chosen brokers hold or feed. */
-function* replicaRows({ replicas }: PageFacts, { topics, brokers }: Subjects): Generator<DescribeRow> {
+function* replicaRows({ replicas }: ScopeFacts, { topics, brokers }: Subjects): Generator<DescribeRow> {
   const chosen = new Set(topics);
   for (const partition of replicas.partitions(({ topic }) => chosen.has(topic) || brokers.length > 0))
     for (const replica of replicas.of(partition))
@@ -103,7 +103,7 @@ function* replicaRows({ replicas }: PageFacts, { topics, brokers }: Subjects): G
 }
 
 /** The rows of `traffic` have names in place of entities. */
-function trafficTest(facts: PageFacts, { topics, groups, clients }: Subjects): (row: TrafficRow) => boolean {
+function trafficTest(facts: ScopeFacts, { topics, groups, clients }: Subjects): (row: TrafficRow) => boolean {
   const topicNames = new Set(topics.map(({ name }) => name));
   const own = new Set(clients);
   const ownGroups = facts.flows.flatMap((flow) => (own.has(flow.request.client) ? facts.groupsOf(flow) : []));

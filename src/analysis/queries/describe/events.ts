@@ -4,8 +4,8 @@ import type { Section, SectionRow } from '../../../wording/description.ts';
 import type { Message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
-import type { PageFacts } from './page-facts.ts';
-import { sentences, table } from './table.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { sentences, table } from '../shared/table.ts';
 
 /** Something that happened once or repeatedly. Its sentences are built only if it is shown. */
 export interface Event {
@@ -17,7 +17,7 @@ export interface Event {
 }
 
 /** Events in order of time. */
-export function eventSection(facts: PageFacts, title: string, events: Event[], note?: Message): Section {
+export function eventSection(facts: ScopeFacts, title: string, events: Event[], note?: Message): Section {
   if (events.length === 0 && note === undefined) return { title, absent: title.toLowerCase() };
   return table(
     facts,

@@ -20,11 +20,11 @@ import type { DescribedMember } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
 import { memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
+import { lookup, usagesAbout } from '../shared/lookups.ts';
+import { quantityColumn } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { after, type Column, clientNames, type List, listOf, name, numberRanges, table, topicName } from '../shared/table.ts';
 import { emptySection } from './empty-sections.ts';
-import { lookup, usagesAbout } from './lookups.ts';
-import type { PageFacts } from './page-facts.ts';
-import { quantityColumn } from './quantity.ts';
-import { after, type Column, clientNames, type List, listOf, name, numberRanges, table, topicName } from './table.ts';
 
 const outsideCommitsToGroups = lookup(
   ({ model }) => commitsWithoutJoining(model),
@@ -32,7 +32,7 @@ const outsideCommitsToGroups = lookup(
 );
 
 /** Each membership is a row, so a client that joined again has several. */
-export function memberSection(facts: PageFacts, title: string, groups: readonly Group[]): Section {
+export function memberSection(facts: ScopeFacts, title: string, groups: readonly Group[]): Section {
   const { model } = facts;
   const members = groups.flatMap((group) => facts.membersOf(group));
   const nameOf = memberNames(facts, members);
@@ -81,7 +81,7 @@ export function memberSection(facts: PageFacts, title: string, groups: readonly 
 }
 
 /** The members that only a description of the group shows, because their requests are not in the capture. */
-export function describedMembersOf(facts: PageFacts, group: Group): (DescribedMember & MemberTopics)[] {
+export function describedMembersOf(facts: ScopeFacts, group: Group): (DescribedMember & MemberTopics)[] {
   const description = facts.descriptionOf(group);
   if (description === undefined) return [];
   const seen = new Set(membersOf(facts.model, group).flatMap(({ id, firstId }) => [id, firstId]));
@@ -89,7 +89,7 @@ export function describedMembersOf(facts: PageFacts, group: Group): (DescribedMe
 }
 
 /** The members whose requests are in the capture, and those that only the coordinator listed. */
-export function groupMemberSections(facts: PageFacts, group: Group): Section[] {
+export function groupMemberSections(facts: ScopeFacts, group: Group): Section[] {
   const seen = memberSection(facts, 'Members', [group]);
   const description = facts.descriptionOf(group);
   if (description === undefined) return [seen];
@@ -124,14 +124,14 @@ function orNotSeen(members: readonly Member[], of: Column<Member>['of']): Column
 }
 
 /** A member that is first seen late, and without a join, may have joined at a coordinator outside the capture. */
-export function joinedText(facts: PageFacts, { isNew, generation, request, sessionTimeoutMillis }: Member): Message {
+export function joinedText(facts: ScopeFacts, { isNew, generation, request, sessionTimeoutMillis }: Member): Message {
   if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.when(request.sentAt)}`;
   const isEarly = elapsed(facts.model.capture.start, request.sentAt) <= sessionTimeoutMillis;
   return isEarly ? literal('before the capture') : message`before ${facts.when(request.sentAt)}`;
 }
 
 /** A member is named by its client, and by its connection too if that tells it from others with its client id. */
-export function memberNames(facts: PageFacts, members: readonly Member[]): (member: Member) => Message {
+export function memberNames(facts: ScopeFacts, members: readonly Member[]): (member: Member) => Message {
   const byId = groupBy(members, ({ lastRequest }) => lastRequest.client.id);
   const endpointCounts = new Map(Array.from(byId, ([id, all]) => [id, unique(all, ({ lastRequest }) => lastRequest.endpoint).length]));
   const nameOf = clientNames(members.flatMap(({ request, lastRequest }) => [request.client, lastRequest.client]));
@@ -144,19 +144,19 @@ export function memberNames(facts: PageFacts, members: readonly Member[]): (memb
 }
 
 /** Whether a member's assignment names all the topics of its subscription, if that is known. */
-function readsAllItsTopics(facts: PageFacts, latest: MemberTopics | undefined): boolean {
+function readsAllItsTopics(facts: ScopeFacts, latest: MemberTopics | undefined): boolean {
   if (latest === undefined) return true;
   const assigned = new Set(assignedPartitions(facts.model, latest).map(({ topic }) => topic));
   return !latest.pattern && (subscribedTopics(facts.model, latest) ?? []).every((topic) => assigned.has(topic));
 }
 
-function subscriptionOf(facts: PageFacts, latest: MemberTopics | undefined): List | null {
+function subscriptionOf(facts: ScopeFacts, latest: MemberTopics | undefined): List | null {
   const topics = ((latest && subscribedTopics(facts.model, latest)) ?? []).toSorted((one, other) => one.serial - other.serial);
   return listOf([...topics.map(topicName), ...(latest?.pattern ? [message`pattern ${name('text', latest.pattern)}`] : [])]);
 }
 
 /** `orders [0 to 3]`; the topics with the most partitions come first. */
-function assignmentOf(facts: PageFacts, latest: MemberTopics | undefined): List | Message | null {
+function assignmentOf(facts: ScopeFacts, latest: MemberTopics | undefined): List | Message | null {
   if (latest?.assignment === undefined) return null;
   const byTopic = [...groupBy(assignedPartitions(facts.model, latest), ({ topic }) => topic)];
   const parts = byTopic
@@ -168,13 +168,13 @@ function assignmentOf(facts: PageFacts, latest: MemberTopics | undefined): List 
 const departures = memoized((model) => new Map(departuresWithoutLeaving(model).map(({ member, at }) => [member, at])));
 
 /** Its coordinator redirected or disconnected it, so it may have gone on at a broker outside the capture. */
-export function isOutOfSight(facts: PageFacts, { lastRequest, hasLostCoordinator }: Member): boolean {
+export function isOutOfSight(facts: ScopeFacts, { lastRequest, hasLostCoordinator }: Member): boolean {
   const { endedBy, ended } = connectionOf(facts.model, lastRequest) ?? {};
   return hasLostCoordinator ? facts.hasHappened(lastRequest.sentAt) : endedBy === 'server' && !!ended && facts.hasHappened(ended);
 }
 
 /** What had become of a member by the end of the time window; null if it was still there. */
-export function absenceOf(facts: PageFacts, member: Member): Message | null {
+export function absenceOf(facts: ScopeFacts, member: Member): Message | null {
   const { end, fencedAt, lastRequest, sessionTimeoutMillis } = member;
   const departure = departures(facts.model).get(member);
   if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.when(fencedAt)}`;
@@ -194,7 +194,7 @@ export function absenceOf(facts: PageFacts, member: Member): Message | null {
 }
 
 /** Who took over an instance id, why members left, and what a Streams coordinator reported. */
-function memberSentences(facts: PageFacts, members: readonly Member[]): Message[] {
+function memberSentences(facts: ScopeFacts, members: readonly Member[]): Message[] {
   const takeovers = members.flatMap(({ request, lastRequest, instanceId }) => {
     if (instanceId === null || request.client === lastRequest.client || !facts.hasHappened(lastRequest.sentAt)) return [];
     return [
@@ -225,7 +225,7 @@ const rebalancesOfGroups = lookup(
   ({ group }) => [group],
 );
 
-export function rebalanceSection(facts: PageFacts, groups: readonly Group[]): Section {
+export function rebalanceSection(facts: ScopeFacts, groups: readonly Group[]): Section {
   const rebalances = rebalancesOfGroups(facts, groups).filter(({ first, last }) => facts.scope.overlaps(first, last));
   const nameOf = memberNames(
     facts,

@@ -7,11 +7,11 @@ import type { Partition, PartitionLog, Topic } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 import { type Volume, volumeAt } from '../brokers.ts';
-import { configsOf, lastValuesOf } from './last-values.ts';
-import { lookup } from './lookups.ts';
-import type { PageFacts } from './page-facts.ts';
-import { count, quantityColumn, quantityText } from './quantity.ts';
-import { ABNORMAL, after, type Column, type List, name, numberList, size, table, topicName, topRowsOf } from './table.ts';
+import { configsOf, lastValuesOf } from '../shared/last-values.ts';
+import { lookup } from '../shared/lookups.ts';
+import { count, quantityColumn, quantityText } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { ABNORMAL, after, type Column, type List, name, numberList, size, table, topicName, topRowsOf } from '../shared/table.ts';
 
 // What brokers lead, carry and store.
 
@@ -22,7 +22,7 @@ const undercountedFlows = lookup(
 
 /** A sum over some logs. Records that got no response may have been written too. */
 function volumeColumn<Item>(
-  facts: PageFacts,
+  facts: ScopeFacts,
   heading: string,
   member: Volume,
   logsOf: (item: Item) => readonly PartitionLog[],
@@ -41,7 +41,7 @@ function roleBehind(volume: Volume) {
 }
 
 /** The brokers side by side; nothing for a single broker. With `own`, it also says why that one leads more or less than it should. */
-export function leadershipSection(facts: PageFacts, all: readonly Broker[], own?: Broker): Section {
+export function leadershipSection(facts: ScopeFacts, all: readonly Broker[], own?: Broker): Section {
   const title = 'Leaders and load';
   const { brokers } = facts;
   const rows = all
@@ -86,7 +86,7 @@ export function leadershipSection(facts: PageFacts, all: readonly Broker[], own?
 }
 
 /** Nothing if the capture lists no replicas of the broker's cluster. */
-function replicaSentence({ brokers, leaders }: PageFacts, broker: Broker): Sentences[number] {
+function replicaSentence({ brokers, leaders }: ScopeFacts, broker: Broker): Sentences[number] {
   const { nodeId, clusterId } = broker;
   const listed = sumOf([...brokers.preferred], ([first, { length }]) => (first?.clusterId === clusterId ? length : 0));
   if (nodeId === null || listed === 0) return null;
@@ -101,7 +101,7 @@ function replicaSentence({ brokers, leaders }: PageFacts, broker: Broker): Sente
   );
 }
 
-function preferenceSentences(facts: PageFacts, broker: Broker, all: readonly Broker[]): Sentences {
+function preferenceSentences(facts: ScopeFacts, broker: Broker, all: readonly Broker[]): Sentences {
   const { brokers, leaders } = facts;
   const given = (brokers.preferred.get(broker) ?? []).filter((partition) => (leaders.leadingBroker(partition) ?? broker) !== broker);
   const taken = (brokers.led.get(broker) ?? []).filter(
@@ -138,7 +138,7 @@ function ledList(partitions: readonly Partition[]): List | null {
 }
 
 /** The index has these numbers for a cluster of one broker. */
-export function brokerTopicSection(facts: PageFacts, broker: Broker): Section {
+export function brokerTopicSection(facts: ScopeFacts, broker: Broker): Section {
   const logs = facts.brokers.logs.get(broker) ?? [];
   const hasPeers = facts.brokers.members.length > 1 || facts.brokers.logs.size > 1 || volumeAt(logs, 'bytesReplicated') !== null;
   if (!hasPeers && !facts.isFull) return { title: 'Topics' };
@@ -170,7 +170,7 @@ export function brokerTopicSection(facts: PageFacts, broker: Broker): Section {
   );
 }
 
-export function diskSection(facts: PageFacts, broker: Broker): Section {
+export function diskSection(facts: ScopeFacts, broker: Broker): Section {
   return table(
     facts,
     'Disks',

@@ -10,17 +10,17 @@ import type { Member } from '../../model/members.ts';
 import { memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import * as say from '../../wording/say.ts';
+import { quantityText } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { ABNORMAL, after, table } from '../shared/table.ts';
 import { absenceOf, joinedText, memberNames } from './group-sections.ts';
-import type { PageFacts } from './page-facts.ts';
-import { quantityText } from './quantity.ts';
-import { ABNORMAL, after, table } from './table.ts';
 
 /** Heartbeats should be at most a third of the session timeout apart (`ConsumerConfig`), so half of it is no jitter. */
 const NOTABLE_SHARE_OF_SESSION = 0.5;
 const NONE = literal('none seen');
 
 /** When each member last sent a heartbeat, a Fetch and a commit. A consumer that hangs still sends heartbeats, but neither of the others. */
-export function memberActivitySection(facts: PageFacts, group: Group): Section {
+export function memberActivitySection(facts: ScopeFacts, group: Group): Section {
   const members = facts.membersOf(group);
   const nameOf = memberNames(facts, members);
   const rows = members.map((member) => {
@@ -87,7 +87,7 @@ const successors = memoized((model) => {
 });
 
 /** The last Fetch of a member's client, from the member's join to the client's next join. */
-function lastFetchOf({ model, details }: PageFacts, member: Member): { readonly at: PacketPosition; readonly isShared: boolean } | null {
+function lastFetchOf({ model, details }: ScopeFacts, member: Member): { readonly at: PacketPosition; readonly isShared: boolean } | null {
   const successor = successors(model).get(member);
   const next = successor && details.activities.get(successor);
   const at = next ? next.fetchBefore : details.lastFetches.get(member.lastRequest.client);
@@ -95,7 +95,7 @@ function lastFetchOf({ model, details }: PageFacts, member: Member): { readonly 
 }
 
 /** `36 s (13:29:05 to 13:29:41)`; null if the silence is too short to matter. */
-function silenceText(facts: PageFacts, member: Member): Message | null {
+function silenceText(facts: ScopeFacts, member: Member): Message | null {
   const silence = facts.details.activities.get(member)?.silence;
   if (!silence) return null;
   const { first, last, heartbeat } = silence;

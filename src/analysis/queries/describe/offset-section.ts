@@ -12,15 +12,15 @@ import { showsAllMembers } from '../../inference/consumers/subscribers.ts';
 import { secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { isCommitted, type Offset } from '../lag.ts';
+import { offsetsAbout, positionsOfClients } from '../shared/lookups.ts';
+import { firstValueOf, isWaitOpen, lagColumns, lagOver, logEndOf, offsetMove } from '../shared/partition-offsets.ts';
+import { quantityText } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { ABNORMAL, after, type ClientName, clientNames, listOf, name, numberList, offset, table, topicColumn } from '../shared/table.ts';
 import { emptySection } from './empty-sections.ts';
 import { absenceOf, describedMembersOf } from './group-sections.ts';
-import { offsetsAbout, positionsOfClients } from './lookups.ts';
 import { offsetSentences, resumeSentence, unsubscribedSentences } from './offset-sentences.ts';
-import type { PageFacts } from './page-facts.ts';
-import { firstValueOf, isWaitOpen, lagColumns, lagOver, logEndOf, offsetMove } from './partition-offsets.ts';
-import { quantityText } from './quantity.ts';
 import { earliest, firstOffsetText, lastRecordOf, type Reading, readingsOf } from './readings.ts';
-import { ABNORMAL, after, type ClientName, clientNames, listOf, name, numberList, offset, table, topicColumn } from './table.ts';
 import { partitionsOf } from './topic-sections.ts';
 
 /** What one group, or the consumers without a group, did in one partition. */
@@ -38,7 +38,7 @@ const HEAP_BYTES_PER_ROW = 5000;
 
 /** A row for each group and partition. With `clients`, only for the partitions that they read or were assigned. `flows` are the page's. */
 export function offsetSection(
-  facts: PageFacts,
+  facts: ScopeFacts,
   groups: readonly Group[],
   flows: readonly Flow[],
   clients: readonly Client[] | null,
@@ -149,7 +149,7 @@ function lastThatFit<Item>(items: readonly Item[], rowsOf: (item: Item) => Progr
 }
 
 function progressOf(
-  facts: PageFacts,
+  facts: ScopeFacts,
   group: Group | null,
   flows: readonly Flow[],
   readingsOfFlow: (flow: Flow) => Reading[],
@@ -199,7 +199,7 @@ interface Assignee {
   readonly isSilent: boolean;
 }
 
-function assigneesOf(facts: PageFacts, group: Group): Assignee[] {
+function assigneesOf(facts: ScopeFacts, group: Group): Assignee[] {
   return [
     ...facts.membersOf(group).map((member) => ({
       client: facts.requestOf(member).client,
@@ -231,7 +231,7 @@ function readsBeforeFirstCommit({ readings, position }: Progress): boolean {
 }
 
 /** Partitions with the same values share a row. */
-function valuesOf(facts: PageFacts, progress: Progress) {
+function valuesOf(facts: ScopeFacts, progress: Progress) {
   const { group, partition, readings, position, owners } = progress;
   return {
     group,
@@ -246,7 +246,7 @@ function valuesOf(facts: PageFacts, progress: Progress) {
   };
 }
 
-function committedText(facts: PageFacts, position: Offset) {
+function committedText(facts: ScopeFacts, position: Offset) {
   if (!isCommitted(position)) {
     const { first, latest } = position;
     return offsetMove(facts, facts.scope.overlaps(first.request.sentAt) ? { value: first.startOffset } : null, {

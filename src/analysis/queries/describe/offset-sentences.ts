@@ -9,15 +9,15 @@ import type { Sentences } from '../../findings/rule.ts';
 import { isUnsubscribed } from '../../inference/consumers/subscribers.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
-import { lookup, oncePerCapture } from './lookups.ts';
-import type { PageFacts } from './page-facts.ts';
+import { lookup, oncePerCapture } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Reading } from './readings.ts';
 
 /** A consumer that fetches an offset twice may just have been restarted. */
 const MIN_REREADS = 3;
 
 /** What a table of offsets can't show: where consumers and committed offsets went back, or jumped. */
-export function offsetSentences(facts: PageFacts, positions: readonly FetchPosition[], offsets: readonly CommittedOffset[]): Sentences {
+export function offsetSentences(facts: ScopeFacts, positions: readonly FetchPosition[], offsets: readonly CommittedOffset[]): Sentences {
   return [
     rereadSentence(facts, positions),
     resetSentence(facts, positions),
@@ -29,7 +29,7 @@ export function offsetSentences(facts: PageFacts, positions: readonly FetchPosit
 }
 
 /** The topics in which a group has a lag only because it keeps its old offsets. */
-export function unsubscribedSentences(facts: PageFacts, offsets: readonly CommittedOffset[]): Message[] {
+export function unsubscribedSentences(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message[] {
   return groupByFields(offsets, ({ group, topic }) => [group.serial, topic]).flatMap((same) => {
     const [{ group, topic }] = same;
     if (!isUnsubscribed(facts.model, same, facts.end)) return [];
@@ -48,7 +48,7 @@ const resetsByClient = oncePerCapture(({ positions }) => {
  * Consumers use `auto.offset.reset` only where their group has no committed offset, or where that offset is out of range. That concerns
  * the group, so a client's page says it only if it explains why the client read nothing.
  */
-export function resumeSentence(facts: PageFacts, readings: readonly Reading[], page: 'group' | 'client'): Message | undefined {
+export function resumeSentence(facts: ScopeFacts, readings: readonly Reading[], page: 'group' | 'client'): Message | undefined {
   const wasReset = ({ partition, began }: Reading) =>
     began &&
     resetsByClient(facts)
@@ -79,7 +79,7 @@ function largest<Item>(
   return found && { ...found.event, who: say.client(found.position.request.client), where: say.partitions([found.position.partition]) };
 }
 
-function rereadSentence(facts: PageFacts, positions: readonly FetchPosition[]): Message | undefined {
+function rereadSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | undefined {
   const found = largest(
     positions,
     ({ reread, longestReread }) => [reread, longestReread],
@@ -91,7 +91,7 @@ function rereadSentence(facts: PageFacts, positions: readonly FetchPosition[]): 
   );
 }
 
-function resetSentence({ scope }: PageFacts, positions: readonly FetchPosition[]): Message | undefined {
+function resetSentence({ scope }: ScopeFacts, positions: readonly FetchPosition[]): Message | undefined {
   const found = largest(
     positions,
     ({ reset }) => [reset],
@@ -102,7 +102,7 @@ function resetSentence({ scope }: PageFacts, positions: readonly FetchPosition[]
   return message`offset ${found.from} of ${found.where} was out of range, and ${found.who} went on at ${found.to}${start}`;
 }
 
-function stableOffsetSentence(facts: PageFacts, positions: readonly FetchPosition[]): Message | undefined {
+function stableOffsetSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | undefined {
   const found = largest(
     positions,
     ({ wait }) => [wait],
@@ -125,7 +125,7 @@ function likewise({ length }: readonly unknown[]): Message {
   return length > 1 ? message` (and ${say.pluralize(length - 1, 'more time')}, in this or other partitions)` : [];
 }
 
-function rewindSentence(facts: PageFacts, offsets: readonly CommittedOffset[]): Message | undefined {
+function rewindSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | undefined {
   const rewinds = offsets.flatMap(({ partition, committed }) =>
     committed.points().flatMap(({ time, value: to }, index, points) => {
       const from = points[index - 1]?.value ?? to;
@@ -144,7 +144,7 @@ const uncommittedInGroups = lookup(
 );
 
 /** A committed offset that an OffsetFetch no longer returned, because it had expired or was deleted. */
-function lossSentence(facts: PageFacts, offsets: readonly CommittedOffset[]): Message | undefined {
+function lossSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | undefined {
   const { model } = facts;
   const byPartition = groupBy(offsets, ({ partition }) => partition);
   const groups = unique(offsets, ({ group }) => group);

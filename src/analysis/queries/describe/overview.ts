@@ -12,26 +12,26 @@ import type { Flow, Topic } from '../../entities/topics.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { capturePoint } from '../../inference/capture-point.ts';
 import * as say from '../../wording/say.ts';
+import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
+import { openConnectionsSection } from '../shared/open-connections-section.ts';
+import { lagColumns, lagOver } from '../shared/partition-offsets.ts';
+import { count, quantityColumn } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { shareSection } from '../shared/share-section.ts';
+import { type Subjects, topicOption } from '../shared/subjects.ts';
+import { after, type Column, listOf, name, sentences, size, table, topicName } from '../shared/table.ts';
 import { unconfirmedWriteRows } from '../unseen.ts';
 import { overrideSections } from './config-sections.ts';
 import { captureCaveats, clusterCaveats, damageCaveat, inferredNameCaveats, soleClientHostNote } from './coverage.ts';
 import { volumeOf } from './flow-sections.ts';
 import { absenceOf, isOutOfSight } from './group-sections.ts';
 import { leadershipSection } from './load-sections.ts';
-import { flowsAbout, offsetsAbout } from './lookups.ts';
-import { openConnectionsSection } from './open-connections-section.ts';
-import type { PageFacts } from './page-facts.ts';
-import { lagColumns, lagOver } from './partition-offsets.ts';
 import { errorSection, findingSection, otherFailureSection } from './problem-sections.ts';
-import { count, quantityColumn } from './quantity.ts';
 import { abnormalSubjects } from './related-pages.ts';
 import { clientSection, volumeColumns } from './request-sections.ts';
-import { shareSection } from './share-section.ts';
-import { type Subjects, topicOption } from './subjects.ts';
-import { after, type Column, listOf, name, sentences, size, table, topicName } from './table.ts';
 
 /** The overrides of some resources, and a list of the subjects that have a page. `isChosen`: the subjects are those that a pattern matched. */
-export function overviewPage(facts: PageFacts, subjects: Subjects, resources: readonly Configured[], isChosen: boolean): DescribePage {
+export function overviewPage(facts: ScopeFacts, subjects: Subjects, resources: readonly Configured[], isChosen: boolean): DescribePage {
   const { topics, groups, clients, brokers } = subjects;
   const chosen = new Set(topics);
   const largest = facts.flows.find(({ topic, role }) => role !== 'follower' && chosen.has(topic))?.topic ?? topics[0];
@@ -78,7 +78,7 @@ function choiceTitle(resources: readonly Configured[], hasSubjects: boolean): Me
 }
 
 /** A list for each kind of subject. */
-function subjectSections(facts: PageFacts, { topics, groups, clients, brokers }: Subjects): Section[] {
+function subjectSections(facts: ScopeFacts, { topics, groups, clients, brokers }: Subjects): Section[] {
   return [
     topicSection(facts, topics),
     groupSection(facts, groups),
@@ -88,14 +88,14 @@ function subjectSections(facts: PageFacts, { topics, groups, clients, brokers }:
   ];
 }
 
-function clusterColumn<Item extends { readonly clusterId: string | null }>({ model }: PageFacts): Column<Item> | false {
+function clusterColumn<Item extends { readonly clusterId: string | null }>({ model }: ScopeFacts): Column<Item> | false {
   return (
     hasSeveralClusters(model) && { heading: 'cluster', of: ({ clusterId }) => (clusterId === null ? null : name('cluster', clusterId)) }
   );
 }
 
 /** Topics without traffic are only counted, unless there are no others or the page is printed in full. */
-function topicSection(facts: PageFacts, topics: readonly Topic[]): Section {
+function topicSection(facts: ScopeFacts, topics: readonly Topic[]): Section {
   const flows = groupBy(facts.flows, ({ topic }) => topic);
   const volume = (role: Flow['role'], member: 'records' | 'bytes') => (topic: Topic) =>
     volumeOf(facts, flows.get(topic) ?? [], role, member);
@@ -129,7 +129,7 @@ function topicSection(facts: PageFacts, topics: readonly Topic[]): Section {
 }
 
 /** With `topic`, only the lag in that topic, since its page lists the consumers. */
-export function groupSection(facts: PageFacts, groups: readonly Group[], topic?: Topic): Section {
+export function groupSection(facts: ScopeFacts, groups: readonly Group[], topic?: Topic): Section {
   const { model } = facts;
   const isShown = (each: Topic) => topic === undefined || each === topic;
   const offsets = groupBy(topic ? offsetsAbout(facts, [topic]) : facts.offsets, ({ group }) => group);
@@ -165,7 +165,7 @@ export function groupSection(facts: PageFacts, groups: readonly Group[], topic?:
   );
 }
 
-function brokerSection(facts: PageFacts, brokers: readonly Broker[]): Section {
+function brokerSection(facts: ScopeFacts, brokers: readonly Broker[]): Section {
   const usages = groupBy(facts.serverUsages, ({ request }) => brokerAt(facts.model, request.server));
   const nameOf = (broker: Broker) => {
     const id = broker.nodeId === null ? null : say.node(broker.nodeId);

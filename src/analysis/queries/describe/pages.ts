@@ -24,10 +24,27 @@ import * as say from '../../wording/say.ts';
 import { byService, isWorthFolding, knownIds } from '../../wording/services.ts';
 import { chosenHeaderOnly } from '../header-facts.ts';
 import { profileRow } from '../profiles/profiles.ts';
+import { closeSection } from '../shared/close-section.ts';
+import { headerSection } from '../shared/header-section.ts';
+import { configsOf } from '../shared/last-values.ts';
+import {
+  clientOffsetsInTopics,
+  connectionsAbout,
+  failuresOfClients,
+  flowsAbout,
+  lookup,
+  offsetsAbout,
+  oncePerCapture,
+  usagesAbout,
+} from '../shared/lookups.ts';
+import { openConnectionsSection } from '../shared/open-connections-section.ts';
+import { quantityText } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from '../shared/subjects.ts';
+import { name, sentences } from '../shared/table.ts';
 import { accessSection } from './access-section.ts';
 import { availabilitySection, brokerIntroduction, listenerSection } from './broker-sections.ts';
 import { changeSection } from './change-section.ts';
-import { closeSection } from './close-section.ts';
 import { brokerConfigSections, configSection, loggerSection } from './config-sections.ts';
 import { connectionSection } from './connection-section.ts';
 import {
@@ -43,32 +60,15 @@ import {
 import { emptySection } from './empty-sections.ts';
 import { lossSection, readSection, writeSection } from './flow-sections.ts';
 import { groupMemberSections, memberSection, rebalanceSection } from './group-sections.ts';
-import { headerSection } from './header-section.ts';
-import { configsOf } from './last-values.ts';
 import { brokerTopicSection, diskSection, leadershipSection } from './load-sections.ts';
-import {
-  clientOffsetsInTopics,
-  connectionsAbout,
-  failuresOfClients,
-  flowsAbout,
-  lookup,
-  offsetsAbout,
-  oncePerCapture,
-  usagesAbout,
-} from './lookups.ts';
 import { memberActivitySection } from './member-activity-section.ts';
 import { offsetSection } from './offset-section.ts';
-import { openConnectionsSection } from './open-connections-section.ts';
 import { groupSection } from './overview.ts';
-import type { PageFacts } from './page-facts.ts';
 import { errorSection, findingSection } from './problem-sections.ts';
 import { activitySection, identityOf, serviceSection, settingSection } from './profile-sections.ts';
-import { quantityText } from './quantity.ts';
 import { abnormalSubjects } from './related-pages.ts';
 import { brokerFollowerSection, leaderChangeSection, reassignmentSection, topicFollowerSection } from './replica-sections.ts';
 import { busiestClient, clientSection, destinationSection, requestSection } from './request-sections.ts';
-import { clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from './subjects.ts';
-import { name, sentences } from './table.ts';
 import { timestampSection } from './timestamp-section.ts';
 import { growthOf, keySection, partitionSection, partitionsOf, recordSection } from './topic-sections.ts';
 
@@ -80,7 +80,7 @@ const MAX_PROFILED_OF_SERVICES = 200;
 const MAX_UNDIVIDED_CLIENTS = 5;
 
 /** `subjects` are one topic, group or broker, or some clients with their hosts. */
-export function pageOf(facts: PageFacts, subjects: Subjects): DescribePage {
+export function pageOf(facts: ScopeFacts, subjects: Subjects): DescribePage {
   const [page = clientPage(facts, subjects)] = [
     ...subjects.topics.map((topic) => topicPage(facts, topic)),
     ...subjects.groups.map((group) => groupPage(facts, group)),
@@ -100,7 +100,7 @@ export function pageOf(facts: PageFacts, subjects: Subjects): DescribePage {
 const serversByCluster = oncePerCapture(({ model }) => groupBy(model.directory.all(), (server) => clusterIdOf(model, server)));
 
 /** `used` are the topics, groups and coordinators that the subjects use: their changes and failures matter to the subjects too. */
-function problemSections(facts: PageFacts, subjects: Subjects, used: Partial<Subjects>, clusterId: string | null): Section[] {
+function problemSections(facts: ScopeFacts, subjects: Subjects, used: Partial<Subjects>, clusterId: string | null): Section[] {
   const server = serversByCluster(facts).get(clusterId)?.[0];
   const findings = findingSection(facts, { ...subjects, groups: used.groups ?? subjects.groups }, { ...NO_SUBJECTS, ...used });
   const errors = errorSection(facts, subjects, findings);
@@ -116,7 +116,7 @@ function problemSections(facts: PageFacts, subjects: Subjects, used: Partial<Sub
   ];
 }
 
-function topicPage(facts: PageFacts, topic: Topic): DescribePage {
+function topicPage(facts: ScopeFacts, topic: Topic): DescribePage {
   const flows = flowsAbout(facts, [topic]);
   const offsets = offsetsAbout(facts, [topic]);
   const { id, isUnnamed } = topic;
@@ -164,7 +164,7 @@ function topicPage(facts: PageFacts, topic: Topic): DescribePage {
   };
 }
 
-function groupPage(facts: PageFacts, group: Group): DescribePage {
+function groupPage(facts: ScopeFacts, group: Group): DescribePage {
   const { model } = facts;
   const members = facts.membersOf(group);
   const clients = [...new Set(members.flatMap(({ request, lastRequest }) => [request.client, lastRequest.client]))];
@@ -226,7 +226,7 @@ const namedCoordinators = lookup(
 );
 
 /** A coordinator may have moved, so there can be several. */
-function coordinatorsOf(facts: PageFacts, group: Group): Broker[] {
+function coordinatorsOf(facts: ScopeFacts, group: Group): Broker[] {
   const { model } = facts;
   const servers = [
     ...facts.membersOf(group).map((member) => facts.requestOf(member).server),
@@ -240,7 +240,7 @@ function coordinatorsOf(facts: PageFacts, group: Group): Broker[] {
 }
 
 /** `ConfigHelper.describeConfigs` doesn't check whether a group exists. */
-function onlyDescribedNote(facts: PageFacts, { id }: Group): Message {
+function onlyDescribedNote(facts: ScopeFacts, { id }: Group): Message {
   const { model } = facts;
   const others = [...model.configs.resources(GROUP)]
     .map((each) => each.name)
@@ -258,7 +258,7 @@ const membersOfClients = lookup(
   ({ request, lastRequest }) => [request.client, lastRequest.client],
 );
 
-function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
+function clientPage(facts: ScopeFacts, subjects: Subjects): DescribePage {
   const { model, options } = facts;
   const { clients, hosts } = subjects;
   const flows = flowsAbout(facts, clients);
@@ -313,7 +313,7 @@ function clientPage(facts: PageFacts, subjects: Subjects): DescribePage {
   };
 }
 
-function clientTitle({ model }: PageFacts, clients: Subjects['clients'], where: Message): Message {
+function clientTitle({ model }: ScopeFacts, clients: Subjects['clients'], where: Message): Message {
   const [first, ...others] = clients;
   if (!first?.id || others.some(({ id }) => serviceKey(id) !== serviceKey(first.id))) return message`host ${where}`;
   return others.every(({ id }) => id === first.id)
@@ -321,7 +321,7 @@ function clientTitle({ model }: PageFacts, clients: Subjects['clients'], where: 
     : message`clients ${serviceName([first, ...others], knownIds(model))}`;
 }
 
-function withoutFlows({ model }: PageFacts, clients: Subjects['clients'], usages: PageFacts['usages']): Section {
+function withoutFlows({ model }: ScopeFacts, clients: Subjects['clients'], usages: ScopeFacts['usages']): Section {
   const title = 'Writes and reads';
   if (usages.length === 0) return { title, note: literal('unknown, since none of its requests could be read') };
   const isUnreadable = usages.some(({ request, damaged }) => damaged > 0 && recordApis.has(request.apiKey));
@@ -330,7 +330,7 @@ function withoutFlows({ model }: PageFacts, clients: Subjects['clients'], usages
   return emptySection(title, 'writes or reads', hasRequests ? blindSpotOf(model, 'reads', { clients }) : null);
 }
 
-function activeTime(facts: PageFacts, usages: PageFacts['usages']): Message {
+function activeTime(facts: ScopeFacts, usages: ScopeFacts['usages']): Message {
   const { first, last } = spanOf(usages.map(({ request, last }) => ({ first: request.sentAt, last })));
   return message`active ${facts.when(first, last)}`;
 }
@@ -340,7 +340,7 @@ const serverUsagesAt = lookup(
   ({ request }, { model }) => [brokerAt(model, request.server)],
 );
 
-function brokerPage(facts: PageFacts, broker: Broker): DescribePage {
+function brokerPage(facts: ScopeFacts, broker: Broker): DescribePage {
   const { model } = facts;
   const { nodeId, clusterId } = broker;
   const usages = usagesAbout(facts, [broker]);

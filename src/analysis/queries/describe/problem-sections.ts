@@ -20,15 +20,15 @@ import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { type Found, foldedFindings } from '../findings.ts';
 import { leaderChangeCoverage, otherFailures } from '../other-failures.ts';
+import { ANY_SUBJECT, lookup, oncePerCapture } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { keysOf, type Mentioned, NO_SUBJECTS, type Subjects, soleClient } from '../shared/subjects.ts';
+import { table } from '../shared/table.ts';
 import { failedAttempts, tlsAlerts } from './attempt-events.ts';
 import { closeEvents } from './close-events.ts';
 import { type Event, eventSection } from './events.ts';
-import { ANY_SUBJECT, lookup, oncePerCapture } from './lookups.ts';
 import { overdueRequests } from './overdue-events.ts';
-import type { PageFacts } from './page-facts.ts';
 import { contextOf } from './request-context.ts';
-import { keysOf, type Mentioned, NO_SUBJECTS, type Subjects, soleClient } from './subjects.ts';
-import { table } from './table.ts';
 
 /** The topics or brokers whose users are all affected by a finding, whether it names them or not. */
 function affectedIn({ rule: { code }, finding: { about } }: Linked): Mentioned {
@@ -60,7 +60,7 @@ const foundAs = lookup(
 );
 
 /** The findings about some subjects, and their causes; all findings if `subjects` is null. `used` is what the subjects depend on. */
-export function findingsAbout(facts: PageFacts, subjects: Subjects | null, used = NO_SUBJECTS): readonly Found[] {
+export function findingsAbout(facts: ScopeFacts, subjects: Subjects | null, used = NO_SUBJECTS): readonly Found[] {
   if (subjects === null) return facts.findings;
   const keys = [...keysOf(subjects), ...subjects.brokers.flatMap(({ servers }) => servers), ...subjects.clients.map(({ id }) => idKey(id))];
   const kept = new Set<Linked>();
@@ -69,7 +69,7 @@ export function findingsAbout(facts: PageFacts, subjects: Subjects | null, used 
   return foundAs(facts, [...kept]);
 }
 
-export function findingSection(facts: PageFacts, subjects: Subjects | null, used?: Subjects): Section {
+export function findingSection(facts: ScopeFacts, subjects: Subjects | null, used?: Subjects): Section {
   // The section on changes says more than a notice of a change does.
   const isListed = ({ row }: Found) => subjects === null || row.code !== 'config-changed' || row.severity === 'problem';
   const own = findingsAbout(facts, subjects, used);
@@ -99,7 +99,7 @@ export function findingSection(facts: PageFacts, subjects: Subjects | null, used
 /** By mark. A list that is too long loses its symptoms first. */
 const FINDING_WEIGHTS = { '✖': 2, '!': 2, '•': 1, '└': 0 };
 
-function findingLine(facts: PageFacts, { row, wording, linked: { finding } }: Found) {
+function findingLine(facts: ScopeFacts, { row, wording, linked: { finding } }: Found) {
   const mark = markOf(row);
   const time = finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
   return { mark, words: say.joined(' ', wording.title, time) } as const;
@@ -112,7 +112,7 @@ function markOf(row: Found['row']) {
 }
 
 /** For an overview: the errors and failed connection attempts that its findings don't report. */
-export function otherFailureSection(facts: PageFacts): Section {
+export function otherFailureSection(facts: ScopeFacts): Section {
   const events = otherFailures(facts.scope, facts.findings).map((each) => ({ ...each, weight: each.count }));
   return events.length === 0 ? { title: OTHER_FAILURES } : eventSection(facts, OTHER_FAILURES, events);
 }
@@ -126,7 +126,7 @@ const serverFailuresAbout = lookup(({ failuresByServer }) => failuresByServer, k
 const harmOfReported = oncePerCapture(({ model }) => new Map(reportedErrors(model).map(({ failure, isHarmful }) => [failure, isHarmful])));
 
 /** `findings` is the section above it. */
-export function errorSection(facts: PageFacts, subjects: Subjects, findings: Section): Section {
+export function errorSection(facts: ScopeFacts, subjects: Subjects, findings: Section): Section {
   const reported = harmOfReported(facts);
   const own = (subjects.brokers.length > 0 ? serverFailuresAbout : failuresAbout)(facts, keysOf(subjects));
   const isOfLeaderChange = leaderChangeCoverage(facts.model, findingsAbout(facts, subjects));
@@ -161,7 +161,7 @@ export function errorSection(facts: PageFacts, subjects: Subjects, findings: Sec
 }
 
 /** A broker leaves the topics that a client may not describe out of a list of all topics, without an error. */
-function shrunkListings(facts: PageFacts, { clients }: Subjects): Event[] {
+function shrunkListings(facts: ScopeFacts, { clients }: Subjects): Event[] {
   return clients.flatMap((client) => {
     const { first, latest } = facts.details.requests.listings.get(client) ?? {};
     if (!first || !latest || latest.topics * 2 > first.topics) return [];
@@ -218,7 +218,7 @@ function refusedRecordsSentence(failures: NonEmpty<Failure>): Message | false {
     : message`they refused ${say.pluralize(records, 'record')}, including any retries`;
 }
 
-function errorSentences({ model, details: log, end }: PageFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
+function errorSentences({ model, details: log, end }: ScopeFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
   const [first] = failures;
   const { details } = first;
   const acl = missingAcl(model, first);

@@ -13,9 +13,9 @@ import type { Flow } from '../../entities/topics.ts';
 import { resourcesMessage } from '../../findings/wording/config-changes.ts';
 import * as say from '../../wording/say.ts';
 import type { Service } from '../../wording/services.ts';
-import { flowsAbout } from './lookups.ts';
-import type { PageFacts } from './page-facts.ts';
-import { listOf, name, namesOnOwnPage, table, topicName } from './table.ts';
+import { flowsAbout } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { listOf, name, namesOnOwnPage, table, topicName } from '../shared/table.ts';
 
 /** The heading of the page has the mechanism, and its tables have the group. */
 const isShownElsewhere = (key: string) => key === 'group.id' || key === 'sasl.mechanism';
@@ -26,7 +26,7 @@ export interface Profiled {
 }
 
 /** The clients' software, principals and SASL mechanisms. */
-export function identityOf({ model }: PageFacts, clients: readonly Client[], profiles: readonly Profiled[]): Message[] {
+export function identityOf({ model }: ScopeFacts, clients: readonly Client[], profiles: readonly Profiled[]): Message[] {
   const all = clients.flatMap((client) => model.profiles.of(client) ?? []);
   const software = all.flatMap((profile) => profile.software).map((each) => literal(`${each.name} ${each.version}`));
   const principals = all.flatMap((profile) => profile.principals).map(loginOf);
@@ -40,7 +40,7 @@ function loginOf(principal: string): Message {
 }
 
 /** The applications that share a generic client id, each with its hosts and the topics that have its records. */
-export function serviceSection(facts: PageFacts, services: readonly Service<Client>[]): Section {
+export function serviceSection(facts: ScopeFacts, services: readonly Service<Client>[]): Section {
   const flowsOf = ({ clients }: Service<Client>) => clients.flatMap((client) => flowsAbout(facts, [client]));
   const mainTopic = (role: Flow['role']) => (service: Service<Client>) => {
     const own = flowsOf(service).filter((flow) => flow.role === role && flow.records > 0);
@@ -87,7 +87,7 @@ function sampleNote(profiles: readonly Profiled[], clients: readonly Client[]): 
 
 /** The sentences of the clients' profiles, of which `summary` shows those of the unusual clients. */
 export function activitySection(
-  facts: PageFacts,
+  facts: ScopeFacts,
   profiles: readonly Profiled[],
   clients: readonly Client[],
   isOnlyUnusual: boolean,
@@ -134,7 +134,7 @@ export function activitySection(
 }
 
 /** The model knows who described a resource by client id only. */
-function describedSentence(facts: PageFacts, clients: readonly Client[]): Message | false {
+function describedSentence(facts: ScopeFacts, clients: readonly Client[]): Message | false {
   const { model } = facts;
   if (!clients.some((client) => model.profiles.of(client)?.requests.get(DESCRIBE_CONFIGS))) return false;
   const isOwn = ({ clientId, otherClients }: ResourceDescription) => clients.some(({ id }) => id === clientId || otherClients?.has(id));
@@ -154,7 +154,7 @@ const isDefault = ({ value, byDefault }: Setting) => value === byDefault;
 const isChanged = ({ value, byDefault }: Setting) => byDefault !== null && value !== byDefault;
 
 /** Those that differ from their default come first. A setting that has one default value in all clients is only counted, except in full. */
-export function settingSection(facts: PageFacts, profiles: readonly Profiled[], clients: readonly Client[]): Section {
+export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[], clients: readonly Client[]): Section {
   const all = profiles.flatMap(({ client, row }) =>
     Object.entries(row.configs).map(([key, value]): Setting => ({ client, row, key, value, byDefault: defaultOf(row, key) })),
   );

@@ -7,9 +7,9 @@ import type { Flow, Partition } from '../../entities/topics.ts';
 import { range } from '../../findings/wording/range.ts';
 import type { OffsetKind } from '../../model/details/partitions.ts';
 import * as say from '../../wording/say.ts';
+import { oncePerCapture } from '../shared/lookups.ts';
+import type { ScopeFacts, SeenOffsets } from '../shared/scope-facts.ts';
 import { flowKey } from '../traffic.ts';
-import { oncePerCapture } from './lookups.ts';
-import type { PageFacts, SeenOffsets } from './page-facts.ts';
 
 /** If several of the offsets that a client was told equal its first fetch offset, the first of these explains it. */
 const OFFSET_KINDS: readonly OffsetKind[] = ['committed', 'log start', 'log end', 'by time'];
@@ -43,7 +43,7 @@ export const readingsOf = oncePerCapture((facts): ((flow: Flow) => Reading[]) =>
 });
 
 /** `all` has an entry for the topic's name, for its id, or both. */
-function fetchReading({ model }: PageFacts, partition: Partition, all: readonly SeenOffsets[]): Reading {
+function fetchReading({ model }: ScopeFacts, partition: Partition, all: readonly SeenOffsets[]): Reading {
   const began = earliest(all);
   const isTold = (kind: OffsetKind) =>
     all.some(({ told }) => began && told[kind]?.offset === began.offset && !isAfter(told[kind].request.answeredAt, began.request.sentAt));

@@ -4,8 +4,8 @@ import { groupBy } from '../../../base/collections.ts';
 import type { DescribePage, Section } from '../../../wording/description.ts';
 import { exactPattern } from '../../../wording/exact-pattern.ts';
 import type { Message } from '../../../wording/message.ts';
-import type { PageFacts } from './page-facts.ts';
-import { clientOption, groupOption, topicOption } from './subjects.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { clientOption, groupOption, topicOption } from '../shared/subjects.ts';
 
 const MAX_COMMANDS = 2;
 
@@ -20,7 +20,7 @@ export function abnormalSubjects(title: Message, sections: readonly Section[]): 
 }
 
 /** Those of a page's related pages whose subject has a problem, or an abnormal row on this page. */
-export function pagesWithTrouble({ findings }: PageFacts, { title, sections, related }: DescribePage): DescribePage['related'] {
+export function pagesWithTrouble({ findings }: ScopeFacts, { title, sections, related }: DescribePage): DescribePage['related'] {
   const problems = findings.filter(({ row }) => row.severity === 'problem' || row.causedBy);
   const withProblem = problems.flatMap(({ linked: { finding } }) => {
     const { topics = [], groups = [], clients = [] } = finding.about;

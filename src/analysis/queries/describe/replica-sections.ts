@@ -10,16 +10,16 @@ import { pathKey, paths } from '../../inference/network/paths.ts';
 import { SLOW_FOLLOWER_MILLIS } from '../../model/confirmations.ts';
 import * as say from '../../wording/say.ts';
 import { delayOf, involves, type Replica } from '../replicas.ts';
-import { configsOf, type LastValue, lastValuesOf } from './last-values.ts';
-import { lookup } from './lookups.ts';
-import type { PageFacts } from './page-facts.ts';
-import { ABNORMAL, after, type Column, millis, name, nodeIds, numberList, offset, table } from './table.ts';
+import { configsOf, type LastValue, lastValuesOf } from '../shared/last-values.ts';
+import { lookup } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { ABNORMAL, after, type Column, millis, name, nodeIds, numberList, offset, table } from '../shared/table.ts';
 
 const DELAY_NOTE = literal(`"delay" runs from a Fetch response to the follower's next Fetch`);
 const WRITE_NOTE = literal('"replicated in" runs from a Produce to that Fetch, and acks=all waits for it');
 
 /** It is known only for the whole capture, so a page for a time window has none. */
-function followerDelayOf({ model, scope }: PageFacts, replicas: readonly Replica[]): number | null {
+function followerDelayOf({ model, scope }: ScopeFacts, replicas: readonly Replica[]): number | null {
   const replica = scope.filter?.window ? undefined : replicas.find(({ fetch }) => fetch !== null);
   return replica?.fetch ? model.confirmations.delayMillisOf(replica.row.broker, replica.fetch) : null;
 }
@@ -28,7 +28,7 @@ const lagsOf = (replicas: readonly Replica[]) => replicas.flatMap(({ row }) => r
 
 /** The columns for a row of replicas that have one follower and one leader. `isPartial`: some lag is a sum over only some of them. */
 function progressColumns(
-  facts: PageFacts,
+  facts: ScopeFacts,
   replicationTime: (replicas: NonEmpty<Replica>) => Replica['row']['delayMs'],
   isPartial = false,
 ): (Column<NonEmpty<Replica>> | false)[] {
@@ -55,7 +55,7 @@ function progressColumns(
   ];
 }
 
-function optionsFor(facts: PageFacts, rows: readonly NonEmpty<Replica>[]) {
+function optionsFor(facts: ScopeFacts, rows: readonly NonEmpty<Replica>[]) {
   const hasDelay = rows.some((replicas) => followerDelayOf(facts, replicas) !== null);
   const notes = say.joined('; ', hasDelay && DELAY_NOTE, rows.flat().some(({ row }) => row.delayMs) && WRITE_NOTE);
   return {
@@ -81,7 +81,7 @@ export const leaderMovesOfTopics = lookup(
 );
 
 /** The followers whose requests are in the capture. */
-export function topicFollowerSection(facts: PageFacts, topic: Topic): Section {
+export function topicFollowerSection(facts: ScopeFacts, topic: Topic): Section {
   const replicas = replicatedPartitions(facts, [topic]).flatMap((partition) => facts.replicas.of(partition));
   const rows = replicas
     .filter(({ row }) => row.fetchOffset !== null || row.delayMs !== null)
@@ -107,7 +107,7 @@ export function topicFollowerSection(facts: PageFacts, topic: Topic): Section {
 }
 
 /** A row for each broker that follows this one, and for each that it follows. */
-export function brokerFollowerSection(facts: PageFacts, broker: Broker): Section {
+export function brokerFollowerSection(facts: ScopeFacts, broker: Broker): Section {
   const partitions = facts.replicas.partitions(({ topic }) => topic.clusterId === broker.clusterId);
   const replicasOf = (partition: Partition) => facts.replicas.of(partition).filter((replica) => involves(replica, broker));
   // Listing the replicas of a large cluster is slow, and a capture without replication traffic usually gives no row.
@@ -133,7 +133,7 @@ export function brokerFollowerSection(facts: PageFacts, broker: Broker): Section
   );
 }
 
-export function leaderChangeSection(facts: PageFacts, topic: Topic): Section {
+export function leaderChangeSection(facts: ScopeFacts, topic: Topic): Section {
   const moves = leaderMovesOfTopics(facts, [topic]);
   return table(
     facts,
@@ -149,7 +149,7 @@ export function leaderChangeSection(facts: PageFacts, topic: Topic): Section {
   );
 }
 
-export function reassignmentSection(facts: PageFacts, topic: Topic): Section {
+export function reassignmentSection(facts: ScopeFacts, topic: Topic): Section {
   const running = replicatedPartitions(facts, [topic]).flatMap((partition) => facts.replicas.reassignmentOf(partition) ?? []);
   const throttleOf = throttles(facts, topic);
   const leaderOf = (index: number) => [facts.leaders.leaderOf(topic.partition(index)) ?? -1].filter((nodeId) => nodeId >= 0);
@@ -180,7 +180,7 @@ export function reassignmentSection(facts: PageFacts, topic: Topic): Section {
 }
 
 /** A broker's rate applies to the replicas that the topic lists as throttled (KIP-73), and only if it is set dynamically. */
-function throttles(facts: PageFacts, topic: Topic) {
+function throttles(facts: ScopeFacts, topic: Topic) {
   const known = new Map<string, readonly LastValue[]>();
   const configValue = (type: number, resourceName: string, key: string) =>
     getOrCreate(known, `${type} ${resourceName}`, () => {

@@ -17,10 +17,10 @@ import { SparseTimeHistogram } from '../../model/percentiles.ts';
 import { missingResponses } from '../../model/requests.ts';
 import * as say from '../../wording/say.ts';
 import { byService, serviceCell } from '../../wording/services.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { ABNORMAL, after, type Column, type List, listOf, millis, name, size, table, topicName, topRowsOf } from '../shared/table.ts';
 import { behaviourSentences } from './behaviour-sentences.ts';
 import { connectionColumn, connectionsLeftOpen } from './connection-section.ts';
-import type { PageFacts } from './page-facts.ts';
-import { ABNORMAL, after, type Column, type List, listOf, millis, name, size, table, topicName, topRowsOf } from './table.ts';
 
 /** Every client sends these when it connects, so their interval says nothing. */
 const setupApis = apiKeysOf(
@@ -51,7 +51,7 @@ export function volumeColumns<Item>(usagesOf: (item: Item) => readonly ApiUsage[
   ];
 }
 
-export function requestSection(facts: PageFacts, usages: readonly ApiUsage[], isOfClient: boolean): Section {
+export function requestSection(facts: ScopeFacts, usages: readonly ApiUsage[], isOfClient: boolean): Section {
   if (usages.length === 0) return { title: 'Requests', absent: 'requests' };
   const byApi = Array.from(groupBy(usages, ({ request }) => request.apiKey).values(), (same) => apiTotals(facts, same));
   return table(
@@ -90,13 +90,13 @@ function apiCounts(usages: NonEmpty<ApiUsage>): ApiCounts {
 const overdueByClient = memoized((model) => groupBy(requestsOverdue(model), ({ client }) => client));
 
 /** The overdue requests with the client, server and API of this one. */
-function overdueCount({ model, scope }: PageFacts, { client, server, apiKey }: RequestInfo): number {
+function overdueCount({ model, scope }: ScopeFacts, { client, server, apiKey }: RequestInfo): number {
   const own = overdueByClient(model).get(client) ?? [];
   return own.filter((each) => each.server === server && each.apiKey === apiKey && scope.overlaps(each.sentAt)).length;
 }
 
 /** `usages` are of one API. The numbers are those of its row in `summary`. */
-function apiTotals(facts: PageFacts, usages: NonEmpty<ApiUsage>) {
+function apiTotals(facts: ScopeFacts, usages: NonEmpty<ApiUsage>) {
   const { apiKey } = usages[0].request;
   const missing = usages.map((usage) => missingResponses(usage, usage.inFlight === 0 ? 0 : overdueCount(facts, usage.request)));
   const latency = SparseTimeHistogram.percentilesOf(usages.map((each) => each.latency));
@@ -118,7 +118,7 @@ function apiTotals(facts: PageFacts, usages: NonEmpty<ApiUsage>) {
 
 /** The busiest first. `usages` are those at the brokers in question; an index has no `connections`. */
 export function clientSection(
-  facts: PageFacts,
+  facts: ScopeFacts,
   clients: readonly Client[],
   usages: readonly ApiUsage[],
   connections: readonly Connection[] | null,
@@ -175,7 +175,7 @@ function hostsCell(clients: NonEmpty<Client>): Message {
 }
 
 /** Each client by itself, or each service if the clients don't fit the table. An instance with another main API keeps its own row. */
-function clientsOrServices({ model, style }: PageFacts, clients: readonly Client[], usagesOf: (client: Client) => readonly ApiUsage[]) {
+function clientsOrServices({ model, style }: ScopeFacts, clients: readonly Client[], usagesOf: (client: Client) => readonly ApiUsage[]) {
   const single = (client: Client) => ({
     clients: [client] as NonEmpty<Client>,
     cell: () => (client.id ? name('client', client.id) : literal('(no id)')),
@@ -234,7 +234,7 @@ export function busiestClient(usages: readonly ApiUsage[]): Client[] {
 }
 
 /** How a client's requests are spread over the brokers; left out for one broker without a rack. */
-export function destinationSection(facts: PageFacts, usages: readonly ApiUsage[]): Section {
+export function destinationSection(facts: ScopeFacts, usages: readonly ApiUsage[]): Section {
   const byBroker = groupBy(usages, ({ request }) => brokerAt(facts.model, request.server));
   const rows = Array.from(byBroker, ([broker, own]) => ({ broker, own, rack: facts.brokers.rackOf(broker) }));
   const isShown = rows.length > 1 || (facts.brokers.members.length > 1 && rows.some(({ rack }) => rack !== null));

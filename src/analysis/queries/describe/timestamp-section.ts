@@ -5,11 +5,11 @@ import type { Flow, Partition } from '../../entities/topics.ts';
 import { OLD_RECORD_MILLIS, type RecordTimes } from '../../model/details/record-times.ts';
 import { secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
+import { oncePerCapture, sentByFlow } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { ABNORMAL, after, table } from '../shared/table.ts';
 import { flowKey } from '../traffic.ts';
 import { type FlowView, nameColumns } from './flow-sections.ts';
-import { oncePerCapture, sentByFlow } from './lookups.ts';
-import type { PageFacts } from './page-facts.ts';
-import { ABNORMAL, after, table } from './table.ts';
 
 /** The greatest time that a Date can hold. */
 const MAX_DATE_MILLIS = 8.64e15;
@@ -17,7 +17,7 @@ const MAX_DATE_MILLIS = 8.64e15;
 export const offsetsByFlow = oncePerCapture(({ clientOffsets }) => groupBy([...clientOffsets.values()].flat(), flowKey));
 
 /** Left out if all records have a recent timestamp of their producer, unless the page is printed in full. */
-export function timestampSection(facts: PageFacts, view: FlowView): Section {
+export function timestampSection(facts: ScopeFacts, view: FlowView): Section {
   const title = 'Record timestamps';
   const parts = { producer: sentByFlow(facts), consumer: offsetsByFlow(facts), follower: null };
   const partsOf = (flow: Flow): readonly { times: RecordTimes; partition: Partition }[] => parts[flow.role]?.get(flowKey(flow)) ?? [];

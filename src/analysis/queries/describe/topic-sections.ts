@@ -10,30 +10,30 @@ import type { Sentences } from '../../findings/rule.ts';
 import { lacksResponses } from '../../model/details/partitions.ts';
 import type { RecordTally } from '../../model/details/record-counts.ts';
 import * as say from '../../wording/say.ts';
+import { lookup, sentToTopics } from '../shared/lookups.ts';
+import { firstValueOf, logEndOf, offsetMove } from '../shared/partition-offsets.ts';
+import { count, type Quantity, quantityColumn, quantityText } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { ABNORMAL, after, nodeIds, numberList, numberRanges, offset, table } from '../shared/table.ts';
 import { volumeOf } from './flow-sections.ts';
-import { lookup, sentToTopics } from './lookups.ts';
-import type { PageFacts } from './page-facts.ts';
-import { firstValueOf, logEndOf, offsetMove } from './partition-offsets.ts';
-import { count, type Quantity, quantityColumn, quantityText } from './quantity.ts';
-import { ABNORMAL, after, nodeIds, numberList, numberRanges, offset, table } from './table.ts';
 
 /** A count of partitions comes from the wire, and may be absurd. */
 const MAX_PARTITIONS = 100_000;
 
-export function partitionsOf(facts: PageFacts, topic: Topic): Partition[] {
+export function partitionsOf(facts: ScopeFacts, topic: Topic): Partition[] {
   const length = Math.min(facts.partitionCountOf(topic)?.value ?? 0, MAX_PARTITIONS);
   return facts.visit(Array.from({ length }, (_, index) => topic.partition(index)));
 }
 
 /** By how many offsets a log grew in the time window, at least. */
-export function growthOf(facts: PageFacts, partition: Partition): number {
+export function growthOf(facts: ScopeFacts, partition: Partition): number {
   const gauge = facts.logOf(partition)?.highWatermark;
   const first = firstValueOf(facts, gauge);
   return first === null || first.bound ? 0 : Math.max(0, (gauge?.value ?? 0) - first.value);
 }
 
 /** Returns a lookup of the records that were appended to a partition, as far as responses confirm that. `flows` are those of its topic. */
-export function writtenCounter(facts: PageFacts, topic: Topic, flows: readonly Flow[]): (partition: Partition) => Quantity | null {
+export function writtenCounter(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): (partition: Partition) => Quantity | null {
   const traffic = logsOf(facts.model, facts.scope.filteredCounts.volumes.traffic);
   const isUndercounted = flows.some((flow) => flow.role === 'producer' && facts.isUndercounted(flow));
   const hasMarkers = topic.hasTransactions;
@@ -55,7 +55,7 @@ const partitionsWithTraffic = lookup(
 );
 
 /** Partitions that differ in nothing but their index share a row. */
-export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Section {
+export function partitionSection(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Section {
   const { model, scope, leaders } = facts;
   const sizes = diskSizesOfTopics(facts, [topic]);
   const replicaSizes = groupBy(sizes, ({ partition }) => partition);
@@ -145,7 +145,7 @@ export function partitionSection(facts: PageFacts, topic: Topic, flows: readonly
 }
 
 /** How old the states in the table are, and what is unusual about them. */
-function stateSentences(facts: PageFacts, topic: Topic, partitions: readonly Partition[]): Sentences {
+function stateSentences(facts: ScopeFacts, topic: Topic, partitions: readonly Partition[]): Sentences {
   const { model, leaders } = facts;
   const states = partitions.map((partition) => ({ partition, ...leaders.members(partition) }));
   const displaced = states.filter(({ leader, replicas }) => leader !== null && leader >= 0 && replicas !== null && replicas[0] !== leader);
@@ -164,7 +164,7 @@ function stateSentences(facts: PageFacts, topic: Topic, partitions: readonly Par
 }
 
 /** The totals, where there are several producers or consumers to add up. */
-export function recordSection(facts: PageFacts, topic: Topic, flows: readonly Flow[]): Section {
+export function recordSection(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Section {
   const [writers = [], consumers = []] = (['producer', 'consumer'] as const).map((wanted) => flows.filter(({ role }) => role === wanted));
   if (writers.length < 2 && consumers.length < 2) return { title: 'Records' };
   const sent = sentToTopics(facts, [topic]);
@@ -194,7 +194,7 @@ export function recordSection(facts: PageFacts, topic: Topic, flows: readonly Fl
 }
 
 /** The counts over the records that were written, or else over those that were read. */
-function tallyOf({ model, details }: PageFacts, topic: Topic): RecordTally | undefined {
+function tallyOf({ model, details }: ScopeFacts, topic: Topic): RecordTally | undefined {
   const tallies = [...details.records.tallies.values()].filter(
     (each) => topicAt(model, each.topic, each.server) === topic && each.records > 0,
   );
@@ -202,7 +202,7 @@ function tallyOf({ model, details }: PageFacts, topic: Topic): RecordTally | und
 }
 
 /** How many keys producers began to write to another partition after a time. Keys that moved earlier show that the count isn't the cause. */
-export function movedKeySentences(facts: PageFacts, topic: Topic, since: PacketPosition): Sentences {
+export function movedKeySentences(facts: ScopeFacts, topic: Topic, since: PacketPosition): Sentences {
   const tally = tallyOf(facts, topic);
   if (tally?.source !== 'written') return [];
   const moved = tally.keyMoves.filter((at) => isAfter(at, since)).length;
@@ -215,7 +215,7 @@ export function movedKeySentences(facts: PageFacts, topic: Topic, since: PacketP
   ];
 }
 
-export function keySection(facts: PageFacts, topic: Topic): Section {
+export function keySection(facts: ScopeFacts, topic: Topic): Section {
   const tally = tallyOf(facts, topic);
   if (tally === undefined) return { title: 'Keys and values' };
   const hasNoAcks = tally.source === 'written' && topic.flows.some(({ acks }) => acks === 0);

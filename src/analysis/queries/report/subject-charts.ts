@@ -1,9 +1,9 @@
 import type { Chart } from '../../../wording/report.ts';
 import type { Activity } from '../../model/activity.ts';
-import { flowsAbout, offsetsAbout } from '../describe/lookups.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
-import type { Subjects } from '../describe/subjects.ts';
 import { isCommitted } from '../lag.ts';
+import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import type { Subjects } from '../shared/subjects.ts';
 import { latencyChart } from './brokers.ts';
 import type { ReportContext } from './context.ts';
 import type { Label } from './labels.ts';
@@ -13,7 +13,7 @@ import { lagChart, perTopic, perUser, recordsChart } from './traffic.ts';
  * The charts of one subject. A topic has a line for each of its writers and readers. A group, a client and a host have a line for each of
  * their topics, and a client also its DescribeConfigs requests. A broker has its latency.
  */
-export function subjectCharts(context: ReportContext, activity: Activity, facts: PageFacts, label: Label, subjects: Subjects): Chart[] {
+export function subjectCharts(context: ReportContext, activity: Activity, facts: ScopeFacts, label: Label, subjects: Subjects): Chart[] {
   const { topics, groups, clients, brokers } = subjects;
   if (brokers.length > 0) return latencyChart(context, activity, ({ subject }) => subject === label.subject);
   const flows = flowsAbout(facts, [...topics, ...groups, ...clients]);

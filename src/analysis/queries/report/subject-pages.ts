@@ -14,9 +14,9 @@ import { type Model, memoized } from '../../model/model.ts';
 import { EverySubject } from '../../scope/subject-choice.ts';
 import * as say from '../../wording/say.ts';
 import { knownIds } from '../../wording/services.ts';
-import type { PageFacts } from '../describe/page-facts.ts';
 import { pageOf } from '../describe/pages.ts';
-import { brokerOption, chosenSubjects, clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from '../describe/subjects.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { brokerOption, chosenSubjects, clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from '../shared/subjects.ts';
 import type { ReportContext } from './context.ts';
 import type { Label, Labels } from './labels.ts';
 import { linkedSection } from './linked-section.ts';
@@ -48,7 +48,7 @@ interface Candidate {
  * built in that order, until the report has no more room. `isFiltered`: only the subjects that the report names are listed.
  */
 export function subjectPages(
-  facts: PageFacts,
+  facts: ScopeFacts,
   context: ReportContext,
   activity: Activity,
   analysis: ReportAnalysis,
@@ -104,7 +104,7 @@ const reachedServers = memoized(
 );
 
 /** An address that accepted no connection and that no broker is known to advertise may be a stale bootstrap address. */
-function serverLabel({ model }: PageFacts, labels: Labels, broker: Broker): Label {
+function serverLabel({ model }: ScopeFacts, labels: Labels, broker: Broker): Label {
   const { name, subject } = labels.brokerLabel(broker);
   const wasReached = broker.servers.some((server) => reachedServers(model).has(server) || model.servers.states.has(server));
   return { name: broker.nodeId === null && !wasReached ? `${name} (unreachable, not a known broker)` : name, subject };
@@ -122,7 +122,7 @@ function serviceNames(model: Model, labels: Labels, clients: readonly Client[]):
 }
 
 /** A host has a page if it sent a request, or if a finding names it. That page is minor if those of its client ids have the same facts. */
-function candidatesByKind(facts: PageFacts, labels: Labels, featured: ReadonlySet<SubjectKey>): Candidate[][] {
+function candidatesByKind(facts: ScopeFacts, labels: Labels, featured: ReadonlySet<SubjectKey>): Candidate[][] {
   const { model, flows, usages } = facts;
   const { topics, groups, clients, brokers } = chosenSubjects(facts, new EverySubject(model));
   const byHost = groupBy(clients, ({ host }) => host);

@@ -5,24 +5,24 @@ import { getOrCreate, groupBy } from '../../../base/collections.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { isCommitted } from '../lag.ts';
 import { flowKey } from '../traffic.ts';
-import type { PageFacts } from './page-facts.ts';
+import type { ScopeFacts } from './scope-facts.ts';
 
 /** Caches a value that all pages share. */
-export function oncePerCapture<Value>(derive: (facts: PageFacts) => Value): (facts: PageFacts) => Value {
-  const values = new WeakMap<PageFacts, Value>();
+export function oncePerCapture<Value>(derive: (facts: ScopeFacts) => Value): (facts: ScopeFacts) => Value {
+  const values = new WeakMap<ScopeFacts, Value>();
   return (facts) => getOrCreate(values, facts, () => derive(facts));
 }
 
 /** Returns the items that have any of the keys, each once and in the order of their list. */
-export type Lookup<Item> = (facts: PageFacts, keys: readonly unknown[]) => Item[];
+export type Lookup<Item> = (facts: ScopeFacts, keys: readonly unknown[]) => Item[];
 
 /** A key for the items that may concern any subject. Every lookup returns them. */
 export const ANY_SUBJECT = Symbol('any subject');
 
 /** Keys are compared by identity, so one index can have topics, groups and clients as its keys. Null and undefined are no keys. */
 export function lookup<Item>(
-  itemsOf: (facts: PageFacts) => readonly Item[],
-  keysOf: (item: Item, facts: PageFacts) => readonly unknown[],
+  itemsOf: (facts: ScopeFacts) => readonly Item[],
+  keysOf: (item: Item, facts: ScopeFacts) => readonly unknown[],
 ): Lookup<Item> {
   const indexOf = oncePerCapture((facts) => {
     const items = itemsOf(facts);

@@ -46,7 +46,7 @@ import type { Quantity } from './quantity.ts';
 export type SeenOffsets = InPartition<ClientOffsets>;
 
 /** What a page needs from the command that prints it. */
-export interface PageStyle {
+export interface SectionStyle {
   /** Formats an ISO time. */
   clock(time: string | null): string;
   /** The first sentence that `explain` has for a config. */
@@ -60,7 +60,7 @@ export interface PageStyle {
 }
 
 /** For callers that use the facts, but print no page. */
-export const NO_STYLE: PageStyle = { clock: () => '', explain: () => null, maxRows: 0 };
+export const NO_STYLE: SectionStyle = { clock: () => '', explain: () => null, maxRows: 0 };
 
 export interface DescribeOptions extends ConfigOptions {
   readonly details: Details;
@@ -69,9 +69,9 @@ export interface DescribeOptions extends ConfigOptions {
 }
 
 /** The facts that pages draw on, limited to the time window. Counts are of the window, and offsets and states are as of its end. */
-export class PageFacts {
+export class ScopeFacts {
   readonly options: DescribeOptions;
-  readonly style: PageStyle;
+  readonly style: SectionStyle;
   readonly scope: Scope;
   readonly model: Model;
   readonly details: Details;
@@ -104,7 +104,7 @@ export class PageFacts {
   readonly #damaged: ReadonlyMap<Client, readonly ApiUsage[]>;
   #findings: readonly Found[] | null = null;
 
-  constructor(options: DescribeOptions, style: PageStyle) {
+  constructor(options: DescribeOptions, style: SectionStyle) {
     const { scope, details } = options;
     const { model, filteredCounts: counts } = scope;
     this.options = options;

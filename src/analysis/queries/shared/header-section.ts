@@ -9,7 +9,7 @@ import { bytesOf } from '../../inference/connections/header-only.ts';
 import type { Scope } from '../../scope/scope.ts';
 import * as say from '../../wording/say.ts';
 import { chosenHeaderOnly, headerMembers } from '../header-facts.ts';
-import type { PageStyle } from './page-facts.ts';
+import type { SectionStyle } from './scope-facts.ts';
 import { hostsCell, size, table } from './table.ts';
 
 const REPLY_LEGEND = literal("a low median doesn't show that a broker is fast: pipelined requests take longer than shown");
@@ -23,7 +23,7 @@ const SILENT_LEGEND = literal(
 /** For each server whose traffic can't be read, what the TCP headers of all its connections show, or of these. */
 export function headerSection(
   scope: Scope,
-  style: Pick<PageStyle, 'maxRows' | 'clock'>,
+  style: Pick<SectionStyle, 'maxRows' | 'clock'>,
   among: readonly Connection[] = tcpConnections(scope.model),
 ): Section {
   const { model, filter } = scope;
@@ -72,7 +72,7 @@ function replyCell(time: ReplyTime | null): Message | null {
   return time && message`${literal(millisText(time.medianMs))} (${say.number(time.connections)} conn.)`;
 }
 
-function silenceCell({ silences, longestSilenceMs, longestSilenceTime }: HeaderMembers, clock: PageStyle['clock']): Message | null {
+function silenceCell({ silences, longestSilenceMs, longestSilenceTime }: HeaderMembers, clock: SectionStyle['clock']): Message | null {
   if (longestSilenceMs === null) return null;
   return message`${say.times(silences)}, ${silences > 1 ? 'up to' : 'for'} ${say.duration(longestSilenceMs)} (at ${literal(clock(longestSilenceTime))})`;
 }

@@ -7,14 +7,14 @@ import { isLogEndOld } from '../../inference/consumers/lag-coverage.ts';
 import { type Gauge, secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { hasLag, type Offset } from '../lag.ts';
-import type { PageFacts } from './page-facts.ts';
 import { count, type Quantity, quantityColumn, quantityText } from './quantity.ts';
+import type { ScopeFacts } from './scope-facts.ts';
 import { type Column, offset } from './table.ts';
 
 // The offsets of a partition at the end of a time window, and the lag of groups, each with its certainty.
 
 /** The high watermark. It is out of date if a group has committed a higher offset since. */
-export function logEndOf(facts: PageFacts, partition: Partition, committed?: Gauge): Quantity | null {
+export function logEndOf(facts: ScopeFacts, partition: Partition, committed?: Gauge): Quantity | null {
   const log = facts.logOf(partition);
   const { value = null, seen = null } = log?.highWatermark ?? {};
   if (log === undefined || value === null || seen === null) return null;
@@ -24,7 +24,7 @@ export function logEndOf(facts: PageFacts, partition: Partition, committed?: Gau
 }
 
 /** An offset at the start of the time window, or else when it was first seen. A long series has only some of its values. */
-export function firstValueOf({ scope }: PageFacts, gauge: Gauge | undefined): Quantity | null {
+export function firstValueOf({ scope }: ScopeFacts, gauge: Gauge | undefined): Quantity | null {
   const start = secondsAt(scope.span.start);
   const point = gauge?.points().findLast(({ time }) => time <= start) ?? gauge?.first;
   if (!point) return null;
@@ -32,7 +32,7 @@ export function firstValueOf({ scope }: PageFacts, gauge: Gauge | undefined): Qu
 }
 
 /** `23 → 149`; one offset if it didn't move. */
-export function offsetMove(facts: PageFacts, first: Quantity | null, last: Quantity | null): Message | null {
+export function offsetMove(facts: ScopeFacts, first: Quantity | null, last: Quantity | null): Message | null {
   const from = quantityText(facts, first, offset);
   const to = quantityText(facts, last, offset);
   return from === null || to === null || first?.value === last?.value ? to : message`${from} → ${to}`;
@@ -51,7 +51,7 @@ export interface Lag {
 }
 
 /** The sum over some offsets of one group, as `traffic` has it. With `topics`, it stands for all the partitions of those. */
-export function lagOver(facts: PageFacts, offsets: readonly Offset[], topics: readonly Topic[] = []): Lag {
+export function lagOver(facts: ScopeFacts, offsets: readonly Offset[], topics: readonly Topic[] = []): Lag {
   const { lag, measuredLag, lastKnown, lagSeconds, lagSecondsAtLeast, markers } = facts.lag.members(offsets);
   if (lag === null || measuredLag === null) return { lag: null, firstLag: null, writtenSince: 0, seconds: null, markers: 0 };
   const known = offsets.filter(hasLag);
@@ -78,14 +78,14 @@ export function isWaitOpen({ lag, seconds }: Lag): boolean {
   return seconds?.bound !== undefined && lag?.value !== 0 && !lag?.asOf;
 }
 
-function waitText(facts: PageFacts, item: Lag): Message | null {
+function waitText(facts: ScopeFacts, item: Lag): Message | null {
   const { lag, seconds } = item;
   if (seconds === null || lag?.value === 0) return null;
   if (isWaitOpen(item)) return message`at least ${say.duration(seconds.value * 1000)}`;
   return quantityText(facts, seconds, (value) => (value < 1 ? literal('< 1 s') : say.duration(value * 1000)));
 }
 
-export function lagColumns<Item extends Lag>(facts: PageFacts, items: readonly Item[]): (Column<Item> | false)[] {
+export function lagColumns<Item extends Lag>(facts: ScopeFacts, items: readonly Item[]): (Column<Item> | false)[] {
   const hasWaits = items.some(({ seconds }) => (seconds?.value ?? 0) >= 1);
   return [
     { ...quantityColumn(facts, 'lag', ({ lag }: Item) => lag), ifUnseen: 'the lag' },

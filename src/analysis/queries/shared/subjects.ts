@@ -11,7 +11,7 @@ import { memberships } from '../../entities/memberships.ts';
 import { operationsOf } from '../../entities/operations.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
-import type { PageFacts } from './page-facts.ts';
+import type { ScopeFacts } from './scope-facts.ts';
 
 /** Some topics, groups, clients and brokers. `hosts` are those of the clients, and those whose connections carried no request. */
 export interface Subjects {
@@ -50,9 +50,9 @@ export function concerning(subjects: Subjects): (mentioned: Mentioned) => boolea
 }
 
 /** The subjects that the capture names and that match the choice; all of them if nothing was chosen. */
-export function chosenSubjects(facts: PageFacts, choice: SubjectChoice): Subjects {
+export function chosenSubjects(facts: ScopeFacts, choice: SubjectChoice): Subjects {
   const isAll = choice.filter === null;
-  const ifAsked = <Item>(type: number, all: (facts: PageFacts) => Item[], namesOf: (item: Item) => (string | null)[]) =>
+  const ifAsked = <Item>(type: number, all: (facts: ScopeFacts) => Item[], namesOf: (item: Item) => (string | null)[]) =>
     isAll || choice.asksFor(type)
       ? [...new Set(all(facts))].filter((each) => isAll || namesOf(each).some((name) => name !== null && choice.hasResource(type, name)))
       : [];
@@ -71,7 +71,7 @@ export function chosenSubjects(facts: PageFacts, choice: SubjectChoice): Subject
   };
 }
 
-function allTopics({ model, listedTopics, flows, offsets, failures }: PageFacts): Topic[] {
+function allTopics({ model, listedTopics, flows, offsets, failures }: ScopeFacts): Topic[] {
   return [
     ...[...flows, ...offsets, ...failures].flatMap(({ topic }) => topic ?? []),
     ...Array.from(model.configs.inEachCluster(TOPIC), ({ resource, server }) => topicAt(model, resource.name, server)),
@@ -80,7 +80,7 @@ function allTopics({ model, listedTopics, flows, offsets, failures }: PageFacts)
   ];
 }
 
-function allGroups({ model, details, flows, offsets, failures }: PageFacts): Group[] {
+function allGroups({ model, details, flows, offsets, failures }: ScopeFacts): Group[] {
   return [
     ...memberships(model).keys(),
     ...[...descriptions(model)].flatMap(([group, { members }]) => (members.length > 0 ? group : [])),
@@ -92,12 +92,12 @@ function allGroups({ model, details, flows, offsets, failures }: PageFacts): Gro
 }
 
 /** The capture's brokers, if no response shows the node id of any. */
-export function unidentifiedBrokers(facts: PageFacts): Broker[] {
+export function unidentifiedBrokers(facts: ScopeFacts): Broker[] {
   const brokers = [...new Set(allBrokers(facts))];
   return brokers.every(({ nodeId }) => nodeId === null) ? brokers : [];
 }
 
-function allBrokers({ model, brokers, serverUsages, connections }: PageFacts): Broker[] {
+function allBrokers({ model, brokers, serverUsages, connections }: ScopeFacts): Broker[] {
   const tried = unique(connections, ({ server }) => server).filter((server) => isForKafka(model, server));
   const described = [...model.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
   const all = [

@@ -9,7 +9,7 @@ import type { Topic } from '../../entities/topics.ts';
 import { sentence } from '../../findings/render.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
-import type { PageStyle } from './page-facts.ts';
+import type { SectionStyle } from './scope-facts.ts';
 
 /** A list that can be shortened: its text with about `most` items, and the number of the others. */
 export type List = (most: number) => Message;
@@ -54,7 +54,7 @@ interface TableOptions<Item> extends Pick<Section, 'note' | 'prose'> {
 }
 
 interface Styled {
-  readonly style: Pick<PageStyle, 'maxRows' | 'width'>;
+  readonly style: Pick<SectionStyle, 'maxRows' | 'width'>;
 }
 
 /** A section with a row for each item. Columns that are false are left out. */

@@ -11,7 +11,7 @@ import type { Sentences } from '../../findings/rule.ts';
 import { secondsOf } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { clientOffsetsInTopics } from './lookups.ts';
-import type { PageFacts, SeenOffsets } from './page-facts.ts';
+import type { ScopeFacts, SeenOffsets } from './scope-facts.ts';
 
 /** The default of `log.retention.check.interval.ms`. Any record may outlive its retention by this much. */
 const RETENTION_CHECK_MILLIS = 300_000;
@@ -22,12 +22,12 @@ export interface ConfigSymptom {
   readonly sentences: Sentences;
 }
 
-export function symptomsOf(facts: PageFacts, configured: Configured): ConfigSymptom[] {
+export function symptomsOf(facts: ScopeFacts, configured: Configured): ConfigSymptom[] {
   return [...(configured.resource.type === TOPIC ? oldRecords(facts, configured) : []), ...misplacedKeys(facts, configured)];
 }
 
 /** Records that were read although they were older than the retention of that time. */
-function oldRecords(facts: PageFacts, configured: Configured): ConfigSymptom[] {
+function oldRecords(facts: ScopeFacts, configured: Configured): ConfigSymptom[] {
   const { model } = facts;
   const { resource, server } = configured;
   const topic = topicOfConfig(model, configured);
@@ -53,7 +53,7 @@ function oldRecords(facts: PageFacts, configured: Configured): ConfigSymptom[] {
 }
 
 /** A broker leaves a key of another resource type out of its response, without an error (`ConfigHelper.createResponseConfig`). */
-function misplacedKeys({ scope }: PageFacts, { resource }: Configured): ConfigSymptom[] {
+function misplacedKeys({ scope }: ScopeFacts, { resource }: Configured): ConfigSymptom[] {
   const absent = resource.descriptions.flatMap(({ absentKeys, first, last }) => (scope.overlaps(first, last) ? absentKeys : []));
   return Array.from(groupBy(new Set(absent), (key) => misplacedText(resource.type, key))).flatMap(([reason, keys]) => {
     if (reason === null) return [];
