@@ -1,5 +1,5 @@
 // This folder builds the body of `summary`: a block for each topic with its writers and readers, and a line for each described resource.
-// It states facts and names no cause. The numbers come from the facts and queries of the pages (`../describe/`).
+// It states facts and names no cause. The numbers come from `../shared/`, like those of the pages.
 
 import type { BodyRow } from '../../../contract/block-rows.ts';
 import { SECTION_ROWS } from '../../../wording/description.ts';

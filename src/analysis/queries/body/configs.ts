@@ -9,8 +9,8 @@ import { literal, message, messageText, withMessages } from '../../../wording/me
 import { plainName } from '../../../wording/resources.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import * as say from '../../wording/say.ts';
-import { isIdentity, isOverride, overriddenText, resourceNames, settingText } from '../describe/config-sections.ts';
 import { symptomsOf } from '../shared/config-symptoms.ts';
+import { isIdentity, isOverride, overriddenText, resourceNames, settingText } from '../shared/config-text.ts';
 import { configuredResources, type LastValue, lastValuesOf } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clause, statement } from './clauses.ts';

@@ -13,7 +13,7 @@ import { isOffScale } from '../../model/percentiles.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 import * as say from '../../wording/say.ts';
 import { type Service, serviceCell } from '../../wording/services.ts';
-import { volumeOf } from '../describe/flow-sections.ts';
+import { volumeOf } from '../shared/flow-counts.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { flowKey } from '../traffic.ts';

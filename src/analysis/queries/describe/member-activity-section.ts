@@ -10,10 +10,11 @@ import type { Member } from '../../model/members.ts';
 import { memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import * as say from '../../wording/say.ts';
+import { absenceOf } from '../shared/member-states.ts';
 import { quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL, after, table } from '../shared/table.ts';
-import { absenceOf, joinedText, memberNames } from './group-sections.ts';
+import { joinedText, memberNames } from './group-sections.ts';
 
 /** Heartbeats should be at most a third of the session timeout apart (`ConsumerConfig`), so half of it is no jitter. */
 const NOTABLE_SHARE_OF_SESSION = 0.5;

@@ -13,15 +13,15 @@ import { secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { isCommitted, type Offset } from '../lag.ts';
 import { offsetsAbout, positionsOfClients } from '../shared/lookups.ts';
+import { absenceOf, describedMembersOf } from '../shared/member-states.ts';
+import { partitionsOf } from '../shared/partition-counts.ts';
 import { firstValueOf, isWaitOpen, lagColumns, lagOver, logEndOf, offsetMove } from '../shared/partition-offsets.ts';
 import { quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL, after, type ClientName, clientNames, listOf, name, numberList, offset, table, topicColumn } from '../shared/table.ts';
 import { emptySection } from './empty-sections.ts';
-import { absenceOf, describedMembersOf } from './group-sections.ts';
 import { offsetSentences, resumeSentence, unsubscribedSentences } from './offset-sentences.ts';
 import { earliest, firstOffsetText, lastRecordOf, type Reading, readingsOf } from './readings.ts';
-import { partitionsOf } from './topic-sections.ts';
 
 /** What one group, or the consumers without a group, did in one partition. */
 interface Progress {

@@ -12,7 +12,9 @@ import type { Flow, Topic } from '../../entities/topics.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { capturePoint } from '../../inference/capture-point.ts';
 import * as say from '../../wording/say.ts';
+import { volumeOf } from '../shared/flow-counts.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
+import { absenceOf, isOutOfSight } from '../shared/member-states.ts';
 import { openConnectionsSection } from '../shared/open-connections-section.ts';
 import { lagColumns, lagOver } from '../shared/partition-offsets.ts';
 import { count, quantityColumn } from '../shared/quantity.ts';
@@ -23,8 +25,6 @@ import { after, type Column, listOf, name, sentences, size, table, topicName } f
 import { unconfirmedWriteRows } from '../unseen.ts';
 import { overrideSections } from './config-sections.ts';
 import { captureCaveats, clusterCaveats, damageCaveat, inferredNameCaveats, soleClientHostNote } from './coverage.ts';
-import { volumeOf } from './flow-sections.ts';
-import { absenceOf, isOutOfSight } from './group-sections.ts';
 import { leadershipSection } from './load-sections.ts';
 import { errorSection, findingSection, otherFailureSection } from './problem-sections.ts';
 import { abnormalSubjects } from './related-pages.ts';

@@ -38,6 +38,7 @@ import {
   usagesAbout,
 } from '../shared/lookups.ts';
 import { openConnectionsSection } from '../shared/open-connections-section.ts';
+import { growthOf, partitionsOf } from '../shared/partition-counts.ts';
 import { quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from '../shared/subjects.ts';
@@ -70,7 +71,7 @@ import { abnormalSubjects } from './related-pages.ts';
 import { brokerFollowerSection, leaderChangeSection, reassignmentSection, topicFollowerSection } from './replica-sections.ts';
 import { busiestClient, clientSection, destinationSection, requestSection } from './request-sections.ts';
 import { timestampSection } from './timestamp-section.ts';
-import { growthOf, keySection, partitionSection, partitionsOf, recordSection } from './topic-sections.ts';
+import { keySection, partitionSection, recordSection } from './topic-sections.ts';
 
 /** A page of more clients than this leaves out the profiles and settings of the others. */
 const MAX_PROFILED_CLIENTS = 20;

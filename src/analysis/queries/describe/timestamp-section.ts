@@ -1,11 +1,11 @@
-import { groupBy, sumOf, unique } from '../../../base/collections.ts';
+import { sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal } from '../../../wording/message.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
 import { OLD_RECORD_MILLIS, type RecordTimes } from '../../model/details/record-times.ts';
 import { secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
-import { oncePerCapture, sentByFlow } from '../shared/lookups.ts';
+import { offsetsByFlow, sentByFlow } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL, after, table } from '../shared/table.ts';
 import { flowKey } from '../traffic.ts';
@@ -13,8 +13,6 @@ import { type FlowView, nameColumns } from './flow-sections.ts';
 
 /** The greatest time that a Date can hold. */
 const MAX_DATE_MILLIS = 8.64e15;
-
-export const offsetsByFlow = oncePerCapture(({ clientOffsets }) => groupBy([...clientOffsets.values()].flat(), flowKey));
 
 /** Left out if all records have a recent timestamp of their producer, unless the page is printed in full. */
 export function timestampSection(facts: ScopeFacts, view: FlowView): Section {

@@ -92,3 +92,5 @@ export const failuresOfClients = lookup(
   ({ failures }) => failures,
   ({ request }) => [request.client],
 );
+
+export const offsetsByFlow = oncePerCapture(({ clientOffsets }) => groupBy([...clientOffsets.values()].flat(), flowKey));

@@ -45,7 +45,7 @@ import type { Quantity } from './quantity.ts';
 
 export type SeenOffsets = InPartition<ClientOffsets>;
 
-/** What a page needs from the command that prints it. */
+/** What a section needs from the command that prints it. */
 export interface SectionStyle {
   /** Formats an ISO time. */
   clock(time: string | null): string;
@@ -68,7 +68,7 @@ export interface DescribeOptions extends ConfigOptions {
   readonly hasKey: ((key: string) => boolean) | null;
 }
 
-/** The facts that pages draw on, limited to the time window. Counts are of the window, and offsets and states are as of its end. */
+/** The facts for pages and `summary`, limited to the time window. Counts are of the window, and offsets and states are as of its end. */
 export class ScopeFacts {
   readonly options: DescribeOptions;
   readonly style: SectionStyle;
