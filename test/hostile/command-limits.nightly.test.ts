@@ -176,7 +176,7 @@ for (const [name, count, topicBytes] of [
     const { html, report } = await pageOf(fileOf(t, capture));
     const leftOut = count - report.exchanges.length;
     t.true(Math.abs(leftOut - count / 2) < 10, `${leftOut} of ${count} are left out`);
-    t.true(html.includes(`left out to keep this page small: ${leftOut.toLocaleString('en')} exchanges`));
+    t.true(html.includes(`left out to keep this report small: ${leftOut.toLocaleString('en')} exchanges`));
   });
 }
 

@@ -76,7 +76,7 @@ test('a frame is cut at MAX_REPORT_FRAME_BYTES, and its tree says so', async (t)
   const page = await pageOf(captureFile(captureOf(connectionOnPort('ui', 1, describeConfigs(0, 'topic:a', configs)))));
   const { bytes, rows } = viewOf(page, page.report.exchanges[0], 'response');
   t.is(bytes.length, MAX_REPORT_FRAME_BYTES);
-  t.regex(rows.at(-1)?.error ?? '', /too large for this page/);
+  t.regex(rows.at(-1)?.error ?? '', /too large for this report/);
 });
 
 test('a response that is too large to decode whole is redacted all the same', async (t) => {
@@ -97,7 +97,7 @@ test('a page stays below MAX_REPORT_BYTES, says what it left out, and keeps its 
     captureFile(captureOf(connectionOnPort('ui', 1, reads), connectionOnPort('ops', 2, alter(9, 'topic:a', [['retention.ms', 0, '1']])))),
   );
   t.true(Buffer.byteLength(html) <= MAX_REPORT_BYTES);
-  t.true(html.includes(`left out to keep this page small: ${reads.length + 1 - report.exchanges.length} exchanges`));
+  t.true(html.includes(`left out to keep this report small: ${reads.length + 1 - report.exchanges.length} exchanges`));
   t.is(proofOf(report, report.marks[0])?.clientId, 'ops');
 });
 

@@ -434,3 +434,10 @@ test('equal findings about three brokers are one, which links to all three, and 
   );
   t.is(report.findings[0]?.subjects.filter((subject) => subject.startsWith('broker ')).length, 3);
 });
+
+test('a report with only notices does not say that no check matched', async (t) => {
+  const { report, html } = await pageOf('test/data/findings/hot-partition-acks-0.pcap.gz');
+  t.deepEqual([...new Set(report.findings.map(({ severity }) => severity))], ['notice']);
+  t.regex(visibleText(html), /found only notices/);
+  t.notRegex(visibleText(html), /No fault check/);
+});

@@ -298,7 +298,7 @@ inBrowser(`the keyboard alone chooses a finding, a time, an exchange and a field
 inBrowser(`a chosen file replaces the page, and one that is no capture leaves it${why}`, async (t) => {
   const { page, errors } = await openPage(browser, emptyPath);
   await page.locator('input[type=file]').setInputFiles(labCapture);
-  await awaitText(page, '#tree', 'MetadataResponse');
+  await awaitText(page, '#tree', 'IncrementalAlterConfigsRequest');
   await page.locator('input[type=file]').setInputFiles('LICENSE');
   await awaitText(page, '[role=status]', /^LICENSE/);
   t.is(await textOf(page.locator('h1')), 'lab.pcap');
@@ -505,6 +505,30 @@ inBrowser(`many findings leave the charts on the first screen, and the other tit
   t.is(await page.locator('.span').count(), errorCodes.length);
   await page.getByRole('link', { name: 'Also 4 more problems, below the charts' }).click();
   await page.locator('#more-findings:focus').waitFor();
+});
+
+for (const [what, capture, client, api] of [
+  ['the first finding', INCIDENT, 'terraform-provider', 'IncrementalAlterConfigs'],
+  ['the first DescribeConfigs if there is no finding', 'captures/kafka2.8-franz-v4.pcap', 'kgo-v4', 'DescribeConfigs'],
+] as const) {
+  inBrowser(`the trace and the byte view open on ${what}${why}`, async (t) => {
+    const { page } = await openedReport('defaults.html', capture);
+    t.is(await page.locator('#steps select').inputValue(), client);
+    t.regex(await textOf(page.locator('#exchange h3')), new RegExp(`^${api} v\\d from ${client} `));
+    t.is(await page.evaluate('scrollY'), 0);
+    await page.locator('#exchanges').getByRole('searchbox').first().fill('ApiVersions');
+    await awaitText(page, '#exchange h3', 'ApiVersions');
+  });
+}
+
+inBrowser(`the link to each section has the name of that section${why}`, async (t) => {
+  const { page } = await opened(incidentPath);
+  const links = await page.locator('.sections a').all();
+  t.true(links.length > 8);
+  for (const link of links) {
+    const section = page.locator(`#${new URLSearchParams((await link.getAttribute('href'))?.slice(1)).get('section')}`);
+    t.is(await textOf(link), (await section.getAttribute('aria-label')) ?? (await textOf(section.locator('h2').first())));
+  }
 });
 
 for (const width of [1440, 390]) {

@@ -36,7 +36,7 @@ export const NAMED_COMMANDS: readonly Command[] = [
     about:
       'Shows what went wrong and why: broker outages, ISR shrinks, rebalances, consumer lag, missing ACLs, harmful config changes. ' +
       'Then it shows the writers and readers of each topic, the overridden configs, and tables such as request counts and latency. ' +
-      'docs/summary.md explains each part, and the types of rows.',
+      'docs/summary.md explains each part, and the types of rows. After installation, it is in the folder kafka-dissect below `npm root -g`.',
     examples: [
       ['$0 summary capture.pcap', 'the findings, topics and latency'],
       ['$0 summary --client-id kafka-ui capture.pcap', 'only what concerns one client'],

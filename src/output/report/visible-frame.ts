@@ -51,7 +51,7 @@ export function visibleFrame(exchange: DecodedExchange, side: MessageSide, frame
 /** Why the first `length` bytes are not the whole frame; null if they are. */
 function missingText({ bytes, damage, size }: Frame, length: number): string | null {
   if (length === bytes.length && damage !== null) return reasonText(damage);
-  return length < size + 4 ? 'the rest is too large for this page' : null;
+  return length < size + 4 ? 'the rest is too large for this report' : null;
 }
 
 /**

@@ -47,7 +47,7 @@ export function Blocks({ section, search }: { readonly section: BodySection; rea
               </li>
             ))}
           </ul>
-          {found.length === 0 && <p class="empty">No {NOUNS[kind]} on this page matches.</p>}
+          {found.length === 0 && <p class="empty">No {NOUNS[kind]} in this report matches.</p>}
         </section>
       )}
       {omitted > 0 && <p class="soft">Not shown: {pluralize(omitted, `more ${NOUNS[kind]}`)}.</p>}

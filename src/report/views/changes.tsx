@@ -9,7 +9,7 @@ export function Changes() {
   return (
     <section id="changes">
       <div class="bar">
-        <h2>Who changed what</h2>
+        <h2>Changes</h2>
         <SelectedTime />
       </div>
       <section class="scrolled" tabIndex={0} aria-label="Changes">

@@ -28,7 +28,7 @@ export function Directory() {
   return (
     <section id="directory">
       <div class="bar">
-        <h2>Brokers, topics, groups and clients</h2>
+        <h2>Names</h2>
         <Search name="names" label="Search names and addresses" />
       </div>
       <dl>

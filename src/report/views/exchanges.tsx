@@ -3,6 +3,7 @@ import { countText, millisText, pluralize } from '../../base/text/quantities.ts'
 import type { ListedExchange, Report } from '../../output/report/report.ts';
 import type { SubjectPage } from '../../wording/report.ts';
 import { axisMillis, isSelected, useReport } from '../context.ts';
+import { defaultExchange } from '../defaults.ts';
 import { clock, matcher } from '../format.ts';
 import { exchangesOf, kindOf, serverName, useChosenSubject } from '../subjects.ts';
 import { Checkbox, Search, SelectedTime } from './controls.tsx';
@@ -29,7 +30,10 @@ export function Exchanges() {
     );
     return slowest ? found.sort((one, other) => (other.latencyMs ?? -1) - (one.latencyMs ?? -1)) : found;
   }, [report, ofSubject, search, failed, slowest, selection]);
-  const chosen = view.exchange === '' ? listed[0] : exchanges.find(({ id }) => id === view.exchange);
+  const byDefault = useMemo(() => defaultExchange(report), [report]);
+  const isFullList = listed.length === exchanges.length && !slowest;
+  const first = (isFullList && byDefault) || listed[0];
+  const chosen = view.exchange === '' ? first : exchanges.find(({ id }) => id === view.exchange);
   const choose = (index: number) => browser?.setView({ exchange: listed[index]?.id ?? '' });
 
   function row(index: number, id: string) {
@@ -71,7 +75,7 @@ export function Exchanges() {
       )}
       {page && <SubjectNote page={page} />}
       {listed.length === 0 ? (
-        <p class="empty">No exchange on this page matches.</p>
+        <p class="empty">No exchange in this report matches.</p>
       ) : (
         <>
           <div class="titles" aria-hidden="true">
@@ -98,7 +102,7 @@ export function Exchanges() {
         {chosen ? (
           <ExchangeDetail exchange={chosen} />
         ) : (
-          view.exchange && <p class="empty">The exchange of this link is not on this page.</p>
+          view.exchange && <p class="empty">The exchange of this link is not in this report.</p>
         )}
       </section>
     </section>

@@ -10,6 +10,7 @@ import { type ReportFailure, type ReportFinding, unlinked } from '../../wording/
 import { routineLine } from '../../wording/routine.ts';
 import { noFaultText } from '../../wording/verdict.ts';
 import { highlightOf, useReport, withSymptoms } from '../context.ts';
+import { firstFinding, isListedCause } from '../defaults.ts';
 import { commandOf, spanText } from '../format.ts';
 import { fragmentOf } from '../view.ts';
 import { EvidenceLink, Linked, PageLinks, SectionLink } from './controls.tsx';
@@ -32,7 +33,7 @@ export function kindOf(finding: ReportFinding): 'security' | 'routine' | 'sympto
 
 /** Splits the root causes, worst first, into those above and below the charts. The caveats are always above. */
 export function placedCauses({ findings }: Report): Record<'above' | 'below', ReportFinding[]> {
-  const causes = findings.filter((each) => each.causedBy === null && !isSecurityRisk(each) && each.routine === undefined);
+  const causes = findings.filter(isListedCause);
   // The first cause is open, and so shows the titles of its symptoms.
   const symptoms = findings.filter(({ causedBy }) => causedBy === causes[0]?.id);
   const room = Math.max(MIN_CAUSES_ABOVE_CHARTS, TITLES_ABOVE_CHARTS - symptoms.length);
@@ -45,14 +46,14 @@ export function Findings() {
   const { report, view } = useReport();
   const { above, below } = placedCauses(report);
   const risks = report.findings.filter(isSecurityRisk);
-  const opened = view.finding === '' ? (above[0] ?? risks[0]) : undefined;
+  const opened = view.finding === '' ? firstFinding(report) : undefined;
   const hasProblem = [...above, ...below, ...risks].some((finding) => isProblem(finding) || finding.code === 'check-failed');
   const isComplete = report.caveats.length === 0 && !report.record.unread.some(hidesTraffic) && !report.findings.some(isCaveat);
   return (
     <section id="findings" aria-label="Findings">
       {!hasProblem && !(isComplete && report.failures.length > 0) && (
         <p class={isComplete ? 'verdict complete' : 'verdict'}>
-          {isComplete ? noFaultText(false) : 'Incomplete: this page shows no problem, but it does not cover all traffic.'}
+          {isComplete ? noProblemText(report) : 'Incomplete: this report shows no problem, but it does not cover all traffic.'}
         </p>
       )}
       <FindingList findings={above} opened={opened} />
@@ -66,6 +67,10 @@ export function Findings() {
       <FindingList findings={risks} opened={opened} />
     </section>
   );
+}
+
+function noProblemText(report: Report): string {
+  return firstFinding(report) ? 'The checks found only notices, but that does not rule out a problem.' : noFaultText(false);
 }
 
 export function MoreFindings() {

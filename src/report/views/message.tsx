@@ -40,7 +40,7 @@ export function Message({ message }: { readonly message: MessageView }) {
             {regionNames[region].name}
           </li>
         ))}
-        {hidden.length > 0 && <li>** hidden: not in this page</li>}
+        {hidden.length > 0 && <li>** hidden: not in this report</li>}
       </ul>
       {schema && (
         <details>

@@ -6,9 +6,9 @@ import { MAX_REPORT_SUBJECTS } from '../../limits.ts';
 import type { BodySection } from '../../output/report/body-sections.ts';
 import type { Report } from '../../output/report/report.ts';
 import { capturePointText } from '../../wording/capture-point.ts';
-import { isBlank } from '../../wording/description.ts';
+import { isBlank, type Section } from '../../wording/description.ts';
 import { DUPLICATES_NOTE, SHOW_DUPLICATES } from '../../wording/duplicates.ts';
-import type { SubjectKey, SubjectPage } from '../../wording/report.ts';
+import type { LinkedText, SubjectKey, SubjectPage } from '../../wording/report.ts';
 import { unreadTexts } from '../../wording/unread.ts';
 import { highlightOf, type ReportState, ReportStateContext, useReport } from '../context.ts';
 import { commandOf, day, spanText, titleOf } from '../format.ts';
@@ -44,7 +44,7 @@ export function ReportView({ report, view, browser }: Pick<ReportState, 'report'
   );
 }
 
-/** The sections of the main view, in order. `id` is that of the element that `View` renders, and `label` is the text of its link. */
+/** The sections of the main view, in order. `id` is that of the element that `View` renders, and `label` is its heading. */
 function sectionsOf({ report, browser }: ReportState) {
   const hasBlocks = (kind: BodySection['kind']) => report.body.some((section) => section.kind === kind);
   return [
@@ -57,7 +57,7 @@ function sectionsOf({ report, browser }: ReportState) {
     { id: 'directory', label: 'Names', View: Directory, isShown: report.pages.length > 0 },
     { id: 'topics', label: 'Topics', View: Topics, isShown: report.topics.length > 0 || hasBlocks('topics') },
     { id: 'overrides', label: 'Configs', View: ConfigBlocks, isShown: hasBlocks('configs') },
-    { id: 'steps', label: 'Traces', View: Steps, isShown: browser !== null && report.steps.length > 0 },
+    { id: 'steps', label: 'Trace', View: Steps, isShown: browser !== null && report.steps.length > 0 },
     { id: 'exchanges', label: 'Exchanges', View: Exchanges, isShown: browser !== null && report.exchanges.length > 0 },
   ].filter(({ isShown }) => isShown);
 }
@@ -83,16 +83,20 @@ function Sections() {
 }
 
 function Connections() {
-  const { connections } = useReport().report;
-  return (
-    <article id="connections">{connections.map((section) => !isBlank(section) && <PageSection key={section} {...section} />)}</article>
-  );
+  return <Tables id="connections" title="Connections" tables={useReport().report.connections} />;
 }
 
 function Load() {
   const { load, openConnections } = useReport().report;
+  return <Tables id="load" title="Load" tables={[load, openConnections]} />;
+}
+
+function Tables({ id, title, tables }: { readonly id: string; readonly title: string; readonly tables: readonly Section<LinkedText>[] }) {
   return (
-    <article id="load">{[load, openConnections].map((section) => !isBlank(section) && <PageSection key={section} {...section} />)}</article>
+    <article id={id} class="tables">
+      <h2>{title}</h2>
+      {tables.map((table) => !isBlank(table) && <PageSection key={table} Heading="h3" {...table} />)}
+    </article>
   );
 }
 
@@ -165,7 +169,7 @@ function Header() {
           {report.isRedacted && <span>names are pseudonyms</span>}
         </p>
         {unread.length > 0 && <p class="soft">{unread.join('. ')}.</p>}
-        {omitted.length > 0 && <p class="soft">Analysed, but left out to keep this page small: {omitted.join(', ')}.</p>}
+        {omitted.length > 0 && <p class="soft">Analysed, but left out to keep this report small: {omitted.join(', ')}.</p>}
         <OmittedPages />
         <SkippedDuplicates />
       </div>

@@ -4,20 +4,23 @@ import { pluralize } from '../../base/text/quantities.ts';
 import type { ReportStep, StepRow } from '../../contract/step-row.ts';
 import { brokersText, clientKey, clientNames, spanText, withoutSetup } from '../../wording/steps.ts';
 import { axisMillis, useReport } from '../context.ts';
+import { defaultClient } from '../defaults.ts';
 import { clock } from '../format.ts';
 import { isSentBy, useChosenSubject } from '../subjects.ts';
 import { Checkbox, ExchangeLink, PageLinks, SelectedTime } from './controls.tsx';
 
 const STYLES = { error: 'bad', change: 'change', routine: '', connection: 'soft', setup: 'soft' };
 
-/** The trace of one client in the selected time. Clients with errors come first, then those with changes. */
+/** The trace of one client in the selected time. The menu lists clients with errors first, then those with changes. */
 export function Steps() {
   const { report, view, selection, browser } = useReport();
   const clients = useMemo(() => clientsOf(report.steps), [report]);
   const exchanges = useMemo(() => groupBy(report.exchanges, ({ time, client, api }) => `${time} ${client} ${api}`), [report]);
+  const defaultKey = useMemo(() => defaultClient(report), [report]);
   const subject = useChosenSubject();
   const ofSubject = subject && clients.find(({ steps: [first] }) => isSentBy(subject, first));
-  const chosen = clients.find(({ name }) => name === view.client) ?? ofSubject ?? clients[0];
+  const chosen =
+    clients.find(({ name }) => name === view.client) ?? ofSubject ?? clients.find(({ key }) => key === defaultKey) ?? clients[0];
   if (chosen === undefined) return null;
   const isInTime = ({ firstTime, shiftMs, durationMs }: ReportStep) => {
     const start = axisMillis(firstTime, shiftMs);
@@ -27,7 +30,7 @@ export function Steps() {
   return (
     <section id="steps">
       <div class="bar">
-        <h2>What a client did</h2>
+        <h2>Trace</h2>
         <select aria-label="Client" value={chosen.name} onChange={({ currentTarget }) => browser?.setView({ client: currentTarget.value })}>
           {clients.map(({ name, label }) => (
             <option key={name} value={name}>
@@ -81,7 +84,7 @@ function clientsOf(all: readonly StepRow[]) {
     const name = names.get(key) ?? key;
     const errors = count('error');
     const changes = count('change');
-    return { name, label: `${name} (${noteOf(errors, changes)})`, steps, errors, changes };
+    return { key, name, label: `${name} (${noteOf(errors, changes)})`, steps, errors, changes };
   });
   return clients.sort((one, other) => other.errors - one.errors || other.changes - one.changes);
 }

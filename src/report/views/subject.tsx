@@ -122,7 +122,11 @@ function Paragraphs({ texts, kind = '' }: { readonly texts: readonly LinkedText[
   ));
 }
 
-export function PageSection({ title, note, columns = [], rows = [], facts = [], omittedLines = 0, prose }: Section<LinkedText>) {
+interface SectionProps extends Section<LinkedText> {
+  readonly Heading?: 'h2' | 'h3';
+}
+
+export function PageSection({ Heading = 'h2', title, note, columns = [], rows = [], facts = [], omittedLines = 0, prose }: SectionProps) {
   function classOf(index: number): string {
     if (columns[index]?.isNumber) return 'number';
     return prose && index === columns.length - 1 ? 'prose' : '';
@@ -130,7 +134,7 @@ export function PageSection({ title, note, columns = [], rows = [], facts = [], 
   return (
     <section>
       <div class="bar">
-        <h2>{title}</h2>
+        <Heading>{title}</Heading>
         {note && <Paragraphs texts={[note]} kind="soft" />}
       </div>
       {rows.length > 0 && (

@@ -63,7 +63,7 @@ export function Timeline() {
   }
 
   return (
-    <section id="timeline" aria-label="Timeline" onKeyDown={({ key }) => key === 'Escape' && browser?.setView({ time: '' })}>
+    <section id="timeline" aria-label="Charts" onKeyDown={({ key }) => key === 'Escape' && browser?.setView({ time: '' })}>
       <Ruler pointed={pointed} />
       <div
         class="tracks"

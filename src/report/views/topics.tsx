@@ -82,7 +82,7 @@ function Rates() {
             ))}
           </tbody>
         </table>
-        {rows.length === 0 && <p class="empty">No topic on this page matches.</p>}
+        {rows.length === 0 && <p class="empty">No topic in this report matches.</p>}
       </section>
       <p class="soft">
         Rates are averages, and lag is in records at the end of the selected time. A dash means that the capture doesn't show it.

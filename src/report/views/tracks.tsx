@@ -12,6 +12,8 @@ const FLAG_ROWS = 3;
 const FLAG_PIXELS = 20;
 /** A band that is narrower than this fraction of the axis has no room for its text. */
 const MIN_TEXT_SHARE = 0.08;
+/** The dashed lines of changes would cross the text in these tracks. */
+const TRACKS_WITH_TEXT = ['marks', 'spans', 'lane'];
 
 export interface HoverState {
   /** The interval under the pointer, or the range being dragged. */
@@ -41,7 +43,7 @@ export function Track({ kind, label, children, pointed }: TrackProps) {
           {highlight.span && axis.includes(highlight.span.start) && (
             <rect class="onset" x={axis.x(highlight.span.start)} width="2" height="100%" />
           )}
-          {kind !== 'marks' && kind !== 'spans' && lines.map((x) => <line key={x} class="mark" x1={x} x2={x} y2="100%" />)}
+          {!TRACKS_WITH_TEXT.includes(kind) && lines.map((x) => <line key={x} class="mark" x1={x} x2={x} y2="100%" />)}
           {pointed && <rect class="pointed" {...axis.box(pointed)} height="100%" />}
         </svg>
       </div>
