@@ -36,7 +36,7 @@ const elsewhere: Readonly<Record<string, string>> = {
 };
 
 function pathOf(name: string): string {
-  return elsewhere[name] ?? (/^(findings|network)\//.test(name) ? `test/data/${name}` : `${RELEASED}/captures/${name}`);
+  return elsewhere[name] ?? (/^(answers|findings|network)\//.test(name) ? `test/data/${name}` : `${RELEASED}/captures/${name}`);
 }
 
 export function argumentsOf({ args, capture }: CommandLine, output: string): string[] {
