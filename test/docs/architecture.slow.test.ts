@@ -1,27 +1,30 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import test from 'ava';
 
-const text = readFileSync('ARCHITECTURE.md', 'utf8');
+const textOf = (...paths: string[]) => paths.map((path) => readFileSync(path, 'utf8')).join('\n');
+const map = textOf('ARCHITECTURE.md');
+const text = textOf('ARCHITECTURE.md', 'src/analysis/README.md');
 
 test('ARCHITECTURE.md has a row for each folder of src, and names the folders in it', (t) => {
   const foldersIn = (path: string) =>
     readdirSync(path, { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
       .map(({ name }) => name);
-  const rows = [...text.matchAll(/^\| `(\w+)\/` \|/gm)].map(([, name = '']) => name);
+  const rows = [...map.matchAll(/^\| `(\w+)\/` \|/gm)].map(([, name = '']) => name);
   t.deepEqual(rows.sort(), foldersIn('src').sort());
-  for (const name of rows) for (const inner of foldersIn(`src/${name}`)) t.regex(text, new RegExp(`\\b${inner}/`), `${name}/${inner}`);
+  for (const name of rows) for (const inner of foldersIn(`src/${name}`)) t.regex(map, new RegExp(`\\b${inner}/`), `${name}/${inner}`);
 });
 
-test('the files that ARCHITECTURE.md names exist', (t) => {
+test('the files that the maps of the code name exist', (t) => {
   const paths = [...text.matchAll(/`([\w/.-]+\.(?:tsx?|js|md))`/g)].map(([, path = '']) => path);
   const missing = paths.filter((path) => !existsSync(/^(test|tools)\//.test(path) ? path : `src/${path}`));
   t.true(paths.length > 0);
   t.deepEqual(missing, []);
 });
 
-test('the files that CONTRIBUTING.md names exist', (t) => {
-  const paths = readFileSync('CONTRIBUTING.md', 'utf8').match(/(?<=`)(?:src|test|tools)\/(?!.*SUBJECT)[\w/.-]+(?=`)/g) ?? [];
+test('the files that the guides for contributors name exist', (t) => {
+  const paths =
+    textOf('CONTRIBUTING.md', 'test/README.md', '.ci/README.md').match(/(?<=`)(?:src|test|tools)\/(?!.*SUBJECT)[\w/.-]+(?=`)/g) ?? [];
   t.true(paths.length > 0);
   t.deepEqual(
     paths.filter((path) => !existsSync(path)),

@@ -138,7 +138,15 @@ test('docs/summary.md explains each type of row', (t) => {
   t.deepEqual([...explained].sort(), [...summaryOptions.rows.choices].sort());
 });
 
-for (const document of ['ARCHITECTURE.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md']) {
+for (const document of [
+  'ARCHITECTURE.md',
+  'CHANGELOG.md',
+  'CONTRIBUTING.md',
+  'SECURITY.md',
+  '.ci/README.md',
+  'src/analysis/README.md',
+  'test/README.md',
+]) {
   test(`${document} links to what is there`, (t) => {
     t.deepEqual(brokenLinks(document), []);
   });
