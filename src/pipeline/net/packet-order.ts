@@ -38,7 +38,7 @@ export class PacketOrder {
 
 class FileOrder {
   readonly #diagnostics: DiagnosticSink;
-  readonly #senders = new Map<number, SentRange>();
+  readonly #senders = new Array<SentRange | undefined>(1 << SAMPLE_BITS);
   #previousMillis = Number.NaN;
   #firstStep: Diagnostic | null = null;
   #isReported = false;
@@ -56,8 +56,8 @@ class FileOrder {
     if ((segment.flags & TcpFlag.rst) !== 0) return;
     const hash = senderHash(segment);
     const slot = hash >>> (32 - SAMPLE_BITS);
-    const sent = this.#senders.get(slot);
-    if (sent === undefined) this.#senders.set(slot, new SentRange(hash, segment));
+    const sent = this.#senders[slot];
+    if (sent === undefined) this.#senders[slot] = new SentRange(hash, segment);
     else if (sent.hash === hash) this.#check(segment, sent);
   }
 
