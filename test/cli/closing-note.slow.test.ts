@@ -70,7 +70,7 @@ test.serial('TLS without keys points to --keylog and to summary, once', async (t
   const { stderr } = await onTerminals(TLS);
   t.regex(
     stderr,
-    /^kafka-dissect: Not decrypted: 2 TLS connections\. If a key log[^:]*reconnect\s+the\s+clients\.\n {2}No DescribeConfigs could be read\./,
+    /^kafka-dissect: Not decrypted: 2 TLS connections\. If keys[^:]*--keylog[^:]*reconnect\s+the\s+clients:[^.]*\.\n {2}No DescribeConfigs could be read\./,
   );
   t.true(stderr.endsWith(`    kafka-dissect summary ${TLS}\n`), stderr);
 });

@@ -57,7 +57,7 @@ for (const line of [
     const { stdout, stderr } = await runCli([...line.split(' '), ENCRYPTED, PLAINTEXT]);
     t.regex(
       stdout.trim() || stderr,
-      /^(.*can.t be decoded.*\n)?(kafka-dissect: (error: )?|(Filter: .*\n)?Cannot tell from this capture\n +)?Not decrypted: 2 TLS connections\. If a key log/,
+      /^(.*can.t be decoded.*\n)?(kafka-dissect: (error: )?|(Filter: .*\n)?Cannot tell from this capture\n +)?Not decrypted: 2 TLS connections\. If keys were being logged/,
     );
   });
 }

@@ -14,7 +14,7 @@ for (const [line, expected] of [
   [`describe topic zzz --rows lag ${SAMPLE}`, /Nothing matches topic zzz\.(?!.*No rows)/s],
   [
     `summary --rows belowKafka4 ${ENCRYPTED}`,
-    /^Not decrypted: .*\sclients\.\nCan't tell if there are such rows: no Kafka request could be read\./,
+    /^Not decrypted: .*\sclients:[^.]*\.\nCan't tell if there are such rows: no Kafka request could be read\./,
   ],
   [`summary --rows belowKafka4 ${SAMPLE} ${ENCRYPTED}`, /\nNo rows of type belowKafka4 in what could be read\./],
   [
