@@ -3,7 +3,7 @@ import { countText, millisText, pluralize } from '../../base/text/quantities.ts'
 import type { ListedExchange, Report } from '../../output/report/report.ts';
 import type { SubjectPage } from '../../wording/report.ts';
 import { axisMillis, isSelected, useReport } from '../context.ts';
-import { defaultExchange } from '../defaults.ts';
+import { defaultExchange } from '../default-selection.ts';
 import { clock, matcher } from '../format.ts';
 import { exchangesOf, kindOf, serverName, useChosenSubject } from '../subjects.ts';
 import { Checkbox, Search, SelectedTime } from './controls.tsx';

@@ -30,7 +30,7 @@ export function FindingTrack({ pointed }: HoverState) {
   if (placed.length === 0) return null;
   const rows = 1 + Math.max(...placed.map(({ row }) => row));
   const untitled = placed.filter(({ row }) => row === TITLED_ROWS).length;
-  const label = <>Findings {untitled > 0 && <span class="soft">{untitled} more in the last row</span>}</>;
+  const label = <>Findings {untitled > 0 && <span class="soft">{untitled} more as bars in the bottom row</span>}</>;
   return (
     <Track kind="spans" label={label} pointed={pointed}>
       {/* biome-ignore lint/a11y/noSvgWithoutTitle: it only positions the buttons, which have names */}

@@ -10,7 +10,7 @@ import { type ReportFailure, type ReportFinding, unlinked } from '../../wording/
 import { routineLine } from '../../wording/routine.ts';
 import { noFaultText } from '../../wording/verdict.ts';
 import { highlightOf, useReport, withSymptoms } from '../context.ts';
-import { firstFinding, isListedCause } from '../defaults.ts';
+import { firstFinding, isListedCause } from '../default-selection.ts';
 import { commandOf, spanText } from '../format.ts';
 import { fragmentOf } from '../view.ts';
 import { EvidenceLink, Linked, PageLinks, SectionLink } from './controls.tsx';

@@ -4,7 +4,7 @@ import { pluralize } from '../../base/text/quantities.ts';
 import type { ReportStep, StepRow } from '../../contract/step-row.ts';
 import { brokersText, clientKey, clientNames, spanText, withoutSetup } from '../../wording/steps.ts';
 import { axisMillis, useReport } from '../context.ts';
-import { defaultClient } from '../defaults.ts';
+import { defaultClient } from '../default-selection.ts';
 import { clock } from '../format.ts';
 import { isSentBy, useChosenSubject } from '../subjects.ts';
 import { Checkbox, ExchangeLink, PageLinks, SelectedTime } from './controls.tsx';

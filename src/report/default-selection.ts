@@ -25,7 +25,7 @@ export function defaultExchange(report: Report): ListedExchange | undefined {
 
 /**
  * The {@link clientKey} of a client that the first finding or one of its symptoms names, or else of the sender of the default exchange.
- * A finding's subjects have only the id of a client, so an id that several hosts use counts only for that sender.
+ * A finding names a client id without its host. If several hosts use the id, only the sender of the exchange is known to be the right one.
  */
 export function defaultClient(report: Report): string | undefined {
   const exchange = defaultExchange(report);
