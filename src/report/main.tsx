@@ -4,7 +4,7 @@
 // captures collects the exchanges that are their evidence (output/report/). The views in views/ are Preact components (https://preactjs.com)
 // of that data and of the URL fragment (view.ts). The charts are plain SVG (views/plot.tsx).
 //
-// The `report` command renders the same views into the file, for readers without scripts (fill-report.tsx). Captures dropped on the report are
+// The `report` command renders the same views into the file, for readers without scripts (fill-report.tsx). Captures dropped on it are
 // read by a Web Worker (worker.ts). The terminal and the report draw message trees from the same rows (output/tree/message-rows.ts).
 
 import { render } from 'preact';

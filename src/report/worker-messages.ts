@@ -1,7 +1,7 @@
 import type { MessageChoice, MessageView } from '../output/report/message-view.ts';
 import type { ReportData } from '../output/report/report.ts';
 
-/** A request from the report to its worker. */
+/** A request to the worker. */
 export type WorkerRequest = { readonly kind: 'read'; readonly files: readonly File[] } | ({ readonly kind: 'message' } & MessageChoice);
 
 /** The worker's result for each kind of request. */

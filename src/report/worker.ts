@@ -18,7 +18,7 @@ interface WorkerScope {
   postMessage(reply: Reply): void;
 }
 
-/** Progress is reported to the report in steps of at least this fraction. */
+/** Progress is reported in steps of at least this fraction. */
 const PROGRESS_STEP = 0.005;
 
 const scope = globalThis as unknown as WorkerScope;

@@ -11,7 +11,7 @@ import type { Tracer } from './tracer.ts';
 /** The estimated length of a step row as JSON, without its text and client id. */
 const ROW_CHARACTERS = 300;
 
-/** The steps that fit on the report. They are taken from the clients round-robin, so that a busy client can't crowd out the others. */
+/** The steps that fit in the report. They are taken from the clients round-robin, so that a busy client can't crowd out the others. */
 export function reportSteps(tracer: Tracer, model: Model): ReportSteps {
   // Use one unnamed capture, because the report must not contain file paths.
   const all = timedStepRows(tracer, model, new PacketNames([''])).map(({ row, first }) =>

@@ -1,9 +1,9 @@
-// The report reports encrypted connections but doesn't decrypt them. `kafka-dissect report --keylog` writes a report with them decrypted.
+// In the browser, encrypted connections are listed but not decrypted. `kafka-dissect report --keylog` writes a report with them decrypted.
 
 export const canDecrypt: boolean = false;
 
 function refuse(): never {
-  throw new Error('a page decrypts nothing');
+  throw new Error('the browser build decrypts nothing');
 }
 
 export const createCipheriv = refuse;

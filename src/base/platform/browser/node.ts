@@ -23,5 +23,5 @@ export function randomBytes(length: number): Uint8Array {
   return crypto.getRandomValues(new Uint8Array(length));
 }
 
-/** The report passes no setting that could cause a warning. */
+/** The browser build passes no setting that could cause a warning. */
 export function emitWarning(): void {}
