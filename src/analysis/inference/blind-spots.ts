@@ -9,21 +9,22 @@ import { fetchersByClient } from '../entities/positions.ts';
 import { type Flow, flowsByClient, flowsOf, type Topic } from '../entities/topics.ts';
 import type { Member } from '../model/members.ts';
 import { type Model, memoized } from '../model/model.ts';
+import { STORE_NAMES } from '../model/store-names.ts';
 import { groupsOfFlow } from './consumers/consumer-groups.ts';
 import { wouldShow } from './coverage.ts';
 
 // Decides whether a write, a read, a commit or a member of the captured hosts may be missing from the model, or be stored under another
 // name. Ask here before you say that there was none. capture-point.ts says which hosts were captured, and coverage.ts at which times.
 
-const TRAFFIC_STORES = ['Produce and Fetch results of further flows', 'Produce and Fetch results of further partitions'];
+const TRAFFIC_STORES = [STORE_NAMES.flows, STORE_NAMES.partitionTraffic];
 
-/** The stores that hold each kind of fact, by their keys in `Limits.dropped`. */
+/** The stores that hold each kind of fact. */
 const STORES = {
   writes: TRAFFIC_STORES,
   reads: TRAFFIC_STORES,
-  positions: ['fetching connections', 'fetch offsets of further partitions'],
-  commits: ['committed offsets', 'offsets in open transactions'],
-  members: ['group members', 'clients of groups', 'subscriptions'],
+  positions: [STORE_NAMES.fetchers, STORE_NAMES.fetchOffsets],
+  commits: [STORE_NAMES.committedOffsets, STORE_NAMES.transactionOffsets],
+  members: [STORE_NAMES.members, STORE_NAMES.groupClients, STORE_NAMES.subscriptions],
 } as const;
 
 /** Whether some facts of a kind were dropped at a limit. It is unknown whose they were. */

@@ -9,6 +9,7 @@ import { FetchPosition, type SessionRun } from './fetch-position.ts';
 import { takeReplaced } from './replaced.ts';
 import type { Resolution } from './series.ts';
 import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
+import { STORE_NAMES } from './store-names.ts';
 import type { Fetched } from './traffic-events.ts';
 
 /** Empty responses at shorter intervals than this indicate a busy loop: client libraries wait 100 ms or more by default. */
@@ -117,7 +118,7 @@ export class Fetcher {
 
 /** How consumers fetch, and where they are in each partition. */
 export class Fetchers extends Store {
-  readonly #fetchers = this.map<number, Fetcher>('fetching connections', MAX_FETCH_POSITIONS, ({ text }) => text)
+  readonly #fetchers = this.map<number, Fetcher>(STORE_NAMES.fetchers, MAX_FETCH_POSITIONS, ({ text }) => text)
     .withEntryBytes(FETCHER_BYTES)
     .keeping(({ isClosed }) => !isClosed)
     .onEviction((fetcher) => this.#positions.release(fetcher.cost));
@@ -128,7 +129,7 @@ export class Fetchers extends Store {
    * its name and Fetch may give its id.
    */
   readonly #listedStarts = this.map<string, number>('log start offsets that consumers listed', MAX_FETCH_POSITIONS);
-  readonly #positions = this.budget('fetch offsets of further partitions', MAX_FETCH_POSITIONS, POSITION_BYTES, () => this.#dropClosed());
+  readonly #positions = this.budget(STORE_NAMES.fetchOffsets, MAX_FETCH_POSITIONS, POSITION_BYTES, () => this.#dropClosed());
   readonly #resolution: Resolution;
 
   constructor(limits: Limits, resolution: Resolution) {

@@ -11,6 +11,7 @@ import type { Fetchers } from './fetchers.ts';
 import { AUTO_COMMIT_MILLIS, type Ending, isActive, Member, type Status } from './members.ts';
 import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
+import { STORE_NAMES } from './store-names.ts';
 import type { Topics } from './topics.ts';
 
 /** Clients cut the reason of a LeaveGroup to this length (`JoinGroupRequest.maybeTruncateReason`). */
@@ -58,11 +59,11 @@ export class Groups extends PerClusterStore {
   /** By the id of a Streams group. Members send the topology only when they join. */
   readonly topologies = this.perCluster<string, readonly Subtopology[]>('Streams topologies', MAX_GROUP_MEMBERS, jsonLength);
   /** Changes that a member has sent since its epoch began. They take effect in its next epoch. */
-  readonly resubscriptions = this.map<Member, Subscribed>('subscriptions', MAX_GROUP_MEMBERS, jsonLength);
+  readonly resubscriptions = this.map<Member, Subscribed>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS, jsonLength);
   readonly #topics: Topics;
   readonly #fetchers: Fetchers;
   readonly #members = this.list<Member>(
-    'group members',
+    STORE_NAMES.members,
     MAX_GROUP_MEMBERS,
     ({ groupId, firstId, request }) => groupId.length + firstId.length + senderTextLength(request),
   ).keeping(isActive);
@@ -73,13 +74,13 @@ export class Groups extends PerClusterStore {
   readonly #generations = this.map<string, Generation>('groups', MAX_GROUP_MEMBERS);
   /** By coordinator, group and `group.instance.id`. */
   readonly #staticMembers = this.map<string, Member>('static members', MAX_GROUP_MEMBERS);
-  readonly #memberships = this.perCluster<string, Client>('clients of groups', MAX_GROUP_MEMBERS).keeping(isConnected);
+  readonly #memberships = this.perCluster<string, Client>(STORE_NAMES.groupClients, MAX_GROUP_MEMBERS).keeping(isConnected);
   /** By client and topic. */
-  readonly #subscriptions = this.perCluster<string, Subscription>('subscriptions', MAX_GROUP_MEMBERS).keeping(({ client }) =>
+  readonly #subscriptions = this.perCluster<string, Subscription>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS).keeping(({ client }) =>
     isConnected(client),
   );
   /** The group of a client that is in only one group, as long as none of its topics is known; otherwise null. */
-  readonly #onlyGroup = this.perCluster<Client, string | null>('clients of groups', MAX_GROUP_MEMBERS).keeping((_, client) =>
+  readonly #onlyGroup = this.perCluster<Client, string | null>(STORE_NAMES.groupClients, MAX_GROUP_MEMBERS).keeping((_, client) =>
     isConnected(client),
   );
 
