@@ -2,7 +2,7 @@ import { MAX_STORE_TEXT } from '../../limits.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import type { Client } from '../../request/request-info.ts';
-import { ENTRY_BYTES, HeapBudget, Quota } from './heap-budget.ts';
+import { ENTRY_BYTES, HeapBudget, StoreSize } from './heap-budget.ts';
 
 /** Between two searches for ended entries, this part of a budget must be requested. A search reads all entries, and may find none. */
 const SEARCH_INTERVAL_SHARE = 1 / 64;
@@ -48,12 +48,12 @@ export class Limits {
  * have used the whole capacity.
  */
 export class Capacity {
-  readonly #all: Quota;
-  readonly #chosen: Quota;
+  readonly #all: StoreSize;
+  readonly #chosen: StoreSize;
 
   constructor({ heap }: Limits, size: number, unitBytes: number) {
-    this.#all = new Quota(heap, size, unitBytes);
-    this.#chosen = new Quota(heap, size, unitBytes);
+    this.#all = new StoreSize(heap, size, unitBytes);
+    this.#chosen = new StoreSize(heap, size, unitBytes);
   }
 
   get used(): number {
@@ -144,8 +144,8 @@ class KeyQueue<Key> extends Set<Key> {
 export class BoundedMap<Key, Value> extends Map<Key, Value> {
   readonly #limits: Limits;
   readonly #what: string;
-  readonly #entries: Quota;
-  readonly #text: Quota;
+  readonly #entries: StoreSize;
+  readonly #text: StoreSize;
   readonly #textOf: (value: Value) => number;
   readonly #entryOf: (value: Value) => unknown;
   #isInUse: (value: Value, key: Key) => boolean = (value) => isOfConnectedClient(this.#entry(value));
@@ -172,8 +172,8 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     super();
     this.#limits = limits;
     this.#what = what;
-    this.#entries = new Quota(limits.heap, maxEntries, ENTRY_BYTES);
-    this.#text = new Quota(limits.heap, MAX_STORE_TEXT, 1);
+    this.#entries = new StoreSize(limits.heap, maxEntries, ENTRY_BYTES);
+    this.#text = new StoreSize(limits.heap, MAX_STORE_TEXT, 1);
     this.#textOf = textOf;
     this.#entryOf = entryOf;
   }

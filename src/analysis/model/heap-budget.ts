@@ -44,7 +44,7 @@ export class HeapBudget {
 }
 
 /** How much a store holds and may hold, in its own unit, such as entries or characters. */
-export class Quota {
+export class StoreSize {
   unitBytes: number;
   #used = 0;
   #limit: number;
@@ -76,7 +76,7 @@ export class Quota {
     this.#heap.take(units * this.unitBytes);
   }
 
-  /** For units whose memory another quota has taken. */
+  /** For units whose memory another `StoreSize` has taken. */
   count(units: number): void {
     this.#used += units;
   }

@@ -6,7 +6,7 @@ import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { isConnected, Store } from '../bounded.ts';
 import { senderTextLength } from '../clients.ts';
-import { Quota } from '../heap-budget.ts';
+import { StoreSize } from '../heap-budget.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
 import { ResponseCounts } from '../requests.ts';
 
@@ -160,16 +160,16 @@ export class RequestLog extends Store {
   readonly listings = new WeakMap<Client, { readonly first: TopicListing; latest: TopicListing }>();
   /** The characters from the capture that `usages` hold. */
   #usageText = 0;
-  readonly #quota = new Quota(this.limits.heap, MAX_API_USAGES, USAGE_BYTES);
+  readonly #size = new StoreSize(this.limits.heap, MAX_API_USAGES, USAGE_BYTES);
 
   usageOf(request: RequestInfo): ApiUsage {
     const key = `${request.client.serial} ${request.apiKey} ${request.server}`;
     let usage = this.usages.get(key);
     if (usage === undefined) {
-      while (this.#quota.left <= 0 || this.#usageText > MAX_STORE_TEXT) this.#dropQuietestQuarter();
+      while (this.#size.left <= 0 || this.#usageText > MAX_STORE_TEXT) this.#dropQuietestQuarter();
       usage = new ApiUsage(request);
       this.usages.set(key, usage);
-      this.#quota.take(1);
+      this.#size.take(1);
       this.#usageText += senderTextLength(request);
     }
     return usage;
@@ -185,7 +185,7 @@ export class RequestLog extends Store {
       this.droppedUsages.ensure(`${request.apiKey} ${request.server}`, () => new ApiUsage(request)).include(usage);
       usage.isDropped = true;
       this.usages.delete(key);
-      this.#quota.take(-1);
+      this.#size.take(-1);
       this.#usageText -= senderTextLength(request);
       this.limits.drop('request counts of single clients');
     }
