@@ -7,10 +7,12 @@ import test from 'ava';
 import type { Browser, Locator, Page } from 'playwright-core';
 import type { Report } from '../../src/output/report/report.ts';
 import { tarArchive, zipArchive } from '../helpers/archives.ts';
+import { errorCodeOf } from '../helpers/error-codes.ts';
 import { connectionOnPort, range } from '../helpers/group-lab.ts';
 import { captureOf } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { sameValue } from '../helpers/same-value.ts';
+import { scratchFile } from '../helpers/scratch.ts';
 import { sweep } from '../helpers/sweep.ts';
 import { batch, fetchExchange, produce, topicNames } from '../helpers/traffic-lab.ts';
 import { chromiumPath, launchBrowser, openPage, shown } from './browser.ts';
@@ -518,6 +520,18 @@ for (const [what, capture, client, api] of [
     t.is(await page.evaluate('scrollY'), 0);
     await page.locator('#exchanges').getByRole('searchbox').first().fill('ApiVersions');
     await awaitText(page, '#exchange h3', 'ApiVersions');
+  });
+}
+
+for (const refusedHost of ['10.0.0.8', '10.0.0.9']) {
+  inBrowser(`of two hosts with one client id, the trace opens on ${refusedHost} if its writes were refused${why}`, async (t) => {
+    const connections = ['10.0.0.8', '10.0.0.9'].map((host, index) => {
+      const errorCode = errorCodeOf(host === refusedHost ? 'MESSAGE_TOO_LARGE' : 'NONE');
+      const script = range(20).map((at) => produce(at, { 'orders-0': { records: [batch(1)], errorCode } }));
+      return { client: `${host}:${5000 + index}`, script };
+    });
+    const { page } = await openedReport('two-hosts.html', scratchFile(t, 'two-hosts.pcap', captureOf(...connections)));
+    t.is(await page.locator('#steps select').inputValue(), `writer@${refusedHost}`);
   });
 }
 
