@@ -104,7 +104,24 @@ export const traits = [
   'ended',
 ] as const;
 
-/** Something unusual about a client; docs/clients.md defines each. */
+/**
+ * Something unusual about a client.
+ *
+ * - `errors`: it got an error that a finding reports, or a lasting status from its Streams coordinator.
+ * - `aborts`: it had a transaction time out, aborted more transactions than it committed, or read aborted records with `read_uncommitted`.
+ * - `no-commit`: it read records in a group, and ended or ran for 45 s without a commit.
+ * - `closed-without-leaving`: it disconnected at least once without leaving its group (except static members and Kafka Streams).
+ * - `stopped-early`: it started during the capture, but sent no Produce or Fetch.
+ * - `read-again`: it had already received over 25% of the records that it fetched.
+ * - `restarted`: it closed all its connections and started again; a host crash is not detected.
+ * - `slow-broker`: it waited 500 ms or more for the broker, on average.
+ * - `waits-for-min-bytes`: it mostly got records only after the whole `fetch.max.wait.ms`.
+ * - `long-pauses`: it paused 1 s or more between fetches, on average.
+ * - `old-record-format`: it wrote record format v0 or v1.
+ * - `no-acks`: it wrote with `acks=0`.
+ * - `silent`: it stayed connected, but sent nothing in the last minute.
+ * - `ended`: it produced, consumed or joined a group, and had no connection left at the end.
+ */
 export type Trait = (typeof traits)[number];
 
 /** One sentence of a profile, for people. */
