@@ -1,5 +1,5 @@
-// The limits of all stores together allow for several gigabytes, though a real capture fills only a few stores. So a small heap doesn't
-// lower each limit in advance. The stores add up their estimated memory, and stop growing when the sum reaches what the heap has room for.
+// The limits of all stores together allow for several gigabytes, but a real capture fills only a few stores. Lowering every limit to fit a
+// small heap would waste most of it. Instead, the stores add up their estimated memory, and stop growing when the heap has no more room.
 // The estimates include what queries derive from an entry. They don't depend on the garbage collector, so results are repeatable.
 
 import { spareHeapBytes } from '../../base/platform/heap.ts';

@@ -245,7 +245,7 @@ export function pluralize(count: number, noun: string): Message {
   return literal(quantities.pluralize(count, noun));
 }
 
-/** Puts `at least` before a count if some of the items were dropped at a limit. */
+/** Puts `at least` before a count or a duration that may be too low. */
 export function atLeastIf(isLowerBound: boolean | undefined, count: Message): Message {
   return isLowerBound ? message`at least ${count}` : count;
 }

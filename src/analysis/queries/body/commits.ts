@@ -51,7 +51,7 @@ export function commitClauses(facts: ScopeFacts, use: GroupUse, fetched: Readonl
       // The wait may be that of a later time than such a lag.
       !lag?.asOf &&
       seconds &&
-      clause(message`uncommitted for ${seconds.bound ? 'at least ' : ''}${say.duration(1000 * seconds.value)}`, true),
+      clause(message`uncommitted for ${say.atLeastIf(seconds.bound === 'lower', say.duration(1000 * seconds.value))}`, true),
     isUnsubscribed(model, committed, facts.end) && clause(literal('no member subscribes to this topic, so nothing reduces that lag'), true),
     Boolean(resumedAfter) &&
       clause(

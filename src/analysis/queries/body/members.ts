@@ -78,7 +78,7 @@ function memberClauses(facts: ScopeFacts, part: Part): Clauses {
   return [
     clause(indexes.length > 0 ? partitionsText(indexes) : noPartitionText(facts, members)),
     flows.length === 0 && indexes.length > 0 && noFetchClause(facts, { topics: [topic], group, clients }),
-    records && clause(message`fetched ${records.bound ? 'at least ' : ''}${say.pluralize(records.value, 'record')}${source}`),
+    records && clause(message`fetched ${say.atLeastIf(records.bound === 'lower', say.pluralize(records.value, 'record'))}${source}`),
     absence && clause(absence),
   ];
 }

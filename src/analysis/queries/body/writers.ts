@@ -108,7 +108,7 @@ function ageClauses({ model }: ScopeFacts, writers: readonly Writer[]): Clauses 
   const isUnusual = median >= UNUSUAL_AGE_MILLIS;
   const isPipelining = ({ request }: Writer) => model.profiles.of(request.client)?.timeBreakdowns.get(PRODUCE)?.isMostlyPipelined;
   return [
-    clause(message`records are ${isOffScale(median) ? 'at least ' : ''}${say.duration(median)} old when sent`, isUnusual),
+    clause(message`records are ${say.atLeastIf(isOffScale(median), say.duration(median))} old when sent`, isUnusual),
     isUnusual && writers.every(isPipelining) && clause(literal('most requests are sent before the previous response')),
   ];
 }

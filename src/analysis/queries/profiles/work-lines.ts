@@ -167,5 +167,5 @@ function volumeText(uses: readonly TopicUse[]): Message {
   const codecs = codecsText(uses.reduce((bits, { flow }) => bits | flow.codecs, 0))?.replace('none', 'uncompressed');
   const batches = records > 1 && message`${say.number(recordsPerBatch(uses))} per batch`;
   const details = say.joined(', ', batches, codecs !== undefined && literal(codecs.replaceAll(',', ' or ')));
-  return message`${isCut ? 'at least ' : ''}${say.pluralize(records, 'record')} (${details})`;
+  return message`${say.atLeastIf(isCut, say.pluralize(records, 'record'))} (${details})`;
 }

@@ -182,7 +182,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
       delay !== null
         ? message`it commits records about ${say.duration(Math.round(delay) * 1000)} after they were written`
         : usualSeconds !== null && message`it usually advances within ${say.duration(Math.max(1, Math.ceil(usualSeconds)) * 1000)}`,
-      message`its lag there reached ${isLowerBound ? 'at least ' : ''}${say.pluralize(records, 'record')}`,
+      message`its lag there reached ${say.atLeastIf(isLowerBound, say.pluralize(records, 'record'))}`,
       whatConsumerDid(model, stall, members),
       stall.otherStalls > 0 && message`this was the longest of at least ${say.pluralize(stall.otherStalls + 1, 'such stall')}`,
       abandoned &&
