@@ -100,7 +100,7 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
   --since 18:15 --until 18:20     only this time range
   --api all                   every Kafka API, not only DescribeConfigs
 
-kafka-dissect --help explains every option, kafka-dissect COMMAND -h a command.
+kafka-dissect --help has more options. Each command has its own -h and --help.
 `;
 
 /** The short help of a command, on a screen of 24 lines of 80 columns. */
