@@ -117,13 +117,16 @@ export class PacketDecoder {
   #parseFrom(first: Layer): Layer {
     const segment = this.#segment;
     let layer = first;
+    let isTunnelled = false;
     for (let headers = 0; layer > Layer.segment; headers++) {
       if (headers === MAX_HEADERS) return segment.malformed(`more than ${MAX_HEADERS} headers inside one another`);
+      isTunnelled ||= layer === Layer.udp || layer === Layer.gre;
       if (layer === Layer.fragment) {
         layer = this.#fragments.add(segment);
         if (layer === Layer.ignored) return Layer.fragment;
       } else layer = layer === Layer.exportedPdu ? this.#exported.pdu(segment) : parse(layer, segment);
     }
+    if (isTunnelled && layer === Layer.segment) segment.includeOffloadedSegments();
     return layer;
   }
 

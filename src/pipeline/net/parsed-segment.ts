@@ -16,6 +16,9 @@ const LINKTYPE_LINUX_SLL2 = 276;
 /** The packet type "sent by us" in both headers. */
 const LINUX_SLL_OUTGOING = 4;
 
+/** The default maximum segment size of 536 bytes (RFC 9293, section 3.7.1), less 40 bytes of TCP options. */
+const MIN_FULL_SEGMENT_BYTES = 496;
+
 const tcpProtocol = 6;
 const tcpChecksumOffset = 16;
 
@@ -76,18 +79,14 @@ export class ParsedSegment implements Segment {
   problem = '';
   #payloadSum = -1;
 
-  /**
-   * Starts on a new packet. If the original length is implausible (below the captured length, or too large), the captured length is used.
-   */
+  /** Starts on a new packet. */
   load(packet: Packet): void {
-    const captured = packet.end - packet.start;
-    const original = packet.originalLength;
     this.packet = packet;
     this.bytes = packet.bytes;
     this.buffer = packet.buffer;
     this.start = packet.start;
     this.end = packet.end;
-    this.payloadLength = original > captured && original <= MAX_RECORD_BYTES ? original : captured;
+    this.payloadLength = wireLengthOf(packet);
     this.mayBeRerouted = false;
     this.carried = PayloadIdKind.unknown;
     this.#payloadSum = -1;
@@ -115,6 +114,25 @@ export class ParsedSegment implements Segment {
   /** Limits the remainder to `wireBytes` on the wire, which removes padding and trailers. */
   shortenTo(wireBytes: number): void {
     if (wireBytes < this.payloadLength) this.resize(wireBytes);
+  }
+
+  /**
+   * Extends a tunnelled TCP segment to the end of its frame, if further segments follow it there. With partial segmentation offload
+   * (GSO_PARTIAL), Linux passes two or more full segments to the network card in one packet, whose IP and UDP lengths are those of the
+   * first (`inet_gso_segment`, `__skb_udp_tunnel_segment`). Fewer extra bytes are padding or a trailer.
+   */
+  includeOffloadedSegments(): void {
+    const { packet } = this;
+    const isReassembled = this.bytes !== packet.bytes;
+    if (isReassembled || this.payloadLength < MIN_FULL_SEGMENT_BYTES) return;
+
+    const frameEnd = packet.start + wireLengthOf(packet) - packet.fcsBytes;
+    const extraBytes = frameEnd - (this.tcpStart + this.tcpLength);
+    if (extraBytes < this.payloadLength) return;
+
+    this.tcpLength += extraBytes;
+    this.payloadLength += extraBytes;
+    this.end = Math.min(packet.end, frameEnd);
   }
 
   /** Replaces the remainder with a reassembled datagram. */
@@ -220,6 +238,12 @@ export class ParsedSegment implements Segment {
       words(this.destination3)
     );
   }
+}
+
+/** If the original length is implausible (below the captured length, or too large), the captured length is used. */
+function wireLengthOf({ start, end, originalLength }: Packet): number {
+  const captured = end - start;
+  return originalLength > captured && originalLength <= MAX_RECORD_BYTES ? originalLength : captured;
 }
 
 function words(word: number): number {

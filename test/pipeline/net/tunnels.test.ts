@@ -1,7 +1,7 @@
 import test from 'ava';
 import { MAX_HEADERS } from '../../../src/limits.ts';
 import { decodePackets } from '../../helpers/decode-packets.ts';
-import { bigEndian, concat, EtherType, ethernet, hex, ipv4, ipv6, tcp, udp } from '../../helpers/packets.ts';
+import { bigEndian, concat, EtherType, ethernet, hex, ipv4, ipv6, packetOf, tcp, udp } from '../../helpers/packets.ts';
 
 const inner = { source: '10.0.0.1', destination: '10.0.0.2' };
 const v4 = ipv4(tcp(Buffer.from('kafka')), inner);
@@ -98,4 +98,30 @@ test('headers nest up to the limit, and no deeper', (t) => {
   const { segments, diagnostics } = decodePackets([ethernet(nested(MAX_HEADERS))]);
   t.is(segments.length, 0);
   t.like(diagnostics, [{ code: 'packet-malformed', message: `more than ${MAX_HEADERS} headers inside one another` }]);
+});
+
+const inVxlan = (packet: Uint8Array) => overUdp(4789, concat(hex('08000000 00000700'), ethernet(packet)));
+const inGeneve = (packet: Uint8Array) => overUdp(6081, concat(hex('0000 6558 00000700'), ethernet(packet)));
+const segmentOf = (bytes: number) => tcp(Buffer.alloc(bytes, 'k'));
+
+const extraBytes: [title: string, packet: Uint8Array, extra: number, payload: number][] = [
+  ['further segments in VXLAN are payload', inVxlan(ipv4(segmentOf(1400))), 1400, 2800],
+  ['further segments of IPv6 in Geneve are payload', inGeneve(ipv6(segmentOf(1400))), 28_000, 29_400],
+  ['further segments in GRE are payload', over4(47, hex('0000 0800'), ipv4(segmentOf(1400))), 2800, 4200],
+  ['a trailer after a full segment is dropped', inVxlan(ipv4(segmentOf(1400))), 600, 1400],
+  ['a trailer after a short segment is dropped', inGeneve(ipv4(segmentOf(20))), 600, 20],
+  ['padding after an ACK is dropped', inGeneve(ipv4(segmentOf(0))), 1400, 0],
+  ['without a tunnel, they are dropped', ethernet(ipv6(segmentOf(1400))), 2800, 1400],
+];
+for (const [title, packet, extra, payloadLength] of extraBytes) {
+  test(`bytes beyond the IP length: ${title}`, (t) => {
+    const { segments } = decodePackets([concat(packet, Buffer.alloc(extra, 'k'))]);
+    t.like(segments[0], { payload: 'k'.repeat(payloadLength), payloadLength });
+  });
+}
+
+test('an offloaded packet in a tunnel keeps its length if the snapshot length cut it', (t) => {
+  const bytes = inVxlan(ipv4(segmentOf(1400)));
+  const { segments } = decodePackets([packetOf(bytes, { originalLength: bytes.length + 2800 })]);
+  t.like(segments[0], { payload: 'k'.repeat(1400), payloadLength: 4200 });
 });
