@@ -7,7 +7,8 @@
 // - The earlier requests of the connection don't contradict it (`leg.ts`).
 // - The supposed proxy doesn't answer other requests itself (`likely-brokers.ts`).
 //
-// Once a leg is proven, and while packet loss prevents the comparison, its requests are presumed to be copies. Those about configs never are.
+// Once a leg is proven, and while packet loss prevents the comparison, its requests are presumed to be copies. Those about configs never are,
+// nor are an administrator's changes to the cluster.
 
 import { getOrCreate } from '../../base/collections.ts';
 import { copyPosition, isLater, noPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -20,7 +21,7 @@ import {
   type Reason,
 } from '../../pipeline/kafka/exchange.ts';
 import type { RequestDigest } from '../../pipeline/kafka/request-digest.ts';
-import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import { apiKeysOf, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { configWriteApis } from '../config-writes.ts';
 import { type ComparedRequest, comparedRequest, isRenumbered, likeliestOriginal, mayBeEqual, mayRepeat } from './compared-request.ts';
 import { CONCLUSIVE_MATCHES, Leg, MAX_MISSES } from './leg.ts';
@@ -29,6 +30,26 @@ import { RequestsInFlight } from './requests-in-flight.ts';
 
 /** This many requests are compared at the start of every connection. Later ones are compared only on the connections of a {@link Leg}. */
 export const COMPARED_REQUESTS = MAX_MISSES + CONCLUSIVE_MATCHES;
+
+/** A single one of these requests can be the cause of an incident, so showing it twice is better than hiding it. */
+const adminWriteApis = apiKeysOf(
+  'DeleteTopics',
+  'DeleteRecords',
+  'DeleteGroups',
+  'DeleteAcls',
+  'OffsetDelete',
+  'DeleteShareGroupOffsets',
+  'AlterShareGroupOffsets',
+  'CreateAcls',
+  'CreatePartitions',
+  'AlterPartitionReassignments',
+  'AlterReplicaLogDirs',
+  'AlterClientQuotas',
+  'AlterUserScramCredentials',
+  'ElectLeaders',
+  'UpdateFeatures',
+  'UnregisterBroker',
+);
 
 /** Sets a connection's `duplicateOf` for each request: tentatively when it begins, and finally when it ends. */
 export class ProxyLegs implements LegSink {
@@ -54,7 +75,7 @@ export class ProxyLegs implements LegSink {
     if (ordinal < COMPARED_REQUESTS) return !isNatCopy;
     if (!this.#hasLegs) return false;
     const leg = this.#legs.get(connection) ?? this.#legsByOriginal.get(connection);
-    return leg !== undefined && (leg.isUndecided || isAboutConfigs(apiKey));
+    return leg !== undefined && (leg.isUndecided || isAlwaysCompared(apiKey));
   }
 
   began(connection: KafkaConnection, head: LegRequest, transport: LegTransport): void {
@@ -116,7 +137,7 @@ export class ProxyLegs implements LegSink {
     const isDeliveredLate = request.transport.lacksBytes && isLater(this.#now, request.first);
     const isExplainedByLoss = leg.wasForwardingUntilNow && (isDeliveredLate || leg.latest.transport.isWaiting);
     if (!isExplainedByLoss) leg.missed();
-    if (!isExplainedByLoss || isAboutConfigs(request.apiKey) || this.#goesToBroker(leg, leg.latest)) return null;
+    if (!isExplainedByLoss || isAlwaysCompared(request.apiKey) || this.#goesToBroker(leg, leg.latest)) return null;
     this.#presumed.add(request.digest);
     return leg.latest;
   }
@@ -179,8 +200,8 @@ function mark(connection: KafkaConnection, original: ComparedRequest | null): vo
   connection.duplicateOf = { stream, client, server };
 }
 
-function isAboutConfigs(apiKey: number): boolean {
-  return apiKey === DESCRIBE_CONFIGS || configWriteApis.has(apiKey);
+function isAlwaysCompared(apiKey: number): boolean {
+  return apiKey === DESCRIBE_CONFIGS || configWriteApis.has(apiKey) || adminWriteApis.has(apiKey);
 }
 
 /** Whether the capture may lack the originals of `misses` requests that came before `request`. */
@@ -198,9 +219,9 @@ function isAnsweredFirst({ answeredAt }: ComparedRequest, response: PacketPositi
   return response === null ? isClosed(reason) || reason === 'capture-ended' : isLater(response, answeredAt);
 }
 
-/** A request about configs must have been compared whole. Without a response, an earlier request must have been forwarded too. */
+/** A request that is always compared must be whole. Without a response, an earlier request must have been forwarded too. */
 function lacksProof(leg: Leg, copy: ComparedRequest, original: ComparedRequest, response: PacketPosition | null): boolean {
-  if (!isAboutConfigs(copy.apiKey)) return false;
+  if (!isAlwaysCompared(copy.apiKey)) return false;
   return !copy.digest.isComplete || !original.digest.isComplete || (response === null && leg.matches < 2);
 }
 
