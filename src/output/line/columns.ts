@@ -17,6 +17,8 @@ const FROM_WIDTH = { millis: 100, server: 120, connection: 160, date: 180 } as c
 /** The width that columns are sized for without a terminal. Longer texts then push later cells to the right. */
 export const UNLIMITED_WIDTH = FROM_WIDTH.date;
 const NARROWEST_WIDTH = 72;
+/** The least room for the request and the response together. */
+const NARROWEST_TEXTS = 20;
 
 export const ISO_MICROS_LENGTH = '2026-11-29T17:05:00.123456Z'.length;
 export const LATENCY_LENGTH = '-12.345 ms'.length;
@@ -49,4 +51,13 @@ export function columnsFor(terminalWidth: number, serverLength: number): Columns
 /** The width of these columns, each with the space that follows it. */
 export function spanOf(widths: readonly number[]): number {
   return widths.reduce((sum, width) => sum + (width === 0 ? 0 : width + 1), 0);
+}
+
+/** Gives the client id `extra` more columns, first from the request and then from the response. Null if too few would be left for those. */
+export function withWiderClientId(columns: Columns, extra: number): Columns | null {
+  const { clientId, asked, answer } = columns;
+  if (asked + answer - extra < NARROWEST_TEXTS) return null;
+
+  const fromRequest = Math.min(extra, asked);
+  return { ...columns, clientId: clientId + extra, asked: asked - fromRequest, answer: answer - (extra - fromRequest) };
 }

@@ -14,7 +14,7 @@ import { columnsOf, fitEnd, quoteUtf8 } from '../text.ts';
 import { paint, type Style, type Theme } from '../theme.ts';
 import { type TimeStyle, timeText } from '../time.ts';
 import { wrapText } from '../wrap.ts';
-import { type Columns, columnsFor, ISO_MICROS_LENGTH, LATENCY_LENGTH, spanOf, UNLIMITED_WIDTH } from './columns.ts';
+import { type Columns, columnsFor, ISO_MICROS_LENGTH, LATENCY_LENGTH, spanOf, UNLIMITED_WIDTH, withWiderClientId } from './columns.ts';
 
 export interface LinePrinterOptions extends DescriberOptions {
   /** The terminal's width, which determines the column widths. Null without a terminal; each exchange is then one line, however long. */
@@ -24,9 +24,16 @@ export interface LinePrinterOptions extends DescriberOptions {
   readonly times?: TimeStyle;
 }
 
-/** The cells from the stream to the server, which are the same for all exchanges of a connection and a client id. */
-interface ConnectionCells extends Pick<Exchange, 'clientId'> {
+/** Some cells, and the column widths for which they were made. */
+interface SizedCells {
   readonly text: string;
+  readonly columns: Columns;
+}
+
+/** The cells from the stream to the server, which are the same for all exchanges of a connection and a client id. */
+interface ConnectionCells extends SizedCells, Pick<Exchange, 'clientId'> {
+  /** The alternative if the client id was shortened, and the terminal is wide enough for all of it. */
+  readonly withWholeId: SizedCells | null;
   /** The server's address if its column is too narrow for it; else empty. */
   readonly longServer: string;
 }
@@ -72,14 +79,25 @@ export class LinePrinter {
     // On a terminal, a long number takes its room from the time.
     const timeWidth = this.#width === null ? columns.time : columns.time + columns.number - number.length;
     const time = timeCell(decoded, this.#times, columns.time).slice(0, timeWidth).padEnd(timeWidth);
-    const { text: connection, longServer } = this.#connectionCellsOf(exchange, columns);
+    const cells = this.#connectionCellsOf(exchange, columns);
     const version = columns.version === 0 ? '' : ` ${paint(span, `v${exchange.apiVersion}`.padEnd(columns.version))}`;
     const latency = latencyCell(exchange, columns.latency).padStart(columns.latency);
-    const outcome =
+    const rest =
       this.#width === null
-        ? this.#wholeOutcome(description, latency, columns)
-        : this.#wrappedOutcome(description, latency, longServer, columns);
-    this.#out.utf8(`${paint(span, number)} ${paint(span, time)} ${connection}${version} ${outcome}\n`);
+        ? `${cells.text}${version} ${this.#wholeOutcome(description, latency, columns)}`
+        : this.#fittedCells(cells, version, description, latency);
+    this.#out.utf8(`${paint(span, number)} ${paint(span, time)} ${rest}\n`);
+  }
+
+  /** The cells after the time, on a terminal. A long client id is shortened only if that saves a line. */
+  #fittedCells(cells: ConnectionCells, version: string, description: ExchangePhrases, latency: string): string {
+    const render = ({ text, columns }: SizedCells) =>
+      `${text}${version} ${this.#wrappedOutcome(description, latency, cells.longServer, columns)}`;
+    const aligned = render(cells);
+    if (cells.withWholeId === null) return aligned;
+
+    const widened = render(cells.withWholeId);
+    return widened.split('\n').length > aligned.split('\n').length ? aligned : widened;
   }
 
   /** The request, the response and the latency in one line. */
@@ -142,15 +160,25 @@ export class LinePrinter {
     // The end of an address is its most informative part.
     const cell = (text: string, width: number, style: Style) =>
       width > 0 && paint(style, isLimited ? fitEnd(text, width) : padded(text, width));
-    const text = joined(
-      ' ',
-      cell(`s${connection.stream}`, columns.stream, theme.span),
-      // The stream number tells connections apart too, so the client's port can be dropped.
-      cell(isLimited && client.length > columns.client ? splitEndpoint(client)[0] : client, columns.client, theme.name),
-      cell(isLimited ? this.#names.name(id, columns.clientId) : id, columns.clientId, theme.value),
-      cell(server, columns.server, theme.span),
-    );
-    const cells = { clientId, text, longServer: columns.server > 0 && server.length > columns.server ? server : '' };
+    const textWith = (idWidth: number) =>
+      joined(
+        ' ',
+        cell(`s${connection.stream}`, columns.stream, theme.span),
+        // The stream number tells connections apart too, so the client's port can be dropped.
+        cell(isLimited && client.length > columns.client ? splitEndpoint(client)[0] : client, columns.client, theme.name),
+        cell(isLimited ? this.#names.name(id, idWidth) : id, idWidth, theme.value),
+        cell(server, columns.server, theme.span),
+      );
+
+    const excess = columnsOf(id) - columns.clientId;
+    const wider = isLimited && excess > 0 ? withWiderClientId(columns, excess) : null;
+    const cells = {
+      clientId,
+      columns,
+      text: textWith(columns.clientId),
+      withWholeId: wider && { text: textWith(wider.clientId), columns: wider },
+      longServer: columns.server > 0 && server.length > columns.server ? server : '',
+    };
     if (id.length <= UNLIMITED_WIDTH) this.#connectionCells.set(connection, cells);
     return cells;
   }
