@@ -6,7 +6,6 @@ import { type Config, describeConfigs, describeTogether, type ScriptedExchange }
 import { inTurn, rowsOf, screenOf } from './terminal-screen.ts';
 
 const [ON_TOPIC, STATIC, DEFAULT] = [1, 4, 5];
-const SHORT_TREE = 'The tree below is shortened; -f tree prints all resources, configs and fields.';
 const FULL_HINT = '--full names all topics; --topic selects one.';
 
 const set = (key: string, value: string, source = ON_TOPIC): Config => ({ key, value, source });
@@ -40,7 +39,6 @@ test.serial('many topics are grouped by their overrides, after their errors', as
     'x | 2 | static',
     'and 21 defaults; -f configs lists them',
     FULL_HINT,
-    SHORT_TREE,
   ]);
 });
 
@@ -162,7 +160,7 @@ test.serial('a long first tree has the first resource that matches the filter, a
   const connections = inTurn([together(topics(100)), broker]);
   const screen = await screenOf(t, connections);
   t.deepEqual(screen.match(/ResourceName string = \S+/g), Array(2).fill('ResourceName string = "cluster.topic-00"'));
-  t.regex(screen, /Results .* = 100 elements, 99 not shown.*Tree omitted: it is very long/s);
+  t.regex(screen, /The tree below is shortened.*Results .* = 100 elements, 99 not shown/s);
   t.regex(await screenOf(t, connections, ['--topic', nameOf(42)]), /ResourceName string = "cluster\.topic-42"/);
   t.regex(await screenOf(t, inTurn([broker])), /Configs .* = 300 elements, 260 not shown/);
   t.regex(await screenOf(t, connections, ['--depth', '4']), /\+--.*"cluster\.topic-99"/);
@@ -191,7 +189,7 @@ test.serial('beyond MAX_REPEAT_BYTES a note says so, exchanges are printed in fu
   const text = await screenOf(t, inTurn([...all, topic(0), topic(count - 1), topic(0)]), ['--depth', '0']);
   const lines = from(count + 2, text);
   t.is(text.match(/The memory limit for comparing responses is reached/g)?.length, 1);
-  t.deepEqual([lines[1], lines.at(-3)], [`topic t${count - 1}: 1 config`, 'Tree omitted: the same config keys as #1.']);
+  t.is(lines[1], `topic t${count - 1}: 1 config`);
   t.regex(lines.at(-2) ?? '', /repeat of #1 /);
   t.is(lines.at(-1), 'A memory limit was reached, so there may be more changes than are marked.');
 });

@@ -8,7 +8,7 @@ export const inTurn = (script: readonly ScriptedExchange[]): ScriptedConnection[
   { script: script.map((scripted, at) => ({ ...scripted, at })) },
 ];
 
-/** What the main command prints on a terminal, without its last hint. */
+/** What the main command prints on a terminal, without its last hints. */
 export async function screenOf(
   t: ExecutionContext,
   connections: readonly ScriptedConnection[],
@@ -17,13 +17,13 @@ export async function screenOf(
 ) {
   const file = scratchFile(t, 'a.pcap', captureOf(...connections));
   const { stdout } = await runInProcess(['-q', '--no-color', ...args, file], { columns, rows: 24 });
-  return stdout.toString().replace(/\nTo see one exchange.*/s, '');
+  return stdout.toString().replace(/\nTo see (the history|one exchange).*/s, '');
 }
 
 /** The lines of a screen without trees, empty lines and the closing list. A heading is only its number, and ` | ` separates columns. */
 export function rowsOf(screen: string): string[] {
   const text = screen
-    .replace(/^(DescribeConfigs(Request|Response) message|Changes seen).*(\n.+)*/gm, '')
+    .replace(/^(DescribeConfigs(Request|Response) message|The fields of|Changes seen).*(\n.+)*/gm, '')
     .replace(/^(#\d+) {2}\d{4}-.*\n.*/gm, '$1');
   return text.split('\n').flatMap((line) => line.trim().replace(/ {2,}/g, ' | ') || []);
 }

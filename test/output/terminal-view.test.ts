@@ -45,9 +45,12 @@ function from(number: number, text: string): string[] {
   const rest = text
     .slice(text.search(new RegExp(`^#${number} `, 'm')))
     .replace(/\n(Changes seen|Differences seen|The capture has requests|To see one exchange).*/s, '');
-  const lines = rest.replace(/^DescribeConfigsRequest message.*(\n.+)*\n(\n.+)+/gm, 'TREES').split('\n');
+  const lines = rest
+    .replace(/^DescribeConfigsRequest message.*(\n.+)*\n(\n.+)+/gm, 'TREES')
+    .replace(/^The fields of #(\d+)(.*?TREES)/gms, (_, exchange, trees) => (Number(exchange) >= number ? trees : ''))
+    .split('\n');
   return lines
-    .filter((line) => line !== '' && !/^#\d+ {2}\d{4}-|^ {4}(client |This request did not)/.test(line))
+    .filter((line) => line !== '' && !/^#\d+ {2}\d{4}-|^ {4}client /.test(line))
     .map((line) => line.trim().replace(/ {2,}/g, ' | '));
 }
 
@@ -184,13 +187,8 @@ const sequences: readonly (readonly [title: string, script: ScriptedExchange[], 
   ],
   ['a key that disappears is a change', [A, onlyX()], 2, ['topic orders: 1 config', 'y | 5 → (not listed) | (changed since #1)', REST]],
   ['a key that appears is a change', [onlyX(), A], 2, [TWO, changed('y | (not listed) → 5'), REST]],
-  ['asking for fewer keys changes nothing', [A, onlyX({ keys: ['x'] })], 2, ['topic orders', 'x | 1 | set on the topic', 'TREES']],
-  [
-    'a new request has its change and its trees',
-    [onlyX({ keys: ['x'] }), B],
-    2,
-    [TWO, changed('x | 1 → 2'), 'y | 5 | set on the topic', 'TREES'],
-  ],
+  ['asking for fewer keys changes nothing', [A, onlyX({ keys: ['x'] })], 2, ['topic orders', 'x | 1 | set on the topic']],
+  ['a new request has its change', [onlyX({ keys: ['x'] }), B], 2, [TWO, changed('x | 1 → 2'), 'y | 5 | set on the topic']],
   [
     'the missing source of version 0 is same responses',
     [onlyX(), onlyX({ version: 0 })],
@@ -237,19 +235,26 @@ const sequences: readonly (readonly [title: string, script: ScriptedExchange[], 
     'the end of an error is no repeat',
     [onlyX(), REFUSED, onlyX()],
     3,
-    ['topic orders: 1 config', 'x | 1 | set on the topic', NO_LONGER_REFUSED, 'Tree omitted: the same request as #1.'],
+    ['topic orders: 1 config', 'x | 1 | set on the topic', NO_LONGER_REFUSED],
   ],
-  [
-    "a client's first error is no repeat",
-    [REFUSED, { ...REFUSED, clientId: 'ui' }],
-    2,
-    ['topic orders: TOPIC_AUTHORIZATION_FAILED', 'Tree omitted: the same request as #1.'],
-  ],
+  ["a client's first error is no repeat", [REFUSED, { ...REFUSED, clientId: 'ui' }], 2, ['topic orders: TOPIC_AUTHORIZATION_FAILED']],
   [
     'the same change of another topic is one line',
     [onlyX(), clicks(set('x', '1')), orders([set('x', '2')]), clicks(set('x', '2'))],
     4,
     ['#4 | topic clicks: x changed as in #3'],
+  ],
+  [
+    'the same change names its client if that is another',
+    [onlyX(), clicks(set('x', '1')), orders([set('x', '2')]), { ...clicks(set('x', '2')), clientId: 'ui' }],
+    4,
+    ['#4 | topic clicks: x changed as in #3; asked by "ui"'],
+  ],
+  [
+    'an empty result is no change',
+    [A, orders([]), A],
+    2,
+    ['topic orders: 0 configs', TWO, 'x | 1 | set on the topic', 'y | 5 | set on the topic'],
   ],
   [
     'another change of another topic is printed',
@@ -261,7 +266,7 @@ const sequences: readonly (readonly [title: string, script: ScriptedExchange[], 
     'a topic with the same long list of keys has no tree',
     [orders(defaults(30)), clicks(...defaults(30))],
     2,
-    ['topic clicks: 30 configs', 'no overrides, 30 defaults; -f configs lists them', 'Tree omitted: the same config keys as #1.'],
+    ['topic clicks: 30 configs', 'no overrides, 30 defaults; -f configs lists them'],
   ],
 ];
 
@@ -377,8 +382,10 @@ test.serial('a repeated write is not folded, since it may undo another', async (
   t.deepEqual(from(3, text), ['request | topic orders: x=1', 'response | done', 'Tree omitted: the same request as #1.']);
 });
 
-test.serial('a change does not blame the client that read it', async (t) => {
-  t.regex(await screenOf(t, [{ script: inTurn(A, B) }]), /changed since #1.*did not make the change/s);
+test.serial('timeline is named once, however many changes there are', async (t) => {
+  t.is((await screenOf(t, [{ script: inTurn(A, B, A) }])).match(/timeline/g)?.length, 1);
+  t.is((await screen(['--topic', 'invoices', SAMPLE])).match(/timeline/g)?.length, 1);
+  t.notRegex(await screenOf(t, [{ script: inTurn(A, A) }]), /timeline/);
 });
 
 test.serial('a throttled response says so, also where its configs are known', async (t) => {
@@ -408,10 +415,14 @@ test.serial('of the 953 exchanges of a polled cluster, 27 are printed in full an
   const numbers = headings.flatMap(([, first, last = first]) => range(Number(last) + 1).slice(Number(first)));
   t.deepEqual(numbers, range(954).slice(1), 'each exchange is under exactly one heading');
   t.is(text.match(/^#\d+ {2}\d{4}-/gm)?.length, 27, 'exchanges in full');
-  t.is(headings.length, 51, 'exchanges in full and runs of folded ones');
-  t.is(text.match(/^DescribeConfigsRequest message/gm)?.length, 12, 'exchanges with trees; the request of version 5 has none');
+  t.is(headings.length, 52, 'exchanges in full and runs of folded ones');
+  t.is(
+    text.match(/^DescribeConfigsRequest message/gm)?.length,
+    4,
+    'one tree for each version and outcome; the request of version 5 has none',
+  );
   const lineCount = text.split('\n').length;
-  t.true(lineCount < 1210, `${lineCount} lines`);
+  t.true(lineCount < 670, `${lineCount} lines`);
   t.regex(text, /^ +retention\.ms +604800000 \(7 d\) → 3600000 \(1 h\) /m);
 });
 

@@ -203,22 +203,22 @@ test.serial('a tool that keeps writing and polling the same value takes two more
   ]);
 });
 
-const SEE_TIMELINE = 'This request did not make the change. To see who did, run kafka-dissect timeline.';
+const NO_NOTE = undefined;
 const FILE = "No request changes a static value: it takes an edit of the broker's file and a restart.";
-const notes: readonly (readonly [title: string, script: ScriptedExchange[], expected: string, args?: string[]])[] = [
-  ['that an earlier write did not make', [write('1'), read('1'), read('2')], SEE_TIMELINE],
-  ['after its write', [read('1'), write('2'), read('2')], SEE_TIMELINE],
-  ['after a write to all brokers', [read('1', DEFAULT), write('2', 'broker:'), read('2', FOR_BROKERS)], SEE_TIMELINE],
-  ['after a write to another topic', [read('1'), write('2', 'topic:clicks'), read('2')], SEE_TIMELINE],
+const notes: readonly (readonly [title: string, script: ScriptedExchange[], expected: string | undefined, args?: string[]])[] = [
+  ['that an earlier write did not make', [write('1'), read('1'), read('2')], NO_NOTE],
+  ['after its write', [read('1'), write('2'), read('2')], NO_NOTE],
+  ['after a write to all brokers', [read('1', DEFAULT), write('2', 'broker:'), read('2', FOR_BROKERS)], NO_NOTE],
+  ['after a write to another topic', [read('1'), write('2', 'topic:clicks'), read('2')], NO_NOTE],
   [
     'whose write the filter hides',
     [read('1'), write('2', 'topic:orders', { clientId: 'other' }), read('2')],
-    SEE_TIMELINE,
+    'The capture has requests that write configs. To see who changed what:',
     ['--client-id', 'tool'],
   ],
   ['of a static value', [read('1', STATIC, 'broker:1'), read('2', STATIC, 'broker:1')], FILE],
   ['from a default to a static value', [read('1', DEFAULT), read('2', STATIC)], FILE],
-  ['from an override to a static value', [read('1'), read('2', STATIC)], SEE_TIMELINE],
+  ['from an override to a static value', [read('1'), read('2', STATIC)], NO_NOTE],
 ];
 
 for (const [title, script, expected, args] of notes) {

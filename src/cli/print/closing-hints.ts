@@ -1,3 +1,5 @@
+import { filterWords, withOptions } from '../../base/text/filter-words.ts';
+import { MANY_RESOURCES } from '../../output/exchanges/name-lists.ts';
 import type { UnknownWrites } from '../../output/exchanges/terminal-printer.ts';
 import { paint } from '../../output/theme.ts';
 import { wrapCommand, wrapText } from '../../output/wrap.ts';
@@ -13,10 +15,26 @@ type PrintArguments = Parsed<typeof dissectOptions>;
 /** The requests that change configs, and that `timeline` shows. */
 const writeApis = apiKeysOf('AlterConfigs', 'IncrementalAlterConfigs');
 
-/** Points to `timeline` for the writes that were not printed. */
-export async function printTimelineHint(parsed: PrintArguments, run: Run): Promise<void> {
-  if (run.streams.terminal === null || ![...writeApis].some((api) => run.totals?.apis.has(api))) return;
-  await printHint('The capture has requests that write configs. To see who changed what:', ['timeline'], parsed, run);
+/** Points to `timeline` for the writes that were not printed, or else for the causes of the changes that were. */
+export async function printTimelineHint(
+  view: { showsAllWrites: boolean; hasChanges: boolean },
+  parsed: PrintArguments,
+  run: Run,
+): Promise<void> {
+  if (run.streams.terminal === null) return;
+
+  const hasWrites = [...writeApis].some((api) => run.totals?.apis.has(api));
+  if (hasWrites && !view.showsAllWrites)
+    await printHint('The capture has requests that write configs. To see who changed what:', ['timeline'], parsed, run);
+  else if (view.hasChanges && !run.inputs.isInterface)
+    await printHint('To see the history of each changed config:', ['timeline'], parsed, run);
+}
+
+/** After a long list of the keys that `--key` selects, points to `describe`, which has a row for each value. */
+export async function printKeyHint(resourceCount: number, parsed: PrintArguments, run: Run): Promise<void> {
+  if (resourceCount < MANY_RESOURCES || run.inputs.isInterface) return;
+  const words = withOptions(['describe'], filterWords({ key: parsed.key }));
+  await printHint('To see each value once, with the resources that have it:', words, parsed, run);
 }
 
 /** Points to a list of the writes that have no line. `timeline` has such a write only if a later response shows its effect. */

@@ -35,6 +35,8 @@ interface TextPrinter {
   print(exchange: DecodedExchange): void;
   printWrite?(exchange: DecodedExchange, isForwarded: boolean): void;
   readonly unknownWrites?: UnknownWrites;
+  readonly hasChanges?: boolean;
+  readonly listedResources?: number;
   hasNews?(exchange: DecodedExchange): boolean;
   /** Prints any buffered output. */
   finish?(): void;
@@ -69,10 +71,12 @@ export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered
     async finish() {
       printer.finish?.();
       if (!showsNumbers) return;
-      const { printShowHint, printTimelineHint, printUnknownWritesHint } = await import('./closing-hints.ts');
+      const { printKeyHint, printShowHint, printTimelineHint, printUnknownWritesHint } = await import('./closing-hints.ts');
       if (printer.unknownWrites) await printUnknownWritesHint(printer.unknownWrites, parsed, run);
       if (firstNumber === null) return;
-      if (printer.hasNews && writes !== 'all') await printTimelineHint(parsed, run);
+      const { hasChanges, listedResources = 0 } = printer;
+      if (format === 'configs' && parsed.key !== undefined) await printKeyHint(listedResources, parsed, run);
+      if (hasChanges !== undefined) await printTimelineHint({ showsAllWrites: writes === 'all', hasChanges }, parsed, run);
       await printShowHint(firstNumber, parsed, run);
     },
   };

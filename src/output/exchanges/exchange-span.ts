@@ -1,20 +1,19 @@
 import { millisText, pluralize } from '../../base/text/quantities.ts';
 import { latencyMillis } from '../../contract/exchange-members.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
-import { safeText } from '../safe-text.ts';
 import { clockTime } from '../time.ts';
-import { clientIdText } from '../tree/headline.ts';
-import { fits, type View } from './view.ts';
+import { ClientList, clientName } from './client-list.ts';
+import type { View } from './view.ts';
 
 /** A merged exchange with at least this latency is mentioned, even though its response is not new. */
 const SLOW_MILLIS = 1000;
-const NAMED_CLIENTS = 3;
 
-/** The numbers, time, latency and clients of consecutive exchanges that share one heading. */
+/** The numbers, time, latency, servers and clients of consecutive exchanges that share one heading. */
 export class ExchangeSpan {
   readonly #view: View;
-  /** Holds at most NAMED_CLIENTS + 1 clients. The extra one shows that there are others. */
-  readonly #clients = new Set<string>();
+  readonly #clients = new ClientList();
+  #firstServer: string | null = null;
+  #hasSeveralServers = false;
   #count = 0;
   #errors = 0;
   #slowestMillis = 0;
@@ -39,18 +38,24 @@ export class ExchangeSpan {
     return this.#lastTime === null ? '' : ` ${this.#count === 1 ? 'at' : 'until'} ${this.#lastTime}`;
   }
 
+  /** `39 responses from 10.0.0.1:9092 until 18:14:40` */
+  get responsesText(): string {
+    return `${pluralize(this.#count, 'response')} from ${this.#hasSeveralServers ? 'several servers' : this.#firstServer}${this.time}`;
+  }
+
   add({ number, exchange, start }: DecodedExchange, hasError = false): void {
-    const { clientId, connection } = exchange;
+    const { server } = exchange.connection;
     if (this.#count++ === 0) this.#first = number;
     if (hasError) this.#errors++;
     this.#slowestMillis = Math.max(this.#slowestMillis, latencyMillis(exchange) ?? 0);
     this.#last = number;
     this.#lastTime = clockTime(this.#view.times ?? 'utc', exchange.request.first, start);
-    if (this.#clients.size <= NAMED_CLIENTS)
-      this.#clients.add(clientId?.length ? clientIdText(clientId, false) : safeText(connection.client));
+    this.#clients.add(clientName(exchange, this.#view));
+    this.#firstServer ??= server;
+    this.#hasSeveralServers ||= server !== this.#firstServer;
   }
 
-  /** `#41 to #480  SUBJECT, slowest 1.2 s; from "kafka-ui"`. Clients are named as far as the line has room. */
+  /** `#41 to #480  SUBJECT, slowest 1.2 s; from "kafka-ui"` */
   text(subject: string, beforeClients: 'from' | 'asked by'): string {
     const isSingle = this.#count === 1;
     const facts = [
@@ -58,18 +63,6 @@ export class ExchangeSpan {
       this.hasError && (isSingle ? 'an error' : `including ${pluralize(this.#errors, 'error')}`),
       this.#slowestMillis >= SLOW_MILLIS && `${isSingle ? 'took' : 'slowest'} ${millisText(this.#slowestMillis)}`,
     ];
-    const text = facts.filter(Boolean).join(', ');
-    const lines = this.#clientLists().map((clients) => `${text}; ${beforeClients} ${clients}`);
-    return lines.find((line) => fits(line, this.#view)) ?? text;
-  }
-
-  /** Alternative texts for the list of clients, longest first. */
-  #clientLists(): string[] {
-    const clients = [...this.#clients];
-    const lists: string[] = [];
-    for (let named = Math.min(clients.length, NAMED_CLIENTS); named > 0; named--) {
-      lists.push(clients.slice(0, named).join(', ') + (named < clients.length ? ' and others' : ''));
-    }
-    return lists;
+    return `${facts.filter(Boolean).join(', ')}; ${beforeClients} ${this.#clients.text}`;
   }
 }

@@ -1,13 +1,13 @@
 import type { ByteBuffer } from '../byte-buffer.ts';
 
 /** The kinds other than `text` have one line for each run of exchanges or writes. */
-type Kind = 'text' | 'repeats' | 'same-changes' | 'writes';
+type Kind = 'text' | 'repeats' | 'same-as-above' | 'writes';
 
 /** The kinds after which lines of a kind follow without an empty line. */
 const continued: Readonly<Record<Kind, readonly Kind[]>> = {
   text: [],
   repeats: [],
-  'same-changes': ['text', 'same-changes'],
+  'same-as-above': ['text', 'same-as-above'],
   writes: ['writes'],
 };
 

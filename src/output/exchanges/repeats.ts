@@ -7,14 +7,14 @@ import type { MemoryLimit } from '../../configs/recent/memory-limit.ts';
 import { hostOf } from '../../contract/address.ts';
 import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
-import { configEntries } from '../../protocol/decode/configs.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
-import { resourceEntries } from '../../protocol/decode/resources.ts';
 import { bodyEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { ALTER_CONFIGS, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import { configKey } from '../../protocol/schema/config-keys.ts';
+import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
 import { askedKeys, hasAllAskedConfigs, isWhole, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
-import { configCount, hasManyConfigs } from '../tree/folded-configs.ts';
+import { hasManyConfigs } from '../tree/folded-configs.ts';
 import { MANY_RESOURCES } from './name-lists.ts';
 import type { ResourceWrite } from './resource-writes.ts';
 
@@ -66,10 +66,8 @@ export type Comparison = News &
     | Repeat
     /** A request or values seen before. The news and the errors fully describe what is new in the response. */
     | { readonly kind: 'changed' }
-    /** A request seen before, with a response that is new to this client or this server. */
+    /** A request of another API than DescribeConfigs, with a response that was seen before but is no repeat. */
     | { readonly kind: 'same-request'; readonly firstNumber: number }
-    /** An earlier response had the same list of keys, as all topics of a cluster do. */
-    | { readonly kind: 'same-keys'; readonly firstNumber: number }
   );
 
 interface LastResponse {
@@ -79,7 +77,7 @@ interface LastResponse {
 
 /** Remembers the exchanges printed so far, so that a terminal shows only what is new. What it can't remember counts as new. */
 export class PrintedExchanges {
-  /** The number of the first exchange with each of these: a request; a request with its response; a key list; a disagreement of servers. */
+  /** The number of the first exchange with each of these: a request; a request with its response; a disagreement of servers. */
   readonly #first = new Map<string, number>();
   /** A server's last response to a request: to any client, and to each client. */
   readonly #lastResponses = new Map<string, LastResponse>();
@@ -152,12 +150,9 @@ export class PrintedExchanges {
     if (((sameRequest !== null && !hasUnknown) || isDescribedAgain) && news.differences.length > 0) return { ...news, kind: 'changed' };
     if (isDescribedAgain && !isNews && !exchangeTiming(decoded).throttleMs)
       return { ...news, kind: 'repeat', firstNumber: null, hasError: current.hasError, isNewServer: isNewAtServer };
-    // For DescribeConfigs the config table shows the new values. For other APIs only the tree does, so a new response needs its tree.
-    if (sameRequest !== null && (apiKey === DESCRIBE_CONFIGS || sameResponse !== null))
+    if (apiKey !== DESCRIBE_CONFIGS && sameRequest !== null && sameResponse !== null)
       return { ...news, kind: 'same-request', firstNumber: sameRequest };
-    const hasKeys = configCount(response) > 0;
-    const sameKeysAs = hasKeys ? this.#getOrRecordFirst(`keys ${apiVersion} ${keysDigest(response)}`, number) : null;
-    return sameKeysAs === null ? { ...news, kind: 'new' } : { ...news, kind: 'same-keys', firstNumber: sameKeysAs };
+    return { ...news, kind: 'new' };
   }
 
   #addResources(decoded: DecodedExchange): ResourceNews {
@@ -203,7 +198,7 @@ export class PrintedExchanges {
     const seen = { number: decoded.number, server, serverId, cluster, stream, askedAt: request.first, answeredAt: response.first };
     const asked = askedKeys(decoded);
     for (const resource of shownResources(decoded, this.#showSecrets)) {
-      const keys = isWhole(resource) && asked.has(resource.title) ? (asked.get(resource.title) ?? null) : [];
+      const keys = coveredKeys(resource, asked.get(resource.title));
       yield { resource, seen, keys, digest: keys === null && resource.bytes !== null ? sha256(resource.bytes) : null };
     }
   }
@@ -242,6 +237,18 @@ export class PrintedExchanges {
   }
 }
 
+/** The keys that a resource doesn't have if its result lacks them. Null stands for all keys. */
+function coveredKeys(resource: ShownResource, askedFor: readonly string[] | null | undefined): readonly string[] | null {
+  if (askedFor === undefined || !isWhole(resource)) return [];
+  if (resource.configCount !== 0) return askedFor;
+
+  // Kafka's own keys have defaults, so a topic or a broker never loses them. The defaults for all brokers can become empty.
+  const { type, name } = resource;
+  const hasDefaults = type === TOPIC || (type === BROKER && name !== '');
+  const asksForKafkaKey = askedFor === null || askedFor.some((key) => configKey(type, key) !== undefined);
+  return hasDefaults && asksForKafkaKey ? [] : askedFor;
+}
+
 function isSameError(last: ResourceError | null, { error, errorMessage }: ShownResource): boolean {
   return last === null ? error === null : last.error === error && last.errorMessage === errorMessage;
 }
@@ -251,20 +258,17 @@ function serverIdOf({ exchange: { connection }, cluster }: DecodedExchange): str
   return cluster?.isFirstAtAddress === false ? `${server} ${cluster.number}` : server;
 }
 
-/** The server and the client of an exchange. Clients on different hosts, or with different logins, often have the same id. */
-function partiesOf(decoded: DecodedExchange): string {
-  const { connection, clientId } = decoded.exchange;
+/** Identifies a client. Clients on different hosts, or with different logins, often have the same id. */
+export function clientKeyOf({ exchange: { connection, clientId } }: DecodedExchange): string {
   const { client, proxiedFor = client, principal } = connection;
-  return JSON.stringify([serverIdOf(decoded), hostOf(proxiedFor), clientId && utf8Text(clientId), principal]);
+  return JSON.stringify([hostOf(proxiedFor), clientId && utf8Text(clientId), principal]);
+}
+
+function partiesOf(decoded: DecodedExchange): string {
+  return `${serverIdOf(decoded)} ${clientKeyOf(decoded)}`;
 }
 
 function bodyDigest(decoded: Decoded): string {
   const { bytes, origin, length, tape } = decoded;
   return sha256(bytes.subarray(origin + (tape[bodyEntry(decoded) + Word.start] ?? 0), origin + length));
-}
-
-/** Of the keys in a DescribeConfigs response, without their values and the names of their resources. */
-function keysDigest(response: Decoded): string {
-  const keys = Array.from(resourceEntries(response), ({ index }) => Array.from(configEntries(response, index), ({ key }) => key));
-  return sha256(Buffer.from(JSON.stringify(keys)));
 }

@@ -7,7 +7,7 @@ import { joined } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { absenceText } from '../../wording/reasons.ts';
-import { askedKeys, resourcesWithoutResult, shownResources } from '../shown-configs.ts';
+import { askedKeys, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
 import { MANY_RESOURCES, namesText } from './name-lists.ts';
 import type { News } from './repeats.ts';
 import { type Listing, type ResourceFacts, resourceLines } from './resource-lines.ts';
@@ -45,11 +45,16 @@ export function* resourceFacts(decoded: DecodedExchange, news: News, showSecrets
   }
 }
 
-/** Whether an exchange has nothing to report but the values of topics. */
-export function hasOnlyPlainTopics(decoded: DecodedExchange, news: News): boolean {
+/** Whether this is a complete DescribeConfigs exchange with nothing to report beside the results of its resources. */
+export function hasOnlyResults(decoded: DecodedExchange): boolean {
   const { exchange, status, cluster } = decoded;
   if (exchange.apiKey !== DESCRIBE_CONFIGS || status !== 'complete' || cluster?.isFirstAtAddress === false) return false;
-  if (exchangeTiming(decoded).throttleMs || resourcesWithoutResult(decoded).length > 0) return false;
+  return !exchangeTiming(decoded).throttleMs && resourcesWithoutResult(decoded).length === 0;
+}
+
+/** Whether an exchange has nothing to report but the values of topics. */
+export function hasOnlyPlainTopics(decoded: DecodedExchange, news: News): boolean {
+  if (!hasOnlyResults(decoded)) return false;
   for (const facts of resourceFacts(decoded, news, false)) if (!isPlainTopic(facts)) return false;
   return true;
 }
@@ -84,10 +89,17 @@ function groupedLines(resources: Iterable<ResourceFacts>, listing: Listing, view
 }
 
 /** Equal for resources whose lines differ only in their name, and in the earlier exchanges that they refer to. */
-function likenessOf({ resource: { name, error, errorMessage }, differences }: ResourceFacts, lines: readonly string[]): string {
-  if (error !== null) return JSON.stringify([error, errorMessage?.replaceAll(name, '')]);
+function likenessOf({ resource, differences }: ResourceFacts, lines: readonly string[]): string {
+  if (resource.error !== null) return errorSignature(resource);
   const rows = lines.slice(1).map((line) => line.replace(/(?<=(since|from|in) )#\d+/g, ''));
   return JSON.stringify([rows, differences.map(({ before, after }) => [before, after])]);
+}
+
+/** Equal for errors whose messages differ only in the name of the resource. */
+export function errorSignature({ name, error, errorMessage }: ShownResource): string {
+  // A short name may also be a part of another word.
+  const words = errorMessage?.split(/([^\w.-]+|\.(?= |$))/);
+  return JSON.stringify([error, words?.filter((word) => word !== name)]);
 }
 
 function descriptionLines(decoded: DecodedExchange, view: View): string[] {

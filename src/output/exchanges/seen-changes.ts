@@ -126,6 +126,10 @@ export class SeenChanges {
     add(now, { server, number });
   }
 
+  get hasChanges(): boolean {
+    return this.#histories.size > 0;
+  }
+
   paragraphs(view: View): string[][] {
     return [
       listLines('Changes seen in these responses', this.#changeEntries(), 'changed', view),

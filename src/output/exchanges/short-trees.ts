@@ -1,12 +1,12 @@
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { configEntries } from '../../protocol/decode/configs.ts';
-import type { Decoded } from '../../protocol/decode/decoded.ts';
-import { resourceEntries } from '../../protocol/decode/resources.ts';
+import { type Resource, resourceEntries } from '../../protocol/decode/resources.ts';
 import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import { shownResources } from '../shown-configs.ts';
 import { configCount } from '../tree/folded-configs.ts';
 import type { HiddenEntries } from '../tree/tree.ts';
 
-// A config takes a line of a tree, and a resource about fifteen. Longer trees than these would bury the exchanges after them.
+// A config takes a line of a tree, and a resource about fifteen. Longer trees than these would bury what follows them.
 const MAX_CONFIGS = 120;
 const MAX_RESOURCES = 10;
 /** Enough for all configs of a topic. */
@@ -18,15 +18,27 @@ export function hasLongTree({ exchange, request, response, leftOut }: DecodedExc
   return request !== null && [...resourceEntries(request)].length > MAX_RESOURCES;
 }
 
-/** All but the first configs of the first resource that match the filter. */
-export function beyondFirstResource({ request, response, leftOut, otherResources }: DecodedExchange): HiddenEntries {
-  const hidden = (message: Decoded | null, side: 'request' | 'response') => {
-    if (message === null) return null;
-    const resources = Array.from(resourceEntries(message), ({ index }) => index);
-    const first = resources.find((index) => !otherResources?.[side]?.has(index));
-    const configs = first === undefined ? [] : Array.from(configEntries(message, first), ({ index }) => index);
-    const shown = new Set([first, ...configs.filter((index) => !leftOut?.[side]?.has(index)).slice(0, SHORT_CONFIGS)]);
-    return new Set([...resources, ...configs].filter((index) => !shown.has(index)));
-  };
-  return { request: hidden(request, 'request'), response: hidden(response, 'response') };
+/** What a shortened tree hides: all but the first configs of one resource. That is the first with an error, or else the first. */
+export function allButOneResource(decoded: DecodedExchange): HiddenEntries {
+  const failed = firstFailedResource(decoded);
+  return { request: hiddenEntries(decoded, 'request', failed), response: hiddenEntries(decoded, 'response', failed) };
+}
+
+function firstFailedResource(decoded: DecodedExchange): Resource | null {
+  for (const resource of shownResources(decoded, false)) if (resource.error !== null) return resource;
+  return null;
+}
+
+function hiddenEntries(decoded: DecodedExchange, side: keyof HiddenEntries, preferred: Resource | null): Set<number> | null {
+  const message = decoded[side];
+  if (message === null) return null;
+
+  const resources = [...resourceEntries(message)];
+  const matching = resources.filter(({ index }) => !decoded.otherResources?.[side]?.has(index));
+  const kept = matching.find(({ type, name }) => type === preferred?.type && name === preferred.name) ?? matching[0];
+  const configs = kept === undefined ? [] : [...configEntries(message, kept.index)];
+  const keptConfigs = configs.filter(({ index }) => !decoded.leftOut?.[side]?.has(index)).slice(0, SHORT_CONFIGS);
+
+  const shown = new Set([kept, ...keptConfigs]);
+  return new Set([...resources, ...configs].filter((entry) => !shown.has(entry)).map(({ index }) => index));
 }

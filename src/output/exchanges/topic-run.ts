@@ -1,4 +1,3 @@
-import { pluralize } from '../../base/text/quantities.ts';
 import { MAX_MERGED_BYTES } from '../../limits.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { ExchangeSpan } from './exchange-span.ts';
@@ -14,17 +13,14 @@ import { INDENT, textLines, type View } from './view.ts';
 export class TopicRun {
   readonly #view: View;
   readonly #cluster: number | undefined;
-  readonly #server: string;
   readonly #span: ExchangeSpan;
   readonly #table: TopicTable;
   /** The exchanges as they are printed on their own; null once they are merged. */
   #separate: string[] | null = [];
-  #hasOtherServers = false;
 
-  constructor({ exchange, cluster }: DecodedExchange, view: View) {
+  constructor({ cluster }: DecodedExchange, view: View) {
     this.#view = view;
     this.#cluster = cluster?.number;
-    this.#server = exchange.connection.server;
     this.#span = new ExchangeSpan(view);
     this.#table = new TopicTable(view);
   }
@@ -35,7 +31,6 @@ export class TopicRun {
 
   add(decoded: DecodedExchange, topics: Iterable<ResourceFacts>, linesOnItsOwn: () => string[]): void {
     this.#span.add(decoded);
-    this.#hasOtherServers ||= decoded.exchange.connection.server !== this.#server;
     for (const topic of topics) this.#table.add(topic);
     if (this.#span.count === 1) this.#separate = linesOnItsOwn();
     else if (Math.max(this.#table.topicCount, this.#span.count) >= MANY_RESOURCES) this.#separate = null;
@@ -44,8 +39,7 @@ export class TopicRun {
 
   lines(): string[] {
     if (this.#separate !== null) return this.#separate;
-    const { count, time } = this.#span;
-    const subject = `${pluralize(count, 'response')} from ${this.#hasOtherServers ? 'several servers' : this.#server}${time}`;
-    return [...textLines(this.#span.text(subject, 'asked by'), this.#view.theme.heading, this.#view, 0, INDENT), ...this.#table.lines()];
+    const heading = this.#span.text(this.#span.responsesText, 'asked by');
+    return [...textLines(heading, this.#view.theme.heading, this.#view, 0, INDENT), ...this.#table.lines()];
   }
 }
