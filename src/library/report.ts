@@ -2,12 +2,14 @@ import { unreadData } from '../analysis/entities/connections.ts';
 import { withInferredNodeIds } from '../analysis/inference/brokers/node-ids.ts';
 import { Activity } from '../analysis/model/activity.ts';
 import { Details } from '../analysis/model/details/details.ts';
-import { bodyRows } from '../analysis/queries/body/body.ts';
+import { bodyFacts, bodyRows } from '../analysis/queries/body/body.ts';
 import type { DependsOn } from '../analysis/queries/body/configs.ts';
+import { reportOverrideSection } from '../analysis/queries/describe/override-sections.ts';
 import { Axis } from '../analysis/queries/report/axis.ts';
 import { ReportContext } from '../analysis/queries/report/context.ts';
 import { Labels, type ShowMessage } from '../analysis/queries/report/labels.ts';
 import { linkedBlocks } from '../analysis/queries/report/linked-blocks.ts';
+import { linkedSection } from '../analysis/queries/report/linked-section.ts';
 import { reportAnalysis } from '../analysis/queries/report/report-analysis.ts';
 import { subjectPages } from '../analysis/queries/report/subject-pages.ts';
 import { ScopeFacts } from '../analysis/queries/shared/scope-facts.ts';
@@ -30,7 +32,7 @@ import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Redactor } from '../redact/redactor.ts';
 import { PacketNames } from '../request/instants.ts';
-import { SECTION_ROWS } from '../wording/description.ts';
+import { SECTION_ROWS, type Section } from '../wording/description.ts';
 import { messageText } from '../wording/message.ts';
 import type { LinkedText, ReportAnalysis, SubjectPage } from '../wording/report.ts';
 import { type AnalysisPass, analysisPass } from './answer.ts';
@@ -65,7 +67,12 @@ interface PageStores {
   readonly activity: Activity;
 }
 
-type Contents = ReportAnalysis & ReportSteps & { readonly pages: readonly SubjectPage[]; readonly body: readonly BlocksRow<LinkedText>[] };
+type Contents = ReportAnalysis &
+  ReportSteps & {
+    readonly pages: readonly SubjectPage[];
+    readonly body: readonly BlocksRow<LinkedText>[];
+    readonly overrides: Section<LinkedText> | null;
+  };
 
 /**
  * Reads the data of a report. Which exchanges are the evidence for the findings is known only at the end, so files are read a second time
@@ -111,7 +118,7 @@ async function analyse(source: ReportSource, pass: Pass, others: readonly Handle
   const { steps, stepsNote } = reportSteps(tracer, model);
   const analysis = {
     ...reportAnalysis(model, activity, { captures, scope, show: showOf(source), clock: source.clockOf(record) }),
-    body: bodyOf(source, scope, details, record),
+    ...bodyOf(source, scope, details, record),
     steps: steps.map((step) => redactor?.row(step) ?? step),
     stepsNote,
   };
@@ -164,12 +171,14 @@ function pagesOf(
   return subjectPages(facts, context, activity, analysis, source.filter?.isTimeOnly === false);
 }
 
-function bodyOf(source: ReportSource, scope: Scope, details: Details, record: SummaryRecord): BlocksRow<LinkedText>[] {
-  const { captures, dependsOn } = source;
+function bodyOf(source: ReportSource, scope: Scope, details: Details, record: SummaryRecord): Pick<Contents, 'body' | 'overrides'> {
   const labels = new Labels(scope.model, showOf(source));
-  const options = { scope, details, showSecrets: false, packets: new PacketNames(captures), isFull: false, dependsOn };
-  const rows = bodyRows(options, source.clockOf(record));
-  return [...rows].filter((row) => row.type === 'blocks').map((row) => linkedBlocks(row, labels));
+  const options = { scope, details, showSecrets: false, packets: new PacketNames(source.captures), isFull: false };
+  const facts = bodyFacts(options, source.clockOf(record));
+  const blocks = [...bodyRows(facts, source.dependsOn)].filter((row) => row.type === 'blocks');
+  const overrides = reportOverrideSection(facts);
+
+  return { body: blocks.map((row) => linkedBlocks(row, labels)), overrides: overrides && linkedSection(overrides, labels) };
 }
 
 function showOf({ redactor }: ReportSource): ShowMessage {

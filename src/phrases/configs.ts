@@ -1,5 +1,5 @@
 import { groupByFields } from '../base/collections.ts';
-import { BROKER_DEFAULT, describedValueText, visibleText } from '../base/text/config-values.ts';
+import { describedValueText, visibleText } from '../base/text/config-values.ts';
 import { unwrapped } from '../base/text/no-break.ts';
 import { pluralizeRaw } from '../base/text/quantities.ts';
 import { type DescribedConfig, describedConfigs, keysAsked, otherEntriesOf } from '../protocol/decode/configs.ts';
@@ -10,7 +10,8 @@ import { type Resource, type ResourceEntry, resourceEntries } from '../protocol/
 import { isSecretConfig } from '../protocol/decode/secret-keys.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../protocol/decode/walk.ts';
 import { type OtherEntry, originOf } from '../protocol/schema/config-verdicts.ts';
-import { codeName, configOperations, configSources } from '../protocol/schema/enums.ts';
+import { codeName, configOperations } from '../protocol/schema/enums.ts';
+import { sourceText } from '../wording/config-source.ts';
 import { absenceText } from '../wording/reasons.ts';
 import { plainName, resourceTypeName } from '../wording/resources.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
@@ -157,8 +158,7 @@ export function describedConfigsPhrase(context: Context): Phrase {
 }
 
 function sourceWord(resourceType: number, config: DescribedConfig, otherEntry: OtherEntry): string {
-  if (originOf(resourceType, config, otherEntry) === 'broker-default') return BROKER_DEFAULT;
-  return config.source === null ? '' : codeName(configSources, config.source);
+  return sourceText({ source: config.source, origin: originOf(resourceType, config, otherEntry) }, 'constant');
 }
 
 function notableText({ index, type }: ResourceEntry, leftOut: ReadonlySet<number> | null, context: Context): string {
@@ -169,7 +169,7 @@ function notableText({ index, type }: ResourceEntry, leftOut: ReadonlySet<number
     if (origin === 'dynamic' || origin === 'broker-default' || context.writtenKeys.get(config.key)) notable.push(config);
   }
   notable.sort((a, b) => Number(a.source) - Number(b.source));
-  const sourceText = (same: readonly [DescribedConfig, ...DescribedConfig[]]) =>
+  const groupText = (same: readonly [DescribedConfig, ...DescribedConfig[]]) =>
     joined(
       ' ',
       sourceWord(type, same[0], otherEntry),
@@ -177,7 +177,7 @@ function notableText({ index, type }: ResourceEntry, leftOut: ReadonlySet<number
     );
   return shortList(
     groupByFields(notable, (config) => sourceWord(type, config, otherEntry)),
-    sourceText,
+    groupText,
     '; ',
   );
 }

@@ -725,3 +725,10 @@ inBrowser(`the list of exchanges shows a broker's whole address on a phone${why}
   t.is(await textOf(cell), '10.179.100.200:9092');
   t.true(await cell.evaluate(({ scrollWidth, clientWidth }) => scrollWidth <= clientWidth));
 });
+
+inBrowser(`the overrides of many topics have a row for each value${why}`, async (t) => {
+  const { page } = await opened(incidentPath);
+  await page.locator('#overrides td').first().waitFor();
+  t.deepEqual(await textsOf(page, '#overrides th'), ['key', 'value', 'resources']);
+  t.regex((await textsOf(page, '#overrides td')).join(' | '), /cleanup\.policy \| compact \| (\d+ topics:|topic) \S+/);
+});

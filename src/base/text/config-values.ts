@@ -60,26 +60,3 @@ export function configText(key: string, value: string | null): string {
   const text = `${nonBreaking(`${visibleText(key)} =`)} ${value === null ? 'null' : visibleText(value)}${meaning === '' ? '' : ` ${nonBreaking(`(${meaning})`)}`}`;
   return text.length > MAX_UNBROKEN_LENGTH ? text : nonBreaking(text);
 }
-
-export const BROKER_DEFAULT = "the broker's default";
-
-const sources: Readonly<Record<string, string>> = {
-  DYNAMIC_TOPIC_CONFIG: 'set on the topic',
-  DYNAMIC_BROKER_CONFIG: 'set on the broker',
-  DYNAMIC_DEFAULT_BROKER_CONFIG: 'set for all brokers',
-  STATIC_BROKER_CONFIG: 'static broker config',
-  DEFAULT_CONFIG: "Kafka's default",
-  // Brokers give all loggers this source.
-  DYNAMIC_BROKER_LOGGER_CONFIG: 'set or inherited',
-  DYNAMIC_CLIENT_METRICS_CONFIG: 'set on the client metrics',
-  DYNAMIC_GROUP_CONFIG: 'set on the group',
-};
-
-/**
- * Describes a config source: `set on the topic`. Null means unknown, as in DescribeConfigs version 0. `isDefault` is the verdict of
- * `isDefaultConfig`, which may contradict the source.
- */
-export function sourceText(sourceName: string | null, isDefault = true): string {
-  if (sourceName === 'DEFAULT_CONFIG' && !isDefault) return BROKER_DEFAULT;
-  return sourceName === null ? 'source unknown' : (sources[sourceName] ?? sourceName);
-}

@@ -1,11 +1,12 @@
-import { BROKER_DEFAULT, describedValueText, meaningOf, sourceText, visibleText } from '../../base/text/config-values.ts';
+import { describedValueText, meaningOf, visibleText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { countText } from '../../base/text/quantities.ts';
 import { caveatOf } from '../../configs/caveats.ts';
 import { type ConfigDifference, overriddenSynonyms } from '../../configs/recent/differences.ts';
 import { actualValue, type ShownConfig, type ShownValue } from '../../configs/recent/shown-config.ts';
 import { isPlaceholder } from '../../configs/synonyms.ts';
-import { type ShownResource, sourceNameOf } from '../shown-configs.ts';
+import { sourceText } from '../../wording/config-source.ts';
+import type { ShownResource } from '../shown-configs.ts';
 import type { ConfigRow } from './config-table.ts';
 
 /** Characters of a value that are shown without `--full`, about three lines of a narrow terminal. A certificate would fill the screen. */
@@ -116,10 +117,7 @@ function absentText(isSynonym: boolean): string {
 }
 
 export function originText(config: ShownValue): string {
-  const { origin, source } = config;
-  if (origin === 'default' || origin === 'static') return origin;
-  if (origin === 'broker-default') return BROKER_DEFAULT;
-  return source === null ? '' : sourceText(sourceNameOf(config));
+  return sourceText(config, 'short');
 }
 
 /** `retention.ms=3600000 (1 h)` */

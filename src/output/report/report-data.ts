@@ -16,7 +16,7 @@ import { type ExchangeLine, type Report, type ReportData, type StoredFrame, with
 
 export type RunFacts = Pick<Report, 'record' | 'checksums' | 'inputArguments' | 'isRedacted' | 'isFiltered' | 'caveats'>;
 
-type Contents = ReportAnalysis & Pick<Report, 'pages'>;
+type Contents = ReportAnalysis & Pick<Report, 'pages' | 'overrides'>;
 
 const TOPIC_ID = /[\w-]{22}/g;
 

@@ -5,7 +5,8 @@
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { ReportSteps } from '../../contract/step-row.ts';
 import type { DecodeError } from '../../protocol/decode/decoded.ts';
-import type { PacketId, PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../../wording/report.ts';
+import type { Section } from '../../wording/description.ts';
+import type { LinkedText, PacketId, PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../../wording/report.ts';
 import { safeText } from '../safe-text.ts';
 import type { BodySection } from './body-sections.ts';
 
@@ -15,6 +16,8 @@ export interface Report extends ReportAnalysis, ReportSteps {
   readonly pages: readonly SubjectPage[];
   /** The blocks of topics and of configs that `summary` prints. A section without anything to show is absent. */
   readonly body: readonly BodySection[];
+  /** The table of `describe`, if there are more resources than `body` lists. */
+  readonly overrides: Section<LinkedText> | null;
   /** The captures' names, without their folders. */
   readonly files: readonly string[];
   /** The SHA-256 of each of `files`, in hex. Null or missing where it was not calculated, as for a pipe or in the browser. */

@@ -1,6 +1,7 @@
 import { groupByFields } from '../../base/collections.ts';
-import { describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { describedValueText, meaningOf } from '../../base/text/config-values.ts';
 import type { DifferenceRow, SideValue, UnseenRow } from '../../contract/rows.ts';
+import { sourceText } from '../../wording/config-source.ts';
 import { exactPattern } from '../../wording/exact-pattern.ts';
 import { resourceText } from '../../wording/resources.ts';
 import type { Cells } from './cells.ts';
@@ -80,7 +81,7 @@ function differenceCells({ key, left, right }: DifferenceRow, cells: Cells): Cel
 }
 
 function sideCell(key: string, side: SideValue, showSource: boolean, cells: Cells): Cell {
-  const notes = [meaningOf(key, side.value), showSource ? sourceText(side.sourceName, side.isDefault) : ''].filter((note) => note !== '');
+  const notes = [meaningOf(key, side.value), showSource ? sourceText(side) : ''].filter((note) => note !== '');
   const text = describedValueText(side.value, side.isSensitive);
   return cells.good(notes.length === 0 ? text : `${text} (${notes.join(', ')})`);
 }

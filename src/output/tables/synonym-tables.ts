@@ -1,6 +1,7 @@
-import { BROKER_DEFAULT, meaningOf, sourceText, visibleText } from '../../base/text/config-values.ts';
+import { meaningOf, visibleText } from '../../base/text/config-values.ts';
 import type { SynonymRow } from '../../contract/synonym-row.ts';
 import { configKey } from '../../protocol/schema/config-keys.ts';
+import { sourceText } from '../../wording/config-source.ts';
 import type { Cells } from './cells.ts';
 import { configId } from './config-notes.ts';
 import { type ListedResource, listedResource, type ResourceLister } from './row-words.ts';
@@ -36,13 +37,15 @@ export class SynonymChains {
         columns: ['', '', '', ''].map((heading) => ({ heading })),
         prose: true,
         rows: [
-          ...synonyms.map(({ key: name, value, sourceName, isDefault }, rank) => {
+          ...synonyms.map(({ key: name, value, source, isDefault }, rank) => {
             const meaning = meaningOf(name, value);
-            const origin = sourceText(sourceName, isDefault);
+            const origin = sourceText({ source, isDefault });
             const texts = [rank === 0 ? stateOfFirst : 'overridden', name, visibleText(value ?? '') + (meaning && ` (${meaning})`), origin];
             return texts.map((text) => (rank === 0 && !hasNote ? cells.good(text) : cells.plain(text)));
           }),
-          ...(fallback ? [['overridden', fallback, '?', BROKER_DEFAULT].map((text) => cells.muted(text))] : []),
+          ...(fallback
+            ? [['overridden', fallback, '?', sourceText({ source: null, origin: 'broker-default' })].map((text) => cells.muted(text))]
+            : []),
         ],
         footers: isCut ? [cells.muted(`${this.#leftOut} more have other values: choose one with --resource.`)] : [],
       };

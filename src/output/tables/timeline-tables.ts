@@ -1,5 +1,5 @@
 import { groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
-import { configText, describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { configText, describedValueText, meaningOf } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { isStaticChange, ownSource } from '../../configs/values.ts';
 import { conflictMessage, editMessage, effectMessage, readBackMessage } from '../../configs/wording.ts';
@@ -10,6 +10,7 @@ import type { CauseMembers, HistoryRow, HistoryValue, PacketRef, TimelineRow, Un
 import type { SynonymRow } from '../../contract/synonym-row.ts';
 import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
+import { sourceText } from '../../wording/config-source.ts';
 import { literal, type Message, messageText } from '../../wording/message.ts';
 import { resourceText } from '../../wording/resources.ts';
 import { accessTable } from './access-tables.ts';
@@ -171,11 +172,11 @@ function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf:
   };
 }
 
-function originText(row: HistoryRow, { source, sourceName, isDefault, value, isSet }: HistoryValue): string {
+function originText(row: HistoryRow, { source, isDefault, value, isSet }: HistoryValue): string {
   // Without the general key's name, the listener's own key would seem to be set.
   const generalKey = isSet === false && source === ownSource(changeOf(row).resource) && listenerConfig(row.key);
-  if (generalKey) return `${generalKey}, ${sourceText(sourceName, isDefault)}`;
-  if (sourceName !== null) return sourceText(sourceName, isDefault);
+  if (generalKey) return `${generalKey}, ${sourceText({ source, isDefault })}`;
+  if (source !== null) return sourceText({ source, isDefault });
   return value === null && isSet === null ? 'not in the capture' : '';
 }
 

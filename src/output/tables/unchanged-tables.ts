@@ -1,6 +1,7 @@
 import { groupByFields } from '../../base/collections.ts';
-import { describedValueText, meaningOf, sourceText } from '../../base/text/config-values.ts';
+import { describedValueText, meaningOf } from '../../base/text/config-values.ts';
 import { type HistoryRow, METADATA_LOG, type ValueRow } from '../../contract/rows.ts';
+import { sourceText } from '../../wording/config-source.ts';
 import { resourceText } from '../../wording/resources.ts';
 import type { Cells } from './cells.ts';
 import { configId } from './config-notes.ts';
@@ -43,7 +44,7 @@ export class UnchangedConfigs {
       const isOfOne = !isPipe && group.every(({ names }) => names.length === 1 && names.map(listedText)[0] === only);
       const isNumber = group.every(({ row }) => /^-?\d+$/.test(row.value ?? '0'));
       return {
-        title: `Unchanged: ${sourceText(first.sourceName, first.isDefault)}`,
+        title: `Unchanged: ${sourceText(first)}`,
         note: isOfOne ? only : '',
         columns: [{ heading: '' }, { heading: '', isNumber }, { heading: '' }, { heading: '' }],
         prose: true,

@@ -1,10 +1,12 @@
 import { pluralize } from '../../base/text/quantities.ts';
 import type { BodySection } from '../../output/report/body-sections.ts';
 import { BLOCK_TITLES, type BlockLine } from '../../output/tables/block-lines.ts';
+import { isBlank } from '../../wording/description.ts';
 import { type LinkedText, unlinked } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
 import { matcher } from '../format.ts';
 import { Linked } from './controls.tsx';
+import { PageSection } from './subject.tsx';
 import { DrawLink } from './subject-links.tsx';
 
 type Lines = readonly BlockLine<LinkedText>[];
@@ -12,9 +14,10 @@ type Lines = readonly BlockLine<LinkedText>[];
 const ARIA_LABELS = { topics: 'Topics', configs: 'Overridden configs' } as const;
 const NOUNS = { topics: 'topic', configs: 'resource' } as const;
 
-/** The overrides that DescribeConfigs responses show, as in `summary`. */
+/** The overrides that DescribeConfigs responses show, as in `summary` and `describe`. */
 export function ConfigBlocks() {
-  const section = useReport().report.body.find(({ kind }) => kind === 'configs');
+  const { body, overrides } = useReport().report;
+  const section = body.find(({ kind }) => kind === 'configs');
   if (section === undefined) return null;
   return (
     <section id="overrides">
@@ -25,6 +28,11 @@ export function ConfigBlocks() {
         </span>
       </div>
       <Blocks section={section} search="" />
+      {overrides && !isBlank(overrides) && (
+        <article class="tables">
+          <PageSection Heading="h3" {...overrides} />
+        </article>
+      )}
     </section>
   );
 }

@@ -109,6 +109,6 @@ for (const [what, extras, width, lines] of layouts)
 test('a name that is too long for its column goes below its row, whole', (t) => {
   const group = 'connect-cluster-of-the-billing-department';
   const lines = printed(60, [consumer, ['sink', 'none', group, '0']]);
-  t.regex(lines.at(-2) ?? '', /^ {2}sink +none +below +0$/);
+  t.regex(lines.at(-2) ?? '', /^ {2}sink +none +↓ +0$/);
   t.is(lines.at(-1), `      group: ${group}`);
 });

@@ -20,14 +20,17 @@ export interface BodyStyle {
   readonly dependsOn: DependsOn;
 }
 
-/** A section without anything to show has no row. */
-export function* bodyRows(
-  options: ConfigOptions & BodyStyle & { readonly details: Details },
+export function bodyFacts(
+  options: ConfigOptions & { readonly details: Details; readonly isFull: boolean },
   clock: SectionStyle['clock'],
-): Generator<BodyRow> {
-  const { scope, isFull, dependsOn } = options;
-  const maxRows = isFull ? Number.POSITIVE_INFINITY : SECTION_ROWS;
-  const facts = new ScopeFacts({ ...options, hasKey: null }, { clock, explain: () => null, maxRows });
+): ScopeFacts {
+  const maxRows = options.isFull ? Number.POSITIVE_INFINITY : SECTION_ROWS;
+  return new ScopeFacts({ ...options, hasKey: null }, { clock, explain: () => null, maxRows });
+}
+
+/** A section without anything to show has no row. */
+export function* bodyRows(facts: ScopeFacts, dependsOn: DependsOn): Generator<BodyRow> {
+  const { scope } = facts;
   const findings = [...chosenFindings(linkedFindings(scope.model), scope)];
   const relevance = new Relevance(facts, findings, new TrafficQuery(scope).uses);
   for (const row of [topicBlocks(facts, relevance), configBlocks(facts, relevance, dependsOn)])

@@ -4,20 +4,19 @@ import type { Configured } from '../../../configs/last-values.ts';
 import { ownSource } from '../../../configs/values.ts';
 import type { Block, BlocksRow, Clause } from '../../../contract/block-rows.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
-import { BROKER, BROKER_LOGGER, codeName, resourceTypes, TOPIC } from '../../../protocol/schema/enums.ts';
+import { BROKER, codeName, resourceTypes, TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal, message, messageText, withMessages } from '../../../wording/message.ts';
 import { plainName } from '../../../wording/resources.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import * as say from '../../wording/say.ts';
 import { symptomsOf } from '../shared/config-symptoms.ts';
 import { isIdentity, isOverride, overriddenText, resourceNames, settingText } from '../shared/config-text.ts';
-import { configuredResources, type LastValue, lastValuesOf } from '../shared/last-values.ts';
+import { describedResources, MAX_LISTED_RESOURCES } from '../shared/described-resources.ts';
+import { type LastValue, lastValuesOf } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clause, statement } from './clauses.ts';
 import type { Relevance } from './relevance.ts';
 
-/** Of more resources of one type than this, only the overrides of relevant ones get a line. All are summed up. */
-const MAX_LISTED_RESOURCES = 3;
 const MAX_LISTED_KEYS = 4;
 const MAX_RELATED_KEYS = 3;
 const NO_OVERRIDE = clause(literal('no override among the latest values seen'));
@@ -33,17 +32,13 @@ interface Described {
 /** What the DescribeConfigs responses show of overrides, as it was at the end of the time window. */
 export function configBlocks(facts: ScopeFacts, relevance: Relevance, dependsOn: DependsOn): BlocksRow {
   const { model, scope } = facts;
-  const isDescribed = ({ resource }: Configured) =>
-    resource.type !== BROKER_LOGGER &&
-    scope.hasResource(resource) &&
-    resource.descriptions.some(({ first, last }) => scope.hasPacket(first) || scope.hasPacket(last));
   const relevanceOf = (each: Configured) => (each.resource.type === TOPIC ? relevance.ofTopic(topicOfConfig(model, each)) : 0);
   const isRelevant = (each: Configured) => relevanceOf(each) > 0;
   const valuesOf = (configured: Configured) => ({
     configured,
     values: lastValuesOf(configured, facts.options).filter(({ key, isDeleted }) => !isDeleted && scope.hasKey(key)),
   });
-  const blocks = [...groupBy(configuredResources(model).filter(isDescribed), ({ resource }) => resource.type).values()].flatMap((same) => {
+  const blocks = [...groupBy(describedResources(facts), ({ resource }) => resource.type).values()].flatMap((same) => {
     const isFew = same.length <= MAX_LISTED_RESOURCES;
     const hasLine = ({ configured, values }: Described) => values.some((last) => isFew || isOwn(configured, last));
     const ranked = (isFew ? same : same.filter(isRelevant)).toSorted((one, other) => relevanceOf(other) - relevanceOf(one));

@@ -1,25 +1,21 @@
-import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
-import { sourceText, visibleText } from '../../../base/text/config-values.ts';
+import { groupBy } from '../../../base/collections.ts';
+import { visibleText } from '../../../base/text/config-values.ts';
 import { nonBreaking } from '../../../base/text/no-break.ts';
 import type { Configured } from '../../../configs/last-values.ts';
 import { hasUnits } from '../../../configs/levels.ts';
 import { isClusterDefault, ownSource } from '../../../configs/values.ts';
-import { allDescriptions } from '../../../configs/writes.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { parentLoggers } from '../../../protocol/schema/config-verdicts.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
-import { BROKER, BROKER_LOGGER, codeName, configSources, GROUP, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
+import { BROKER, GROUP, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { spanOf } from '../../../request/instants.ts';
+import { sourceText } from '../../../wording/config-source.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message, messageText } from '../../../wording/message.ts';
-import { inReadPart } from '../../../wording/unread.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
-import type { Sentences } from '../../findings/rule.ts';
-import { hasUnreadTraffic } from '../../inference/blind-spots.ts';
 import * as say from '../../wording/say.ts';
 import { type NotedValue, withCaveats } from '../config-notes.ts';
 import { symptomsOf } from '../shared/config-symptoms.ts';
-import { doubtOf, isBuiltIn, isIdentity, isOverride, overriddenText, resourceNames, valueText } from '../shared/config-text.ts';
+import { doubtOf, isBuiltIn, isIdentity, isOverride, overriddenText, valueText } from '../shared/config-text.ts';
 import { type LastValue, lastValuesOf } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { after, type Column, name, table } from '../shared/table.ts';
@@ -27,8 +23,6 @@ import { after, type Column, name, table } from '../shared/table.ts';
 /** The order of a resource's configs on its page, the highest first. */
 const Rank = { explaining: 5, own: 4, inherited: 3, always: 2, static: 1, default: 0 } as const;
 
-/** Without `--full`, an index shows this many times the rows of other sections, and this many names in a row. */
-const INDEX_ROWS_FACTOR = 3;
 /** Fewer static configs of a broker stay in one table with its other configs. */
 const MIN_STATIC_ROWS = 8;
 /** `LogLevelConfig.VALID_LOG_LEVELS` */
@@ -43,7 +37,7 @@ function isRevealed(resource: Resource, { key, source, isDescribed }: LastValue)
 }
 
 /** The values of a resource that a page lists: its overrides and those that `isAdded` selects, or with `--key` those keys. */
-function shownValues(
+export function shownValues(
   { options, style }: ScopeFacts,
   { resource }: Configured,
   all: readonly NotedValue[],
@@ -53,25 +47,28 @@ function shownValues(
   return all.filter((last) => options.hasKey?.(last.key) ?? (isAdded(last) || (isOverride(resource.type, last) && !isSkipped(last))));
 }
 
-function valuesOf({ model, options }: ScopeFacts, configured: Configured): NotedValue[] {
+export function valuesOf({ model, options }: ScopeFacts, configured: Configured): NotedValue[] {
   return withCaveats(model, configured, lastValuesOf(configured, options));
 }
 
-function sourceOf(last: LastValue): string {
+export function sourceOf(last: LastValue): string {
   const { source, origin, isDescribed, isDeleted } = last;
-  const text = sourceText(source ? codeName(configSources, source) : null, origin === 'default');
+  const text = sourceText({ source: source || null, origin });
   if (isDeleted) return `${text}, until the topic was deleted`;
   const doubt = doubtOf(last);
   if (doubt !== null) return `${text}, ${doubt}`;
   return isDescribed ? text : `${text}, not read back`;
 }
 
-interface Row {
+export interface Row {
   readonly last: NotedValue;
 }
 
 /** `timeOf` gives the time of a value, if the section's note doesn't. */
-function valueColumns<Item extends Row>(facts: ScopeFacts, timeOf: (last: LastValue) => Message | null = () => null): Column<Item>[] {
+export function valueColumns<Item extends Row>(
+  facts: ScopeFacts,
+  timeOf: (last: LastValue) => Message | null = () => null,
+): Column<Item>[] {
   return [
     { heading: 'key', of: ({ last }) => literal(visibleText(last.key)) },
     { heading: 'value', of: ({ last }) => valueText(facts, last) },
@@ -80,7 +77,7 @@ function valueColumns<Item extends Row>(facts: ScopeFacts, timeOf: (last: LastVa
 }
 
 /** The column of remarks below the rows, and the option of a table that puts them there. */
-function remarks<Item>(rows: readonly Item[], remarkOf: (row: Item) => string | null) {
+export function remarks<Item>(rows: readonly Item[], remarkOf: (row: Item) => string | null) {
   const hasAny = rows.some(remarkOf);
   return { column: hasAny && { heading: '', of: (row: Item) => literal(remarkOf(row) ?? '') }, prose: hasAny && ('below' as const) };
 }
@@ -203,102 +200,4 @@ export function loggerSection(facts: ScopeFacts, configured: Configured, title =
     ],
     { note: message`${say.pluralize(all.length, 'logger')}: ${say.joined(', ', ...counts)}`, weightOf: ([, family]) => family.length },
   );
-}
-
-/** Some values of one resource. */
-interface Part {
-  readonly configured: Configured;
-  readonly values: readonly NotedValue[];
-}
-
-/**
- * The overrides of many resources, or with `--key` those keys. Resources with the same values share their rows. What topics and groups
- * inherit from the brokers is listed apart, since most of them have it in common.
- */
-export function overrideSections(facts: ScopeFacts, resources: readonly Configured[]): Section[] {
-  const { hasKey } = facts.options;
-  const own: Part[] = [];
-  const ofBrokers: Part[] = [];
-  const inherited: Part[] = [];
-  const loggers: Section[] = [];
-  for (const configured of resources) {
-    const { resource } = configured;
-    if (resource.type === BROKER_LOGGER) {
-      loggers.push(loggerSection(facts, configured, `Loggers of broker ${/^\d+$/.test(resource.name) ? resource.name : '?'}`));
-      continue;
-    }
-    const shown = shownValues(facts, configured, valuesOf(facts, configured));
-    const isInherited = ({ source }: LastValue) => !hasKey && resource.type !== BROKER && Boolean(source) && source !== ownSource(resource);
-    (resource.type === BROKER && !hasKey ? ofBrokers : own).push({ configured, values: shown.filter((last) => !isInherited(last)) });
-    for (const last of shown.filter(isInherited)) inherited.push({ configured, values: [last] });
-  }
-  const none = literal(`no config was described or set${inReadPart(hasUnreadTraffic(facts.model))}`);
-  const note = own.length + ofBrokers.length === 0 ? none : noteOnEmpty(own, hasKey !== null);
-  const perBroker = [...alike(facts, ofBrokers).map((same) => brokerSection(facts, same)), ...loggers.filter(({ rows }) => rows?.length)];
-  const omitted = perBroker.splice(facts.style.maxRows).length;
-  return [
-    partSection(facts, hasKey ? 'Configs' : 'Overrides', own, note),
-    partSection(facts, 'Inherited from the brokers', inherited, undefined, true),
-    ...perBroker,
-    ...(omitted > 0 ? [{ title: 'Other brokers', note: message`${say.pluralize(omitted, 'more section')} with --full` }] : []),
-  ];
-}
-
-/** Counts the resources that have no row. That proves nothing of those whose keys were not all described. */
-function noteOnEmpty(parts: readonly Part[], isForKey: boolean): Message | undefined {
-  const empty = parts.filter(({ values }) => values.length === 0).map(({ configured }) => configured.resource);
-  if (empty.length === 0) return undefined;
-  const partial = empty.filter((resource) => allDescriptions(resource).every(({ isComplete }) => isComplete === null)).length;
-  const resources = message`${say.number(empty.length)} of ${say.pluralize(parts.length, 'resource')}`;
-  const ofAll = literal(partial === 1 ? 'its keys' : 'their keys');
-  const whose = partial === empty.length ? ofAll : message`the keys of ${say.number(partial)} of them`;
-  return say.joined(
-    '; ',
-    isForKey ? message`no matching key was seen for ${resources}` : message`no current override is known for ${resources}`,
-    partial > 0 && message`not all of ${whose} were described`,
-  );
-}
-
-/** Groups the parts of one cluster and type that have the same values. */
-function alike({ model }: ScopeFacts, parts: readonly Part[]): NonEmpty<Part>[] {
-  return groupByFields(parts, ({ configured: { resource, server }, values }) => [
-    resource.type,
-    clusterIdOf(model, server),
-    values.map((last) => [last.key, last.value, sourceOf(last), last.caveat]),
-  ]);
-}
-
-function indexTable<Item extends Row>(
-  facts: ScopeFacts,
-  title: string,
-  rows: readonly Item[],
-  first: Column<Item> | false,
-  words: Pick<Section, 'note'> & { facts?: Sentences },
-): Section {
-  const { column, prose } = remarks(rows, ({ last }) => last.caveat);
-  const style = { ...facts.style, maxRows: facts.style.maxRows * INDEX_ROWS_FACTOR };
-  return table({ style }, title, rows, [first, ...valueColumns<Item>(facts), column], { ...words, prose });
-}
-
-function partSection(facts: ScopeFacts, title: string, parts: readonly Part[], note: Message | undefined, isBrief = false): Section {
-  const rows = alike(facts, parts).flatMap((same) => same[0].values.map((last, at) => ({ last, same: at === 0 ? same : null })));
-  return indexTable(
-    facts,
-    title,
-    rows,
-    { heading: 'resource', of: ({ same }) => (same ? resourceNames(facts, same, isBrief) : []) },
-    { note },
-  );
-}
-
-/** A broker withholds the values of the keys that it doesn't know, so those keys are only named, unless they have a caveat. */
-function brokerSection(facts: ScopeFacts, same: NonEmpty<Part>): Section {
-  const [{ values }] = same;
-  const isWithheld = ({ value, isSecret, caveat }: NotedValue) => value === null && isSecret && caveat === null;
-  const rows = values.filter((last) => !isWithheld(last)).map((last) => ({ last }));
-  const keys = say.joined(', ', ...values.filter(isWithheld).map(({ key }) => literal(visibleText(key))));
-  return indexTable(facts, 'Broker configs', rows, false, {
-    note: values.length > 0 ? resourceNames(facts, same, false) : undefined,
-    facts: [keys.length > 0 && message`set, but the broker withholds their values: ${keys}`],
-  });
 }

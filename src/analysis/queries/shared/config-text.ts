@@ -6,17 +6,20 @@ import { isClusterDefault } from '../../../configs/values.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
-import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
+import { isSameValue, originOf } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, codeName, DEFAULT_CONFIG, GROUP, resourceTypes, TOPIC } from '../../../protocol/schema/enums.ts';
+import { sourceText } from '../../../wording/config-source.ts';
 import { literal, type Message, message, typed } from '../../../wording/message.ts';
 import { plainName } from '../../../wording/resources.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import * as say from '../../wording/say.ts';
 import type { LastValue } from './last-values.ts';
 import type { ScopeFacts } from './scope-facts.ts';
-import { name } from './table.ts';
+import { type List, name } from './table.ts';
 
 const MAX_NAMES = 12;
+/** Ends a list that was shortened. */
+export const MORE_NAMES = ', …';
 
 /** A value without a source counts as an override only if Kafka has another default. */
 export function isOverride(type: number, { origin, key, value }: LastValue): boolean {
@@ -72,28 +75,47 @@ export function overriddenText(facts: ScopeFacts, { resource, server }: Configur
   const [first] = hidden;
   if (first === undefined || first.value === null || hidden.some(({ key, value }) => key !== first.key || value !== first.value))
     return null;
-  const whose = first.source === DEFAULT_CONFIG ? "Kafka's default" : "the broker's";
+
+  const origin = originOf(first.key === last.key ? resource.type : BROKER, first);
+  const whose = first.source === DEFAULT_CONFIG ? literal(sourceText({ source: first.source, origin })) : "the broker's";
   if (first.key === last.key && first.value === last.value && !last.isOutdated) return message`is the same as ${whose}`;
   return message`overrides ${whose} ${settingText(facts, { ...first, isSecret: false, isOutdated: false })}`;
 }
 
-/** `topic orders`, `topics a, b, c`; in brief, `40 topics`. */
-export function resourceNames(
-  { model, style }: ScopeFacts,
-  parts: NonEmpty<{ readonly configured: Configured }>,
-  isBrief = false,
-): Message {
+/** Resources of one type in one cluster. */
+type Resources = NonEmpty<{ readonly configured: Configured }>;
+
+/** `topic orders`, `topics a, b, c` */
+export function resourceNames(facts: ScopeFacts, parts: Resources): Message {
   const all = parts.map(({ configured }) => configured);
-  const { resource, server } = parts[0].configured;
-  const noun = plainName(codeName(resourceTypes, resource.type));
-  const clusterId = clusterIdOf(model, server);
-  const inCluster = (names: Message) => say.joined(' of cluster ', names, clusterId !== null && name('cluster', clusterId));
-  if (all.length === 1 && isClusterDefault(resource)) return inCluster(literal('the default for all brokers'));
-  const isFull = !Number.isFinite(style.maxRows);
-  if (isBrief && all.length > 1 && !isFull) return inCluster(say.pluralize(all.length, noun));
-  const named = isFull || all.length <= MAX_NAMES + 1 ? all : all.slice(0, MAX_NAMES);
+  const [{ configured: first }] = parts;
+  if (all.length === 1 && isClusterDefault(first.resource)) return inCluster(facts, first, literal('the default for all brokers'));
+
+  const named = facts.isFull || all.length <= MAX_NAMES + 1 ? all : all.slice(0, MAX_NAMES);
   const more = named.length < all.length ? message` and ${say.number(all.length - named.length)} more` : '';
-  return inCluster(message`${say.plural(all.length, noun)} ${say.joined(', ', ...named.map(resourceName))}${more}`);
+  return inCluster(facts, first, message`${say.plural(all.length, nounOf(first))} ${say.joined(', ', ...named.map(resourceName))}${more}`);
+}
+
+/** `40 topics: a, b, …`, with as many names as a table has room for. */
+export function resourceList(facts: ScopeFacts, parts: Resources): List {
+  if (parts.length === 1) return () => resourceNames(facts, parts);
+
+  const [{ configured: first }] = parts;
+  const count = inCluster(facts, first, say.pluralize(parts.length, nounOf(first)));
+  return (most) => {
+    const names = parts.slice(0, most).flatMap(({ configured }, index) => message`${index > 0 ? ', ' : ''}${resourceName(configured)}`);
+    return message`${count}: ${names}${most < parts.length ? MORE_NAMES : ''}`;
+  };
+}
+
+function nounOf({ resource }: Configured): string {
+  return plainName(codeName(resourceTypes, resource.type));
+}
+
+/** Adds the cluster's id, if the capture has several clusters. */
+function inCluster({ model }: ScopeFacts, { server }: Configured, names: Message): Message {
+  const clusterId = clusterIdOf(model, server);
+  return say.joined(' of cluster ', names, clusterId !== null && name('cluster', clusterId));
 }
 
 function resourceName({ resource }: Configured): Message {

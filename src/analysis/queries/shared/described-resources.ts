@@ -1,0 +1,17 @@
+import type { Configured } from '../../../configs/last-values.ts';
+import { BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
+import { configuredResources } from './last-values.ts';
+import type { ScopeFacts } from './scope-facts.ts';
+
+/** Of more resources of one type than this, only the overrides of relevant ones get a line in `summary`. All are summed up. */
+export const MAX_LISTED_RESOURCES = 3;
+
+/** The resources in the DescribeConfigs responses that match the filter, without loggers. */
+export function describedResources({ model, scope }: ScopeFacts): Configured[] {
+  return configuredResources(model).filter(
+    ({ resource }) =>
+      resource.type !== BROKER_LOGGER &&
+      scope.hasResource(resource) &&
+      resource.descriptions.some(({ first, last }) => scope.hasPacket(first) || scope.hasPacket(last)),
+  );
+}
