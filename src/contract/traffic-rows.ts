@@ -172,6 +172,9 @@ export interface MeasuredLag {
   readonly isLowerBound: boolean;
 }
 
+/** What a group's committed offsets did at the end, compared with the log ends. */
+export type ProgressState = 'idle' | 'keeps-up' | 'catches-up' | 'falls-behind' | 'no-progress' | 'unknown';
+
 /** A group's lag in a topic, over the partitions where it is known. */
 export interface GroupRow extends TopicMembers, LagMembers {
   readonly type: 'group';
@@ -193,6 +196,10 @@ export interface GroupRow extends TopicMembers, LagMembers {
   readonly partitionsKnown: Count;
   /** The lag in each of several equal intervals of the capture's duration. */
   readonly lagOverTime: readonly (Count | null)[] | null;
+  /** The state of the whole group, which is the same in the rows of all its topics. It is `unknown` for a share group. @added */
+  readonly progress: ProgressState;
+  /** `progress` is `idle`, `keeps-up` or `catches-up`, but the group may have further partitions whose lag the capture doesn't show. @added */
+  readonly isProgressPartial: boolean;
 }
 
 /** A group's lag in a partition. */

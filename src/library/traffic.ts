@@ -1,7 +1,7 @@
 import { itemsOf } from '../analysis/model/small-index.ts';
 import { TrafficQuery } from '../analysis/queries/traffic.ts';
 import { commits } from '../analysis/read/commits.ts';
-import { fetchedVolumes } from '../analysis/read/fetch.ts';
+import { fetchSessions } from '../analysis/read/fetch.ts';
 import { trafficCountHandlers } from '../analysis/read/filtered-counts.ts';
 import { groupDescriptions } from '../analysis/read/group-descriptions.ts';
 import { groupMembers } from '../analysis/read/groups.ts';
@@ -50,7 +50,7 @@ export function trafficAnswer(
     replication,
     metadataLog,
     produces,
-    fetchedVolumes,
+    fetchSessions,
     commits,
     shareDeliveries,
     groupMembers,

@@ -27,7 +27,7 @@ export const keptMembers: ReadonlySet<string> = new Set([
   ...['patternTypeName', 'operationName', 'permissionTypeName'],
   ...['faults', 'evidence', 'effect', 'explanation'],
   ...['stages', 'unusual', 'endedBy', 'measure'],
-  ...['role', 'compression', 'committedTime', 'highWatermarkTime', 'stateTime', 'longestSilenceTime', 'timestampType'],
+  ...['role', 'compression', 'committedTime', 'highWatermarkTime', 'stateTime', 'longestSilenceTime', 'timestampType', 'progress'],
   ...['capture', 'firstCapture', 'lastCapture', 'time', 'firstTime', 'lastTime', 'firstSeen', 'lastSeen', 'notBefore', 'notAfter'],
 ]);
 

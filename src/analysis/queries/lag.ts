@@ -16,6 +16,7 @@ import { type CommittedOffset, commitTimes, committedOffsetsOf, firstUncommitted
 import type { ShareOffset } from '../entities/shares.ts';
 import { isInDoubt, plus } from '../entities/traffic.ts';
 import { commitsSeenUntil, isLogEndOld, knownLagSums } from '../inference/consumers/lag-coverage.ts';
+import { GroupProgress, type Progress } from '../inference/progress/progress.ts';
 import type { Member } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
 import { MIN_STALL_SECONDS } from '../model/offsets.ts';
@@ -49,6 +50,7 @@ export class LagQuery {
   readonly #counts: Scope['filteredCounts']['offsets'];
   /** By {@link groupAndTopic}; computed at the first use. */
   #commitPeriods: Map<string, TimeWindow | null> | null = null;
+  #progress: GroupProgress | null = null;
 
   constructor({ model, span: { start, end }, filteredCounts }: Scope) {
     this.#model = model;
@@ -60,6 +62,12 @@ export class LagQuery {
   members(offsets: readonly Offset[]): LagMembers {
     const known = offsets.filter(hasLag);
     return offsets.every(isCommitted) ? this.#consumerGroupLag(known.filter(isCommitted)) : shareGroupLag(known.filter(isReported));
+  }
+
+  /** Whether a group keeps up, in all its topics. */
+  progressOf(group: Group): Progress {
+    this.#progress ??= new GroupProgress(this.#model, this.#counts, this.#window && { from: this.#window.start, to: this.#window.end });
+    return this.#progress.of(group);
   }
 
   /** The lag at the end of each of the `TIME_PARTS` equal parts of the time window. */

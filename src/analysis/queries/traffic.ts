@@ -248,6 +248,7 @@ export class TrafficQuery {
     const weightOf = (offsets: NonEmpty<Offset>) => (lagSum(offsets) ?? -1) || (resumedAfter(offsets) === null ? 0 : 0.5);
     for (const offsets of largestFirst(groups, weightOf).slice(0, most)) {
       const [first] = offsets;
+      const progress = this.#lag.progressOf(first.group);
       yield {
         type: 'group',
         group: first.group.id,
@@ -259,6 +260,8 @@ export class TrafficQuery {
         partitionsKnown: offsets.filter(hasLag).length,
         ...this.#lag.members(offsets),
         lagOverTime: this.#lag.overTime(offsets),
+        progress: progress.state,
+        isProgressPartial: progress.isPartial,
       };
     }
   }

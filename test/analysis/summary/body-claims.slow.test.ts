@@ -101,12 +101,12 @@ const CASES: { title: string; connections: ScriptedConnection[]; says: RegExp; o
   {
     title: 'keeps the fetches of one partition apart from the commits of all',
     connections: atCoordinator,
-    says: /\(app\) · committed offsets rise 13\/s in 2 partitions, where 20\/s are written · lag .*\n +in +partition 0 +fetched 200 records .* · committed offsets rise 3\/s, where 10\/s are written\n/,
+    says: /falls behind · 3\/s committed and 10\/s written in partition 0 · lag 20 → 153 in 2 partitions .*\n +in +partition 0 +fetched 200 records /,
   },
   {
     title: 'names only the partition whose commits fall behind',
     connections: [app(range(20).flatMap((at) => [read(at), { ...read(at, 'orders-1'), at: at + 0.1 }, ...slowInPartition0(at)]))],
-    says: / · committed offsets rise 3\/s in partition 0, where 10\/s are written\n/,
+    says: / · 3\/s committed and 10\/s written in partition 0 · /,
   },
   {
     title: 'gives no wait beside the lag of an earlier time',

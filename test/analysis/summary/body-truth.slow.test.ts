@@ -72,6 +72,8 @@ function checksOf({ host, from }: View, topic: string, user: string | null): [Re
   const writtenBy = (time: number) => inTopic.filter((each) => each.kind === 'write' && each.time <= time);
   const isFetched = ({ partition, offset }: Logged) =>
     own.some((each) => each.kind === 'fetch' && each.partition === partition && each.offset === offset && each.time <= END + EDGE);
+  const isCommitted = ({ partition, offset }: Logged) =>
+    own.some((each) => each.kind === 'commit' && each.partition === partition && each.offset > offset && each.time <= END);
   const commits = Array.from(groupBy(captured('commit', 0), ({ partition }) => partition).values(), (all) => ({
     first: all[0],
     last: all.at(-1) ?? all[0],
@@ -86,7 +88,8 @@ function checksOf({ host, from }: View, topic: string, user: string | null): [Re
     [/^fetched (\d+) records/, (count) => isCount('fetch', count)],
     [/^fetched .* up to the log end$/, () => writtenBy(END - 3).every(isFetched)],
     [/^has not fetched/, () => !writtenBy(END - EDGE).every(isFetched)],
-    [/^committed offsets rise ([\d.]+)\/s/, (rate) => Math.abs(rate - commitRate) <= 0.25 * commitRate],
+    [/^([\d.]+)\/s committed/, (rate) => Math.abs(rate - commitRate) <= 0.25 * commitRate],
+    [/^keeps up/, () => writtenBy(END - 15).every(isCommitted)],
     [/^lag (?:\d+ → )?(\d+)/, (value) => Math.abs(value - lag) <= 2],
     [/^no write seen|^its writers are outside/, () => isCount('write', 0)],
     [/^no fetch seen/, () => isCount('fetch', 0)],
@@ -95,7 +98,7 @@ function checksOf({ host, from }: View, topic: string, user: string | null): [Re
 }
 
 /** The clauses that the logged events can't confirm. Any other clause must have a check. */
-const UNCHECKED = /^2 partitions|^1 member seen|distinct keys|per request|^acks=|unconfirmed$|^lag not seen/;
+const UNCHECKED = /^2 partitions|^1 member seen|distinct keys|per request|^acks=|unconfirmed$|^lag not seen|^progress unknown/;
 
 for (const host of ['10.91.0.11', '10.91.0.12', '10.91.0.21', '10.91.0.22']) {
   for (const from of [-10, 20]) {

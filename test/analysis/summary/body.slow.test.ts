@@ -83,7 +83,7 @@ test("a writer's interval is over all its connections", async (t) => {
   });
   const connections = range(3).map(toBroker);
   const text = await summaryOf(t, connections);
-  t.regex(text, /1 per request, always 1\.0 s apart · the client sets this pace, not the broker · acks=all in 1\.0 ms/);
+  t.regex(text, /1 per request, always 1\.0 s apart · the client sets this pace, not the broker · acks=all, median 1\.0 ms/);
   t.regex(text, /partitions 0 to 2 got 10, 10 and 10 records/);
   const page = await runInProcess([
     'describe',
@@ -144,7 +144,7 @@ test('the body of summary lists the members of a group with their partitions, an
   const text = await summaryOf(t, [member('invoices', 0), member('loyalty', 1)]);
   t.regex(
     text,
-    /group +billing +2 members seen \(invoices and loyalty\); a record goes to only one of them · fetched 400 records \(21\/s\) up to the log end · committed offsets rise 20\/s · lag 0/,
+    /group +billing +keeps up .* · 20\/s committed and 20\/s written · lag 0 in 2 partitions · 2 members seen \(invoices and loyalty\); a record goes to only one of them · fetched 400 records \(21\/s\)\n/,
   );
   t.regex(text, /member +invoices +partition 0 · fetched 200 records\n +member +loyalty +partition 1 · fetched 200 records/);
   t.regex(await summaryOf(t, [member('billing-1', 0), member('billing-2', 1)]), /2 members seen · /);
@@ -168,7 +168,7 @@ test('the body of summary gives the time at which a member left, also in the rep
 
 test('the body of summary does not call a group empty whose coordinator redirected it', async (t) => {
   const redirected = connectionOnPort('invoices', 9, heartbeat(20, 'invoices', errorCodeOf('NOT_COORDINATOR')));
-  t.regex(await summaryOf(t, [member('invoices', 0), redirected]), /group +billing +its members may have moved to a coordinator/);
+  t.regex(await summaryOf(t, [member('invoices', 0), redirected]), /group +billing .* · its members may have moved to a coordinator/);
 });
 
 test('the body of summary names no single broker if a partition was written at two', async (t) => {
@@ -195,7 +195,7 @@ test('the body of summary does not deny the fetches of members that a filter lea
 
 test('the body of summary says until when a group committed at its rate', async (t) => {
   const text = await summaryOf(t, [member('scorer', 0), connectionOnPort('scorer', 9, heartbeat(40, 'scorer'))]);
-  t.regex(text, /committed offsets rise 10\/s until 22:13:39 · /);
+  t.regex(text, /10\/s committed until 22:13:39 · /);
 });
 
 test('the body of summary does not call a writer steady that paused once', async (t) => {
@@ -206,7 +206,7 @@ test('the body of summary does not call a writer steady that paused once', async
 test('the body of summary compares the rate of commits with that of writes if a group falls behind', async (t) => {
   t.regex(
     await summaryOf(t, [member('scorer', 0, 3)]),
-    /up to the log end · committed offsets rise 3\/s, where 10\/s are written · lag [^·]*( · uncommitted for [^·]*)?\n/,
+    /falls behind · 3\/s committed and 10\/s written · lag 7 → 140 .* \(10\/s\) · its backlog waits inside the client\n/,
   );
 });
 
@@ -335,7 +335,7 @@ test('summary --full has the blocks of all topics', async (t) => {
 test('--redact replaces all names and values in the body of summary', async (t) => {
   const connections = [member('invoices', 0), member('loyalty', 1), idleClient, ...described(describeAll(1, 'topic:logs', [RETENTION]))];
   const text = await summaryOf(t, connections, ['--redact']);
-  t.regex(text, /\n +group +group-\w+ +2 members seen/);
+  t.regex(text, /\n +group +group-\w+ +keeps up .* 2 members seen/);
   t.notRegex(text, /invoices|loyalty|billing|orders|export|logs|admin/);
 });
 

@@ -3,15 +3,13 @@ import type { Clause, Statement } from '../../../contract/block-rows.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message, messageText, withMessages } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
+import { roughly } from '../shared/figures.ts';
 import type { Quantity } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { numberRanges } from '../shared/table.ts';
 
 /** Entries that are false, null or undefined are left out. */
 export type Clauses = readonly (Clause | false | null | undefined)[];
 
-/** Up to this many partitions are named by their indexes. */
-const MAX_NAMED_PARTITIONS = 6;
 /** A rate over a shorter time would be higher than anything that was counted. */
 const MIN_RATE_SECONDS = 1;
 /** Bytes per second. Less is no load for any network. */
@@ -36,11 +34,6 @@ export function countUnusual({ clauses }: Statement): number {
   return clauses.filter(({ isUnusual }) => isUnusual).length;
 }
 
-/** `1,200`, `28`, `9.9`, `0.25` */
-export function roughly(value: number): Message {
-  return say.number(value >= 10 ? Math.round(value) : Number(value.toPrecision(2)));
-}
-
 /** The mean over the time that the summary covers; 0 if that time is too short or unknown. */
 function perSecond({ scope }: ScopeFacts, count: number): number {
   const { start, end } = scope.span;
@@ -54,12 +47,4 @@ export function recordsText(facts: ScopeFacts, { value, bound }: Quantity, bytes
   const byteRate = perSecond(facts, bytes);
   const rates = say.joined(', ', message`${roughly(rate)}/s`, byteRate >= NOTABLE_BYTE_RATE && literal(`${bytesText(byteRate)}/s`));
   return message`${bound ? BOUND_WORDS[bound] : ''}${say.pluralize(value, 'record')}${rate > 0 ? message` (${rates})` : ''}`;
-}
-
-/** `partition 0`, `partitions 0 to 2`, `12 partitions` */
-export function partitionsText(indexes: Iterable<number>): Message {
-  const all = [...new Set(indexes)];
-  if (all.length > MAX_NAMED_PARTITIONS) return say.pluralize(all.length, 'partition');
-  const listed = all.length === 2 ? literal(all.sort((one, other) => one - other).join(' and ')) : numberRanges(all);
-  return message`${say.plural(all.length, 'partition')} ${listed}`;
 }

@@ -26,8 +26,8 @@ const IN_FLIGHT_SECONDS = 1;
 /** A log end that no response has confirmed for this long may be out of date. By default, a Fetch of KafkaJS or franz-go waits for 5 s. */
 const CONFIRMED_SECONDS = 7;
 
-/** What some consumers fetched from one topic. */
-export function fetchClauses(facts: ScopeFacts, flows: readonly Flow[]): Clauses {
+/** What some consumers fetched from one topic. Unless `mayReassure`, it is not said that they reached the log end. */
+export function fetchClauses(facts: ScopeFacts, flows: readonly Flow[], mayReassure: boolean): Clauses {
   const records = volumeOf(facts, flows, 'consumer', 'records');
   if (records === null) return [clause(literal('fetched records not counted'))];
   const volume = recordsText(facts, records);
@@ -35,7 +35,9 @@ export function fetchClauses(facts: ScopeFacts, flows: readonly Flow[]): Clauses
   const again = sumOf(flows, (flow) => rereadCounter(facts)(flow) ?? 0);
   const errors = records.value === 0 ? flows.flatMap((flow) => [...(flow.errors?.keys() ?? [])]) : [];
   return [
-    clause(message`${hidesRequests(facts) ? 'the selected requests ' : ''}fetched ${volume}${isAtEnd ? ' up to the log end' : ''}`),
+    clause(
+      message`${hidesRequests(facts) ? 'the selected requests ' : ''}fetched ${volume}${isAtEnd && mayReassure ? ' up to the log end' : ''}`,
+    ),
     errors.length > 0 && clause(message`a Fetch failed with ${say.list(errors.map(say.error))}`),
     again > 0 && clause(message`${say.number(again)} of them were fetched again`),
     isAtEnd === false && clause(literal('has not fetched up to the log end')),
@@ -73,7 +75,7 @@ export function disconnectionOf({ model }: ScopeFacts, client: Client): PacketPo
 }
 
 /** Whether the consumers had fetched all records when they disconnected, or else at the end. Null if that isn't known. */
-function hasReachedLogEnd(facts: ScopeFacts, flows: readonly Flow[]): boolean | null {
+export function hasReachedLogEnd(facts: ScopeFacts, flows: readonly Flow[]): boolean | null {
   // Fetch positions are as of the capture's end.
   if (facts.scope.filter?.options.until !== undefined) return null;
   const positions = latestPositions(facts, flows);

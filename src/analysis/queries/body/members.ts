@@ -9,12 +9,13 @@ import { hasDropped } from '../../inference/blind-spots.ts';
 import type { Member } from '../../model/members.ts';
 import * as say from '../../wording/say.ts';
 import { byService, type Service, serviceCell } from '../../wording/services.ts';
+import { partitionsText } from '../shared/figures.ts';
 import { volumeOf } from '../shared/flow-counts.ts';
 import { offsetsAbout, positionsOfClients } from '../shared/lookups.ts';
 import { absenceOf, describedMembersOf, isOutOfSight } from '../shared/member-states.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clientNames } from '../shared/table.ts';
-import { type Clauses, clause, partitionsText, statement } from './clauses.ts';
+import { type Clauses, clause, statement } from './clauses.ts';
 import { latestPositions, noFetchClause } from './fetches.ts';
 
 /** A group with more clients than this has a line for each service instead, or no lines if all belong to one service. */

@@ -6,11 +6,12 @@ import { type Flow, logsOf, type Topic } from '../../entities/topics.ts';
 import { range } from '../../findings/wording/range.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import * as say from '../../wording/say.ts';
+import { partitionsText } from '../shared/figures.ts';
 import { lookup, offsetsAbout } from '../shared/lookups.ts';
 import { growthOf, partitionsOf, writtenCounter } from '../shared/partition-counts.ts';
 import { type Quantity, quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { type Clauses, clause, hidesRequests, partitionsText } from './clauses.ts';
+import { type Clauses, clause, hidesRequests } from './clauses.ts';
 
 /** Up to this many partitions, the records of each are listed. */
 const MAX_LISTED_PARTITIONS = 4;

@@ -13,11 +13,12 @@ import { isOffScale } from '../../model/percentiles.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 import * as say from '../../wording/say.ts';
 import { type Service, serviceCell } from '../../wording/services.ts';
+import { roughly } from '../shared/figures.ts';
 import { volumeOf } from '../shared/flow-counts.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { flowKey } from '../traffic.ts';
-import { type Clauses, clause, recordsText, roughly, statement } from './clauses.ts';
+import { type Clauses, clause, recordsText, statement } from './clauses.ts';
 import { keyClause } from './keys.ts';
 
 /** Requests follow a timer if 95 % of the intervals are at most this many times the median. */
@@ -98,7 +99,7 @@ function batchingClauses(writers: readonly Writer[], sum: Flow, instances: numbe
 function acksClause({ acks, latency }: Flow): Clause | null {
   if (acks === null) return null;
   const median = latency.percentiles()?.p50;
-  return clause(message`acks=${acks === ACKS_ALL ? 'all' : acks}${median === undefined ? '' : literal(` in ${millisText(median)}`)}`);
+  return clause(message`acks=${acks === ACKS_ALL ? 'all' : acks}${median === undefined ? '' : literal(`, median ${millisText(median)}`)}`);
 }
 
 /** Old records alone prove no backlog, since an application may set their timestamps. */

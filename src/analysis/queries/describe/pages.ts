@@ -39,6 +39,7 @@ import {
 } from '../shared/lookups.ts';
 import { openConnectionsSection } from '../shared/open-connections-section.ts';
 import { growthOf, partitionsOf } from '../shared/partition-counts.ts';
+import { progressText, ratesText } from '../shared/progress-text.ts';
 import { quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clientOption, groupOption, NO_SUBJECTS, type Subjects, topicOption } from '../shared/subjects.ts';
@@ -203,6 +204,7 @@ function groupPage(facts: ScopeFacts, group: Group): DescribePage {
       ...inferredNameCaveats(flows),
     ]),
     sections: [
+      ...(offsets.length > 0 || members.some(({ kind }) => kind === 'consumer') ? [progressSection(facts, group)] : []),
       ...problemSections(
         facts,
         { ...NO_SUBJECTS, groups: [group], clients },
@@ -219,6 +221,11 @@ function groupPage(facts: ScopeFacts, group: Group): DescribePage {
     ],
     related: [...topics.map(topicOption), ...[...clients, ...flows.map(({ request }) => request.client)].map(clientOption)],
   };
+}
+
+function progressSection(facts: ScopeFacts, group: Group): Section {
+  const progress = facts.lag.progressOf(group);
+  return { title: 'Consumption', note: say.joined('; ', progressText(progress), ratesText(facts, progress)) };
 }
 
 const namedCoordinators = lookup(

@@ -176,7 +176,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
       ? message`${say.pluralize(partitions.length, 'partition')} of ${memberName(model, owner)}`
       : countedPartitions(partitions);
   return {
-    title: message`${say.group(group)} made no progress for ${duration} in ${briefWhere}`,
+    title: message`${say.group(group)} committed nothing new for ${duration} in ${briefWhere}`,
     text: [
       effect,
       delay !== null

@@ -13,7 +13,7 @@ export const scenes: readonly Scene[] = [
     about: 'a member hangs; not a coordinator that moves out of the capture',
     trigger: [writer, consumerConnection(everySecond(10, commitsAll), everySecond(40, keepsUp), heartbeats)],
     expected:
-      /^notice: Group "billing" made no progress for 29.7 s .* from offset 100 in partition 0 of topic "orders" .* 300 records\. Client "reader" stayed/,
+      /^notice: Group "billing" committed nothing new for 29.7 s .* from offset 100 in partition 0 of topic "orders" .* 300 records\. Client "reader" stayed/,
     nearMiss: [writer, consumerConnection(everySecond(10, commitsAll), everySecond(40, keepsUp))],
   },
   {

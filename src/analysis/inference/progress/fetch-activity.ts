@@ -1,0 +1,69 @@
+import { groupBy, unique } from '../../../base/collections.ts';
+import { isLoopback } from '../../../contract/address.ts';
+import type { Client } from '../../../request/request-info.ts';
+import { brokerAt, brokerCount } from '../../entities/brokers.ts';
+import { memberships } from '../../entities/memberships.ts';
+import { fetchersByClient } from '../../entities/positions.ts';
+import { flowsByClient, flowsOf } from '../../entities/topics.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { secondsAt, secondsOf } from '../../model/series.ts';
+import { STORE_NAMES } from '../../model/store-names.ts';
+import { hasUnreadTraffic } from '../blind-spots.ts';
+import type { Span } from '../consumers/commit-rhythm.ts';
+
+// `traffic` must decide as `summary` does, so this file uses neither TCP analysis nor fetch positions.
+
+/**
+ * - `none`: the client sent no Fetch, and the capture would show one.
+ * - `empty`: it is still fetching, and got no records.
+ * - `active`: it is still fetching, and got records or errors.
+ */
+export type FetchActivity = 'none' | 'empty' | 'active' | 'unknown';
+
+export function fetchActivityOf(model: Model, client: Client, { from, to }: Span): FetchActivity {
+  // The model has only the latest Fetch of each connection.
+  const endsEarly = to < secondsAt(model.capture.end);
+  if (endsEarly || model.limits.dropped.has(STORE_NAMES.fetchers)) return 'unknown';
+
+  const fetchers = fetchersByClient(model).get(client) ?? [];
+  const reads = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'consumer');
+  if (fetchers.length + reads.length === 0) return showsAllFetches(model) && !hasUnreadTraffic(model) ? 'none' : 'unknown';
+
+  // A Fetch names no group, so it may be that of another process with this client id.
+  if (clientsInSeveralGroups(model).has(client)) return 'unknown';
+
+  const current = fetchers.filter(({ latest }) => to - secondsOf(latest.request.answeredAt) < MIN_STALL_SECONDS);
+  if (current.length === 0) return 'unknown';
+
+  const mayHaveRecords = secondsAt(model.fetchers.lastRecordsAt(client)) >= from || reads.some(({ uncounted }) => uncounted > 0);
+  return !mayHaveRecords && current.every(({ isEmpty }) => isEmpty) ? 'empty' : 'active';
+}
+
+/** Whether all writes, fetches and heartbeats come from one host, on which the capture was then probably taken. */
+export const isCapturedAtClient = memoized((model) => {
+  const requests = [
+    ...flowsOf(model).map(({ request }) => request),
+    ...model.fetchers.all().map(({ latest }) => latest.request),
+    ...Array.from(model.groups.members(), ({ lastRequest }) => lastRequest),
+  ];
+  const [host, otherHost] = unique(requests, ({ client }) => client.host);
+  return host !== undefined && otherHost === undefined && !isLoopback(host);
+});
+
+/** Whether the capture would show a consumer's Fetch to any broker. */
+export const showsAllFetches = memoized((model) => {
+  if (isCapturedAtClient(model)) return true;
+
+  const usedByClients = model.traffic
+    .logs()
+    .filter(({ recordsProduced, bytesConsumed }) => recordsProduced !== null || bytesConsumed !== null);
+  const servers = [...usedByClients, ...Array.from(model.groups.members(), ({ lastRequest }) => lastRequest)].map(({ server }) => server);
+  const brokers = unique([...new Set(servers)], (server) => brokerAt(model, server));
+  return brokerCount(model) > 0 && brokers.length >= brokerCount(model);
+});
+
+const clientsInSeveralGroups = memoized((model) => {
+  const oncePerGroup = [...memberships(model).values()].flatMap(({ members }) => unique(members, ({ lastRequest }) => lastRequest.client));
+  return new Set([...groupBy(oncePerGroup, (client) => client)].flatMap(([client, groups]) => (groups.length > 1 ? client : [])));
+});

@@ -1,0 +1,149 @@
+import { groupBy, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { type CommittedOffset, firstUncommittedOffset } from '../../entities/offsets.ts';
+import type { Partition, PartitionLog } from '../../entities/topics.ts';
+import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
+import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { type Gauge, secondsAt } from '../../model/series.ts';
+import type { Span } from '../consumers/commit-rhythm.ts';
+import { MAX_UNSEEN_MARKERS, ownerOf } from '../consumers/consumers.ts';
+import { type FetchActivity, fetchActivityOf } from './fetch-activity.ts';
+
+// How far a group has got in each of its partitions. Times are seconds since 1970.
+
+/** A lag, or a change of it, of up to this many offsets is within what a few batches cause. */
+export const FEW_OFFSETS = 20;
+/** A healthy consumer commits every 5 s by default (`auto.commit.interval.ms`), so a record is uncommitted for less than twice that. */
+export const NORMAL_WAIT_SECONDS = 10;
+/** A commit counts as due after this multiple of the usual interval. */
+const DUE_FACTOR = 1.25;
+/** A client may commit its partitions in separate requests. Those within this time count as one commit. */
+const SAME_COMMIT_SECONDS = 1;
+
+/** A member of the group, or a client that commits without joining it. */
+export interface Consumer {
+  readonly member: Member | null;
+  readonly fetches: FetchActivity;
+  /** When any of its offsets last changed; null if none did. */
+  readonly advancedAt: number | null;
+  /** The times between the commits that changed an offset, shortest first. */
+  readonly intervals: readonly number[];
+}
+
+export interface PartitionProgress {
+  readonly partition: Partition;
+  readonly consumer: Consumer;
+  /** Null if the capture has no offset of the group in this partition. */
+  readonly committed: Gauge | null;
+  /** The last commit, whether or not it changed the offset; null if the capture has none. */
+  readonly committedAt: number | null;
+  readonly logEnd: Gauge | null;
+  /** The oldest uncommitted record. Without `committed`, it is the first log end in the capture, which is an upper bound. */
+  readonly offset: number;
+  /** `behind`: a record has waited for {@link MIN_STALL_SECONDS}, or may have. `unknown`: the lag is unknown or out of date. */
+  readonly status: 'up-to-date' | 'behind' | 'unknown';
+}
+
+export const UNKNOWN_CONSUMER: Consumer = { member: null, fetches: 'unknown', advancedAt: null, intervals: [] };
+
+export function committedPartitions(model: Model, offsets: readonly CommittedOffset[], span: Span): PartitionProgress[] {
+  const byConsumer = groupBy(offsets, (offset) => memberOf(model, offset) ?? offset.committer?.client);
+
+  return [...byConsumer.values()].flatMap((own) => {
+    const consumer = consumerOf(model, own, span);
+    return own.map((each) => {
+      const { partition, committed, committer, log } = each;
+      const offset = firstUncommittedOffset(each);
+      const logEnd = log?.highWatermark.first ? log.highWatermark : null;
+      const status = logEnd ? statusOf(logEnd, offset, consumer, span.to) : 'unknown';
+      return { partition, consumer, committed, committedAt: committer && secondsAt(committer.answeredAt), logEnd, offset, status };
+    });
+  });
+}
+
+/** A partition in which records have arrived, but the group has not committed. */
+export function uncommittedPartition(
+  { partition, highWatermark: logEnd }: PartitionLog,
+  consumer: Consumer,
+  end: number,
+): PartitionProgress {
+  const offset = logEnd.first?.value ?? 0;
+  const isDue = hasRecordsFrom({ logEnd, offset }, judgedAt(consumer, end) - MIN_STALL_SECONDS);
+  return { partition, consumer, committed: null, committedAt: null, logEnd, offset, status: isDue ? 'behind' : 'unknown' };
+}
+
+/** Whether records that are still uncommitted were certainly in the log by a time. */
+export function hasRecordsFrom(
+  { logEnd, offset }: Pick<PartitionProgress, 'logEnd' | 'offset'>,
+  time: number,
+  markers = MAX_UNSEEN_MARKERS,
+): boolean {
+  if (logEnd === null) return false;
+  return (logEnd.at(time) ?? 0) - logEnd.error(time) - offset > markers;
+}
+
+/** Whether even one record has waited longer than is normal. That is too little for `behind`, but rules out that the group keeps up. */
+export function hasLateRecord({ partition: { log }, consumer, committed, logEnd, offset }: PartitionProgress, end: number): boolean {
+  if (committed === null) return false;
+
+  const mayHaveMarkers = !log?.bytesConsumed || Boolean(log.markers?.length);
+  return hasRecordsFrom({ logEnd, offset }, judgedAt(consumer, end) - NORMAL_WAIT_SECONDS, mayHaveMarkers ? MAX_UNSEEN_MARKERS : 0);
+}
+
+/** When an offset last changed; null if it never did. */
+export function advancedAt(committed: Gauge | null): number | null {
+  return committed?.last && committed.changes > 0 ? committed.last.time : null;
+}
+
+/** The times from `from` on at which any of these offsets was first seen or changed, in order. */
+export function commitTimesFrom(offsets: readonly { readonly committed: Gauge | null }[], from: number): number[] {
+  const times = new Set<number>();
+  for (const { committed } of offsets) for (const { time } of committed?.samples() ?? []) if (time >= from) times.add(time);
+  return [...times].sort((one, other) => one - other);
+}
+
+function memberOf(model: Model, offset: CommittedOffset): Member | null {
+  return ownerOf(model, offset) ?? offset.member;
+}
+
+function consumerOf(model: Model, offsets: NonEmpty<CommittedOffset>, span: Span): Consumer {
+  const member = memberOf(model, offsets[0]);
+  const times = commitTimesFrom(offsets, span.from);
+  const intervals: number[] = [];
+  let previous = times[0] ?? 0;
+  for (const time of times) {
+    if (time - previous < SAME_COMMIT_SECONDS) continue;
+    intervals.push(time - previous);
+    previous = time;
+  }
+
+  return {
+    member,
+    fetches: member === null ? 'unknown' : fetchActivityOf(model, member.lastRequest.client, span),
+    advancedAt: maxOf(offsets, ({ committed }) => advancedAt(committed) ?? 0) || null,
+    intervals: intervals.sort((one, other) => one - other),
+  };
+}
+
+/** A consumer that commits rarely, such as a sink, is judged at its last commit until the next one is due. */
+function judgedAt({ advancedAt, intervals }: Consumer, end: number): number {
+  const usualSeconds = intervals[(intervals.length - 1) >> 1] ?? 0;
+  return advancedAt !== null && end - advancedAt <= DUE_FACTOR * usualSeconds ? advancedAt : end;
+}
+
+function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number): PartitionProgress['status'] {
+  const dueAt = judgedAt(consumer, end) - MIN_STALL_SECONDS;
+  if (hasRecordsFrom({ logEnd, offset }, dueAt)) return 'behind';
+
+  // The records that a log had when it was first seen may be of any age.
+  const ofUnknownAge = (logEnd.first?.value ?? 0) - offset;
+  if (ofUnknownAge > FEW_OFFSETS) return 'behind';
+  if (ofUnknownAge > MAX_UNSEEN_MARKERS) return 'unknown';
+
+  if (secondsAt(logEnd.seen) >= dueAt) return 'up-to-date';
+
+  // No response names a partition without new records, if its consumers use fetch sessions (KIP-227).
+  const wouldShowRecords = consumer.fetches === 'empty' || consumer.fetches === 'active';
+  const isReadElsewhere = offset > (logEnd.value ?? 0);
+  return wouldShowRecords && !isReadElsewhere ? 'up-to-date' : 'unknown';
+}

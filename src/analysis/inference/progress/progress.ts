@@ -1,0 +1,133 @@
+// Decides whether a consumer group keeps up, from its committed offsets and the log ends of all its topics. The result describes the
+// offsets at the end of a time window. It is no finding: the rules also judge past episodes, and need more evidence.
+//
+// - `evidence.ts` collects a group's members and partitions.
+// - `partitions.ts` says for each partition whether the group is up to date.
+// - `stalls.ts` finds the partitions in which it makes no progress.
+// - `rates.ts` compares its commits with the writes.
+// - `fetch-activity.ts` says whether a consumer fetches, which tells an idle one from a stuck one.
+// - `obstacles.ts` says why the progress is unknown.
+
+import { getOrCreate } from '../../../base/collections.ts';
+import type { ProgressState } from '../../../contract/traffic-rows.ts';
+import type { Group } from '../../entities/groups.ts';
+import { isInDoubt } from '../../entities/traffic.ts';
+import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
+import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { hasDropped, hasUnreadTraffic } from '../blind-spots.ts';
+import { lengthOf, type Span } from '../consumers/commit-rhythm.ts';
+import { countPartitions, type Evidence, EvidenceIndex, hasStopped, isShareGroup } from './evidence.ts';
+import { fetchActivityOf, isCapturedAtClient, showsAllFetches } from './fetch-activity.ts';
+import { type Obstacle, obstacleOf } from './obstacles.ts';
+import { advancedAt, hasLateRecord, type PartitionProgress } from './partitions.ts';
+import { type Advance, advanceOf, isOutpaced, trendOf } from './rates.ts';
+import { stalledPartitions } from './stalls.ts';
+
+/** Only the end of a long capture says how a group is doing now. This is three times the default `max.poll.interval.ms`. */
+const RECENT_SECONDS = 900;
+
+type Verdict =
+  | { readonly state: Exclude<ProgressState, 'no-progress' | 'unknown'> }
+  | { readonly state: 'no-progress'; readonly stalled: readonly PartitionProgress[] }
+  | { readonly state: 'unknown'; readonly obstacle: Obstacle };
+
+export type Progress = Verdict & {
+  readonly advance: Advance | null;
+  /** The number of partitions in the group's topics, as far as the capture shows them, and of those whose lag it shows. */
+  readonly partitionCount: number;
+  readonly judgedCount: number;
+  readonly topicCount: number;
+  /** The state may be worse in partitions that the capture doesn't show. */
+  readonly isPartial: boolean;
+};
+
+const NOT_MEASURED = { advance: null, partitionCount: 0, judgedCount: 0, topicCount: 0, isPartial: false } as const;
+
+/** The progress of all groups in one time window. */
+export class GroupProgress {
+  readonly #model: Model;
+  readonly #span: Span | null;
+  readonly #evidence: EvidenceIndex;
+  readonly #results = new Map<Group, Progress>();
+
+  /** `stores` are as they were at the end of `window`, which is null if the capture has no timestamps. */
+  constructor(model: Model, stores: Pick<Model, 'offsets' | 'traffic'>, window: Span | null) {
+    this.#model = model;
+    this.#span = window && { from: Math.max(window.from, window.to - RECENT_SECONDS), to: window.to };
+    this.#evidence = new EvidenceIndex(model, stores);
+  }
+
+  of(group: Group): Progress {
+    return getOrCreate(this.#results, group, () => this.#evaluate(group));
+  }
+
+  #evaluate(group: Group): Progress {
+    const model = this.#model;
+    if (this.#span === null || hasDropped(model, 'commits')) return { state: 'unknown', obstacle: 'incomplete', ...NOT_MEASURED };
+    if (isShareGroup(model, group)) return { state: 'unknown', obstacle: 'share-group', ...NOT_MEASURED };
+
+    const evidence = this.#evidence.of(group, this.#span);
+    const verdict = decide(model, evidence);
+    const judgedCount = evidence.partitions.filter(({ status }) => status !== 'unknown').length;
+    const counts = { partitionCount: countPartitions(evidence), judgedCount, topicCount: evidence.topics.length };
+    return { ...verdict, ...counts, isPartial: isPartial(model, evidence, verdict.state, judgedCount) };
+  }
+}
+
+function decide(model: Model, evidence: Evidence): Verdict & Pick<Progress, 'advance'> {
+  const { partitions, offsets, span } = evidence;
+  // A group without any offset may store its positions outside Kafka.
+  const stalled = offsets.length > 0 ? stalledPartitions(partitions, span.to, hasUnreadTraffic(model)) : [];
+  if (stalled.length > 0) return { state: 'no-progress', stalled, advance: null };
+
+  const hasAdvanced = partitions.some(({ consumer }) => (consumer.advancedAt ?? 0) > span.from);
+  if (!hasAdvanced && isIdle(model, evidence)) return { state: 'idle', advance: null };
+
+  const trend = trendOf(partitions, span, countPartitions(evidence));
+  const isOutdated = trend?.direction === 'catches-up' && hasStopped(model, evidence);
+  if (trend !== null && !isOutdated) return { state: trend.direction, advance: trend.advance };
+
+  const advance = advanceOf(partitions, span);
+  if (keepsUp(model, evidence, advance)) return { state: 'keeps-up', advance };
+  return { state: 'unknown', obstacle: obstacleOf(model, evidence, advance), advance };
+}
+
+function isIdle(model: Model, { members, offsets, partitions, span }: Evidence): boolean {
+  if (offsets.some(isInDoubt) || partitions.some(({ status }) => status === 'behind')) return false;
+
+  const isAtQuietEnd = ({ status, logEnd, offset }: PartitionProgress) =>
+    status === 'up-to-date' && offset >= (logEnd?.value ?? 0) && (advancedAt(logEnd) ?? 0) <= span.from;
+  if (partitions.length > 0 && partitions.every(isAtQuietEnd)) return true;
+
+  const readers = members.filter(({ assignment }) => assignment?.partitions !== 0);
+  const getsNothing = ({ lastRequest }: Member) => fetchActivityOf(model, lastRequest.client, span) === 'empty';
+  return lengthOf(span) >= MIN_STALL_SECONDS && readers.length > 0 && readers.every(getsNothing);
+}
+
+function keepsUp(model: Model, evidence: Evidence, advance: Advance | null): boolean {
+  const { partitions, span } = evidence;
+  if (partitions.some((each) => each.status === 'behind' || hasLateRecord(each, span.to))) return false;
+  if (advance !== null && isOutpaced(advance)) return false;
+
+  const hasLag = ({ logEnd, offset }: PartitionProgress) => (logEnd?.value ?? 0) > offset;
+  if (hasStopped(model, evidence) && partitions.some(hasLag)) return false;
+
+  // A consumer that commits records without fetching them has fetched them earlier, as a backlog.
+  const advancing = partitions.filter(({ committed }) => (advancedAt(committed) ?? 0) > span.from);
+  if (showsAllFetches(model) && advancing.some(({ logEnd }) => logEnd === null)) return false;
+
+  // A single commit shows progress too, if it includes records that were written during the capture.
+  const withNewRecords = partitions.filter(({ logEnd, offset }) => offset > (logEnd?.at(span.from) ?? logEnd?.first?.value ?? offset));
+  return [...advancing, ...withNewRecords].some(({ status }) => status === 'up-to-date');
+}
+
+function isPartial(model: Model, evidence: Evidence, state: ProgressState, judgedCount: number): boolean {
+  if (state === 'unknown' || state === 'no-progress' || state === 'falls-behind') return false;
+
+  // Such a capture has every partition that gets records.
+  const hasWholeCluster = showsAllFetches(model) && !isCapturedAtClient(model);
+  if (hasWholeCluster && state === 'idle') return false;
+  if (judgedCount === 0 || judgedCount < countPartitions(evidence)) return true;
+  return !hasWholeCluster && evidence.topics.some(({ partitionCount }) => partitionCount === null);
+}

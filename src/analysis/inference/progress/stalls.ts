@@ -1,0 +1,84 @@
+import { groupBy } from '../../../base/collections.ts';
+import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
+import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { secondsAt } from '../../model/series.ts';
+import { MIN_INTERVALS, STALL_FACTOR } from '../consumers/commit-rhythm.ts';
+import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
+import { advancedAt, type Consumer, hasRecordsFrom, type PartitionProgress } from './partitions.ts';
+
+// An offset that stands still is not enough for "no progress":
+//
+//   look-alike                   how it differs
+//   ---------------------------  ------------------------------------------------------------------------------
+//   nothing to read              no record waits, and the consumer goes on fetching
+//   backlog                      the consumer commits old records of another partition, one partition at a time
+//   long batch, or rare commits  the offset is not committed again, and the wait is usual for this consumer
+
+const SKIPPED_SECONDS = 2 * MIN_STALL_SECONDS;
+
+/** The partitions in which a group makes no progress at the time `end`. With `mayLackCommits`, the absence of a commit proves nothing. */
+export function stalledPartitions(partitions: readonly PartitionProgress[], end: number, mayLackCommits: boolean): PartitionProgress[] {
+  const retried = partitions.flatMap((each) => atRetriedOffset(each, end) ?? []);
+  if (retried.length > 0) return retried;
+
+  return [...groupBy(partitions, ({ consumer }) => consumer)].flatMap(([consumer, own]) => {
+    const quietSeconds = end - (consumer.advancedAt ?? Number.NEGATIVE_INFINITY);
+    const allowedSeconds = Math.max(MIN_STALL_SECONDS, STALL_FACTOR * (consumer.intervals.at(-1) ?? 0));
+    if (quietSeconds <= allowedSeconds) return skippedPartitions(own, end);
+
+    const hasRecentRequest = end - secondsAt(consumer.member?.lastRequest.answeredAt) < MIN_STALL_SECONDS;
+    const wouldShowCommit = hasRecentRequest || !mayLackCommits;
+    const overdueSeconds = knowsUsualInterval(consumer) || consumer.member?.end ? allowedSeconds : pollSecondsOf(consumer);
+    const isOverdue = (each: PartitionProgress) => wouldShowCommit && standsSince(each, end - overdueSeconds);
+    return own.filter((each) => repeatsItsCommit(each) || isOverdue(each));
+  });
+}
+
+export function pollSecondsOf({ member }: Pick<Consumer, 'member'>): number {
+  return (member?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000;
+}
+
+/**
+ * A consumer that seeks back to a failing record may auto-commit its position in between, so that its offset goes up and down. Returns
+ * the partition with the offset to which it keeps returning, or else null.
+ */
+function atRetriedOffset(partition: PartitionProgress, end: number): PartitionProgress | null {
+  const points = partition.committed?.points() ?? [];
+  const returns = points.filter(({ value }, index) => value < (points[index - 1]?.value ?? value));
+  const latest = returns.at(-1);
+  if (latest === undefined || returns.at(-2)?.value !== latest.value) return null;
+
+  const isOngoing = latest === points.at(-1) || (latest === points.at(-2) && end - latest.time < MIN_STALL_SECONDS);
+  const retried = { ...partition, offset: latest.value };
+  return isOngoing && hasRecordsFrom(retried, end - MIN_STALL_SECONDS) ? retried : null;
+}
+
+function knowsUsualInterval({ intervals }: Consumer): boolean {
+  return intervals.length >= MIN_INTERVALS;
+}
+
+/** Whether records have waited since a time, and the offset hasn't changed since. */
+function standsSince(partition: PartitionProgress, time: number): boolean {
+  return (advancedAt(partition.committed) ?? 0) <= time && hasRecordsFrom(partition, time);
+}
+
+/** Whether the same offset was committed again, although records were waiting or the consumer didn't even ask for any. */
+function repeatsItsCommit(partition: PartitionProgress): boolean {
+  const { committed, committedAt, consumer, status } = partition;
+  if (committedAt === null || status === 'up-to-date') return false;
+
+  const since = committedAt - MIN_STALL_SECONDS;
+  if ((committed?.last?.time ?? committedAt) > since) return false;
+  return hasRecordsFrom(partition, since) || consumer.fetches === 'none';
+}
+
+/** The partitions of one consumer whose old records wait, while it commits newer records of another. */
+function skippedPartitions(own: readonly PartitionProgress[], end: number): PartitionProgress[] {
+  const since = end - SKIPPED_SECONDS;
+  const commitsNewRecords = ({ status, offset, logEnd }: PartitionProgress) =>
+    status === 'up-to-date' && offset > (logEnd?.at(since) ?? offset) + MAX_UNSEEN_MARKERS;
+  const worksOnBacklog = ({ status, committed }: PartitionProgress) => status === 'behind' && (advancedAt(committed) ?? 0) > since;
+  if (!own.some(commitsNewRecords) || own.some(worksOnBacklog)) return [];
+
+  return own.filter((each) => each.status === 'behind' && standsSince(each, since));
+}

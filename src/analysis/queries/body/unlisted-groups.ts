@@ -1,0 +1,71 @@
+import { groupBy } from '../../../base/collections.ts';
+import type { Clause } from '../../../contract/block-rows.ts';
+import { FETCH, OFFSET_COMMIT, SHARE_FETCH } from '../../../protocol/schema/api-keys.ts';
+import { GROUP } from '../../../protocol/schema/enums.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import type { Group } from '../../entities/groups.ts';
+import { memberships } from '../../entities/memberships.ts';
+import { hasDropped } from '../../inference/blind-spots.ts';
+import { showsAllFetches } from '../../inference/progress/fetch-activity.ts';
+import * as say from '../../wording/say.ts';
+import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { clause } from './clauses.ts';
+
+// The groups that no topic's block has. Heartbeats name no topic, and neither do the empty responses of a fetch session (KIP-227).
+
+const MAX_NAMED_GROUPS = 10;
+
+type Activity = 'only-heartbeats' | 'idle' | 'left' | 'other';
+
+export function unlistedGroupRemarks(facts: ScopeFacts): Clause[] {
+  const { model } = facts;
+  if (hasDropped(model, 'commits') || hasDropped(model, 'reads')) return [];
+
+  const groups = [...memberships(model).keys()].filter((group) => isChosen(facts, group) && isUnlisted(facts, group));
+  return Array.from(
+    groupBy(groups, (group) => activityOf(facts, group)),
+    ([activity, alike]) => clause(remark(facts, activity, alike)),
+  );
+}
+
+function isChosen(facts: ScopeFacts, group: Group): boolean {
+  const { scope } = facts;
+  if (scope.filter?.choosesConfigs || !scope.hasResource({ type: GROUP, name: group.id })) return false;
+  return scope.exchanges === null || facts.membersOf(group).some(({ lastRequest }) => scope.matches.clients.has(lastRequest.client));
+}
+
+/** The workers of Kafka Connect use a group too, but read no topic in it. Only their JoinGroup tells them from consumers. */
+function isUnlisted(facts: ScopeFacts, group: Group): boolean {
+  const hasConsumer = facts.membersOf(group).some(({ kind }) => kind === 'consumer');
+  return hasConsumer && offsetsAbout(facts, [group]).length + flowsAbout(facts, [group]).length === 0;
+}
+
+function activityOf(facts: ScopeFacts, group: Group): Activity {
+  const { model } = facts;
+  if (facts.lag.progressOf(group).state === 'idle') return 'idle';
+  if (facts.membersOf(group).every((member) => facts.isGone(member))) return 'left';
+
+  const sendsMore = facts.membersOf(group).some(({ lastRequest: { client }, hasStatedTimeouts: hasJoined }) => {
+    const requests = model.profiles.of(client)?.requests;
+    return hasJoined || [FETCH, SHARE_FETCH, OFFSET_COMMIT].some((apiKey) => requests?.has(apiKey));
+  });
+  return sendsMore ? 'other' : 'only-heartbeats';
+}
+
+function remark({ model, isFull }: ScopeFacts, activity: Activity, groups: readonly Group[]): Message {
+  const names = say.list(groups.map(say.group), isFull ? groups.length : MAX_NAMED_GROUPS);
+  const isEverywhere = showsAllFetches(model);
+  const remedy = message`capture ${isEverywhere ? '' : 'at all brokers, '}for longer than max.poll.interval.ms`;
+
+  switch (activity) {
+    case 'idle':
+      return message`Idle${isEverywhere ? '' : ' at the captured brokers'}, in topics that the capture doesn't name: ${names}.`;
+    case 'only-heartbeats':
+      return message`Progress unknown: only heartbeats were seen from ${names}. A hung consumer, a long batch and a healthy Connect worker all look like that. To tell, ${remedy}.`;
+    case 'left':
+      return message`Progress unknown: the captured members of ${names} have left, and no committed offset was seen.`;
+    case 'other':
+      return message`Progress unknown: no committed offset was seen for ${names}. To tell, ${remedy}.`;
+  }
+}

@@ -1,0 +1,99 @@
+import { unique } from '../../../base/collections.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import { stateText } from '../../../wording/progress.ts';
+import { lengthOf } from '../../inference/consumers/commit-rhythm.ts';
+import type { Obstacle } from '../../inference/progress/obstacles.ts';
+import type { PartitionProgress } from '../../inference/progress/partitions.ts';
+import type { Progress } from '../../inference/progress/progress.ts';
+import { type Advance, showsWrites } from '../../inference/progress/rates.ts';
+import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { instantAt, secondsAt } from '../../model/series.ts';
+import * as say from '../../wording/say.ts';
+import { partitionsText, roughly } from './figures.ts';
+import type { ScopeFacts } from './scope-facts.ts';
+
+const MAX_NAMED_OFFSETS = 4;
+
+/** What would show a group's progress, or why nothing would. */
+const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
+  incomplete: 'timestamps or commits are missing',
+  'share-group': 'a share group commits no offsets',
+  'never-commits': 'it may store its offsets outside Kafka',
+  'no-members': 'no active consumer seen',
+  'transactions-unseen': 'needs a capture of its transaction coordinator too',
+  'no-offset': 'none of its commits was seen to succeed',
+  'coordinator-unseen': 'needs a capture at the broker that coordinates it',
+  'captured-at-client': 'needs a capture at the broker',
+  'leaders-unseen': 'needs a capture at the brokers that lead its partitions',
+  'topic-unnamed': 'needs a capture at the broker with Metadata of its topic',
+  'may-be-long-batch': 'needs a capture longer than max.poll.interval.ms',
+  'too-short': 'needs a longer capture',
+};
+
+/** `keeps up`, `makes no progress at offset 7 of partition 1`, `progress unknown (needs a longer capture)` */
+export function progressText(progress: Progress): Message {
+  const { isPartial, judgedCount, partitionCount } = progress;
+  const state = literal(stateText(progress.state));
+  if (progress.state === 'unknown') return message`${state} (${literal(OBSTACLE_TEXTS[progress.obstacle])})`;
+  if (progress.state === 'no-progress') return message`${state} ${stallText(progress.stalled, progress.topicCount > 1)}`;
+
+  if (!isPartial) return state;
+  if (judgedCount === 0) return message`${state} (judged by the captured fetches)`;
+  if (judgedCount === partitionCount) return message`${state} (judged by ${say.pluralize(judgedCount, 'partition')})`;
+  return message`${state} (judged by ${say.number(judgedCount)} of ${say.pluralize(partitionCount, 'partition')})`;
+}
+
+function stallText(stalled: readonly PartitionProgress[], namesTopics: boolean): Message {
+  const places = stalled
+    .toSorted((one, other) => one.partition.topic.serial - other.partition.topic.serial || one.partition.index - other.partition.index)
+    .map(({ partition: { index, topic }, committed, offset }) => {
+      const where = message`partition ${index}${namesTopics ? message` of ${say.topic(topic)}` : ''}`;
+      return committed === null ? message`in ${where} (no commit seen)` : message`at offset ${offset} of ${where}`;
+    });
+  if (places.length <= MAX_NAMED_OFFSETS) return say.list(places, MAX_NAMED_OFFSETS);
+  return message`${places[0] ?? ''}, and in ${say.pluralize(places.length - 1, 'more partition')}`;
+}
+
+/** `8/s committed and 12/s written`. Both count offsets, which include transaction markers. */
+export function ratesText(facts: ScopeFacts, progress: Progress): Message | null {
+  const { advance } = progress;
+  if (advance === null) return null;
+
+  const rates = say.joined(' and ', message`${rateText(advance.committed, advance)} committed`, writesText(progress, advance));
+  return say.joined(' ', rates, placeText(progress, advance), timeText(facts, advance));
+}
+
+function rateText(offsets: number, advance: Advance): Message {
+  return offsets === 0 ? literal('nothing') : message`${roughly(offsets / lengthOf(advance))}/s`;
+}
+
+function writesText({ state }: Progress, advance: Advance): Message | null {
+  const { writtenAtLeast, writtenAtMost } = advance;
+  if (showsWrites(advance)) return message`${rateText((writtenAtLeast + writtenAtMost) / 2, advance)} written`;
+  if (state === 'falls-behind') return message`at least ${rateText(writtenAtLeast, advance)} written`;
+  if (state === 'catches-up') return message`at most ${rateText(writtenAtMost, advance)} written`;
+  return null;
+}
+
+/** Null if the rates are those of one topic, and of the same partitions as the state. */
+function placeText(progress: Progress, { partitions }: Advance): Message | null {
+  const isAsState = partitions.length === (progress.isPartial ? progress.judgedCount : progress.partitionCount);
+  if (progress.topicCount === 1)
+    return isAsState ? null : message`in ${partitionsText(partitions.map(({ partition }) => partition.index))}`;
+
+  const topics = unique(partitions, ({ partition }) => partition.topic);
+  const topicsText = topics.length === 1 ? say.topics(topics) : say.pluralize(topics.length, 'topic');
+  return isAsState ? message`in ${topicsText}` : message`in ${say.pluralize(partitions.length, 'partition')} of ${topicsText}`;
+}
+
+/** Null if the rates are those of most of the time window, up to its end. */
+function timeText(facts: ScopeFacts, { from, to }: Advance): Message | null {
+  const start = secondsAt(facts.scope.span.start);
+  const end = secondsAt(facts.end);
+  const beginsLate = from - start > Math.max(MIN_STALL_SECONDS, (end - start) / 3);
+  const endsEarly = end - to > MIN_STALL_SECONDS;
+
+  if (beginsLate && endsEarly) return message`from ${facts.when(instantAt(from), instantAt(to))}`;
+  if (beginsLate) return message`since ${facts.when(instantAt(from))}`;
+  return endsEarly ? message`until ${facts.when(instantAt(to))}` : null;
+}
