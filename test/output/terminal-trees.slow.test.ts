@@ -55,7 +55,7 @@ for (const [title, script, expected, args] of outlines)
 test.serial('merged errors name their resources, server and client', async (t) => {
   t.deepEqual(rowsOf(await screenOf(t, inTurn([failed('a'), failed('b'), failed('c')]))).slice(2), [
     '#2 to #3 | 2 responses from 10.0.0.1:9092 until 22:13:22; asked by "tool"',
-    'the same error as in #1 for 2 resources: topic b, topic c',
+    'TOPIC_AUTHORIZATION_FAILED, as in #1, for 2 resources: topic b, topic c',
   ]);
 });
 

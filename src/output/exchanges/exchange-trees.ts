@@ -54,10 +54,11 @@ export class ExchangeTrees {
   add(decoded: DecodedExchange): void {
     if (decoded.exchange.apiKey !== DESCRIBE_CONFIGS || this.#options.hex) {
       this.#out.utf8('\n');
-      this.#choosePrinter(this.#toOutput, decoded).messages(decoded);
+      this.#takePrinter(this.#toOutput, decoded).messages(decoded);
       return;
     }
 
+    // If the buffer overflows within a tree, the rest of that tree must follow at once.
     const clearsBefore = this.#held.clears;
     this.#hold(decoded);
     const isPartlyPrinted = this.#held.clears > clearsBefore;
@@ -80,7 +81,7 @@ export class ExchangeTrees {
     ];
 
     this.#held.utf8(`\n${heading.join('\n')}\n\n`);
-    this.#choosePrinter(this.#toHeld, decoded).messages(decoded, isShortened ? allButOneResource(decoded) : null);
+    this.#takePrinter(this.#toHeld, decoded).messages(decoded, isShortened ? allButOneResource(decoded) : null);
     this.#outcomesWithTree.add(outcomeOf(decoded));
   }
 
@@ -91,7 +92,7 @@ export class ExchangeTrees {
     return FOLDED_CONFIGS_NOTE;
   }
 
-  #choosePrinter(printers: Printers, { exchange, response }: DecodedExchange): TreePrinter {
+  #takePrinter(printers: Printers, { exchange, response }: DecodedExchange): TreePrinter {
     const version = `${exchange.apiKey} ${exchange.apiVersion}`;
     if (this.#describedVersions.has(version)) return printers.withoutDescriptions;
     if (response !== null) this.#describedVersions.add(version);

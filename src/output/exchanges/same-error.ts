@@ -16,7 +16,8 @@ const ENTRY_BYTES = 40;
 
 /** The error that a response has for all of its resources. */
 export interface SoleError {
-  readonly number: number;
+  readonly exchangeNumber: number;
+  readonly name: string;
   readonly resources: readonly string[];
   /** Equal if the same client got the same error and message in one cluster, whatever the resources and the server. */
   readonly signature: string;
@@ -27,15 +28,22 @@ export function soleErrorOf(decoded: DecodedExchange): SoleError | null {
   if (!decoded.response?.hasErrorCode || !hasOnlyResults(decoded)) return null;
 
   const resources: string[] = [];
-  const errors = new Set<string>();
+  const signatures = new Set<string>();
+  let name: string | null = null;
   for (const resource of shownResources(decoded, false)) {
     if (resource.error === null) return null;
     resources.push(resource.title);
-    errors.add(errorSignature(resource));
+    name = resource.error;
+    signatures.add(errorSignature(resource));
   }
-  if (errors.size !== 1) return null;
+  if (name === null || signatures.size > 1) return null;
 
-  return { number: decoded.number, resources, signature: JSON.stringify([decoded.cluster?.number ?? 0, clientKeyOf(decoded), ...errors]) };
+  return {
+    exchangeNumber: decoded.number,
+    name,
+    resources,
+    signature: JSON.stringify([decoded.cluster?.number ?? 0, clientKeyOf(decoded), ...signatures]),
+  };
 }
 
 /** Consecutive exchanges that have the error of an earlier one. */
@@ -70,7 +78,7 @@ export class SameErrorRun {
     const heading = this.#span.text(this.#span.responsesText, 'asked by');
     const count = resources.length > 1 ? `${pluralize(resources.length, 'resource')}: ` : '';
     const hint = resources.length > MANY_RESOURCES && !view.full ? '; --full names all' : '';
-    const error = `the same error as in #${this.#original.number} for ${count}${namesText(resources, view)}${hint}`;
+    const error = `${this.#original.name}, as in #${this.#original.exchangeNumber}, for ${count}${namesText(resources, view)}${hint}`;
 
     return [...textLines(heading, view.theme.heading, view, 0, INDENT), ...textLines(error, view.theme.bad, view, INDENT)];
   }

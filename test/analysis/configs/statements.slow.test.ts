@@ -18,7 +18,12 @@ const statements: [capture: string, args: string[], expected: RegExp, never: Reg
   ['deletion-behind-a-proxy', ['-f', 'line', '--api', 'DeleteTopics'], /scratch-1/, /scratch-1.*scratch-1/],
   ['deletion-behind-a-proxy-whole', ['-f', 'line', '--api', 'DeleteTopics'], /scratch-1/, /scratch-1.*scratch-1/],
   ['geneve-gso-partial', [], /broker 1: 352 configs/, /missing|not captured/],
-  ['plan-is-denied', [], /#2 to #40 .* the same error as in #1 for 39 resources: .* and 33 more; --full names all/, /The fields of #2/],
+  [
+    'plan-is-denied',
+    [],
+    /#2 to #40 .* TOPIC_AUTHORIZATION_FAILED, as in #1, for 39 resources: .* and 33 more; --full names all/,
+    /The fields of #2/,
+  ],
   ['plan-is-denied', ['--full'], /39 resources:( topic shop\.stream-\d+,?){39}/, /33 more/],
 ];
 

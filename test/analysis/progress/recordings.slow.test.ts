@@ -33,8 +33,8 @@ test('summary names each real group that sends any packet', async (t) => {
 });
 
 const atTheClient = {
-  'backlog-after-a-fix': /payout-runs +progress unknown \(needs a capture at the broker\) · (8\.\d|9(\.\d)?)\/s committed/,
-  'backlog-without-a-fetch': /refunding +progress unknown \(needs a capture at the broker\) · (3\.\d|4)\/s committed/,
+  'backlog-after-a-fix': /payout-runs +progress unknown \(needs a capture at the broker\) · offsets: (8\.\d|9(\.\d)?)\/s committed/,
+  'backlog-without-a-fetch': /refunding +progress unknown \(needs a capture at the broker\) · offsets: (3\.\d|4)\/s committed/,
   'bad-record-before-the-capture': /Worth a look\n.*makes no progress .*at offset 7 of partition 1/,
   'slow-java-consumer': /label-printing +progress unknown .* 2\.[45]\/s committed/,
 };

@@ -14,27 +14,31 @@ const elsewhere = (partition = {}) => ({ ...partition, isElsewhere: true });
 const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegExp]> = {
   'no writes': [{ partitions: [{}], hasNoWrites: true }, 'idle', /^idle · lag 0 /],
   'no writes, but a lag': [{ partitions: [STUCK], hasNoWrites: true }, 'no-progress', /^makes no progress at offset 5000 of partition 0 /],
-  'two members that keep up': [{ partitions: [{}, { member: 1 }] }, 'keeps-up', /^keeps up · (19|20)\/s committed and 20\/s written ·/],
+  'two members that keep up': [
+    { partitions: [{}, { member: 1 }] },
+    'keeps-up',
+    /^keeps up · offsets: (19|20)\/s committed, 20\/s written ·/,
+  ],
   'one commit a minute': [
     { partitions: [{}], seconds: 170, commitSeconds: 60 },
     'keeps-up',
-    /^keeps up · 10\/s committed and 10\/s written/,
+    /^keeps up · offsets: 10\/s committed, 10\/s written/,
   ],
   'a backlog that is read one partition at a time': [
     { partitions: [FAST, STUCK] },
     'catches-up',
-    /^catches up · 30\/s committed and 20\/s written ·/,
+    /^catches up · offsets: 30\/s committed, 20\/s written ·/,
   ],
   'the same, but too slowly': [
     { partitions: [atRate(15), STUCK], commitsOnlyChanges: true },
     'falls-behind',
-    /15\/s committed and 20\/s written/,
+    /15\/s committed, 20\/s written/,
   ],
-  'a lag that stays the same': [{ partitions: [atRate(10)] }, 'unknown', /10\/s committed and 10\/s written · lag 4,995 /],
+  'a lag that stays the same': [{ partitions: [atRate(10)] }, 'unknown', /10\/s committed, 10\/s written · lag 4,995 /],
   'one slow member of three': [
     { partitions: [{}, { ...SLOW, member: 1 }, { member: 2 }] },
     'falls-behind',
-    /^falls behind · (3\.\d|4)\/s committed and 10\/s written in partition 1 ·/,
+    /^falls behind · offsets: (3\.\d|4)\/s committed, 10\/s written in partition 1 ·/,
   ],
   'one stuck member of two': [{ partitions: [{}, { ...STUCK, member: 1 }] }, 'no-progress', /at offset 5000 of partition 1 ·/],
   'a partition that is never committed': [
@@ -62,16 +66,18 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
     'no-progress',
     /at offset 10000 /,
   ],
-  'one long batch': [{ partitions: [FAST], commitSeconds: 100 }, 'unknown', /needs a capture longer than max\.poll\.interval\.ms/],
-  'a repair during the capture': [
-    { partitions: [REPAIRED], seconds: 180 },
-    'catches-up',
-    /20\/s committed and 10\/s written since 22:15:20/,
+  'a lag that stays the same for long': [{ partitions: [atRate(10)], seconds: 300 }, 'unknown', /it is behind, without a clear trend/],
+  'a partition that stops at another broker': [
+    { partitions: [{}, elsewhere({ handled: (second: number) => Math.min(second, 10) })] },
+    'keeps-up',
+    /unknown in the other \(no advance seen there since 22:13:30\)/,
   ],
+  'one long batch': [{ partitions: [FAST], commitSeconds: 100 }, 'unknown', /needs a capture longer than max\.poll\.interval\.ms/],
+  'a repair during the capture': [{ partitions: [REPAIRED], seconds: 180 }, 'catches-up', /20\/s committed, 10\/s written since 22:15:20/],
   'a reset to earlier offsets': [
     { partitions: [{ handled: (second) => 30 * second - (second > 10 ? 5000 : 0) }] },
     'catches-up',
-    /30\/s committed and 10\/s written/,
+    /30\/s committed, 10\/s written/,
   ],
   'a stuck partition at another broker': [
     { partitions: [{}, elsewhere(STUCK)] },
@@ -91,16 +97,16 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
   'a member that is slow at both brokers': [
     { partitions: [SLOW, elsewhere(SLOW)] },
     'falls-behind',
-    /4\/s committed and 10\/s written in partition 0/,
+    /4\/s committed, 10\/s written in partition 0/,
   ],
   'an idle partition at another broker': [{ partitions: [elsewhere()], hasNoWrites: true }, 'unknown', /^progress unknown/],
-  transactions: [{ partitions: [{}], transactions: 'committed' }, 'keeps-up', /^keeps up · 10\/s committed/],
+  transactions: [{ partitions: [{}], transactions: 'committed' }, 'keeps-up', /^keeps up · offsets: 10\/s committed/],
   'slow transactions': [{ partitions: [SLOW], transactions: 'committed' }, 'falls-behind', /4\/s committed/],
   'a transaction marker at the log end': [{ partitions: [{ ...STUCK, backlog: 1 }], hasNoWrites: true }, 'unknown', /lag 1 /],
   'aborted transactions': [{ partitions: [{}], transactions: 'aborted' }, 'unknown', /^progress unknown \(none of its/],
   'transactions that end at another broker': [{ partitions: [{}], transactions: 'ended-elsewhere' }, 'unknown', /transaction coordinator/],
-  'two hours of keeping up': [{ partitions: [{}], seconds: 7200 }, 'keeps-up', /10\/s committed and 10\/s written/],
-  'two hours of falling behind slowly': [{ partitions: [atRate(9)], seconds: 7200 }, 'falls-behind', /9\/s committed and 10\/s written/],
+  'two hours of keeping up': [{ partitions: [{}], seconds: 7200 }, 'keeps-up', /10\/s committed, 10\/s written/],
+  'two hours of falling behind slowly': [{ partitions: [atRate(9)], seconds: 7200 }, 'falls-behind', /9\/s committed, 10\/s written/],
   'a stall at the end of two hours': [
     { partitions: [{ handled: (second) => 10 * Math.min(second, 7140) }], seconds: 7200 },
     'no-progress',

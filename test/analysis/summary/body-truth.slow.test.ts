@@ -88,7 +88,7 @@ function checksOf({ host, from }: View, topic: string, user: string | null): [Re
     [/^fetched (\d+) records/, (count) => isCount('fetch', count)],
     [/^fetched .* up to the log end$/, () => writtenBy(END - 3).every(isFetched)],
     [/^has not fetched/, () => !writtenBy(END - EDGE).every(isFetched)],
-    [/^([\d.]+)\/s committed/, (rate) => Math.abs(rate - commitRate) <= 0.25 * commitRate],
+    [/^offsets: ([\d.]+)\/s committed/, (rate) => Math.abs(rate - commitRate) <= 0.25 * commitRate],
     [/^keeps up/, () => writtenBy(END - 15).every(isCommitted)],
     [/^lag (?:\d+ → )?(\d+)/, (value) => Math.abs(value - lag) <= 2],
     [/^no write seen|^its writers are outside/, () => isCount('write', 0)],

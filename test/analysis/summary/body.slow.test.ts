@@ -144,7 +144,7 @@ test('the body of summary lists the members of a group with their partitions, an
   const text = await summaryOf(t, [member('invoices', 0), member('loyalty', 1)]);
   t.regex(
     text,
-    /group +billing +keeps up .* · 20\/s committed and 20\/s written · lag 0 in 2 partitions · 2 members seen \(invoices and loyalty\); a record goes to only one of them · fetched 400 records \(21\/s\)\n/,
+    /group +billing +keeps up .* · offsets: 20\/s committed, 20\/s written · lag 0 in 2 partitions · 2 members seen \(invoices and loyalty\); a record goes to only one of them · fetched 400 records \(21\/s\)\n/,
   );
   t.regex(text, /member +invoices +partition 0 · fetched 200 records\n +member +loyalty +partition 1 · fetched 200 records/);
   t.regex(await summaryOf(t, [member('billing-1', 0), member('billing-2', 1)]), /2 members seen · /);
@@ -206,7 +206,7 @@ test('the body of summary does not call a writer steady that paused once', async
 test('the body of summary compares the rate of commits with that of writes if a group falls behind', async (t) => {
   t.regex(
     await summaryOf(t, [member('scorer', 0, 3)]),
-    /falls behind · 3\/s committed and 10\/s written · lag 7 → 140 .* \(10\/s\) · its backlog waits inside the client\n/,
+    /falls behind · offsets: 3\/s committed, 10\/s written · lag 7 → 140 .* \(10\/s\) · its backlog waits inside the client\n/,
   );
 });
 

@@ -54,8 +54,8 @@ export class EvidenceIndex {
 
     const isCurrent = (offset: CommittedOffset) =>
       offset.committed.value !== null && !isInDoubt(offset) && commitsSeenUntil(model, offset, span.to) === null;
-    const committed = { group, span, members, topics, offsets, partitions: committedPartitions(model, offsets.filter(isCurrent), span) };
-    return { ...committed, partitions: [...committed.partitions, ...this.#uncommittedPartitions(committed)] };
+    const evidence = { group, span, members, topics, offsets, partitions: committedPartitions(model, offsets.filter(isCurrent), span) };
+    return { ...evidence, partitions: [...evidence.partitions, ...this.#uncommittedPartitions(evidence)] };
   }
 
   /** Many clients commit only the offsets that have changed, so a partition in which they hang has no commit at all. */
@@ -67,7 +67,7 @@ export class EvidenceIndex {
     const [first] = offsets;
     const showsAllCommits = first === undefined || isCapturedAtCoordinator(model, first);
     const withOffset = new Set(offsets.map(({ partition }) => partition));
-    // A topic that the group only fetches may be one that it commits under its name or id, or a global table of Kafka Streams.
+    // A topic with fetches but without any commit is left out: its fetches may have only its id, and its commits only its name (KIP-516).
     const expected = first === undefined ? topics : unique(offsets, ({ topic }) => topic);
     const logs = expected.flatMap((topic) => this.#growingLogs.get(topic) ?? []).filter(({ partition }) => !withOffset.has(partition));
     const soleConsumer = members.length === 1 ? partitions.find(({ consumer }) => consumer.member === members[0])?.consumer : undefined;

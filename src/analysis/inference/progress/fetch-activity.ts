@@ -48,7 +48,10 @@ export const isCapturedAtClient = memoized((model) => {
     ...Array.from(model.groups.members(), ({ lastRequest }) => lastRequest),
   ];
   const [host, otherHost] = unique(requests, ({ client }) => client.host);
-  return host !== undefined && otherHost === undefined && !isLoopback(host);
+  if (host === undefined || otherHost !== undefined || isLoopback(host)) return false;
+
+  // A broker that only this host uses has the same packets, but none of those to the other brokers.
+  return brokerCount(model) <= 1 || unique(requests, ({ server }) => server.host).length > 1;
 });
 
 /** Whether the capture would show a consumer's Fetch to any broker. */

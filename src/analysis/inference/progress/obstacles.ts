@@ -8,6 +8,9 @@ import { isCapturedAtClient, showsAllFetches } from './fetch-activity.ts';
 import { type Advance, showsWrites } from './rates.ts';
 import { pollSecondsOf } from './stalls.ts';
 
+/** If a lag shows no trend in this time, a longer capture is unlikely to help. */
+const STEADY_SECONDS = 120;
+
 /** Why a group's progress is unknown. */
 export type Obstacle =
   | 'incomplete'
@@ -21,6 +24,7 @@ export type Obstacle =
   | 'leaders-unseen'
   | 'topic-unnamed'
   | 'may-be-long-batch'
+  | 'steady-lag'
   | 'too-short';
 
 export function obstacleOf(model: Model, evidence: Evidence, advance: Advance | null): Obstacle {
@@ -45,7 +49,7 @@ export function obstacleOf(model: Model, evidence: Evidence, advance: Advance | 
 
   const lacksLogEnds =
     partitions.some(({ status, committed }) => committed !== null && status === 'unknown') || (advance !== null && !showsWrites(advance));
-  if (!lacksLogEnds) return 'too-short';
+  if (!lacksLogEnds) return isBehind && advance !== null && lengthOf(advance) >= STEADY_SECONDS ? 'steady-lag' : 'too-short';
   if (partitions.some(({ partition, logEnd }) => logEnd === null && mayHaveOtherName(partition.topic, topics))) return 'topic-unnamed';
   if (isCapturedAtClient(model)) return 'captured-at-client';
   return showsAllFetches(model) ? 'too-short' : 'leaders-unseen';

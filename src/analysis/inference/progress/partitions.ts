@@ -26,8 +26,9 @@ export interface Consumer {
   readonly fetches: FetchActivity;
   /** When any of its offsets last changed; null if none did. */
   readonly advancedAt: number | null;
-  /** The times between the commits that changed an offset, shortest first. */
+  /** The times between the commits that changed an offset, and their median, which is 0 if there are none. */
   readonly intervals: readonly number[];
+  readonly usualSeconds: number;
 }
 
 export interface PartitionProgress {
@@ -44,7 +45,7 @@ export interface PartitionProgress {
   readonly status: 'up-to-date' | 'behind' | 'unknown';
 }
 
-export const UNKNOWN_CONSUMER: Consumer = { member: null, fetches: 'unknown', advancedAt: null, intervals: [] };
+export const UNKNOWN_CONSUMER: Consumer = { member: null, fetches: 'unknown', advancedAt: null, intervals: [], usualSeconds: 0 };
 
 export function committedPartitions(model: Model, offsets: readonly CommittedOffset[], span: Span): PartitionProgress[] {
   const byConsumer = groupBy(offsets, (offset) => memberOf(model, offset) ?? offset.committer?.client);
@@ -68,12 +69,12 @@ export function uncommittedPartition(
   end: number,
 ): PartitionProgress {
   const offset = logEnd.first?.value ?? 0;
-  const isDue = hasRecordsFrom({ logEnd, offset }, judgedAt(consumer, end) - MIN_STALL_SECONDS);
+  const isDue = hasWaitedSince({ logEnd, offset }, judgedAt(consumer, end) - MIN_STALL_SECONDS);
   return { partition, consumer, committed: null, committedAt: null, logEnd, offset, status: isDue ? 'behind' : 'unknown' };
 }
 
 /** Whether records that are still uncommitted were certainly in the log by a time. */
-export function hasRecordsFrom(
+export function hasWaitedSince(
   { logEnd, offset }: Pick<PartitionProgress, 'logEnd' | 'offset'>,
   time: number,
   markers = MAX_UNSEEN_MARKERS,
@@ -87,12 +88,12 @@ export function hasLateRecord({ partition: { log }, consumer, committed, logEnd,
   if (committed === null) return false;
 
   const mayHaveMarkers = !log?.bytesConsumed || Boolean(log.markers?.length);
-  return hasRecordsFrom({ logEnd, offset }, judgedAt(consumer, end) - NORMAL_WAIT_SECONDS, mayHaveMarkers ? MAX_UNSEEN_MARKERS : 0);
+  return hasWaitedSince({ logEnd, offset }, judgedAt(consumer, end) - NORMAL_WAIT_SECONDS, mayHaveMarkers ? MAX_UNSEEN_MARKERS : 0);
 }
 
 /** When an offset last changed; null if it never did. */
-export function advancedAt(committed: Gauge | null): number | null {
-  return committed?.last && committed.changes > 0 ? committed.last.time : null;
+export function changedAt(offset: Gauge | null): number | null {
+  return offset?.last && offset.changes > 0 ? offset.last.time : null;
 }
 
 /** The times from `from` on at which any of these offsets was first seen or changed, in order. */
@@ -120,20 +121,20 @@ function consumerOf(model: Model, offsets: NonEmpty<CommittedOffset>, span: Span
   return {
     member,
     fetches: member === null ? 'unknown' : fetchActivityOf(model, member.lastRequest.client, span),
-    advancedAt: maxOf(offsets, ({ committed }) => advancedAt(committed) ?? 0) || null,
-    intervals: intervals.sort((one, other) => one - other),
+    advancedAt: maxOf(offsets, ({ committed }) => changedAt(committed) ?? 0) || null,
+    intervals,
+    usualSeconds: intervals.toSorted((one, other) => one - other)[Math.floor((intervals.length - 1) / 2)] ?? 0,
   };
 }
 
 /** A consumer that commits rarely, such as a sink, is judged at its last commit until the next one is due. */
-function judgedAt({ advancedAt, intervals }: Consumer, end: number): number {
-  const usualSeconds = intervals[(intervals.length - 1) >> 1] ?? 0;
+function judgedAt({ advancedAt, usualSeconds }: Consumer, end: number): number {
   return advancedAt !== null && end - advancedAt <= DUE_FACTOR * usualSeconds ? advancedAt : end;
 }
 
 function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number): PartitionProgress['status'] {
   const dueAt = judgedAt(consumer, end) - MIN_STALL_SECONDS;
-  if (hasRecordsFrom({ logEnd, offset }, dueAt)) return 'behind';
+  if (hasWaitedSince({ logEnd, offset }, dueAt)) return 'behind';
 
   // The records that a log had when it was first seen may be of any age.
   const ofUnknownAge = (logEnd.first?.value ?? 0) - offset;
@@ -144,6 +145,6 @@ function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number
 
   // No response names a partition without new records, if its consumers use fetch sessions (KIP-227).
   const wouldShowRecords = consumer.fetches === 'empty' || consumer.fetches === 'active';
-  const isReadElsewhere = offset > (logEnd.value ?? 0);
-  return wouldShowRecords && !isReadElsewhere ? 'up-to-date' : 'unknown';
+  const isLogEndStale = offset > (logEnd.value ?? 0);
+  return wouldShowRecords && !isLogEndStale ? 'up-to-date' : 'unknown';
 }

@@ -20,8 +20,8 @@ import { lengthOf, type Span } from '../consumers/commit-rhythm.ts';
 import { countPartitions, type Evidence, EvidenceIndex, hasStopped, isShareGroup } from './evidence.ts';
 import { fetchActivityOf, isCapturedAtClient, showsAllFetches } from './fetch-activity.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
-import { advancedAt, hasLateRecord, type PartitionProgress } from './partitions.ts';
-import { type Advance, advanceOf, isOutpaced, trendOf } from './rates.ts';
+import { changedAt, hasLateRecord, type PartitionProgress } from './partitions.ts';
+import { type Advance, groupAdvance, isOutpaced, trendOf } from './rates.ts';
 import { stalledPartitions } from './stalls.ts';
 
 /** Only the end of a long capture says how a group is doing now. This is three times the default `max.poll.interval.ms`. */
@@ -88,7 +88,7 @@ function decide(model: Model, evidence: Evidence): Verdict & Pick<Progress, 'adv
   const isOutdated = trend?.direction === 'catches-up' && hasStopped(model, evidence);
   if (trend !== null && !isOutdated) return { state: trend.direction, advance: trend.advance };
 
-  const advance = advanceOf(partitions, span);
+  const advance = groupAdvance(partitions, span);
   if (keepsUp(model, evidence, advance)) return { state: 'keeps-up', advance };
   return { state: 'unknown', obstacle: obstacleOf(model, evidence, advance), advance };
 }
@@ -97,7 +97,7 @@ function isIdle(model: Model, { members, offsets, partitions, span }: Evidence):
   if (offsets.some(isInDoubt) || partitions.some(({ status }) => status === 'behind')) return false;
 
   const isAtQuietEnd = ({ status, logEnd, offset }: PartitionProgress) =>
-    status === 'up-to-date' && offset >= (logEnd?.value ?? 0) && (advancedAt(logEnd) ?? 0) <= span.from;
+    status === 'up-to-date' && offset >= (logEnd?.value ?? 0) && (changedAt(logEnd) ?? 0) <= span.from;
   if (partitions.length > 0 && partitions.every(isAtQuietEnd)) return true;
 
   const readers = members.filter(({ assignment }) => assignment?.partitions !== 0);
@@ -114,7 +114,7 @@ function keepsUp(model: Model, evidence: Evidence, advance: Advance | null): boo
   if (hasStopped(model, evidence) && partitions.some(hasLag)) return false;
 
   // A consumer that commits records without fetching them has fetched them earlier, as a backlog.
-  const advancing = partitions.filter(({ committed }) => (advancedAt(committed) ?? 0) > span.from);
+  const advancing = partitions.filter(({ committed }) => (changedAt(committed) ?? 0) > span.from);
   if (showsAllFetches(model) && advancing.some(({ logEnd }) => logEnd === null)) return false;
 
   // A single commit shows progress too, if it includes records that were written during the capture.
@@ -127,7 +127,6 @@ function isPartial(model: Model, evidence: Evidence, state: ProgressState, judge
 
   // Such a capture has every partition that gets records.
   const hasWholeCluster = showsAllFetches(model) && !isCapturedAtClient(model);
-  if (hasWholeCluster && state === 'idle') return false;
   if (judgedCount === 0 || judgedCount < countPartitions(evidence)) return true;
   return !hasWholeCluster && evidence.topics.some(({ partitionCount }) => partitionCount === null);
 }

@@ -4,7 +4,7 @@ import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { type Gauge, secondsAt } from '../../model/series.ts';
 import { lengthOf, middleOf, type Span } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
-import { commitTimesFrom, FEW_OFFSETS, hasRecordsFrom, type PartitionProgress } from './partitions.ts';
+import { commitTimesFrom, FEW_OFFSETS, hasWaitedSince, type PartitionProgress } from './partitions.ts';
 
 // Compares a group's commits with the writes. All partitions are measured over one span, because a consumer with a backlog commits one
 // partition at a time. The span goes from a commit to a commit, because any lag rises between two commits.
@@ -30,14 +30,14 @@ export interface Trend {
 }
 
 /** The commits of a group, with the writes if those are known for most of the time. Null without two commits that differ. */
-export function advanceOf(partitions: readonly PartitionProgress[], span: Span): Advance | null {
+export function groupAdvance(partitions: readonly PartitionProgress[], span: Span): Advance | null {
   const committed = partitions.filter((each) => each.committed !== null);
-  const ofCommits = measure(committed, span, commitsKnownFrom);
+  const ofCommits = advanceBetweenCommits(committed, span, commitsKnownFrom);
   if (ofCommits === null) return null;
 
   const withLogEnd = committed.filter(({ status }) => status !== 'unknown');
   const isRepresentative = withLogEnd.length === committed.length || withLogEnd.every(({ status }) => status === 'up-to-date');
-  const ofBoth = isRepresentative ? measure(withLogEnd, span, bothKnownFrom) : null;
+  const ofBoth = isRepresentative ? advanceBetweenCommits(withLogEnd, span, bothKnownFrom) : null;
   return ofBoth !== null && showsWrites(ofBoth) && lengthOf(ofBoth) >= lengthOf(ofCommits) / 2 ? ofBoth : ofCommits;
 }
 
@@ -63,7 +63,7 @@ export function trendOf(partitions: readonly PartitionProgress[], span: Span, pa
 }
 
 function trendIn(partitions: readonly PartitionProgress[], span: Span): Trend | null {
-  const whole = measure(
+  const whole = advanceBetweenCommits(
     partitions.filter(({ status }) => status !== 'unknown'),
     span,
     bothKnownFrom,
@@ -91,7 +91,7 @@ function isSteady(partition: PartitionProgress, span: Span): boolean {
 function directionOf(advance: Advance): Trend['direction'] | null {
   const { partitions, committed, writtenAtLeast, writtenAtMost } = advance;
   const margin = marginOf(advance);
-  const leftRecordsWaiting = (each: PartitionProgress) => hasRecordsFrom(each, (each.consumer.advancedAt ?? advance.to) - COMMIT_SECONDS);
+  const leftRecordsWaiting = (each: PartitionProgress) => hasWaitedSince(each, (each.consumer.advancedAt ?? advance.to) - COMMIT_SECONDS);
 
   if (writtenAtLeast - committed > margin && partitions.some(leftRecordsWaiting)) return 'falls-behind';
   if (committed - writtenAtMost > margin && partitions.some(({ status }) => status === 'behind')) return 'catches-up';
@@ -103,7 +103,7 @@ function marginOf(advance: Advance): number {
   const seconds = lengthOf(advance);
   const consumers = unique(advance.partitions, ({ consumer }) => consumer);
   // Several consumers don't commit at the same times, so each may be up to one interval behind at an end of the span.
-  const skewSeconds = consumers.length > 1 ? maxOf(consumers, ({ intervals }) => intervals[intervals.length >> 1] ?? 0) : 0;
+  const skewSeconds = consumers.length > 1 ? maxOf(consumers, ({ usualSeconds }) => usualSeconds) : 0;
   const marginSeconds = Math.max(skewSeconds, Math.min(TOLERANCE * seconds, MIN_STALL_SECONDS));
   const samplingError = sumOf(
     advance.partitions,
@@ -112,7 +112,10 @@ function marginOf(advance: Advance): number {
   return FEW_OFFSETS + samplingError + (advance.committed * marginSeconds) / seconds;
 }
 
-/** Whether the same consumers may only have given more or less of their time to partitions whose lag is unknown. */
+/**
+ * Whether the partitions whose lag is unknown may cancel a trend. For example, the lag at the captured broker grows while a consumer
+ * works off its backlog at another.
+ */
 function mayBeBalancedElsewhere({ direction, advance }: Trend, partitions: readonly PartitionProgress[], partitionCount: number): boolean {
   const consumers = new Set(advance.partitions.map(({ consumer }) => consumer));
   const unseen = partitions.filter(({ status, consumer }) => status === 'unknown' && consumers.has(consumer));
@@ -129,7 +132,11 @@ function mayBeBalancedElsewhere({ direction, advance }: Trend, partitions: reado
   );
 }
 
-function measure(all: readonly PartitionProgress[], span: Span, knownFrom: (partition: PartitionProgress) => number): Advance | null {
+function advanceBetweenCommits(
+  all: readonly PartitionProgress[],
+  span: Span,
+  knownFrom: (partition: PartitionProgress) => number,
+): Advance | null {
   // A partition with few records appears late, and would leave no span for the others.
   const earliest = all.reduce((time, each) => Math.min(time, knownFrom(each)), span.to);
   const lateFrom = middleOf({ from: Math.max(earliest, span.from), to: span.to });

@@ -1,10 +1,10 @@
-import { groupBy } from '../../../base/collections.ts';
+import { groupBy, maxOf } from '../../../base/collections.ts';
 import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt } from '../../model/series.ts';
 import { MIN_INTERVALS, STALL_FACTOR } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
-import { advancedAt, type Consumer, hasRecordsFrom, type PartitionProgress } from './partitions.ts';
+import { type Consumer, changedAt, hasWaitedSince, type PartitionProgress } from './partitions.ts';
 
 // An offset that stands still is not enough for "no progress":
 //
@@ -14,24 +14,37 @@ import { advancedAt, type Consumer, hasRecordsFrom, type PartitionProgress } fro
 //   backlog                      the consumer commits old records of another partition, one partition at a time
 //   long batch, or rare commits  the offset is not committed again, and the wait is usual for this consumer
 
-const SKIPPED_SECONDS = 2 * MIN_STALL_SECONDS;
+const STARVED_SECONDS = 2 * MIN_STALL_SECONDS;
 
 /** The partitions in which a group makes no progress at the time `end`. With `mayLackCommits`, the absence of a commit proves nothing. */
 export function stalledPartitions(partitions: readonly PartitionProgress[], end: number, mayLackCommits: boolean): PartitionProgress[] {
   const retried = partitions.flatMap((each) => atRetriedOffset(each, end) ?? []);
-  if (retried.length > 0) return retried;
+  const standing = [...groupBy(partitions, ({ consumer }) => consumer)].flatMap(([consumer, own]) => {
+    const isAdvancing = consumer.advancedAt !== null && end - consumer.advancedAt <= longestNormalPause(consumer);
+    if (isAdvancing) return starvedPartitions(own, end);
 
-  return [...groupBy(partitions, ({ consumer }) => consumer)].flatMap(([consumer, own]) => {
-    const quietSeconds = end - (consumer.advancedAt ?? Number.NEGATIVE_INFINITY);
-    const allowedSeconds = Math.max(MIN_STALL_SECONDS, STALL_FACTOR * (consumer.intervals.at(-1) ?? 0));
-    if (quietSeconds <= allowedSeconds) return skippedPartitions(own, end);
-
-    const hasRecentRequest = end - secondsAt(consumer.member?.lastRequest.answeredAt) < MIN_STALL_SECONDS;
-    const wouldShowCommit = hasRecentRequest || !mayLackCommits;
-    const overdueSeconds = knowsUsualInterval(consumer) || consumer.member?.end ? allowedSeconds : pollSecondsOf(consumer);
-    const isOverdue = (each: PartitionProgress) => wouldShowCommit && standsSince(each, end - overdueSeconds);
-    return own.filter((each) => repeatsItsCommit(each) || isOverdue(each));
+    const deadline = commitDeadline(consumer, end, mayLackCommits);
+    return own.filter((each) => repeatsItsCommit(each) || (deadline !== null && standsSince(each, end - deadline)));
   });
+
+  return [...new Map([...standing, ...retried].map((each) => [each.partition, each])).values()];
+}
+
+function longestNormalPause({ intervals }: Consumer): number {
+  return Math.max(MIN_STALL_SECONDS, STALL_FACTOR * maxOf(intervals, (seconds) => seconds));
+}
+
+/** After how many seconds without any commit a consumer makes no progress. Null if no length of time would show that. */
+function commitDeadline(consumer: Consumer, end: number, mayLackCommits: boolean): number | null {
+  const { member, intervals, fetches } = consumer;
+  const hasRecentRequest = end - secondsAt(member?.lastRequest.answeredAt) < MIN_STALL_SECONDS;
+  if (mayLackCommits && !hasRecentRequest) return null;
+
+  const hasLeft = Boolean(member?.end);
+  if (hasLeft || intervals.length >= MIN_INTERVALS) return longestNormalPause(consumer);
+
+  // A sink may go on fetching for an hour before it commits, but no batch may last longer than `max.poll.interval.ms`.
+  return fetches === 'active' ? null : pollSecondsOf(consumer);
 }
 
 export function pollSecondsOf({ member }: Pick<Consumer, 'member'>): number {
@@ -50,16 +63,12 @@ function atRetriedOffset(partition: PartitionProgress, end: number): PartitionPr
 
   const isOngoing = latest === points.at(-1) || (latest === points.at(-2) && end - latest.time < MIN_STALL_SECONDS);
   const retried = { ...partition, offset: latest.value };
-  return isOngoing && hasRecordsFrom(retried, end - MIN_STALL_SECONDS) ? retried : null;
-}
-
-function knowsUsualInterval({ intervals }: Consumer): boolean {
-  return intervals.length >= MIN_INTERVALS;
+  return isOngoing && hasWaitedSince(retried, end - MIN_STALL_SECONDS) ? retried : null;
 }
 
 /** Whether records have waited since a time, and the offset hasn't changed since. */
 function standsSince(partition: PartitionProgress, time: number): boolean {
-  return (advancedAt(partition.committed) ?? 0) <= time && hasRecordsFrom(partition, time);
+  return (changedAt(partition.committed) ?? 0) <= time && hasWaitedSince(partition, time);
 }
 
 /** Whether the same offset was committed again, although records were waiting or the consumer didn't even ask for any. */
@@ -69,15 +78,15 @@ function repeatsItsCommit(partition: PartitionProgress): boolean {
 
   const since = committedAt - MIN_STALL_SECONDS;
   if ((committed?.last?.time ?? committedAt) > since) return false;
-  return hasRecordsFrom(partition, since) || consumer.fetches === 'none';
+  return hasWaitedSince(partition, since) || consumer.fetches === 'none';
 }
 
 /** The partitions of one consumer whose old records wait, while it commits newer records of another. */
-function skippedPartitions(own: readonly PartitionProgress[], end: number): PartitionProgress[] {
-  const since = end - SKIPPED_SECONDS;
+function starvedPartitions(own: readonly PartitionProgress[], end: number): PartitionProgress[] {
+  const since = end - STARVED_SECONDS;
   const commitsNewRecords = ({ status, offset, logEnd }: PartitionProgress) =>
     status === 'up-to-date' && offset > (logEnd?.at(since) ?? offset) + MAX_UNSEEN_MARKERS;
-  const worksOnBacklog = ({ status, committed }: PartitionProgress) => status === 'behind' && (advancedAt(committed) ?? 0) > since;
+  const worksOnBacklog = ({ status, committed }: PartitionProgress) => status === 'behind' && (changedAt(committed) ?? 0) > since;
   if (!own.some(commitsNewRecords) || own.some(worksOnBacklog)) return [];
 
   return own.filter((each) => each.status === 'behind' && standsSince(each, since));

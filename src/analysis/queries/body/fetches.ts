@@ -46,12 +46,12 @@ export function fetchClauses(facts: ScopeFacts, flows: readonly Flow[], mayReass
 }
 
 /** For a group or a member without reads of a topic. The rest of its line is about all brokers and hosts, so this names the captured ones. */
-export function noFetchClause(facts: ScopeFacts, subject: Subject): Clause | null {
+export function noFetchClause(facts: ScopeFacts, subject: Subject, isUnusual = false): Clause | null {
   const { model } = facts;
   if (hidesRequests(facts) || blindSpotOf(model, 'reads', subject) !== null) return null;
   const brokers = capturedPartOfCluster(model);
   if (brokers.length > 0) return clause(message`no fetch seen at ${brokers.length === 1 ? 'this broker' : 'these brokers'}`);
-  return clause(message`no fetch seen${onlyClientHost(model) === null ? '' : ' from this host'}`);
+  return clause(message`no fetch seen${onlyClientHost(model) === null ? '' : ' from this host'}`, isUnusual);
 }
 
 const positionsByFlow = oncePerCapture(({ positions }) => groupBy([...positions.values()].flat(), flowKey));

@@ -27,6 +27,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'leaders-unseen': 'needs a capture at the brokers that lead its partitions',
   'topic-unnamed': 'needs a capture at the broker with Metadata of its topic',
   'may-be-long-batch': 'needs a capture longer than max.poll.interval.ms',
+  'steady-lag': 'it is behind, without a clear trend',
   'too-short': 'needs a longer capture',
 };
 
@@ -39,7 +40,7 @@ export function progressText(progress: Progress): Message {
 
   if (!isPartial) return state;
   if (judgedCount === 0) return message`${state} (judged by the captured fetches)`;
-  if (judgedCount === partitionCount) return message`${state} (judged by ${say.pluralize(judgedCount, 'partition')})`;
+  if (judgedCount === partitionCount) return message`${state} (judged by the ${say.pluralize(judgedCount, 'partition')} seen)`;
   return message`${state} (judged by ${say.number(judgedCount)} of ${say.pluralize(partitionCount, 'partition')})`;
 }
 
@@ -54,12 +55,12 @@ function stallText(stalled: readonly PartitionProgress[], namesTopics: boolean):
   return message`${places[0] ?? ''}, and in ${say.pluralize(places.length - 1, 'more partition')}`;
 }
 
-/** `8/s committed and 12/s written`. Both count offsets, which include transaction markers. */
+/** `offsets: 8/s committed, 12/s written`. Offsets are not records: transaction markers have offsets too. */
 export function ratesText(facts: ScopeFacts, progress: Progress): Message | null {
   const { advance } = progress;
   if (advance === null) return null;
 
-  const rates = say.joined(' and ', message`${rateText(advance.committed, advance)} committed`, writesText(progress, advance));
+  const rates = say.joined(', ', message`offsets: ${rateText(advance.committed, advance)} committed`, writesText(progress, advance));
   return say.joined(' ', rates, placeText(progress, advance), timeText(facts, advance));
 }
 
