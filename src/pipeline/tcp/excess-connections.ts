@@ -65,7 +65,10 @@ export class ExcessConnections {
     const count = this.#count + Number(this.#hasUncounted);
     if (count === 0) return;
     const lost = `${this.#hasUncounted ? 'at least ' : ''}${pluralize(count, 'connection')}`;
-    const remedy = limit < MAX_CONNECTIONS ? ' (to raise this limit, set NODE_OPTIONS=--max-old-space-size=12000)' : '';
+    const remedy =
+      limit < MAX_CONNECTIONS
+        ? ' (to raise this limit, set NODE_OPTIONS=--max-old-space-size=12000 on a machine with that much memory)'
+        : '';
     diagnostics.report({
       code: 'connection-evicted',
       message: `could not read ${lost} in full, because only ${pluralize(limit, 'open connection')} can be tracked${remedy}`,

@@ -52,6 +52,9 @@ const NEW_SESSION = 'It happens once, and the client opens a new session.';
 const CORRECT_REQUEST = "Correct what the broker's error message objects to. If there is no message, read the broker's log.";
 const READ_LOG = 'Look for the reason in the log of the broker or controller at that time.';
 const RESTART = 'restart the brokers one at a time';
+/** In KRaft mode, only `ControllerApis` reads the key. */
+export const ENABLE_TOPIC_DELETION =
+  'set delete.topic.enable=true on the controllers (with ZooKeeper, on the brokers), and restart them one at a time';
 const RESTART_PRODUCER =
   'Restart the producer. To avoid duplicates, resend only the records that a read_committed consumer does not find afterwards.';
 const OWN_INSTANCE_ID = 'If both consumers should run, give each its own group.instance.id. Otherwise stop one.';
@@ -170,9 +173,9 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ILLEGAL_GENERATION: retriable('the group has rebalanced since this member joined', REJOINS, CHECK_MEMBER),
   INCONSISTENT_GROUP_PROTOCOL: failure(
     'the member has no assignor or protocol type in common with the group',
-    "Add an assignor that the running members have to this member's partition.assignment.strategy. " +
-      'If two applications share the group id, ' +
-      'first copy the offsets of one to a new group, then move it there: a group without offsets starts at auto.offset.reset.',
+    'If this is another application than the running members, give it a group id of its own. First copy any offsets that it needs: ' +
+      "a group without offsets starts at auto.offset.reset. Otherwise add the group's assignor to its partition.assignment.strategy; " +
+      'kafka-consumer-groups --describe --state shows it.',
   ),
   INVALID_GROUP_ID: failure('the group id is empty or invalid', "Set the client's group.id."),
   UNKNOWN_MEMBER_ID: retriable('the coordinator does not know this member of the group', REJOINS, CHECK_MEMBER),
@@ -198,7 +201,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   UNSUPPORTED_SASL_MECHANISM: failure(
     'the listener does not offer this SASL mechanism',
-    "Set the client's sasl.mechanism to one that the response lists. To offer another, " +
+    "Set the client's sasl.mechanism to one that the response lists. Without TLS, PLAIN sends the password unencrypted. To offer another, " +
       'first give the listener a JAAS config for it, or the broker will not start; then add it to sasl.enabled.mechanisms.',
   ),
   ILLEGAL_SASL_STATE: failure(
@@ -332,7 +335,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   TOPIC_DELETION_DISABLED: failure(
     'delete.topic.enable is false',
     'First check which topics this client tries to delete, since their records cannot be restored. ' +
-      `Only if they should go, set delete.topic.enable=true, and ${RESTART}.`,
+      `Only if they should go, ${ENABLE_TOPIC_DELETION}.`,
   ),
   FENCED_LEADER_EPOCH: retriable(
     "the client's leader epoch is older than the broker's",
@@ -489,7 +492,8 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   INVALID_RECORD_STATE: failure(
     "the member does not hold the record's lock, or may not renew it",
-    'Acknowledge records within share.record.lock.duration.ms, or raise it.',
+    'Acknowledge records within share.record.lock.duration.ms, or raise it. Brokers limit it to ' +
+      'group.share.max.record.lock.duration.ms (60 s by default), and raising that needs restarts.',
   ),
   SHARE_SESSION_NOT_FOUND: retriable('the broker no longer has the share session', NEW_SESSION, CHECK_RECONNECTS),
   INVALID_SHARE_SESSION_EPOCH: retriable("client and broker disagree on the share session's epoch", NEW_SESSION, CHECK_RECONNECTS),

@@ -11,17 +11,29 @@ type Names = Readonly<Record<'KafkaJS' | 'sarama' | 'franz-go', string | null> &
 /**
  * The client settings that advice names, as the Java client writes them. Unless they are listed, librdkafka writes them the same way, and
  * the Python libraries with underscores. Sources: CONFIGURATION.md of librdkafka, types/index.d.ts of KafkaJS, and config.go of the others.
+ * An entry includes what the library requires with it, since the client would not start otherwise (`Config.Validate` of Sarama, and the
+ * constructors of the Python libraries).
  */
 const SETTINGS = {
   'acks=all': { KafkaJS: 'acks: -1', sarama: 'Producer.RequiredAcks=WaitForAll', 'franz-go': 'RequiredAcks(AllISRAcks())' },
   'auto.offset.reset=earliest': {
     KafkaJS: 'fromBeginning: true',
     sarama: 'Consumer.Offsets.Initial=OffsetOldest',
-    'franz-go': 'ConsumeResetOffset(NewOffset().AtStart())',
+    'franz-go': 'ConsumeResetOffset(NewOffset().AtStart()), and the same in any ConsumeStartOffset',
   },
   'bootstrap.servers': { KafkaJS: 'brokers', sarama: null, 'franz-go': 'SeedBrokers' },
-  'connections.max.idle.ms': { KafkaJS: null, sarama: null, 'franz-go': 'ConnIdleTimeout' },
-  'enable.idempotence=true': { KafkaJS: 'idempotent: true', sarama: 'Producer.Idempotent=true', 'franz-go': null },
+  'connections.max.idle.ms': {
+    KafkaJS: null,
+    sarama: null,
+    'franz-go': 'ConnIdleTimeout',
+    'kafka-python': 'connections_max_idle_ms (with a still lower request_timeout_ms)',
+  },
+  'enable.idempotence=true': {
+    KafkaJS: 'idempotent: true',
+    sarama: 'Producer.Idempotent=true, Producer.RequiredAcks=WaitForAll and Net.MaxOpenRequests=1',
+    'franz-go': null,
+    'kafka-python': 'enable_idempotence=True (since kafka-python 2.2)',
+  },
   'fetch.max.wait.ms': {
     librdkafka: 'fetch.wait.max.ms',
     KafkaJS: 'maxWaitTimeInMs',
@@ -31,14 +43,24 @@ const SETTINGS = {
   'fetch.min.bytes': { KafkaJS: 'minBytes', sarama: 'Consumer.Fetch.Min', 'franz-go': 'FetchMinBytes' },
   'max.poll.interval.ms': { KafkaJS: 'rebalanceTimeout', sarama: 'Consumer.Group.Rebalance.Timeout', 'franz-go': 'RebalanceTimeout' },
   'max.poll.records': { librdkafka: null, KafkaJS: null, sarama: null, 'franz-go': null },
-  'sasl.mechanism': { KafkaJS: 'sasl.mechanism', sarama: 'Net.SASL.Mechanism', 'franz-go': 'the SASL option' },
+  'sasl.mechanism': {
+    KafkaJS: 'sasl.mechanism',
+    sarama: 'Net.SASL.Mechanism (for SCRAM, with a SCRAMClientGeneratorFunc)',
+    'franz-go': 'the SASL option',
+  },
   'security.protocol=SASL_PLAINTEXT': { KafkaJS: 'the sasl option', sarama: 'Net.SASL.Enable=true', 'franz-go': 'the SASL option' },
   'security.protocol=SASL_SSL': {
     KafkaJS: 'the ssl and sasl options',
     sarama: 'Net.TLS.Enable=true and Net.SASL.Enable=true',
     'franz-go': 'the DialTLSConfig and SASL options',
+    aiokafka: 'security_protocol=SASL_SSL and an ssl_context',
   },
-  'security.protocol=SSL': { KafkaJS: 'ssl: true', sarama: 'Net.TLS.Enable=true', 'franz-go': 'DialTLSConfig' },
+  'security.protocol=SSL': {
+    KafkaJS: 'ssl: true',
+    sarama: 'Net.TLS.Enable=true',
+    'franz-go': 'DialTLSConfig',
+    aiokafka: 'security_protocol=SSL and an ssl_context',
+  },
   'session.timeout.ms': { KafkaJS: 'sessionTimeout', sarama: 'Consumer.Group.Session.Timeout', 'franz-go': 'SessionTimeout' },
   'transaction.timeout.ms': { KafkaJS: 'transactionTimeout', sarama: 'Producer.Transaction.Timeout', 'franz-go': 'TransactionTimeout' },
 } as const satisfies Record<string, Names>;
@@ -51,10 +73,10 @@ export function commonLibrary(model: Model, clients: readonly Client[]): Library
   return others.length === 0 ? name : null;
 }
 
-/** A setting as the clients' library writes it: `sessionTimeout`. If that is unknown: `session.timeout.ms (in Java)`. */
+/** A setting as the clients' library writes it: `sessionTimeout`. If that is unknown: `session.timeout.ms (or your library's equivalent)`. */
 export function clientSetting(model: Model, clients: readonly Client[], setting: ClientSetting): Message {
   const library = commonLibrary(model, clients);
-  return literal((library && nameIn(library, setting)) ?? `${setting} (in Java)`);
+  return literal((library && nameIn(library, setting)) ?? `${setting} (or your library's equivalent)`);
 }
 
 /** Whether the clients' library is known not to have a setting, so that advice must not name it. */

@@ -1,21 +1,43 @@
-import type { NonEmpty } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
-import { valueMessage } from '../../../configs/wording.ts';
+import { isShortValue, valueMessage } from '../../../configs/wording.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
-import { type Message, message } from '../../../wording/message.ts';
+import { canonical } from '../../../protocol/schema/config-verdicts.ts';
+import { type Message, message, messageText, typed } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
 import { configsMessage } from './config-changes.ts';
+
+/** More values than this don't fit into a sentence. The finding's command lists them. */
+const MAX_UNDONE_VALUES = 4;
 
 /** Instead of an undo, which would overwrite a later decision. */
 export const CHANGED_AGAIN = message`the config was changed again later. Check that its last value is the intended one`;
 
-/** For advice: `set retention.ms of topic "a" back to 7 days`. */
+/** A value as Kafka's tools take it, and its meaning if that reads differently: `604800000 (7 days)`. */
+export function valueToType(key: string, value: string): Message {
+  const meaning = valueMessage(key, value);
+  if (!isShortValue(value)) return meaning;
+
+  const text = canonical(value);
+  const isSameNumber = messageText(meaning).replaceAll(',', '').split(/\s/)[0] === text.replaceAll(',', '');
+  return typed('value', value, isSameNumber ? text : `${text} (${messageText(meaning)})`);
+}
+
+/** For advice: `set retention.ms of topic "a" back to 604800000 (7 days)`. */
 export function undoMessage(changes: Readonly<NonEmpty<ConfigChange>>): Message {
-  const [{ key, from, isSecret }] = changes;
-  const isOneValue = !isSecret && changes.every((each) => each.key === key && each.from.value === from.value);
-  return isOneValue && from.value !== null
-    ? message`set ${configsMessage(changes)} back to ${valueMessage(key, from.value)}`
-    : message`restore the old ${say.plural(changes.length, 'value')} of ${configsMessage(changes)}`;
+  const oldValueOf = ({ from, isSecret }: ConfigChange) => (isSecret ? null : from.value);
+  const parts = groupByFields(changes, (change) => [change.key, oldValueOf(change)]);
+  if (parts.length > MAX_UNDONE_VALUES || changes.every((change) => oldValueOf(change) === null))
+    return message`restore the old ${say.plural(changes.length, 'value')} of ${configsMessage(changes)}`;
+
+  const isOneResource = groupByFields(changes, ({ resource }) => [resource.type, resource.name]).length === 1;
+  const steps = parts.map((same, index) => {
+    const [{ key }] = same;
+    const value = oldValueOf(same[0]);
+    const config = isOneResource && index > 0 ? say.configKey(key) : configsMessage(same);
+    return message`${config} back to ${value === null ? 'its old value' : valueToType(key, value)}`;
+  });
+  return message`set ${say.list(steps, MAX_UNDONE_VALUES)}`;
 }
 
 /** Whether another value of this topic or broker config may delete records, which advice must then say. */

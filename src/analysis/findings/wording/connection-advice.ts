@@ -2,7 +2,7 @@ import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { clientSetting, lacksSetting } from './client-settings.ts';
+import { clientSetting, commonLibrary, lacksSetting } from './client-settings.ts';
 
 // Advice that several rules about connections and the network give.
 
@@ -10,7 +10,7 @@ import { clientSetting, lacksSetting } from './client-settings.ts';
 export function idleTimeoutAdvice(model: Model, clients: readonly Client[], closer = message`firewall, NAT or load balancer`): Message {
   const who = theClient(clients);
   return lacksSetting(model, clients, 'connections.max.idle.ms')
-    ? message`raise the idle timeout of the ${closer}, or turn on TCP keepalive with a shorter interval in ${who}`
+    ? message`raise the idle timeout of the ${closer}, or make ${who} send TCP keepalives at a shorter interval than that`
     : message`set ${clientSetting(model, clients, 'connections.max.idle.ms')} in ${who} below the idle timeout of the ${closer}, or raise that timeout`;
 }
 
@@ -24,7 +24,9 @@ export const ROLLING_RESTART = message`restart the brokers one at a time`;
 
 export function useTlsAdvice(model: Model, clients: readonly Client[]): Message {
   const setting = (protocol: 'SSL' | 'SASL_SSL') => clientSetting(model, clients, `security.protocol=${protocol}`);
-  return message`turn on TLS in ${theClient(clients)}: set ${setting('SSL')}, or ${setting('SASL_SSL')} if it logs in`;
+  // One remark on other libraries is enough.
+  const withoutLogin = commonLibrary(model, clients) ? setting('SSL') : message`security.protocol=SSL`;
+  return message`turn on TLS in ${theClient(clients)}: set ${withoutLogin}, or ${setting('SASL_SSL')} if it logs in`;
 }
 
 /** Changing the advertised address of the present listener would cut off the clients and brokers that can reach it. */

@@ -40,6 +40,7 @@ function isNewStaticValue(change: ConfigChange, { configs }: Model): boolean {
   return !alternates(change) && (isOneBroker(resource) || configs.history.servers.of(server).nodeId !== null);
 }
 
-function brokerKeyOf({ resource, key }: ConfigChange): string {
+/** The broker's key for a config. Of keys that differ only in their unit, it is the one in milliseconds. */
+export function brokerKeyOf({ resource, key }: ConfigChange): string {
   return fallbackKeys(resource.type, key)[0] ?? key;
 }

@@ -9,9 +9,9 @@ import { type Batch, batches, type Changes } from '../../inference/configs/batch
 import { alterations, cutsRetention, DELETION_MILLIS } from '../../inference/configs/config-harm.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
-import * as say from '../../wording/say.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
-import { staticFinding, staticUndoMessage } from './shared/static-finding.ts';
+import { stopDeletionAdvice } from './shared/static-advice.ts';
+import { staticFinding } from './shared/static-finding.ts';
 
 export const retentionCut: Rule = {
   code: 'retention-cut',
@@ -46,9 +46,7 @@ export const retentionCut: Rule = {
       if (!changes.some((change) => cutsRetention(change, model))) continue;
       const titleOf = (brokers: Message) => message`default retention of ${brokers} was cut${valuesMessage(changes[0])}`;
       const consequence = consequenceOf([changes[0]]);
-      // Of the three keys for the time, only log.retention.ms can be changed without a restart.
-      const dynamicKey = changes[0].key.replace(/\.(hours|minutes)$/, '.ms');
-      const action = message`if this was a mistake, set ${say.configKey(dynamicKey)} to the old retention with kafka-configs at once, since deleted records cannot be restored. Then ${staticUndoMessage(value)}`;
+      const action = stopDeletionAdvice(value);
       yield { ...staticFinding(model, [value], { titleOf, consequence, action, afterUndo: AFTER_UNDO }), ...harmOf(changes) };
     }
   },

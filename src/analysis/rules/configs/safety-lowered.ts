@@ -3,7 +3,7 @@ import type { ConfigChange } from '../../../configs/facts.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { undoMessage } from '../../findings/wording/config-advice.ts';
+import { mayDeleteRecords, undoMessage } from '../../findings/wording/config-advice.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
 import { batches } from '../../inference/configs/batches.ts';
@@ -11,7 +11,8 @@ import { alterations, riskOf } from '../../inference/configs/config-harm.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
 import { blamedChanges, remedies } from '../../inference/requests/blame.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
-import { staticFinding, staticUndoMessage } from './shared/static-finding.ts';
+import { staticUndoMessage, stopDeletionAdvice } from './shared/static-advice.ts';
+import { staticFinding } from './shared/static-finding.ts';
 
 const AFTER_UNDO = 'The old value is back. Ask whoever made the change, and check whether records were lost while it applied.';
 
@@ -57,7 +58,7 @@ export const safetyLowered: Rule = {
         ...staticFinding(model, [value], {
           titleOf,
           consequence: risk.consequence,
-          action: adviceTo(staticUndoMessage(value), changes[0]),
+          action: mayDeleteRecords(changes[0].key) ? stopDeletionAdvice(value) : adviceTo(staticUndoMessage(value), changes[0]),
           afterUndo: AFTER_UNDO,
         }),
         harm: { kind: 'data-at-risk', count: changes.length },

@@ -32,7 +32,7 @@ export const beganAtEnd: Rule = {
     routineWhen: 'The application wants only new records.',
     action:
       'If the group needs the older records and can process the newer ones twice, stop it. ' +
-      'Then reset its offsets with kafka-consumer-groups or kafka-share-groups (--dry-run first). ' +
+      'Then reset only its offsets in that topic with kafka-consumer-groups or kafka-share-groups (--dry-run first). ' +
       'For the future, set auto.offset.reset=earliest, or the group config share.auto.offset.reset of a share group.',
   },
   *find(model) {
@@ -73,7 +73,7 @@ function describe(model: Model, starts: NonEmpty<GroupStart>): Finding {
       message`reading began at the end of the log, so the earlier records were skipped`,
     ],
     probableCause: message`the consumer has auto.offset.reset=latest`,
-    action: message`if the earlier records are needed, stop the group and reset its offsets to the earliest; it then reads the newer ones twice. For new groups, set ${clientSetting(model, clients, 'auto.offset.reset=earliest')}`,
+    action: message`if the earlier records are needed, stop the group and reset only its offsets in ${say.topic(topic)} to the earliest; it then reads the newer ones twice. For new groups, set ${clientSetting(model, clients, 'auto.offset.reset=earliest')}`,
     about,
     ...spanOf(requests.map(({ answeredAt }) => answeredAt)),
     resource: topic,
@@ -141,7 +141,7 @@ function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
       isLatest && message`its ${say.configKey(RESET_KEY)} is latest`,
     ],
     probableCause: !isLatest && message`its ${say.configKey(RESET_KEY)}, which the capture lacks, has the default value latest`,
-    action: message`if the earlier records are needed, stop the group and reset its offsets with kafka-share-groups; it then gets the newer ones twice. For new groups, first set ${say.configKey(RESET_KEY)}=earliest`,
+    action: message`if the earlier records are needed, stop the group and reset only its offsets in ${say.topic(topic)} with kafka-share-groups; it then gets the newer ones twice. For new groups, first set ${say.configKey(RESET_KEY)}=earliest`,
     about: { groups: [group], topics: [topic], configKeys: [RESET_KEY] },
     resource: topic,
     last: spanOf(starts.map(({ shownBy }) => shownBy)).last,

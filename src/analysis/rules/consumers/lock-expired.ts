@@ -11,6 +11,7 @@ import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
 
 const LOCK_KEY = 'share.record.lock.duration.ms';
 const RENEW_KEY = 'share.renew.acknowledge.enable';
+const LOCK_LIMIT = 'Brokers limit a lock to group.share.max.record.lock.duration.ms (60 s by default), and raising that needs restarts';
 
 export const lockExpired: Rule = {
   code: 'lock-expired',
@@ -27,7 +28,8 @@ export const lockExpired: Rule = {
     routineWhen: 'A member hung once, and processing a record twice does no harm.',
     action:
       'Let a member take fewer records at a time (max.poll.records, with share.acquire.mode=record_limit). ' +
-      "Or raise the group's share.record.lock.duration.ms, or renew the locks of slow records (AcknowledgeType.RENEW).",
+      "Or raise the group's share.record.lock.duration.ms, or renew the locks of slow records (AcknowledgeType.RENEW). " +
+      `${LOCK_LIMIT}.`,
   },
   *find(model) {
     const all = sharePartitionsOf(model)
@@ -69,8 +71,8 @@ function describe(
     probableCause: refusedRenewal && mayRenew === null && isDisabled,
     action:
       refusedRenewal && mayRenew !== 'true'
-        ? message`if the application should renew its locks, set ${say.configKey(RENEW_KEY)}=true for ${say.group(group)}. Otherwise raise its ${say.configKey(LOCK_KEY)}`
-        : message`raise ${say.configKey(LOCK_KEY)} of ${say.group(group)} above the processing time, or take fewer records at a time (in Java, max.poll.records with share.acquire.mode=record_limit)`,
+        ? message`if the application should renew its locks, set ${say.configKey(RENEW_KEY)}=true for ${say.group(group)}. Otherwise raise its ${say.configKey(LOCK_KEY)}. ${LOCK_LIMIT}`
+        : message`raise ${say.configKey(LOCK_KEY)} of ${say.group(group)} above the processing time, or take fewer records at a time (max.poll.records with share.acquire.mode=record_limit, or your library's equivalent). ${LOCK_LIMIT}`,
     about: {
       groups: [group],
       topics: [topic],

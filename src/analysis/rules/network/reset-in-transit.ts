@@ -14,7 +14,8 @@ export const resetInTransit: Rule = {
     routineWhen: 'A load balancer resets idle connections on which no request is under way.',
     action:
       'If the connections were idle, make the client close them before the firewall, NAT or load balancer does ' +
-      "(connections.max.idle.ms in Java), or turn on TCP keepalive. Otherwise read that device's log.",
+      "(connections.max.idle.ms in Java). TCP keepalive helps only if its interval is below the device's timeout; Java uses the " +
+      "kernel's (net.ipv4.tcp_keepalive_time). If they were not idle, read that device's log.",
   },
   find: (model) =>
     perFault(model, ['reset', 'idle-reset'], ({ stalls, kind }, { names, clients, clientCount }) => {

@@ -6,6 +6,7 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { otherSide } from '../../entities/connections.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
 import { commonLibrary } from '../../findings/wording/client-settings.ts';
+import { inSentences } from '../../findings/wording/sentences.ts';
 import type { Cause } from '../../inference/network/causes.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
@@ -28,6 +29,7 @@ export const windowLimited: Rule = {
     action:
       'Raise the buffers to the bandwidth times the round trip. In Java clients they are send.buffer.bytes and receive.buffer.bytes. ' +
       'In brokers and librdkafka they are socket.send.buffer.bytes and socket.receive.buffer.bytes. ' +
+      "librdkafka's default of 0 lets the kernel tune them, up to net.ipv4.tcp_wmem and net.ipv4.tcp_rmem; any other value turns that off. " +
       'A broker that fetches as a follower uses replica.socket.receive.buffer.bytes. ' +
       'Linux caps them at net.core.wmem_max and net.core.rmem_max.',
   },
@@ -53,7 +55,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
         ? windowSentence(fault.causes, sender)
         : message`the capture cannot tell which buffer or window was the limit, because it lacks the window scale from the handshake`,
     ],
-    action: message`raise ${say.list(suspects.map((side) => bufferOf(model, parties.clients, side, side === sender ? 'send' : 'receive')))} to the bandwidth times the round trip. Linux caps buffers at net.core.rmem_max and net.core.wmem_max`,
+    action: bufferAdvice(model, parties.clients, suspects, sender),
     // A sender that is seldom limited has spare throughput, so the limit explains no other finding.
     ...(total('millis') >= fault.millis / 4 ? {} : { subjects: [] }),
   };
@@ -69,6 +71,18 @@ function limitingSides(causes: readonly Cause[], sender: Side): Side[] {
   return causes.length === 1 ? [otherSide(sender)] : [sender, otherSide(sender)];
 }
 
+function bufferAdvice(model: Model, clients: readonly Client[], suspects: readonly Side[], sender: Side): Message {
+  const buffers = suspects.map((side) => bufferOf(model, clients, side, side === sender ? 'send' : 'receive'));
+  const mayBeTuned = suspects.includes('client') && commonLibrary(model, clients) === 'librdkafka';
+  const kernelLimit = sender === 'client' ? 'net.ipv4.tcp_wmem' : 'net.ipv4.tcp_rmem';
+  return inSentences(
+    message`raise ${say.list(buffers)} to the bandwidth times the round trip`,
+    message`Linux caps buffers at net.core.rmem_max and net.core.wmem_max`,
+    mayBeTuned &&
+      message`if the client has librdkafka's default of 0, raise ${kernelLimit} instead, since a value turns off the kernel's automatic tuning`,
+  );
+}
+
 /** A socket buffer, by the config that sets its size. */
 function bufferOf(model: Model, clients: readonly Client[], side: Side, buffer: 'send' | 'receive'): Message {
   if (side === 'server') return message`the broker's socket.${buffer}.buffer.bytes (needs a restart)`;
@@ -77,5 +91,5 @@ function bufferOf(model: Model, clients: readonly Client[], side: Side, buffer: 
   const library = commonLibrary(model, clients);
   if (library === 'librdkafka') return message`the client's socket.${buffer}.buffer.bytes`;
   if (library === 'the Java client') return message`the client's ${buffer}.buffer.bytes`;
-  return message`the client's ${buffer} buffer${library === null ? message` (${buffer}.buffer.bytes in Java)` : ''}`;
+  return message`the client's ${buffer} buffer${library === null ? message` (${buffer}.buffer.bytes, or your library's equivalent)` : ''}`;
 }

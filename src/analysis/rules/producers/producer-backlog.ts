@@ -51,7 +51,7 @@ export const producerBacklog: Rule = {
           message`the age of the records when they were sent grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
           end && same.every(hasCleared) && message`the backlog cleared ${say.duration((end.time - peak.time) * 1000)} after its peak`,
         ],
-        action: message`send larger batches (in Java, batch.size and linger.ms) or compress them, before records expire in the producer. Keep batches below the topic's max.message.bytes`,
+        action: message`send larger batches (batch.size and linger.ms, or your library's equivalents) or compress them, before records expire in the producer. Keep batches below the topic's max.message.bytes`,
         peak: growth,
         first: instantAt(from.time),
         beganBy: instantAt(onset.time),

@@ -64,7 +64,7 @@ function adviceFor(model: Model, clients: readonly Client[]): Message {
   const enable = lacksSetting(model, clients, setting)
     ? message`enable idempotence`
     : message`set ${clientSetting(model, clients, setting)}`;
-  return message`check that the consumers tolerate the duplicates. To prevent more, ${enable} in ${say.clientsInBrief(clients)}; that needs acks=all and, with ACLs before Kafka 2.8, IDEMPOTENT_WRITE`;
+  return message`check that the consumers tolerate the duplicates. To prevent more, ${enable} in ${say.clientsInBrief(clients)}. That needs acks=all and, with ACLs before Kafka 2.8, IDEMPOTENT_WRITE`;
 }
 
 function whyUnproven(errorCodeOfOriginal: number | null): Message {

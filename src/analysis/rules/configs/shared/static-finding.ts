@@ -48,8 +48,3 @@ export function staticFinding(model: Model, values: readonly StaticChange[], { t
   });
   return { ...finding, about: { ...finding.about, ...entitiesOfConfigs(model, all), brokers } };
 }
-
-/** For advice, like `undoMessage`. */
-export function staticUndoMessage({ changes, brokers }: StaticChange): Message {
-  return message`restore ${say.configKey(changes[0].key)} in the properties file of ${say.brokers(brokers)}, and restart one broker at a time`;
-}

@@ -1,0 +1,46 @@
+import type { ConfigChange } from '../../../../configs/facts.ts';
+import { isShortValue } from '../../../../configs/wording.ts';
+import { canonical } from '../../../../protocol/schema/config-verdicts.ts';
+import { type Message, message, typed } from '../../../../wording/message.ts';
+import { valueToType } from '../../../findings/wording/config-advice.ts';
+import { inSentences } from '../../../findings/wording/sentences.ts';
+import { brokerKeyOf, type StaticChange } from '../../../inference/configs/static-changes.ts';
+import * as say from '../../../wording/say.ts';
+
+const MILLIS_PER_UNIT = new Map([
+  ['log.retention.hours', 3_600_000],
+  ['log.retention.minutes', 60_000],
+]);
+
+/** For advice, like `undoMessage`. */
+export function staticUndoMessage({ changes: [change], brokers }: StaticChange): Message {
+  const value = valueToType(change.key, change.from.value ?? '');
+  return message`set ${say.configKey(brokerKeyOf(change))} back to ${value} in the properties file of ${say.brokers(brokers)}, and restart one broker at a time`;
+}
+
+/**
+ * For a static value that deletes records. A cluster-wide default applies without a restart, also to brokers that the capture doesn't
+ * show, but it hides the value in the file for as long as it is set (`DynamicBrokerConfig`).
+ */
+export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange): Message {
+  const command = message`kafka-configs --bootstrap-server BROKER --alter --entity-type brokers --entity-default --add-config ${oldSetting(change)}`;
+  return inSentences(
+    message`if this was a mistake, run ${command} at once, since deleted records cannot be restored`,
+    message`then correct the properties file of ${say.brokers(brokers)}, and restart one broker at a time`,
+    message`finally remove the override with --delete-config ${say.configKey(brokerKeyOf(change))}, since it hides the file's value`,
+  );
+}
+
+/** The argument of `--add-config`. Only numbers and Kafka's keywords are copied from the capture into a command. */
+function oldSetting(change: ConfigChange): Message {
+  const key = say.configKey(brokerKeyOf(change));
+  const old = canonical(change.from.value ?? '');
+  if (!isShortValue(old)) return message`${key}=OLD_VALUE`;
+
+  const unit = MILLIS_PER_UNIT.get(change.key);
+  // Any negative retention time means unlimited (`KafkaConfig.logRetentionTimeMillis`).
+  const text = unit === undefined ? old : String(Math.max(-1, unit * Number(old)));
+  const value = typed('value', text, text);
+  // Outside of brackets, a comma separates configs.
+  return text.includes(',') ? message`'${key}=[${value}]'` : message`${key}=${value}`;
+}
