@@ -3,7 +3,7 @@ import { elapsed, inOrder, isAfter } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import { type Failure as StoredFailure, THROTTLED } from '../model/errors.ts';
 import { type Model, memoized } from '../model/model.ts';
-import { type Broker, brokerAt, mayBeOneCluster } from './brokers.ts';
+import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from './brokers.ts';
 import { type Group, groupAt } from './groups.ts';
 import type { AnyResource } from './resources.ts';
 import { type Topic, topicAt } from './topics.ts';
@@ -60,6 +60,7 @@ export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
     records: failure.records,
     isResent: failure.isResent,
     smallestBatchBytes: failure.smallestBatchBytes,
+    largestBatchBytes: failure.largestBatchBytes,
     longestThrottleMillis: failure.longestThrottleMillis,
     longestMillis: failure.longestMillis,
     longestCount: failure.longestCount,
@@ -88,6 +89,12 @@ export function resourceOfFailure({ resource, topic, group }: Failure): AnyResou
 export function brokersOf(model: Model, failures: readonly Failure[]): Broker[] {
   const servers = failures.flatMap(({ request, otherServers }) => [request.server, ...(otherServers ?? [])]);
   return unique(servers, (server) => brokerAt(model, server));
+}
+
+/** The brokers for whose partitions Metadata gave LISTENER_NOT_FOUND. */
+export function brokersWithoutListener(model: Model, failures: readonly Failure[]): Broker[] {
+  const all = failures.flatMap(({ details, request }) => details.unlistedNodeIds.map((id) => brokerWithId(model, id, request.server)));
+  return [...new Set(all)];
 }
 
 /** The episodes of each error: those with the same client, API, error code and resource, in order of time. */

@@ -50,6 +50,10 @@ export interface ErrorDetails {
   /** The request fields that explain the error. */
   readonly fields: readonly (readonly [name: string, value: string | number])[];
   readonly login: SaslFacts | null;
+  /** The mechanisms that a SaslHandshake response lists. */
+  readonly offeredMechanisms: readonly string[];
+  /** For LISTENER_NOT_FOUND: the in-sync replicas of the failed partitions that are missing from the response's brokers. */
+  readonly unlistedNodeIds: readonly number[];
   /** The request is a final SCRAM message whose nonce is not the one that the broker sent. */
   readonly hasOtherNonce: boolean;
   /** Of the request and of its connection; null for a throttle. */
@@ -77,6 +81,7 @@ export class Failure {
   /** The producer split the batches, and sent all their records again. */
   isResent = false;
   smallestBatchBytes = 0;
+  largestBatchBytes = 0;
   longestThrottleMillis = 0;
   /** The duration and the length of the longest series of errors without a success in between. */
   longestMillis = 0;
@@ -200,6 +205,7 @@ export class Errors extends PerClusterStore {
     const { client } = failure.request;
     failure.records += records;
     failure.smallestBatchBytes = Math.min(failure.smallestBatchBytes || bytes, bytes);
+    failure.largestBatchBytes = Math.max(failure.largestBatchBytes, bytes);
     if (sizeErrors.has(failure.code)) this.#tooLargeBytes.set(client, Math.min(this.#tooLargeBytes.get(client) ?? bytes, bytes));
   }
 

@@ -7,7 +7,7 @@ import { mayBeSecret } from '../../protocol/decode/secrets.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
 import { partialViewOf } from '../../protocol/decode/views.ts';
 import { auxAt, bodyEntry, fieldsNamed, memberEntry, NO_ENTRY, nodeAt } from '../../protocol/decode/walk.ts';
-import { DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../protocol/schema/api-keys.ts';
+import { DESCRIBE_CONFIGS, METADATA, PRODUCE, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
 import { errorCodesOf, UNSUPPORTED_VERSION } from '../../protocol/schema/error-codes.ts';
 import { errorFacts, isProtocolStep } from '../../protocol/schema/error-table.ts';
 import { Kind } from '../../protocol/schema/plan.ts';
@@ -18,13 +18,20 @@ import type { Handler, ReadExchange } from './handler.ts';
 import { batchesOf } from './partitions.ts';
 
 const redirects = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'NOT_COORDINATOR');
+const [LISTENER_NOT_FOUND] = errorCodesOf('LISTENER_NOT_FOUND');
 const LISTED_VALUES = 4;
+/** More than any broker offers. */
+const MAX_MECHANISMS = 10;
+/** RFC 4422, section 3.1 */
+const MECHANISM_NAME = /^[A-Z0-9_-]{1,20}$/;
 const NO_DETAILS: ErrorDetails = {
   message: null,
   group: null,
   transactionalId: null,
   fields: [],
   login: null,
+  offeredMechanisms: [],
+  unlistedNodeIds: [],
   hasOtherNonce: false,
   apiVersion: null,
   software: null,
@@ -109,7 +116,7 @@ function readErrors(
     if (code === UNSUPPORTED_VERSION && struct === bodyEntry(response))
       counts.requests.unsupported.push({ request, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
     if (isProtocolStep(apiKey, code) && apiKey !== DESCRIBE_CONFIGS) continue;
-    const asked = detailsOf(exchange, code, struct !== bodyEntry(response));
+    const asked = detailsOf(exchange, response, code, struct !== bodyEntry(response));
     for (const same of groupByFields(alike, (result) => (apiKey === DESCRIBE_CONFIGS ? result.struct : result.resource))) {
       const [{ resource, struct: holder }] = same;
       const message = messageIn(response, holder);
@@ -124,6 +131,7 @@ function readErrors(
 
 function detailsOf(
   { request: { apiKey }, requestBody, decoded, connectionState }: ReadExchange,
+  response: Decoded,
   code: number,
   isOfOnePart: boolean,
 ): ErrorDetails {
@@ -147,12 +155,27 @@ function detailsOf(
         ? []
         : fieldValues(decoded.request, errorFacts(apiKey, code).fields, isOfOnePart ? 1 : LISTED_VALUES),
     login: mechanism === undefined ? decoded.sasl : { mechanism, user: null },
+    offeredMechanisms: apiKey === SASL_HANDSHAKE ? offeredMechanisms(response) : NO_DETAILS.offeredMechanisms,
+    unlistedNodeIds: apiKey === METADATA && code === LISTENER_NOT_FOUND ? unlistedNodeIds(response) : NO_DETAILS.unlistedNodeIds,
     hasOtherNonce: connectionState.hasOtherNonce,
     apiVersion: decoded.exchange.apiVersion,
     software: connectionState.software,
     // Before version 4 every request allows it.
     mayCreate: apiKey === METADATA && requestBody !== null && allowAutoTopicCreation !== false,
   };
+}
+
+function offeredMechanisms(response: Decoded): string[] {
+  const { mechanisms = [] } = partialViewOf<'SaslHandshakeResponse'>(response);
+  return mechanisms.filter((name) => MECHANISM_NAME.test(name)).slice(0, MAX_MECHANISMS);
+}
+
+/** Metadata lists only the brokers that have the client's listener (`KRaftMetadataCache.getAliveBrokerNodes`). */
+function unlistedNodeIds(response: Decoded): number[] {
+  const { brokers = [], topics = [] } = partialViewOf<'MetadataResponse'>(response);
+  const listed = new Set(brokers.map(({ nodeId }) => nodeId));
+  const failed = topics.flatMap(({ partitions = [] }) => partitions).filter(({ errorCode }) => errorCode === LISTENER_NOT_FOUND);
+  return [...new Set(failed.flatMap(({ isrNodes = [] }) => isrNodes))].filter((nodeId) => !listed.has(nodeId));
 }
 
 /**

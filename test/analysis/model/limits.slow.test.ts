@@ -37,6 +37,8 @@ const details = {
   transactionalId: null,
   fields: [],
   login: null,
+  offeredMechanisms: [],
+  unlistedNodeIds: [],
   hasOtherNonce: false,
   apiVersion: null,
   software: null,

@@ -17,7 +17,7 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { plainName } from '../../../wording/resources.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { type MissingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
+import { type MissingAcl, missingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { nearestBy } from '../../inference/requests/nearest-entry.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -174,6 +174,15 @@ function furtherAcl(apiKey: number, { operation, typeName }: MissingAcl): Furthe
 
 export function furtherAclSentence(apiKey: number, acl: MissingAcl): Message | null {
   return furtherAcl(apiKey, acl)?.sentence ?? null;
+}
+
+/** For advice: why it names another operation than the refused one. Null if it names the same. */
+export function impliedAclSentence(model: Model, failures: readonly Failure[]): Message | null {
+  const needsMore = failures.some((failure) => {
+    const acl = missingAcl(model, failure);
+    return acl !== null && furtherAcl(failure.request.apiKey, acl) !== null;
+  });
+  return needsMore ? message`that includes DESCRIBE, which alone would not be enough for the next request` : null;
 }
 
 /** For advice: the ACL with which the client's next request succeeds too. */

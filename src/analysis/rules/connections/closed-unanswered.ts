@@ -56,7 +56,7 @@ export const closedUnanswered: Rule = {
       occasion: message`on receiving a request of ${sizeOf(group)}`,
       cause: [],
       probableCause: message`the request of ${sizeOf(group)} is too large for the broker (socket.request.max.bytes)`,
-      action: smallerRequestsAdvice(clients),
+      action: smallerRequestsAdvice(clients, group),
       showValuesOf,
     }));
     const silent = closedFor(model, 'not-kafka', (group, clients) => ({
@@ -116,8 +116,9 @@ function silentServer(model: Model, group: NonEmpty<Closing>, clients: readonly 
   };
 }
 
-function smallerRequestsAdvice(clients: readonly Client[]): Message {
-  return message`make ${theClient(clients)} send smaller requests. Or raise socket.request.max.bytes, which takes more of the heap, and ${ROLLING_RESTART}`;
+function smallerRequestsAdvice(clients: readonly Client[], requests: readonly Pick<Closing, 'bytes'>[]): Message {
+  const largestBytes = maxOf(requests, ({ bytes }) => bytes);
+  return message`make ${theClient(clients)} send smaller requests. Or raise socket.request.max.bytes to at least ${largestBytes}, which takes more of the heap, and ${ROLLING_RESTART}`;
 }
 
 const sendingServers = memoized(
@@ -177,7 +178,7 @@ function commonTrait(model: Model, group: readonly Closing[], clients: readonly 
     return {
       cause: [message`the request had ${sizeOf(oldest)}`],
       probableCause,
-      action: isRepeated ? smallerRequestsAdvice(clients) : undefined,
+      action: isRepeated ? smallerRequestsAdvice(clients, oldest) : undefined,
       showValuesOf,
     };
   }

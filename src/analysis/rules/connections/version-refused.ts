@@ -38,13 +38,15 @@ export const versionRefused: Rule = {
       const hosts = unique(clients, ({ host }) => host);
       const requestText = message`${say.api(apiKey)} version ${apiVersion}`;
       const { offer } = model.servers.of(server);
-      const isTooOld = why === 'old-version' || apiVersion < (offer?.versions.get(apiKey)?.min ?? 0);
+      const offered = offer?.versions.get(apiKey);
+      const isTooOld = why === 'old-version' || apiVersion < (offered?.min ?? 0);
       yield findingFrom(requests, {
         title: message`${say.listener(model, server, 'short')} closed the connection on receiving ${requestText}`,
         text: [
           message`${clientsAndHosts(clients, hosts)} sent ${say.pluralize(group.length, 'request')} with ${requestText}`,
           message`${say.listener(model, server)} closed the connection instead of responding`,
           why === 'version' && offer !== null && message`the broker does not support that version`,
+          why === 'version' && offered && message`it offers versions ${offered.min} to ${offered.max}`,
           why === 'unnegotiated' &&
             message`the broker had refused the client's ApiVersions request, and the client went on without negotiating`,
           ...comparedUnanswered(model, group),

@@ -349,6 +349,7 @@ function capacityAdvice({ requests, group, topic, partitions }: TopicLag, domina
   const consumers = group === null ? 1 : unique(requests, ({ endpoint }) => endpoint).length;
   if (partitionCount && consumers >= partitionCount)
     return message`${speedUp}. Further consumers would be idle unless you add partitions, which moves keys and cannot be undone`;
-  const limit = partitionCount ? message`of the topic's ${partitionCount} partitions` : 'partition';
-  return message`${speedUp}, or add consumers up to one for each ${limit}. Do so before retention deletes unread records`;
+  if (partitionCount)
+    return message`${speedUp}, or add consumers up to one for each of the topic's ${partitionCount} partitions. Do so before retention deletes unread records`;
+  return message`${speedUp}, or add consumers up to one for each partition. Any further ones are idle unless you add partitions, which moves keys and cannot be undone. Act before retention deletes unread records`;
 }

@@ -8,6 +8,7 @@ import {
   aclMessage,
   explainRefusal,
   furtherAclSentence,
+  impliedAclSentence,
   neededAclMessage,
   possibleDenials,
   type Refusal,
@@ -15,7 +16,7 @@ import {
 } from '../../findings/wording/acl-sentences.ts';
 import { successSentence } from '../../findings/wording/recoveries.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
-import { type MissingAcl, missingAcl } from '../../inference/requests/acl-decisions.ts';
+import { type MissingAcl, missingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -31,7 +32,7 @@ export const rightMissing: Rule = {
   docs: {
     title: 'Missing ACL',
     what:
-      'Brokers refused requests because the principal lacks an ACL. The finding names the operation and the resource. ' +
+      'Brokers refused requests because no ACL allows the operation, or one denies it. The finding names the operation and the resource. ' +
       'Where the capture shows ACLs, it also names the one that decided, or else the most similar one and why it does not match.',
     causes: [
       'No ACL allows the operation on the resource.',
@@ -69,7 +70,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const acls = groupByFields(needed, (acl) => acl).map(([acl]) => acl);
   const principals = unique(failures, ({ request }) => request.principal).filter((name) => name !== null);
   const refusals = failures.map((each) => refusalOf(model, each));
-  // "Lacks an ACL" would be wrong for a client that a DENY blocks or may block, or for which an ALLOW exists.
+  // Another ALLOW would not help a client that a DENY blocks or may block, or for which an ALLOW exists.
   const hasAcl = refusals.every((each) => each !== null && (each.acl !== undefined || possibleDenials(each).length > 0));
   const refusal = refusals.find((each) => each?.outcome === 'denied') ?? refusals.find(Boolean);
   // A change that caused the errors has a finding of its own, which names the ACL.
@@ -83,17 +84,19 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const mayNeedCreate = failures.every(({ details }) => details.mayCreate) && acls[0]?.operation === 'DESCRIBE';
   const resources = [...acls, ...(named ? [named] : [])].flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
   const isInTitle = principals.length === 0 && acls.length === 1 && further === null;
-  const lack = inSentences(
-    !isInTitle && lackSentence(principals, clients.length, acls, hasAcl),
-    mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`,
-  );
+  const refused = (isPlural: boolean) => verbOf(hasAcl, summary.hasRecovered, isPlural);
+  const creation = mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`;
+  // An ACL that almost matches is the better lead.
+  const lack = inSentences(!isInTitle && refusalSentence(principals, clients.length, acls, refused), !named && creation);
   const explanation = inSentences(
     ...(refusal && (acls.length > 1 || principals.length > 1) ? aboutOneOfSeveral(refusal, sentences) : sentences),
   );
   const peers = inSentences(...peerSentences(model, summary));
   return errorFinding(summary, {
-    title: message`${say.clientsInBrief(clients)} ${briefAcls(acls, hasAcl, unique(clients, ({ id }) => id).length > 1, further !== null)}`,
-    ...(hasAcl ? denialSlots(refusals, lack, explanation, peers) : { cause: lack, seen: [explanation, peers], more: [further] }),
+    title: message`${say.clientsInBrief(clients)} ${refused(unique(clients, ({ id }) => id).length > 1)} ${briefAccess(acls, !hasAcl && further !== null)}`,
+    ...(hasAcl
+      ? denialSlots(refusals, lack, explanation, peers)
+      : { cause: lack, seen: [explanation, peers], more: [further, named && creation] }),
     impact: message`${say.list(apis.map(say.api))}${clients.length > 1 ? message` from ${say.clients(clients)}` : ''} failed ${frequencyMessage(summary)} with ${say.list(codes.map(say.error))}`,
     outcome: successSentence(model, failures),
     action: action ?? (hasAcl ? undefined : grantAdvice(model, summary, principals)),
@@ -103,10 +106,15 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   });
 }
 
-function lackSentence(principals: readonly string[], clientCount: number, acls: readonly MissingAcl[], hasAcl: boolean): Message {
+function refusalSentence(
+  principals: readonly string[],
+  clientCount: number,
+  acls: readonly MissingAcl[],
+  verb: (isPlural: boolean) => Message,
+): Message {
   const who = principals.length > 0 ? principalsMessage(principals) : message`the ${say.plural(clientCount, 'client')}`;
   const access = acls.length > 0 ? say.list(acls.map(aclMessage)) : 'these requests';
-  return message`${who} ${verbOf(hasAcl, (principals.length || clientCount) > 1)} ${hasAcl ? '' : 'an ACL for '}${access}`;
+  return message`${who} ${verb((principals.length || clientCount) > 1)} ${access}`;
 }
 
 /** For clients that have an ACL. Only a DENY that certainly matches is a proven cause. */
@@ -132,9 +140,27 @@ function grantAdvice(model: Model, { failures, clients, resources, hasRecovered 
   });
   const usesIam = clients.some((client) => model.profiles.of(client)?.settings.get('sasl.mechanism')?.includes('AWS_MSK_IAM'));
   const access = needed.length > 0 ? say.list(needed, MAX_ADVISED_ACLS) : 'the missing ACL';
+  const implication = impliedAclSentence(model, failures);
   if (principals.includes(ANONYMOUS))
-    return message`if ${who} should have this access, configure a login as a user with ${access}. An ACL for User:ANONYMOUS would admit everybody who can connect without a login`;
-  return message`if ${principals.length > 0 ? principalsMessage(principals) : who} should have this access, grant ${access} ${usesIam ? 'in the IAM policy' : 'with kafka-acls --add'}`;
+    return inSentences(
+      message`if ${who} should have this access, configure a login as a user with ${access}`,
+      implication,
+      message`an ACL for User:ANONYMOUS would admit everybody who can connect without a login`,
+    );
+
+  const grant = message`if ${principals.length > 0 ? principalsMessage(principals) : who} should have this access, grant ${access}`;
+  // In an IAM policy, no action includes another.
+  if (usesIam) return message`${grant} in the IAM policy${implication ? ', together with DESCRIBE' : ''}`;
+
+  const mayBeDenied = failures.some((failure) => {
+    const refused = refusedAccess(model, failure);
+    return refused === null || !showsAllAclsOn(model, failure.request.server, refused);
+  });
+  return inSentences(
+    message`${grant} with kafka-acls --add`,
+    implication,
+    mayBeDenied && message`if that ACL exists already, look for a DENY`,
+  );
 }
 
 /** If a finding has several refusals, prefixes the first sentence with the one that is being explained. */
@@ -151,17 +177,19 @@ function principalName(name: string): Message {
   return message`${say.principal(name)}${name === ANONYMOUS ? ' (no login)' : ''}`;
 }
 
-function verbOf(hasAcl: boolean, isPlural: boolean) {
-  if (hasAcl) return isPlural ? 'were denied' : 'was denied';
-  return isPlural ? 'lack' : 'lacks';
+/** "Not allowed" is true both without an ALLOW and with a DENY that the capture doesn't show. */
+function verbOf(hasAcl: boolean, isOver: boolean, isPlural: boolean): Message {
+  const was = isPlural ? 'were' : 'was';
+  if (hasAcl) return message`${was} denied`;
+  if (isOver) return message`${was} not allowed`;
+  return message`${isPlural ? 'are' : 'is'} not allowed`;
 }
 
-/** The part of the title that follows the clients. It names no operation if granting that one may not be enough. */
-function briefAcls(acls: readonly MissingAcl[], hasAcl: boolean, isPlural: boolean, mayNeedMore: boolean): Message {
+/** The end of the title. It names no operation if granting that one may not be enough. */
+function briefAccess(acls: readonly MissingAcl[], mayNeedMore: boolean): Message {
   const [first] = acls;
-  const verb = verbOf(hasAcl, isPlural);
-  if (first === undefined) return message`${verb} an ACL`;
-  if (mayNeedMore && !hasAcl && first.name !== null) return message`${verb} an ACL for ${aclResourceMessage(first)}`;
-  if (acls.length === 1) return message`${verb} ${hasAcl ? '' : 'an ACL for '}${aclMessage(first)}`;
-  return message`${verb} ${say.pluralize(acls.length, hasAcl ? 'operation' : 'ACL')}, including ${aclMessage(first)}`;
+  if (first === undefined) return message`access`;
+  if (mayNeedMore && first.name !== null) return message`access to ${aclResourceMessage(first)}`;
+  if (acls.length === 1) return aclMessage(first);
+  return message`${say.pluralize(acls.length, 'operation')}, including ${aclMessage(first)}`;
 }

@@ -1,7 +1,10 @@
+import { maxOf } from '../../../../base/collections.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../../protocol/schema/error-codes.ts';
-import { errorFacts } from '../../../../protocol/schema/error-table.ts';
+import { ENABLE_TOPIC_DELETION, errorFacts } from '../../../../protocol/schema/error-table.ts';
+import { isAfter } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
+import { brokersWithoutListener, type Failure } from '../../../entities/failures.ts';
 import { clientSetting } from '../../../findings/wording/client-settings.ts';
 import { withMinIsrAdvice } from '../../../findings/wording/min-isr-advice.ts';
 import { shortIsrs } from '../../../inference/requests/short-isrs.ts';
@@ -31,7 +34,14 @@ function specificAdvice(model: Model, summary: ErrorSummary): Message | null {
       if (failure.topic === null) return null;
       return isResent
         ? message`to avoid the retries, lower batch.size in ${clients} below max.message.bytes of ${resources.brief}`
-        : message`raise max.message.bytes of ${resources.brief} above the size of the refused batches, or make ${clients} send smaller ones. Refused records are lost unless they are sent again`;
+        : sizeAdvice(model, summary, 'max.message.bytes');
+    case 'RECORD_LIST_TOO_LARGE':
+      return failure.topic === null ? null : sizeAdvice(model, summary, 'segment.bytes');
+    case 'LISTENER_NOT_FOUND':
+      return listenerAdvice(model, summary);
+    case 'TOPIC_DELETION_DISABLED':
+      if (failure.topic === null) return null;
+      return message`first check that ${resources.listed} should be deleted, since records cannot be restored. Only then ${ENABLE_TOPIC_DELETION}`;
     case 'NOT_ENOUGH_REPLICAS':
     case 'NOT_ENOUGH_REPLICAS_AFTER_APPEND':
       return minIsrAdvice(model, summary);
@@ -50,6 +60,40 @@ function specificAdvice(model: Model, summary: ErrorSummary): Message | null {
     default:
       return null;
   }
+}
+
+/** A broker accepts a batch whose size equals the limit (`UnifiedLog.analyzeAndValidateRecords`). */
+function sizeAdvice(model: Model, { failures, resources, clients }: ErrorSummary, key: 'max.message.bytes' | 'segment.bytes'): Message {
+  const who = say.clientsInBrief(clients);
+  const loss = message`Refused records are lost unless they are sent again`;
+  if (failures.every(isSizeAcceptedLater))
+    return message`batches of that size were accepted later, so check that ${key} of ${resources.brief} is now high enough on all brokers. ${loss}`;
+
+  const raise = (target: Message) => message`raise ${key} of ${resources.brief} ${target}, or make ${who} send smaller batches. ${loss}`;
+  const bytes = maxOf(failures, ({ largestBatchBytes }) => largestBatchBytes);
+  if (bytes <= 0) return raise(message`above the size of the refused batches`);
+
+  // A broker checks the size again after it has recompressed a batch (`UnifiedLog.append`). The size on the wire would then lower the limit.
+  const fitsLimit = ({ topic, first, request }: Failure) =>
+    topic !== null && Number(model.configs.valueAt({ type: TOPIC, name: topic.name }, key, first, request.server)?.value) >= bytes;
+  if (failures.every(fitsLimit))
+    return message`check whether ${key} of ${resources.brief} is still at least ${bytes} (the largest refused batch) on all brokers. If so, check its compression.type, since the limit also applies after recompression. ${loss}`;
+  return raise(message`to at least ${bytes} (the largest refused batch, in bytes)`);
+}
+
+function isSizeAcceptedLater({ topic, largestBatchBytes, last }: Failure): boolean {
+  const accepted = (topic?.flows ?? []).flatMap(({ largestAccepted }) => largestAccepted ?? []);
+  return largestBatchBytes > 0 && accepted.some(({ bytes, at }) => bytes >= largestBatchBytes && isAfter(at, last));
+}
+
+/** Old brokers also give this error for a leader that is down (`MetadataCache.getPartitionMetadata`). */
+function listenerAdvice(model: Model, { failures, failure, hasRecovered }: ErrorSummary): Message | null {
+  const lacking = brokersWithoutListener(model, failures);
+  if (lacking.length === 0) return null;
+
+  const condition = hasRecovered ? 'if the error comes back' : message`unless ${lacking.length === 1 ? 'it is' : 'they are'} down`;
+  const listener = message`the listener that the client uses at ${say.server(failure.request.server)}`;
+  return message`${condition}, give ${say.brokers(lacking)} ${listener}: add its name to listeners and advertised.listeners, which needs a restart. Keep the other listeners, which clients may be using`;
 }
 
 function minIsrAdvice(model: Model, { failure, failures, resources, hasRecovered }: ErrorSummary): Message | null {

@@ -1,6 +1,6 @@
 import { configsOfError } from '../../../../protocol/schema/deciding-configs.ts';
 import { errorFacts } from '../../../../protocol/schema/error-table.ts';
-import { literal, message } from '../../../../wording/message.ts';
+import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import type { Finding, Line } from '../../../findings/rule.ts';
 import type { Hint } from '../../../findings/wording/hints.ts';
@@ -33,10 +33,15 @@ export function refusalFields(model: Model, summary: ErrorSummary, hint: Hint | 
 /** Sentences on why a request failed: the broker's error message, the meaning of the error code, and the relevant fields of the request. */
 export function reasonsOf({ request: { apiKey }, code, details }: Failure) {
   const said = details.message?.startsWith(GENERIC_MESSAGE) ? null : details.message;
-  const fields = details.fields.map(([name, value]) => message`${literal(name)} ${typeof value === 'number' ? value : say.quoted(value)}`);
+  const fields = details.fields.map(([name, value]) => message`${literal(name)} ${fieldValue(name, value)}`);
   return {
     said: said === null ? null : message`the broker said ${say.quoted(said)}`,
     meaning: literal(errorFacts(apiKey, code).meaning),
     fields: fields.length > 0 && message`the request has ${say.list(fields)}`,
   };
+}
+
+function fieldValue(name: string, value: string | number): Message {
+  if (typeof value === 'string') return say.quoted(value);
+  return name.endsWith('Ms') && value >= 1000 ? message`${value} (${say.duration(value)})` : message`${value}`;
 }
