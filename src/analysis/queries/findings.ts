@@ -50,9 +50,15 @@ export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
   return all.filter((linked) => chosen.has(linked)).map((linked) => foundOf(linked, (each) => ids.get(each) as string, scope, packets));
 }
 
+/** Leaves out that the capture has no Kafka connection, if failed connections explain that. */
+export function withoutRedundant(all: readonly Found[]): readonly Found[] {
+  const hasFailure = all.some(({ linked: { finding } }) => finding.harm && finding.about.servers?.length);
+  return hasFailure ? all.filter(({ linked }) => !linked.finding.isAboutNoKafka) : all;
+}
+
 /** Findings as people read them: those of one kind are folded into one, which has the id of the first, and security risks come last. */
 export function foldedFindings(all: readonly Found[], scope: Scope, packets: PacketNames): Found[] {
-  const originals = new Map(all.map((found) => [found.linked, found]));
+  const originals = new Map(withoutRedundant(all).map((found) => [found.linked, found]));
   const folds = fold(scope.model, [...originals.keys()]);
   for (const each of folds) originals.set(each, originals.get(each.members[0]) as Found);
   const idOf = (linked: Linked) => originals.get(linked)?.row.id as string;

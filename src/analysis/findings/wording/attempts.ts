@@ -33,7 +33,7 @@ export function beginningOf(connection: Connection): string {
   const { clientBytes, clientFirstBytes: bytes } = connection;
   if (clientBytes === 0) return wasIdle(connection) ? '' : 'before any data was sent to the server';
   if (isProxyHeader(bytes)) return 'after a PROXY protocol header';
-  if (isHelloGivenUp(connection)) return 'without a reply to its TLS ClientHello';
+  if (isHelloGivenUp(connection)) return 'after its TLS ClientHello got no reply';
   if (isTls(bytes)) return 'after a TLS ClientHello';
   return 'without a readable Kafka request';
 }

@@ -1,0 +1,36 @@
+import type { PacketTime } from '../../../pipeline/capture/packet.ts';
+import type { CertificateFacts, TlsFacts } from '../../../pipeline/tls/tls-facts.ts';
+import type { Resolved } from '../../entities/connections.ts';
+import type { Model } from '../../model/model.ts';
+
+type Handshake = Pick<Resolved<TlsFacts>, 'server' | 'serverName' | 'lacksServerName'>;
+
+/** Whether a server's certificate has the host name or address that the client used. */
+export function nameCoverage(model: Model, { altNames }: CertificateFacts, handshake: Handshake): 'covered' | 'missing' | 'unknown' {
+  const name = requestedName(model, handshake);
+  // Without alternative names, some libraries compare the subject's common name instead.
+  if (altNames === undefined || name === null) return 'unknown';
+  return altNames.some((altName) => covers(altName, name)) ? 'covered' : 'missing';
+}
+
+export function hasExpired({ notAfter }: CertificateFacts, at: PacketTime): boolean {
+  return Date.parse(notAfter) < at.seconds * 1000;
+}
+
+/** Java also omits the SNI for a host name without a dot, so its absence shows an IP address only if a broker advertises that. */
+function requestedName(model: Model, { server, serverName, lacksServerName }: Handshake): string | null {
+  if (serverName !== null) return serverName;
+  return lacksServerName && [...model.brokers.addresses()].includes(server.address) ? server.host : null;
+}
+
+/** Whether a subject alternative name matches a host. A wildcard stands for exactly one label (RFC 9525, section 6.3). */
+export function covers(altName: string, host: string): boolean {
+  const pattern = normalized(altName);
+  const name = normalized(host);
+  return pattern === name || pattern === name.replace(/^[^.]+(?=\.)/, '*');
+}
+
+function normalized(host: string): string {
+  const asIpv6 = `http://[${host}]`;
+  return URL.canParse(asIpv6) ? new URL(asIpv6).hostname : host.toLowerCase().replace(/\.$/, '');
+}
