@@ -92,6 +92,11 @@ export function isAdvertised({ brokers }: Model, server: Server): boolean {
   return brokers.of(server).nodeId !== null;
 }
 
+/** Whether a broker advertises this server by its IP address, and not by a host name. */
+export function isAdvertisedByAddress({ brokers }: Model, { address }: Server): boolean {
+  return [...brokers.addresses()].includes(address);
+}
+
 /** The address that a broker advertised last in place of a server's, which is usually the same. Null if that was never advertised. */
 export function latestAdvertisedAddress({ brokers }: Model, server: Server): string | null {
   return brokers.latestAddressOf(server);

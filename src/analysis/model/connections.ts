@@ -119,6 +119,7 @@ export class Connections extends Store {
     paths: () => [],
     stalls: () => [],
     pauses: () => [],
+    pausesBetweenCaptures: () => [],
     transitTime: () => null,
     clockOffsets: () => [],
     openMeter: null,

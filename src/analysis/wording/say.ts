@@ -240,6 +240,14 @@ export function plural(count: number, noun: string): Message {
   return literal(quantities.plural(count, noun));
 }
 
+export type Tense = 'present' | 'past';
+
+/** `is`, `are`, `was` or `were` */
+export function be(count: number, tense: Tense): Message {
+  if (tense === 'present') return literal(count === 1 ? 'is' : 'are');
+  return literal(count === 1 ? 'was' : 'were');
+}
+
 /** `3 connections` */
 export function pluralize(count: number, noun: string): Message {
   return literal(quantities.pluralize(count, noun));

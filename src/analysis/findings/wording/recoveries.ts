@@ -40,10 +40,9 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
     return message`the errors alternated with successes and may not have stopped: the last came ${beforeEnd(model, last, end)}`;
   if (latest.some(({ code }) => contentErrors.has(code)))
     return literal('other requests were accepted, but their content may have differed');
+  const refusing = brokersOf(model, failures);
   const otherBrokers = latest.flatMap((failure) => {
     const broker = failure.comparableSuccess && brokerAt(model, failure.comparableSuccess.server);
-    // The large batch that was accepted after a size error may be for any partition, so it needn't go to the broker that refused last.
-    const refusing = sizeErrors.has(failure.code) ? brokersOf(model, [failure]) : [brokerAt(model, failure.lastRequest.server)];
     return broker && !refusing.includes(broker) ? broker : [];
   });
   const clients = say.plural(unique(failures, ({ request }) => request.client).length, 'client');

@@ -13,5 +13,5 @@ export function topicNameAdvice({ about: { topics = [], errors = [] }, title, ha
   const mentioned = new Set(words.flatMap((part) => (typeof part !== 'string' && part.kind === 'topic' ? part.value : [])));
   const id = topics.find((topic) => mentioned.has(topic.name) && topic.isUnnamed)?.name;
   if (id === undefined) return null;
-  return message`Kafka's tools need the topic's name, which kafka-topics --describe --topic-id ${typed('topic', id, id)} shows`;
+  return message`Kafka's tools need the topic's name, so look that up first (kafka-topics --describe --topic-id ${typed('topic', id, id)})`;
 }

@@ -46,6 +46,14 @@ export function offlineFromTheStart(model: Model) {
   });
 }
 
+export type OfflinePeriod = Pick<LeaderMove, 'partition' | 'first' | 'back'>;
+
+/** When a partition that got no leader again was last listed without one. */
+export function lastSeenOffline({ partition, first }: OfflinePeriod): PacketPosition {
+  const latest = partition.topic.stateOf(partition.index);
+  return latest !== undefined && latest.leader < 0 ? latest.seen : first;
+}
+
 /**
  * Whether the leader really changed. Kafka gives each new leader a new epoch, whereas WarpStream names a different leader to each client
  * under the same epoch. All its agents accept records, so a Produce shows a move only between replicas.

@@ -1,5 +1,6 @@
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { CertificateFacts, TlsFacts } from '../../../pipeline/tls/tls-facts.ts';
+import { isAdvertisedByAddress } from '../../entities/brokers.ts';
 import type { Resolved } from '../../entities/connections.ts';
 import type { Model } from '../../model/model.ts';
 
@@ -20,7 +21,7 @@ export function hasExpired({ notAfter }: CertificateFacts, at: PacketTime): bool
 /** Java also omits the SNI for a host name without a dot, so its absence shows an IP address only if a broker advertises that. */
 function requestedName(model: Model, { server, serverName, lacksServerName }: Handshake): string | null {
   if (serverName !== null) return serverName;
-  return lacksServerName && [...model.brokers.addresses()].includes(server.address) ? server.host : null;
+  return lacksServerName && isAdvertisedByAddress(model, server) ? server.host : null;
 }
 
 /** Whether a subject alternative name matches a host. A wildcard stands for exactly one label (RFC 9525, section 6.3). */

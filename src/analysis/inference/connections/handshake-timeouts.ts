@@ -6,6 +6,7 @@ import { type Model, memoized } from '../../model/model.ts';
 import { outageConnections } from '../brokers/outages.ts';
 import { failedConnections, isHelloGivenUp } from './failed-attempts.ts';
 import { proxyFailures } from './proxy-failures.ts';
+import { bytesAfterHello } from './short-connections.ts';
 
 /** Two timeouts in a row may be one short pause of the server, unless they last as long as {@link RECOVERY_MILLIS}. */
 const MIN_ATTEMPTS = 3;
@@ -18,11 +19,16 @@ const hellos = memoized((model) => {
 
 /**
  * The connections of hosts that kept giving up on their ClientHellos, with no reply in between, unless an outage or a local proxy explains
- * that. A client may retry at one server, or try each of its bootstrap servers in turn.
+ * that. A client may retry at one server, or try each of its bootstrap servers in turn. The size of its ClientHello tells it from
+ * other clients on its host that do connect.
  */
 export function handshakeTimeouts(model: Model): Connection[] {
   const all = hellos(model).filter((each) => !outageConnections(model).has(each) && !proxyFailures(model).has(each));
-  const series = [...groupByFields(all, ({ host, server }) => [host, `${server}`]), ...groupByFields(all, ({ host }) => host)];
+  const series = [
+    ...groupByFields(all, (each) => [each.host, `${each.server}`, each.clientBytes - bytesAfterHello(each)]),
+    ...groupByFields(all, ({ host, server }) => [host, `${server}`]),
+    ...groupByFields(all, ({ host }) => host),
+  ];
   const lasting = new Set(series.flatMap(lastingTimeouts));
   return all.filter((each) => lasting.has(each));
 }

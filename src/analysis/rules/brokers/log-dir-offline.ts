@@ -43,7 +43,7 @@ function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): 
   const outOfSync = outOfSyncPeriods(model).filter((period) => period.broker === broker && partitions.has(period.partition));
   const errors = failuresOf(model).filter((failure) => failure.code === KAFKA_STORAGE_ERROR && failure.broker === broker);
   return {
-    title: message`${names} of ${say.broker(broker)} ${isOne ? 'was' : 'were'} offline`,
+    title: message`${names} of ${say.broker(broker)} ${say.be(paths.length, back === null ? 'present' : 'past')} offline`,
     text: [
       message`in DescribeLogDirs, ${say.listener(model, request.server)} reported ${say.error(KAFKA_STORAGE_ERROR)} for its ${names}`,
       partitions.size > 0 && message`the broker is listed as an offline replica of ${say.partitions([...partitions])}`,

@@ -84,7 +84,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const mayNeedCreate = failures.every(({ details }) => details.mayCreate) && acls[0]?.operation === 'DESCRIBE';
   const resources = [...acls, ...(named ? [named] : [])].flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
   const isInTitle = principals.length === 0 && acls.length === 1 && further === null;
-  const refused = (isPlural: boolean) => verbOf(hasAcl, summary.hasRecovered, isPlural);
+  const refused = (count: number) => verbOf(hasAcl, summary.hasRecovered, count);
   const creation = mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`;
   // An ACL that almost matches is the better lead.
   const lack = inSentences(!isInTitle && refusalSentence(principals, clients.length, acls, refused), !named && creation);
@@ -93,7 +93,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   );
   const peers = inSentences(...peerSentences(model, summary));
   return errorFinding(summary, {
-    title: message`${say.clientsInBrief(clients)} ${refused(unique(clients, ({ id }) => id).length > 1)} ${briefAccess(acls, !hasAcl && further !== null)}`,
+    title: message`${say.clientsInBrief(clients)} ${refused(unique(clients, ({ id }) => id).length)} ${briefAccess(acls, !hasAcl && further !== null)}`,
     ...(hasAcl
       ? denialSlots(refusals, lack, explanation, peers)
       : { cause: lack, seen: [explanation, peers], more: [further, named && creation] }),
@@ -110,11 +110,11 @@ function refusalSentence(
   principals: readonly string[],
   clientCount: number,
   acls: readonly MissingAcl[],
-  verb: (isPlural: boolean) => Message,
+  verb: (count: number) => Message,
 ): Message {
   const who = principals.length > 0 ? principalsMessage(principals) : message`the ${say.plural(clientCount, 'client')}`;
   const access = acls.length > 0 ? say.list(acls.map(aclMessage)) : 'these requests';
-  return message`${who} ${verb((principals.length || clientCount) > 1)} ${access}`;
+  return message`${who} ${verb(principals.length || clientCount)} ${access}`;
 }
 
 /** For clients that have an ACL. Only a DENY that certainly matches is a proven cause. */
@@ -178,11 +178,8 @@ function principalName(name: string): Message {
 }
 
 /** "Not allowed" is true both without an ALLOW and with a DENY that the capture doesn't show. */
-function verbOf(hasAcl: boolean, isOver: boolean, isPlural: boolean): Message {
-  const was = isPlural ? 'were' : 'was';
-  if (hasAcl) return message`${was} denied`;
-  if (isOver) return message`${was} not allowed`;
-  return message`${isPlural ? 'are' : 'is'} not allowed`;
+function verbOf(hasAcl: boolean, isOver: boolean, count: number): Message {
+  return hasAcl ? message`${say.be(count, 'past')} denied` : message`${say.be(count, isOver ? 'past' : 'present')} not allowed`;
 }
 
 /** The end of the title. It names no operation if granting that one may not be enough. */

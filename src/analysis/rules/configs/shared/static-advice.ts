@@ -25,7 +25,7 @@ export function staticUndoMessage({ changes: [change], brokers }: StaticChange):
 export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange): Message {
   const command = message`kafka-configs --bootstrap-server BROKER --alter --entity-type brokers --entity-default --add-config ${oldSetting(change)}`;
   return inSentences(
-    message`if this was a mistake, run ${command} at once, since deleted records cannot be restored`,
+    message`if this was a mistake, override it at once, since deleted records cannot be restored (${command})`,
     message`then correct the properties file of ${say.brokers(brokers)}, and restart one broker at a time`,
     message`finally remove the override with --delete-config ${say.configKey(brokerKeyOf(change))}, since it hides the file's value`,
   );

@@ -91,9 +91,10 @@ function listenerAdvice(model: Model, { failures, failure, hasRecovered }: Error
   const lacking = brokersWithoutListener(model, failures);
   if (lacking.length === 0) return null;
 
-  const condition = hasRecovered ? 'if the error comes back' : message`unless ${lacking.length === 1 ? 'it is' : 'they are'} down`;
+  const brokers = say.brokers(lacking);
   const listener = message`the listener that the client uses at ${say.server(failure.request.server)}`;
-  return message`${condition}, give ${say.brokers(lacking)} ${listener}: add its name to listeners and advertised.listeners, which needs a restart. Keep the other listeners, which clients may be using`;
+  const condition = hasRecovered ? 'the error comes back' : message`${brokers} ${say.be(lacking.length, 'present')} running`;
+  return message`if ${condition}, add ${listener} to ${brokers} too, in listeners and advertised.listeners (needs a restart). Keep the other listeners, which clients may be using`;
 }
 
 function minIsrAdvice(model: Model, { failure, failures, resources, hasRecovered }: ErrorSummary): Message | null {
