@@ -9,3 +9,11 @@ export function captureName(captures: readonly string[], index: number): string 
 export function withoutFolders(path: string): string {
   return path.replace(/^.*[/\\]/s, '');
 }
+
+/** A path for a suggested command. With `--redact` it has no folders, which may name a customer or a user. */
+export function suggestedPath(path: string, isRedacted: boolean): string {
+  if (!isRedacted) return path;
+
+  const name = withoutFolders(path) || 'CAPTURE';
+  return name !== path && name.startsWith('-') ? `./${name}` : name;
+}

@@ -204,7 +204,8 @@ const proxyCapture = () => captureOnHost(CAPTURING_HOST, nested([write('orders')
 test.serial('the command that shows the copies keeps --redact and --keylog, on stderr and in Markdown', async (t) => {
   const inputs = ['--keylog', 'captures/kafka4.1-java-tls1.3-client-certificate.keys', scratchFile(t, 'proxy.pcap', proxyCapture())];
   const { stdout, stderr } = await runCli(['summary', '-f', 'markdown', '--redact=secret', ...inputs]);
-  for (const text of [stdout, stderr]) t.true(text.includes(`kafka-dissect --api all -f ndjson --redact ${inputs.join(' ')}`), text);
+  const command = 'kafka-dissect --api all -f ndjson --redact --keylog kafka4.1-java-tls1.3-client-certificate.keys proxy.pcap';
+  for (const text of [stdout, stderr]) t.true(text.includes(command), text);
   t.is((await runCli(['summary', '-q', ...inputs])).stderr, '');
   t.notRegex((await runCli(['--api', 'all', ...inputs])).stderr, /left out/);
 });

@@ -12,6 +12,7 @@ import { codeName } from '../../protocol/schema/enums.ts';
 import { inReadPart, unreadTexts } from '../../wording/unread.ts';
 import { NOTE_PREFIX } from '../run/reporter.ts';
 import type { Run, RunPass } from '../run/run.ts';
+import { inputWords } from '../run/suggested-command.ts';
 import { filterHints, filterText, shownOptions, undecryptedNote } from './filter-notes.ts';
 
 /** Limits the search for matches in other APIs to about a second of decoding: it only produces a hint. */
@@ -83,10 +84,8 @@ async function search(run: Run, filter: Filter, apis: readonly number[]) {
 function commandOf(words: readonly string[], filter: Filter | null, run: Run): string {
   const { inputs, redactor } = run;
   const isShown = inputs.isInterface || (inputs.captureWords.length <= 2 && !inputs.isLive);
-  const input = isShown ? inputs.words : [...inputs.keyLogs.flatMap((name) => ['--keylog', name]), 'CAPTURE'];
-  return unwrapped(
-    commandText(['kafka-dissect', ...withOptions(words, shownOptions(filter, run)), ...(redactor ? ['--redact'] : []), ...input]),
-  );
+  const input = inputWords(inputs, { isNamed: isShown, isRedacted: redactor !== null });
+  return unwrapped(commandText(['kafka-dissect', ...withOptions(words, shownOptions(filter, run)), ...input]));
 }
 
 function apiName(apiKey: number): string {

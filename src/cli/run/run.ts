@@ -1,4 +1,5 @@
 import { unwrapped } from '../../base/text/no-break.ts';
+import { suggestedPath } from '../../contract/capture-name.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { undecryptedConnections } from '../../contract/unread.ts';
 import { type Diagnostic, type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
@@ -100,8 +101,10 @@ export class Run {
       for (const reporter of run.#reporters) reporter.close();
     } else run.#closeBriefly(run.#closingNote);
     run.note(run.#wrapped(run.takeFilterAdvice()));
-    if (run.#keyLogHint !== undefined)
-      run.note([`there is a key log in the same folder; to use it, add ${unwrapped(commandText(['--keylog', run.#keyLogHint]))}`]);
+    if (run.#keyLogHint !== undefined) {
+      const keyLog = suggestedPath(run.#keyLogHint, run.redactor !== null);
+      run.note([`there is a key log in the same folder; to use it, add ${unwrapped(commandText(['--keylog', keyLog]))}`]);
+    }
     return run.#finish();
   }
 

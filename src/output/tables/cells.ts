@@ -1,6 +1,6 @@
 import { type OptionWords, withOptions } from '../../base/text/filter-words.ts';
 import { countText } from '../../base/text/quantities.ts';
-import { withoutFolders } from '../../contract/capture-name.ts';
+import { suggestedPath } from '../../contract/capture-name.ts';
 import type { PacketRef } from '../../contract/rows.ts';
 import { exactPattern } from '../../wording/exact-pattern.ts';
 import { commandText } from '../shell.ts';
@@ -79,12 +79,11 @@ export class Cells {
   }
 
   /**
-   * Like `command`, but adds no filters: a finding's command already has those that select its evidence. With `--redact`, it has
-   * neither the key nor folders, which may name a customer or a user.
+   * Like `command`, but adds no filters: a finding's command already has those that select its evidence. A `--redact` key is never shown.
    */
   exactCommand(given: readonly string[], what = '', captures = this.#files.captures): Cell {
     const words = withOptions(given, this.#files.isRedacted ? [['--redact']] : []);
-    const pathOf = (path: string) => notAnOption(this.#files.isRedacted ? withoutFolders(path) : path);
+    const pathOf = (path: string) => notAnOption(suggestedPath(path, this.#files.isRedacted));
     const named = captures.length === 0 || captures.length > MAX_NAMED_CAPTURES ? ['CAPTURE'] : captures.map(pathOf);
     const keyLogs = this.#files.keyLogs.flatMap((name) => ['--keylog', pathOf(name)]);
     return { text: what + commandText(['kafka-dissect', ...words, ...keyLogs, ...named]), style: this.theme.about, isCommand: true };
