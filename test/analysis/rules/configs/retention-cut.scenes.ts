@@ -26,6 +26,11 @@ const forwarded = (scripted: ScriptedExchange): ScriptedConnection => ({
   script: [envelope(scripted.at, { ...scripted, clientId: 'laptop' }, 'User:alice', [10, 0, 0, 6])],
 });
 
+const restartWithOneHour = (millis: string | null) => [
+  ops(read(1, { 'log.retention.ms': millis, 'log.retention.hours': '168' }, STATIC, 'broker:1')),
+  oncall(read(120, { 'log.retention.ms': millis, 'log.retention.hours': '1' }, STATIC, 'broker:1')),
+];
+
 export const scenes: readonly Scene[] = [
   {
     code: 'retention-cut',
@@ -73,6 +78,13 @@ export const scenes: readonly Scene[] = [
         set(2, 'log.retention.ms', hour, 'broker:'),
       ),
     ],
+  },
+  {
+    code: 'retention-cut',
+    about: 'static hours, unless a value in milliseconds hides them',
+    trigger: restartWithOneHour(null),
+    expected: /^problem: Default retention .* from 7 days to 1 hour/,
+    nearMiss: restartWithOneHour('-1'),
   },
   {
     code: 'retention-cut',
