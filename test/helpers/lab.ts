@@ -100,7 +100,7 @@ export function captureOnHost(addresses: readonly string[], connections: readonl
   return pcapFile(packets, { linkType: version === 1 ? 113 : 276 });
 }
 
-function inOrderOfTime(connections: readonly ScriptedConnection[]): CapturedPacket[] {
+export function inOrderOfTime(connections: readonly ScriptedConnection[]): CapturedPacket[] {
   return connections
     .flatMap(packetsOf)
     .sort((one, other) => (one.seconds as number) - (other.seconds as number) || (one.nanos as number) - (other.nanos as number));

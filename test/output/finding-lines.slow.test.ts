@@ -43,8 +43,8 @@ test('a pipe, Markdown, --rows and NDJSON have the lines of --full, and the titl
   }
 });
 
-test('in a pipe, a notice has its advice only with --full', async (t) => {
-  t.notRegex((await runCli(['summary', '-f', 'table', INCIDENT])).stdout, /• .* Do: /);
+test('in a pipe, a notice has its advice with and without --full', async (t) => {
+  t.regex((await runCli(['summary', '-f', 'table', INCIDENT])).stdout, /• .* Do: /);
   t.regex((await runCli(['summary', '-f', 'table', '--full', INCIDENT])).stdout, /• .* Do: .*config-changed/);
 });
 

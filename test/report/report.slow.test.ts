@@ -379,7 +379,7 @@ test('the page advises to restore a value only if it was not restored, and tells
   t.notRegex(undone, /If this was a mistake/);
   const week = describeConfigs(1, 'topic:orders', [{ key: 'retention.ms', value: '604800000' }]);
   const standing = await pageOfTalks(connectionOnPort('ops', 1, week, alter(2, 'topic:orders', [['retention.ms', 0, '1000']])));
-  t.regex(visibleText(standing.html), /set retention.ms .{0,40} back to 7 days/);
+  t.regex(visibleText(standing.html), /set retention.ms .{0,40} back to 604800000 \(7 days\)/);
 });
 
 const healthy = captureFile(captureOf(connectionOnPort('ui', 1, describeConfigs(0, 'topic:a', []))));

@@ -8,6 +8,7 @@
 // were set at a given time.
 
 import { getOrCreate, groupBy } from '../../base/collections.ts';
+import { isLoopback } from '../../contract/address.ts';
 import type { Server } from '../../request/server.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { serverAt } from './servers.ts';
@@ -93,8 +94,9 @@ export function isAdvertised({ brokers }: Model, server: Server): boolean {
 }
 
 /** Whether a broker advertises this server by its IP address, and not by a host name. */
-export function isAdvertisedByAddress({ brokers }: Model, { address }: Server): boolean {
-  return [...brokers.addresses()].includes(address);
+export function isAdvertisedByAddress({ brokers }: Model, { address, host }: Server): boolean {
+  // The stored addresses include those of `localhost`.
+  return !isLoopback(host) && [...brokers.addresses()].includes(address);
 }
 
 /** The address that a broker advertised last in place of a server's, which is usually the same. Null if that was never advertised. */

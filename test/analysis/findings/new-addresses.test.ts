@@ -98,7 +98,7 @@ for (const [about, connections, finding] of attempts) {
 // biome-ignore format: a table
 const remedies: readonly (readonly [about: string, connections: readonly ScriptedConnection[], advice: RegExp])[] = [
   ['has no JVM setting for a Python client', [...beforeStop('kafka-python-2.0.2', '10.0.1.1'), ...healthy], /^Restart client "kafka-python(?!.*ttl).* DNS/],
-  ["names librdkafka's cache", [...beforeStop('rdkafka', '10.0.1.1'), ...healthy], /broker\.address\.ttl/],
+  ["names the host's cache for librdkafka", [...beforeStop('rdkafka', '10.0.1.1'), ...healthy], /DNS caching on the client's host/],
   ['is conditional if the move is a guess', stuck, /^If broker 3 has a new address, restart client "stuck"/],
   ['has no restart for a client that switched', [...stuck, ...healthy, ...switches(62)], /^(?!.*restart).* DNS/i],
   ['leaves out DNS if IP addresses are advertised', beforeStop('stuck', '10.0.1.1', byAddress({ 3: '10.0.0.33' })), /^Restart (?!.*DNS).* 10.0.0.3:9092/],

@@ -29,7 +29,7 @@ test('a group without a coordinator is a symptom of its offline partition', asyn
   const rows = await findingsIn(NO_COORDINATOR);
   const [problem, ...others] = rows.filter(({ severity }) => severity === 'problem');
   t.deepEqual(others, []);
-  t.regex(problem?.title ?? '', /were offline, so group "dispatch" had no coordinator$/);
+  t.regex(problem?.title ?? '', /are offline, so group "dispatch" has no coordinator$/);
   t.regex(problem?.text ?? '', CHAIN);
   t.regex(problem?.text ?? '', /broker 2 is down or fenced/);
   t.is(rows.find(({ code }) => code === 'request-refused')?.causedBy, problem?.id);
@@ -75,18 +75,18 @@ for (const [about, topic, key, keyType, isSymptom] of [
     const rows = await findingsIn([listing(topic), lookups(key, keyType)]);
     const [offline, refused] = ['leader-changed', 'request-refused'].map((code) => rows.find((row) => row.code === code));
     t.is(refused?.causedBy, isSymptom ? offline?.id : null);
-    t.is(offline?.title?.endsWith('had no coordinator'), isSymptom);
+    t.is(offline?.title?.endsWith('has no coordinator'), isSymptom);
   });
 
 test('an offline log directory explains the ISR and the storage error', async (t) => {
   const [problem, ...others] = await findingsIn(OFFLINE_DIR);
-  t.like(problem, { severity: 'problem', title: 'Log directory "/srv/disk2/kafka" of broker 2 was offline' });
+  t.like(problem, { severity: 'problem', title: 'Log directory "/srv/disk2/kafka" of broker 2 is offline' });
   t.deepEqual(others.flatMap(({ code, causedBy }) => (causedBy === problem?.id ? code : [])).sort(), ['isr-shrunk', 'request-refused']);
 });
 
 test("a broker's page has its offline log directory, and counts its replicas", async (t) => {
   const page = await pageOf(['--resource', 'broker:2'], OFFLINE_DIR);
-  t.regex(textOf(page, 'Findings'), /✖ +Log directory "\/srv\/disk2\/kafka" of broker 2 was offline/);
+  t.regex(textOf(page, 'Findings'), /✖ +Log directory "\/srv\/disk2\/kafka" of broker 2 is offline/);
   t.regex(textOf(page, 'Leaders and load'), /Broker 2 holds a replica of all 15 known partitions; 7 of its replicas are offline\./);
 });
 

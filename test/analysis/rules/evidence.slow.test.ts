@@ -62,7 +62,7 @@ const evidence: Partial<Record<FindingCode, RegExp>> = {
   'request-refused': ERROR,
   'response-too-large': /client (closed|reset)/,
   'right-missing': /AUTHORIZATION_FAILED/,
-  'server-silent': /no reply/,
+  'server-silent': /no (TLS )?reply/,
   throttled: /throttled|THROTTLING/,
   'timestamps-skewed': /timestamps/,
   'tls-refused': /TLS alert|during the TLS handshake/,

@@ -109,11 +109,10 @@ for (const [what, end, expected] of CLOSES) {
   });
 }
 
-test('ClientHellos that the client gave up on are failed attempts', async (t) => {
-  const failures = (await summary(TIMEOUTS)).filter((row) => row.type === 'failure');
-  t.like(failures, [{ count: 14, outcome: 'closed-by-client' }]);
+test('ClientHellos that the client gave up on are one finding, and no failed attempts besides', async (t) => {
+  t.false((await summary(TIMEOUTS)).some((row) => row.type === 'failure'));
   const text = await printed(...TABLE, TIMEOUTS);
-  t.regex(text, /ClientHello, 982 ms to 1 s after/);
+  t.regex(text, /✖ +14 TLS handshakes .* 982 ms to 1 s/);
   t.regex(text, /handshakes that failed.*\n.*\n +13 × +10\.91\.0\.104 /);
   t.notRegex(text, /plain text|closed in the same way/);
 });

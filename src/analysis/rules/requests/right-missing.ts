@@ -16,7 +16,7 @@ import {
 } from '../../findings/wording/acl-sentences.ts';
 import { successSentence } from '../../findings/wording/recoveries.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
-import { type MissingAcl, missingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
+import { type MissingAcl, missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -93,7 +93,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   );
   const peers = inSentences(...peerSentences(model, summary));
   return errorFinding(summary, {
-    title: message`${say.clientsInBrief(clients)} ${refused(unique(clients, ({ id }) => id).length)} ${briefAccess(acls, !hasAcl && further !== null)}`,
+    title: message`${say.clientsInBrief(clients)} ${refused(unique(clients, ({ id }) => id).length)} ${briefAccess(acls, !hasAcl && further !== null)}${hasAcl ? '' : ' (ACL)'}`,
     ...(hasAcl
       ? denialSlots(refusals, lack, explanation, peers)
       : { cause: lack, seen: [explanation, peers], more: [further, named && creation] }),
@@ -151,16 +151,7 @@ function grantAdvice(model: Model, { failures, clients, resources, hasRecovered 
   const grant = message`if ${principals.length > 0 ? principalsMessage(principals) : who} should have this access, grant ${access}`;
   // In an IAM policy, no action includes another.
   if (usesIam) return message`${grant} in the IAM policy${implication ? ', together with DESCRIBE' : ''}`;
-
-  const mayBeDenied = failures.some((failure) => {
-    const refused = refusedAccess(model, failure);
-    return refused === null || !showsAllAclsOn(model, failure.request.server, refused);
-  });
-  return inSentences(
-    message`${grant} with kafka-acls --add`,
-    implication,
-    mayBeDenied && message`if that ACL exists already, look for a DENY`,
-  );
+  return inSentences(message`${grant} with kafka-acls --add`, implication);
 }
 
 /** If a finding has several refusals, prefixes the first sentence with the one that is being explained. */

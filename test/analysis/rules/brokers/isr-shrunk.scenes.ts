@@ -25,7 +25,7 @@ export const scenes: readonly Scene[] = [
     code: 'isr-shrunk',
     about: 'the count is exact if a listing of all topics has no other partition',
     trigger: [connectionFrom('ui', [allTopics(0, [1, 2, 3]), allTopics(10, [1, 2])])],
-    expected: /^notice: All 2 partitions were under-replicated while broker 3/,
+    expected: /^notice: All 2 partitions of the cluster were under-replicated while broker 3/,
     nearMiss: [connectionFrom('ui', [allTopics(0, [1, 2, 3])])],
   },
   {

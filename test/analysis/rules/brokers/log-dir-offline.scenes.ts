@@ -16,7 +16,7 @@ export const scenes: readonly Scene[] = [
     code: 'log-dir-offline',
     about: 'a directory has a storage error, unlike two that have none',
     trigger: [monitor, logDirs(5, errorCodeOf('KAFKA_STORAGE_ERROR'))],
-    expected: /^problem: Log directory "\/disk2" of broker 3 was offline \| .* offline until the broker is restarted\./,
+    expected: /^problem: Log directory "\/disk2" of broker 3 is offline \| .* offline until the broker is restarted\./,
     also: ['request-refused'],
     nearMiss: [monitor, logDirs(5, 0)],
   },

@@ -47,8 +47,8 @@ const histories: readonly (readonly [about: string, script: readonly ScriptedExc
   ['the missing replica is removed', [listing(0, lacksThree), listing(20, hasTwo)], [UNDER_REPLICATED]],
   ['the additional replica is offline', [listing(0, [1, [1, 2, 3], [1, 2], [3]], hasTwo)], [UNDER_REPLICATED]],
   ['the only replica stops', [listing(0, [3, [3], [3]]), listing(9, [-1, [3], [], [3]])], [partition('went offline')]],
-  ['the only replica is offline from the start', [listing(0, [-1, [3], [], [3]])], [partition('was offline')]],
-  ['the last member of the ISR is offline from the start', [listing(0, [-1, [3], [3], [3]])], [partition('was offline')]],
+  ['the only replica is offline from the start', [listing(0, [-1, [3], [], [3]])], [partition('is offline')]],
+  ['the last member of the ISR is offline from the start', [listing(0, [-1, [3], [3], [3]])], [partition('is offline')]],
   ['a new partition has no leader yet', [listing(0, [-1, [3], [3]]), listing(1, [3, [3], [3]])], []],
   ['one replica of an offline partition returns', [listing(0, [-1, [1, 3], [], [1, 3]]), listing(9, [1, [1, 3], [1], [3]])], [partition('was offline'), UNDER_REPLICATED]],
 ];

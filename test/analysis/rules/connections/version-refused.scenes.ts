@@ -16,7 +16,7 @@ export const scenes: readonly Scene[] = [
     code: 'version-refused',
     about: 'one that the broker does not offer',
     trigger: [closedAfter(apiVersions(1, 'kgo', 'v1', 3), unanswered(read(2)))],
-    expected: /The broker does not support that version\.$/,
+    expected: /The broker does not support that version\. It offers versions \d+ to \d+\.$/,
     nearMiss: [closedAfter(hello, unanswered(read(2)))],
   },
   {

@@ -3,6 +3,9 @@ import { testAdvice } from '../advice-cases.ts';
 const recording = (name: string) => `test/data/findings/${name}.pcap.gz`;
 
 testAdvice([
+  ['began-at-end', 'resets one topic', /^a member goes to the end/, /reset only its offsets in topic "orders"/],
+  ['began-at-end', 'resets one topic of a share group', /^a new share group/, /reset only its offsets in topic "orders"/],
+  ['lock-expired', "names the brokers' limit", /^the same records expire/, /group.share.max.record.lock.duration.ms .* restarts/],
   ['began-at-end', 'warns of repeated records', /^a member goes/, /^If.* twice.* auto.offset.reset=earliest/, /share/],
   ['began-at-end', 'fits a share group', /^a new share/, /kafka-share-groups.* share.auto.offset.reset=earliest/],
   ['consumer-stopped', 'is about commits if the consumer fetches', /^a member hangs/, /commits the records/],

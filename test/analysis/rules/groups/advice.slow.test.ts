@@ -3,6 +3,20 @@ import { testAdvice } from '../advice-cases.ts';
 const recording = (name: string) => `test/data/findings/${name}.pcap.gz`;
 
 testAdvice([
+  [
+    'group-unsettled',
+    'names the gap that a session must outlast',
+    /^all members are removed/,
+    /session.timeout.ms.* above the longest gap \(\d/,
+    /group config/,
+  ],
+  [
+    'group-unsettled',
+    'names the group config with the consumer protocol',
+    recording('session-of-the-consumer-protocol'),
+    /group config consumer.session.timeout.ms .*55 s.*60 s/,
+    / session.timeout.ms/,
+  ],
   ['assignment-empty', 'is about a subscription without topics', /^a pattern matches/, /subscription/, /at most/],
   ['assignment-empty', 'names the number of members', /^more members than/, /at most 1 member/],
   ['clients-fenced', 'warns of duplicates', /^two producers with/, /^If.* transactional.id.* duplicates/],
@@ -12,7 +26,13 @@ testAdvice([
   ['group-started-over', 'is about subscriptions if no member changed', /^an epoch counts/, /subscriptions/],
   ['group-unsettled', 'is about restarts', /^restarts under new/, /restarts.* exit status/],
   ['group-unsettled', 'does not call a rejoin a restart', /^rebalances before and/, /rejoins/, /restart/],
-  ['group-unsettled', "marks a setting as Java's", /^a member polls/, /max.poll.records \(in Java\).* max.poll.interval.ms/, /session/],
+  [
+    'group-unsettled',
+    'marks a setting as one that libraries name differently',
+    /^a member polls/,
+    /max.poll.records \(or your library's equivalent\).* max.poll.interval.ms/,
+    /session/,
+  ],
   ['group-unsettled', 'names the session timeout', /^a later join/, /session.timeout.ms/, /max.poll/],
   ['group-unsettled', 'fits KafkaJS', recording('handler-outlasts-the-session'), /heartbeat\(\).* sessionTimeout/],
   ['group-unsettled', 'blames no handler if heartbeats are sent in the background', recording('members-paused'), /pause/, /handler/],

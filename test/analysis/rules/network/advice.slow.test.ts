@@ -9,7 +9,7 @@ testAdvice([
   ['capture-incomplete', 'puts failed connections first', [{ script: [], syn: 'refused', closedAt: 1 }], /^If .* connections failed/],
   ['packet-loss', 'names the only host with loss', /a host without any/, /link of host 10.0.0.9/],
   ['packet-loss', 'blames neither end of a single path', /quick repairs/, /links between/],
-  ['never-acknowledged', "marks the idle setting as Java's", /that was idle/, /connections\.max\.idle\.ms \(in Java\) in client "tool"/, /MTU/],
+  ['never-acknowledged', "marks the idle setting as one that libraries name differently", /that was idle/, /connections\.max\.idle\.ms \(or your library's equivalent\) in client "tool"/, /MTU/],
   ['never-acknowledged', "lowers the sender's MTU", /behind the fault/, /MTU of server 10.0.0.1/, /idle/],
   ['never-acknowledged', 'does not suspect a host that served others', /cut that heals/, /route/, /silent host/],
   ['reset-in-transit', 'closes idle connections sooner', 'test/data/network/idle-reset-at-client.pcap.gz', /connections\.max\.idle\.ms in client "stock-api"/],

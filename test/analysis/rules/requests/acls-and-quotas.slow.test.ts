@@ -137,13 +137,13 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'a DENY of another operation does not apply to an unseen login',
     [ops(listed({ ...DENY, ...BOB, operation: 3 })), withUnseenLogin(refused)],
-    /^(?!.*denie).* lacks an ACL for WRITE on topic "orders"/,
+    /^(?!.*denie).* is not allowed WRITE on topic "orders"/,
     false,
   ],
   [
     'a DENY for another user does not apply to a known login',
     [ops(listed({ ...DENY, ...BOB })), refused],
-    /^(?!.*denie).* lacks an ACL for WRITE on topic "orders"/,
+    /^(?!.*denie).* is not allowed WRITE on topic "orders"/,
     false,
   ],
   [
@@ -191,7 +191,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'ALTER on the cluster does not permit CreateTopics',
     [ops(aclChange(2, 'DeleteAcls', { ...CREATE_ON_CLUSTER, operation: 7 })), deployer],
-    /lacks an ACL for CREATE/,
+    /is not allowed CREATE/,
     false,
   ],
   [

@@ -1,6 +1,6 @@
-import { ordersMetadata } from '../../../helpers/cluster-lab.ts';
+import { deleteTopic, ordersMetadata } from '../../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../../helpers/error-codes.ts';
-import { changed } from '../../../helpers/group-lab.ts';
+import { changed, join } from '../../../helpers/group-lab.ts';
 import { apiVersions, saslAuthenticate, saslHandshake } from '../../../helpers/lab.ts';
 import { testAdvice } from '../advice-cases.ts';
 import { adminRequest, coordinator, eachSecond, ops, ordersConfig, shop, TOO_FEW_REPLICAS, write } from './request-lab.ts';
@@ -18,8 +18,74 @@ const oneReplica = ops(ordersConfig('min.insync.replicas', '2'), ordersMetadata(
 const deniedGroup = { ...shop(coordinator(3, { keyType: 0, errorCode: errorCodeOf('GROUP_AUTHORIZATION_FAILED') })), handshake: false };
 const recovering = shop(...eachSecond(40, (at) => write(at, errorCodeOf('NOT_LEADER_OR_FOLLOWER'))), write(44));
 const recording = (name: string) => `test/data/findings/${name}.pcap.gz`;
+const offering = (...mechanisms: string[]) =>
+  shop(changed(saslHandshake(3, 'GSSAPI'), {}, { errorCode: errorCodeOf('UNSUPPORTED_SASL_MECHANISM'), mechanisms }));
+const refusedWith = (errorMessage: string) => [
+  shop(saslHandshake(3, 'OAUTHBEARER'), changed(saslAuthenticate(4, 'token', '', REJECTED), {}, { errorMessage })),
+];
+const TOO_LARGE = errorCodeOf('MESSAGE_TOO_LARGE');
+const undeletable = changed(deleteTopic(1), {}, { responses: [{ name: 'orders', errorCode: errorCodeOf('TOPIC_DELETION_DISABLED') }] });
 
 testAdvice([
+  ['login-refused', 'names the offered mechanism', recording('mechanism-not-offered'), /to SCRAM-SHA-512,/, /unencrypted/],
+  [
+    'login-refused',
+    'warns of PLAIN without TLS',
+    [offering('PLAIN', 'SCRAM-SHA-256')],
+    /PLAIN or SCRAM-SHA-256.* password travels unencrypted/,
+  ],
+  ['login-refused', 'prints only names of mechanisms', [offering('run this', 'SCRAM-SHA-256')], /to SCRAM-SHA-256,/, /run this/],
+  [
+    'login-refused',
+    'keeps the offers of two listeners apart',
+    [offering('PLAIN'), { ...offering('SCRAM-SHA-256'), server: '10.0.0.2:9092' }],
+    /1:9092 has PLAIN and 10.0.0.2:9092 has SCRAM/,
+  ],
+  [
+    'login-refused',
+    'follows a changed principal',
+    refusedWith('Cannot change principals during re-authentication from User.a: User.b'),
+    /same principal/,
+    /expired/,
+  ],
+  [
+    'login-refused',
+    'follows an authorization id',
+    refusedWith('Authentication failed: Client requested an authorization id that is different from username'),
+    /authorization id/,
+    /expired/,
+  ],
+  ['login-refused', 'follows a rate limit', refusedWith('[446c81dc]: Too many connects'), /reuse its connections/, /expired/],
+  [
+    'records-refused',
+    'has the largest size, and resolves a topic id',
+    recording('refused-sizes-vary'),
+    /at least 400243 .* --topic-id lT5DjA74TzeCJTh1g5EQYQ/,
+  ],
+  [
+    'records-refused',
+    'has the size for a segment',
+    [shop(write(3, errorCodeOf('RECORD_LIST_TOO_LARGE')))],
+    /segment.bytes .* at least 3\d{3} /,
+    /--topic-id/,
+  ],
+  [
+    'records-refused',
+    'does not lower a known limit',
+    [ops(ordersConfig('max.message.bytes', '9000')), shop(write(3, TOO_LARGE))],
+    /recompression/,
+    /Raise/,
+  ],
+  ['records-refused', 'does not raise a limit twice', [shop(write(3, TOO_LARGE), write(9))], /accepted later/, /Raise/],
+  ['request-refused', 'names the broker without the listener', recording('broker-lacks-the-listener'), /10.91.0.11:9098 to broker 2 /],
+  ['request-refused', 'does not doubt a topic that was created', recording('topic-created-meanwhile'), /exists now/, /kafka-topics/],
+  ['request-refused', 'enables deletion on the controllers', [ops(undeletable)], /topic "orders".* on the controllers/],
+  [
+    'request-refused',
+    'puts a separate group before another assignor',
+    [shop(changed(join(1, 1, 'member-1'), {}, { errorCode: errorCodeOf('INCONSISTENT_GROUP_PROTOCOL') }))],
+    /group id of its own.* assignor.* --state/,
+  ],
   [
     'change-broke-requests',
     'undoes nothing twice',
@@ -27,7 +93,7 @@ testAdvice([
     /no longer applies.* sent again/,
     /back to/,
   ],
-  ['change-broke-requests', 'names the old limit', /^a limit that/, /^If.* max.message.bytes of topic "orders" back to 4 KiB/],
+  ['change-broke-requests', 'names the old limit', /^a limit that/, /^If.* max.message.bytes of topic "orders" back to 4096 \(4 KiB\)/],
   [
     'change-broke-requests',
     'states the cost of a lower min.insync.replicas',
@@ -47,7 +113,7 @@ testAdvice([
   ['login-refused', 'fits Kerberos', rejected('GSSAPI'), /keytab/, /password/],
   ['login-refused', 'fits IAM', rejected('AWS_MSK_IAM'), /IAM policy/, /password/],
   ['login-refused', 'is an upgrade for a wrong nonce', [wrongNonce], /librdkafka to 2\.6\.1/],
-  ['login-refused', 'is another mechanism', refusedHandshake('UNSUPPORTED_SASL_MECHANISM'), /sasl.mechanism/, /password/],
+  ['login-refused', 'is another mechanism', refusedHandshake('UNSUPPORTED_SASL_MECHANISM'), /sasl.mechanism/, /correct/i],
   ['login-refused', 'keeps the login if it can', refusedHandshake('ILLEGAL_SASL_STATE'), /SASL listener\. Only if/],
   ['records-refused', 'fits a timestamp', /^the epoch times/, /clock.* retention/],
   ['records-refused', 'puts the brokers before min.insync.replicas', /^too few replicas/, /^Bring back.* Only if fewer copies/],
@@ -80,7 +146,7 @@ testAdvice([
     [adminRequest('CreatePartitions', 1, errorCodeOf('INVALID_REQUEST'))],
     /log of broker/,
   ],
-  ['right-missing', 'grants what the next request needs', [deniedGroup], /READ on group "billing"/, /DESCRIBE/],
+  ['right-missing', 'grants what the next request needs', [deniedGroup], /READ on group "billing".* includes DESCRIBE/, /grant DESCRIBE/],
   ['right-missing', 'is to create a topic before granting CREATE', /^CREATE, for a/, /create topic "orders".* CREATE only if/],
   ['throttled', 'names the quotas of the API', /^by a quota/, /producer_byte_rate.* "shop"/, /consumer_byte_rate/],
 ]);

@@ -3,7 +3,7 @@ import type { FindingCode } from '../../../../src/contract/findings.ts';
 import { summary } from '../../../../src/index.ts';
 import { aclChange, connectionFrom, createTopic, deleteTopic, exchange, ordersMetadata, quota } from '../../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../../helpers/error-codes.ts';
-import { range } from '../../../helpers/group-lab.ts';
+import { changed, join, range } from '../../../helpers/group-lab.ts';
 import { alter, describeConfigs, envelope, metadata, type ScriptedConnection, type ScriptedExchange } from '../../../helpers/lab.ts';
 import { batch, commit, fetchExchange, produce } from '../../../helpers/traffic-lab.ts';
 import { findingsIn, inputOf } from '../scene.ts';
@@ -286,4 +286,10 @@ for (const [about, script, expected] of severities) {
 
 test('DeleteRecords for offset 0 succeeds on a real broker, and is no finding', async (t) => {
   t.deepEqual(await findingsIn('test/data/findings/delete-records-at-offset-0.pcap.gz'), []);
+});
+
+test('a timeout in a refused request is also given as a duration', async (t) => {
+  const refused = changed(join(1, 1, 'member-1'), { sessionTimeoutMs: 3_000_000 }, { errorCode: errorCodeOf('INVALID_SESSION_TIMEOUT') });
+  const [finding] = await findingsIn([connectionFrom('shop', [refused])]);
+  t.regex(finding?.text ?? '', /sessionTimeoutMs 3000000 \(50 min\)/);
 });

@@ -20,7 +20,7 @@ export const scenes: readonly Scene[] = [
     about: 'a group that only the request names',
     trigger: [shop(coordinator(1, { keyType: 0, errorCode: errorCodeOf('GROUP_AUTHORIZATION_FAILED') }))],
     expected:
-      /^problem: Client "shop" lacks an ACL for group "billing".* DESCRIBE.* FindCoordinator.* once with GROUP_AUTHORIZATION_FAILED.* needs READ/,
+      /^problem: Client "shop" is not allowed access to group "billing".* DESCRIBE.* FindCoordinator.* once with GROUP_AUTHORIZATION_FAILED.* needs READ/,
     nearMiss: [shop(coordinator(1, { keyType: 0, errorCode: errorCodeOf('COORDINATOR_NOT_AVAILABLE') }))],
   },
   {

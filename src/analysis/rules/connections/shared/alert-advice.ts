@@ -1,6 +1,5 @@
 import type { CertificateFacts, TlsAlert } from '../../../../pipeline/tls/tls-facts.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
-import type { Finding } from '../../../findings/rule.ts';
 import { inSentences } from '../../../findings/wording/sentences.ts';
 import { hasExpired, nameCoverage } from '../../../inference/connections/certificates.ts';
 import type { AlertedHandshakes } from '../../../inference/connections/tls-alerts.ts';
@@ -12,12 +11,14 @@ const MAX_NAMES = 5;
 export const CHECK_SERVER_CERTIFICATE = message`check the server's certificate with openssl s_client. It must not have expired, must cover the name that the client connects to, and must come from a CA in the client's trust store`;
 
 /** A client sends no certificate if its chain has none of the CAs that the server names (RFC 8446, section 4.4.2.3). */
-const CHECK_CLIENT_CERTIFICATE = message`give the client a certificate and its key, from a CA in the broker's trust store. If it has one, add the intermediate certificates: with an incomplete chain, a client may send none`;
+const CHECK_CLIENT_CERTIFICATE = message`give the client a valid certificate and its key, from a CA in the broker's trust store. If it has one, add the intermediate certificates: with an incomplete chain, a client may send none`;
 
 /** The alerts with which TLS libraries refuse a certificate without saying why. */
 const UNSPECIFIC_ALERTS: readonly string[] = ['bad_certificate', 'certificate_unknown'];
 
-interface Diagnosis extends Pick<Finding, 'probableCause' | 'action'> {
+interface Diagnosis {
+  readonly action: Message;
+  readonly probableCause?: Message;
   readonly certificateSentence?: Message;
 }
 
