@@ -1,5 +1,6 @@
 import { type OptionWords, withOptions } from '../../base/text/filter-words.ts';
 import { countText } from '../../base/text/quantities.ts';
+import { suggestedPath } from '../../contract/capture-name.ts';
 import type { PacketRef } from '../../contract/rows.ts';
 import { exactPattern } from '../../wording/exact-pattern.ts';
 import { commandText } from '../shell.ts';
@@ -82,8 +83,9 @@ export class Cells {
    */
   exactCommand(given: readonly string[], what = '', captures = this.#files.captures): Cell {
     const words = withOptions(given, this.#files.isRedacted ? [['--redact']] : []);
-    const named = captures.length === 0 || captures.length > MAX_NAMED_CAPTURES ? ['CAPTURE'] : captures.map(notAnOption);
-    const keyLogs = this.#files.keyLogs.flatMap((name) => ['--keylog', notAnOption(name)]);
+    const pathOf = (path: string) => notAnOption(suggestedPath(path, this.#files.isRedacted));
+    const named = captures.length === 0 || captures.length > MAX_NAMED_CAPTURES ? ['CAPTURE'] : captures.map(pathOf);
+    const keyLogs = this.#files.keyLogs.flatMap((name) => ['--keylog', pathOf(name)]);
     return { text: what + commandText(['kafka-dissect', ...words, ...keyLogs, ...named]), style: this.theme.about, isCommand: true };
   }
 
