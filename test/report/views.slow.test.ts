@@ -729,6 +729,6 @@ inBrowser(`the list of exchanges shows a broker's whole address on a phone${why}
 inBrowser(`the overrides of many topics have a row for each value${why}`, async (t) => {
   const { page } = await opened(incidentPath);
   await page.locator('#overrides td').first().waitFor();
-  t.deepEqual(await textsOf(page, '#overrides th'), ['key', 'value', 'resources']);
+  t.deepEqual(await textsOf(page, '#overrides th'), ['key', 'value', 'resources', 'note']);
   t.regex((await textsOf(page, '#overrides td')).join(' | '), /cleanup\.policy \| compact \| (\d+ topics:|topic) \S+/);
 });

@@ -236,6 +236,12 @@ export class Configs {
     return resource === undefined ? null : this.history.valueAt(resource, key, at ?? null, server);
   }
 
+  /** Like {@link valueAt}, but null for a written value that later responses contradict. Use this to explain what a broker did. */
+  undisputedValueAt(resource: Resource, key: string, at?: PacketPosition, server?: Server): DatedValue | null {
+    const state = this.valueAt(resource, key, at, server);
+    return state?.contradictedChange ? null : state;
+  }
+
   #noteRecreations(): void {
     const { idChanges } = this.#topics;
     this.#idChangeCount = idChanges.size;

@@ -144,7 +144,7 @@ export function PageSection({ Heading = 'h2', title, note, columns = [], rows = 
               <tr>
                 {columns.map(({ heading }, index) => (
                   <th key={index} class={classOf(index)}>
-                    {heading}
+                    {heading || (classOf(index) === 'prose' && 'note')}
                   </th>
                 ))}
               </tr>

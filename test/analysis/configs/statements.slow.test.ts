@@ -12,7 +12,7 @@ const statements: [capture: string, args: string[], expected: RegExp, never: Reg
     'retention-in-hours',
     ['describe', 'topic', 'parcel-events'],
     /overrides the broker's default retention\.ms=3 days/,
-    /Kafka's default retention/,
+    /overrides Kafka's default/,
   ],
   ['limit-raised-and-undone', ['summary'], /changed to 1 MiB, but a later DescribeConfigs response still had 2 KiB/, /was 1 MiB/],
   ['deletion-behind-a-proxy', ['-f', 'line', '--api', 'DeleteTopics'], /scratch-1/, /scratch-1.*scratch-1/],

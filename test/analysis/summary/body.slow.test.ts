@@ -206,7 +206,7 @@ test('the body of summary does not call a writer steady that paused once', async
 test('the body of summary compares the rate of commits with that of writes if a group falls behind', async (t) => {
   t.regex(
     await summaryOf(t, [member('scorer', 0, 3)]),
-    /falls behind · offsets: 3\/s committed, 10\/s written · lag 7 → 140 .* \(10\/s\) · its backlog waits inside the client\n/,
+    /falls behind · offsets: 3\/s committed, 10\/s written · lag 7 → 140 .* \(10\/s\) · fetched records queue inside the client\n/,
   );
 });
 

@@ -65,7 +65,7 @@ export function shortestSessionMillis(model: Model, member: Member): number {
 /** The group's session timeout or else its coordinator's minimum, if the capture has that config. */
 function configuredSessionMillis(model: Model, { protocol, groupId, lastRequest: { server, sentAt } }: Member): number | null {
   const valueIn = (type: number, name: string, key: string) =>
-    Number(model.configs.valueAt({ type, name }, key, sentAt, server)?.value) || null;
+    Number(model.configs.undisputedValueAt({ type, name }, key, sentAt, server)?.value) || null;
   return (
     valueIn(GROUP, groupId, `${protocol}.session.timeout.ms`) ??
     valueIn(BROKER, String(brokerAt(model, server).nodeId), `group.${protocol}.min.session.timeout.ms`)

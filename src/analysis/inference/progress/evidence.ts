@@ -72,7 +72,7 @@ export class EvidenceIndex {
     const logs = expected.flatMap((topic) => this.#growingLogs.get(topic) ?? []).filter(({ partition }) => !withOffset.has(partition));
     const soleConsumer = members.length === 1 ? partitions.find(({ consumer }) => consumer.member === members[0])?.consumer : undefined;
     return logs
-      .filter((log) => showsAllCommits || isFetchedByOnlyReader(log))
+      .filter((log) => showsAllCommits || (log.bytesConsumed && topicsWithOneReader(model).has(log.topic)))
       .map((log) => uncommittedPartition(log, soleConsumer ?? UNKNOWN_CONSUMER, span.to));
   }
 }
@@ -92,11 +92,11 @@ export function isShareGroup(model: Model, group: Group): boolean {
   return reads.some(({ shareGroup }) => shareGroup !== null) || membersOf(model, group).some(({ protocol }) => protocol === 'share');
 }
 
-/** Whether the records that were fetched from a partition can have gone only to one group. */
-function isFetchedByOnlyReader({ bytesConsumed, topic }: PartitionLog): boolean {
-  const reads = topic.flows.filter(({ role }) => role === 'consumer');
-  return Boolean(bytesConsumed) && unique(reads, ({ group }) => group).length === 1;
-}
+/** The records that were fetched from these topics can have gone to only one group. */
+const topicsWithOneReader = memoized((model) => {
+  const oncePerGroup = [...readsByGroup(model).values()].flatMap((reads) => unique(reads, ({ topic }) => topic));
+  return new Set([...groupBy(oncePerGroup, (topic) => topic)].flatMap(([topic, readers]) => (readers.length === 1 ? topic : [])));
+});
 
 export function countPartitions({ topics, offsets, partitions }: Evidence): number {
   const seen = groupBy(

@@ -32,6 +32,6 @@ function mayCoincide({ state, before, back }: OutOfSyncPeriod, { first, last, re
 function mayBeTooShort(model: Model, { partition, state }: OutOfSyncPeriod, failure: Failure): boolean {
   if (!brokersOf(model, [failure]).some(({ nodeId }) => (nodeId ?? state.leader) === state.leader)) return false;
   const topic = { type: TOPIC, name: partition.topic.name };
-  const required = Number(model.configs.valueAt(topic, 'min.insync.replicas', failure.first, state.server)?.value ?? Number.NaN);
+  const required = Number(model.configs.undisputedValueAt(topic, 'min.insync.replicas', failure.first, state.server)?.value ?? Number.NaN);
   return !(state.isr.length >= required) && !(state.replicas.length > 0 && state.replicas.length < required);
 }

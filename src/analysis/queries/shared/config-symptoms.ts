@@ -34,7 +34,9 @@ function oldRecords(facts: ScopeFacts, configured: Configured): ConfigSymptom[] 
   const reads = clientOffsetsInTopics(facts, [topic]);
   const tooOld = reads.flatMap(({ began, request, times }: SeenOffsets) => {
     const at = (began?.request ?? request).sentAt;
-    const [retention, policy] = ['retention.ms', 'cleanup.policy'].map((key) => model.configs.valueAt(resource, key, at, server)?.value);
+    const [retention, policy] = ['retention.ms', 'cleanup.policy'].map(
+      (key) => model.configs.undisputedValueAt(resource, key, at, server)?.value,
+    );
     const ageMillis = secondsOf(at) * 1000 - times.oldest;
     if (retention === undefined || Number(retention) < 0 || !listItems(policy ?? 'delete').includes('delete')) return [];
     return ageMillis > Number(retention) + RETENTION_CHECK_MILLIS ? { ageMillis, retention } : [];
@@ -42,7 +44,7 @@ function oldRecords(facts: ScopeFacts, configured: Configured): ConfigSymptom[] 
   const greatestAge = maxOf(tooOld, ({ ageMillis }) => ageMillis);
   const oldest = tooOld.find(({ ageMillis }) => ageMillis === greatestAge);
   if (oldest === undefined) return [];
-  const segmentMillis = Number(model.configs.valueAt(resource, 'segment.ms', undefined, server)?.value);
+  const segmentMillis = Number(model.configs.undisputedValueAt(resource, 'segment.ms', undefined, server)?.value);
   const sentences = [
     message`records with a timestamp ${say.duration(greatestAge)} old were read, although retention.ms was ${valueMessage('retention.ms', oldest.retention)}`,
     literal('a broker deletes only whole segments, and only when their newest record has expired'),

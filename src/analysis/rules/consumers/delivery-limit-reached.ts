@@ -81,7 +81,7 @@ function outcomeOf(acquisition: Acquisition): Discarded['outcome'] {
 
 function defaultLimit({ configs }: Model, { request: { server, sentAt } }: Acquisition): number {
   const broker = configs.ofBrokerAt(server);
-  return Number((broker && configs.valueAt(broker, `group.${LIMIT_KEY}`, sentAt, server))?.value ?? DEFAULT_LIMIT);
+  return Number((broker && configs.undisputedValueAt(broker, `group.${LIMIT_KEY}`, sentAt, server))?.value ?? DEFAULT_LIMIT);
 }
 
 function describe(all: NonEmpty<Discarded>): Finding {

@@ -16,7 +16,7 @@ testAdvice([
     'consumer-stuck',
     'skips exactly one record',
     recording('record-in-another-format'),
-    /Only if.* copy.* stop the group.* only partition 1 to offset 312/,
+    /Only if.* copy.* stop the group.* only partition 1 of topic "customer-profiles" to offset 312/,
   ],
   ['consumer-stuck', 'names no offset if the record may be a later one', /^each restart has/, /stop the group/, /offset 8/],
   ['consumer-stuck', 'skips nothing once the consumer moved on', /^it gets past/, /handler/, /skip/],

@@ -77,7 +77,7 @@ testAdvice([
     /Raise/,
   ],
   ['records-refused', 'does not raise a limit twice', [shop(write(3, TOO_LARGE), write(9))], /accepted later/, /Raise/],
-  ['request-refused', 'names the broker without the listener', recording('broker-lacks-the-listener'), /10.91.0.11:9098 to broker 2 /],
+  ['request-refused', 'names the broker without the listener', recording('broker-lacks-the-listener'), /10.91.0.11:9098 to broker 2,/],
   ['request-refused', 'does not doubt a topic that was created', recording('topic-created-meanwhile'), /exists now/, /kafka-topics/],
   ['request-refused', 'enables deletion on the controllers', [ops(undeletable)], /topic "orders".* on the controllers/],
   [

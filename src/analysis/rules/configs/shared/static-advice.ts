@@ -26,6 +26,7 @@ export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange)
   const command = message`kafka-configs --bootstrap-server BROKER --alter --entity-type brokers --entity-default --add-config ${oldSetting(change)}`;
   return inSentences(
     message`if this was a mistake, override it at once, since deleted records cannot be restored (${command})`,
+    message`that applies to all brokers, so first check that none must keep records for longer`,
     message`then correct the properties file of ${say.brokers(brokers)}, and restart one broker at a time`,
     message`finally remove the override with --delete-config ${say.configKey(brokerKeyOf(change))}, since it hides the file's value`,
   );

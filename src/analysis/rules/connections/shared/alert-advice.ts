@@ -54,7 +54,7 @@ function diagnoseNames(model: Model, handshakes: AlertedHandshakes, certificate:
       return {
         certificateSentence,
         probableCause: message`the certificate does not cover the ${serverName === null ? 'IP address that the broker advertises' : 'name that the client uses'}`,
-        action: message`use a name from the certificate instead of ${target} in advertised.listeners (needs a restart) and in the client's bootstrap servers. Or issue a certificate that also covers ${target}`,
+        action: message`use this broker's name from the certificate instead of ${target} in advertised.listeners (needs a restart) and in the client's bootstrap servers. Or issue a certificate that also covers ${target}`,
       };
     case 'covered':
       return { certificateSentence, action: trustAdvice('server') };

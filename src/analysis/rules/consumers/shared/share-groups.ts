@@ -12,7 +12,7 @@ export const shareApis = apiKeysOf('ShareFetch', 'ShareAcknowledge');
 
 /** The value of a group config at a time; null if the capture doesn't show it. */
 export function groupConfigAt({ configs }: Model, { group, request }: SharePartition, key: string, at: PacketPosition): string | null {
-  return configs.valueAt({ type: GROUP, name: group.id }, key, at, request.server)?.value ?? null;
+  return configs.undisputedValueAt({ type: GROUP, name: group.id }, key, at, request.server)?.value ?? null;
 }
 
 /** `offset 20 of partition 0`, `offsets 0-11 of partition 2` */

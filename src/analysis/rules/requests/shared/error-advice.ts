@@ -75,7 +75,8 @@ function sizeAdvice(model: Model, { failures, resources, clients }: ErrorSummary
 
   // A broker checks the size again after it has recompressed a batch (`UnifiedLog.append`). The size on the wire would then lower the limit.
   const fitsLimit = ({ topic, first, request }: Failure) =>
-    topic !== null && Number(model.configs.valueAt({ type: TOPIC, name: topic.name }, key, first, request.server)?.value) >= bytes;
+    topic !== null &&
+    Number(model.configs.undisputedValueAt({ type: TOPIC, name: topic.name }, key, first, request.server)?.value) >= bytes;
   if (failures.every(fitsLimit))
     return message`check whether ${key} of ${resources.brief} is still at least ${bytes} (the largest refused batch) on all brokers. If so, check its compression.type, since the limit also applies after recompression. ${loss}`;
   return raise(message`to at least ${bytes} (the largest refused batch, in bytes)`);
@@ -92,9 +93,9 @@ function listenerAdvice(model: Model, { failures, failure, hasRecovered }: Error
   if (lacking.length === 0) return null;
 
   const brokers = say.brokers(lacking);
-  const listener = message`the listener that the client uses at ${say.server(failure.request.server)}`;
+  const listener = message`a listener like that at ${say.server(failure.request.server)}`;
   const condition = hasRecovered ? 'the error comes back' : message`${brokers} ${say.be(lacking.length, 'present')} running`;
-  return message`if ${condition}, add ${listener} to ${brokers} too, in listeners and advertised.listeners (needs a restart). Keep the other listeners, which clients may be using`;
+  return message`if ${condition}, add ${listener} to ${brokers}, with the same name. Set it in listeners, advertised.listeners and listener.security.protocol.map (needs a restart). Keep the other listeners, which clients may be using`;
 }
 
 function minIsrAdvice(model: Model, { failure, failures, resources, hasRecovered }: ErrorSummary): Message | null {
@@ -105,7 +106,9 @@ function minIsrAdvice(model: Model, { failure, failures, resources, hasRecovered
   const outOfSync = failures.flatMap((each) => shortIsrs(model).get(each) ?? []);
   if (outOfSync.length > 0) return withMinIsrAdvice(message`bring back ${say.brokers(outOfSync.map(({ broker }) => broker))}`, outOfSync);
   const replicas = topic.stateOf(0)?.replicas.length ?? 0;
-  const required = Number(model.configs.valueAt({ type: TOPIC, name: topic.name }, 'min.insync.replicas', first, request.server)?.value);
+  const required = Number(
+    model.configs.undisputedValueAt({ type: TOPIC, name: topic.name }, 'min.insync.replicas', first, request.server)?.value,
+  );
   if (replicas > 0 && replicas < required)
     return message`add replicas to ${say.topic(topic)}, which has only ${replicas}. Only if fewer copies of acknowledged records are enough, set min.insync.replicas=${replicas} on it`;
   return message`bring back any broker that is missing from the ISR of ${resources.brief} (kafka-topics --describe). Only if fewer copies of acknowledged records are enough, lower its min.insync.replicas`;
