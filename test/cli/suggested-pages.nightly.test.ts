@@ -23,7 +23,7 @@ async function findings(...words: readonly string[]) {
   return blocks.map((block) => {
     const [title = ''] = block.split('\n');
     const commands = Array.from(block.matchAll(/^ +(Details|Evidence) +kafka-dissect (.*)/gm), ([, label, text]) => `${label}: ${text}`);
-    return { title, code: /^ +When .* (\S+)$/m.exec(block)?.[1], commands };
+    return { title, code: /^ +When .*\(finding code: (\S+)\)$/m.exec(block)?.[1], commands };
   });
 }
 

@@ -1,5 +1,7 @@
 import test from 'ava';
 import { summary, traffic } from '../../../src/index.ts';
+import { commits, consumerConnection, everySecond, keepsUp } from '../../helpers/consumer-lab.ts';
+import { heartbeat, leaders } from '../../helpers/group-lab.ts';
 import { captureOf, timeAt } from '../../helpers/lab.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
@@ -132,6 +134,20 @@ for (const [title, [group, progress, expected]] of Object.entries(cases))
 test('with --until, the progress is that of that time', async (t) => {
   const file = scratchFile(t, 'a.pcap', captureOf(...simulate({ partitions: [REPAIRED], seconds: 180 })));
   t.is(await progressIn(traffic(file, { filter: { until: timeAt(100) } })), 'falls-behind');
+});
+
+test('the absence of fetches is no stall if the capture may lack a broker', async (t) => {
+  const repeats = everySecond(40, (second) => commits(second + 1, 7));
+  t.is(await progressIn(traffic(captureOf(consumerConnection(repeats)))), 'no-progress');
+  t.is(await progressIn(traffic(captureOf(consumerConnection(leaders(0, [2]), repeats)))), 'unknown');
+});
+
+test('a sink that keeps fetching may commit less often than max.poll.interval.ms', async (t) => {
+  const sink = consumerConnection(
+    commits(0, 0),
+    everySecond(420, (second) => [keepsUp(second), heartbeat(second + 0.5)]),
+  );
+  t.is(await progressIn(traffic(captureOf(sink))), 'unknown');
 });
 
 test('a group that sends only heartbeats is named without a highlight', async (t) => {
