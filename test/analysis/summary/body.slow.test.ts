@@ -147,7 +147,7 @@ test('the body of summary lists the members of a group with their partitions, an
     /group +billing +keeps up .* · offsets: 20\/s committed, 20\/s written · lag 0 in 2 partitions · 2 members seen \(invoices and loyalty\); a record goes to only one of them\n/,
   );
   t.regex(text, /member +invoices +partition 0 · fetched 200 records\n +member +loyalty +partition 1 · fetched 200 records/);
-  t.regex(await summaryOf(t, [member('billing-1', 0), member('billing-2', 1)]), /2 members seen · /);
+  t.regex(await summaryOf(t, [member('billing-1', 0), member('billing-2', 1)]), /2 members seen\n/);
 });
 
 test('the body of summary tells a member without partitions from one whose partitions are unknown', async (t) => {
