@@ -1,4 +1,5 @@
 import type { ConfigChange } from '../../../../configs/facts.ts';
+import { inMillis } from '../../../../configs/synonyms.ts';
 import { isShortValue } from '../../../../configs/wording.ts';
 import { canonical } from '../../../../protocol/schema/config-verdicts.ts';
 import { type Message, message, typed } from '../../../../wording/message.ts';
@@ -6,11 +7,6 @@ import { valueToType } from '../../../findings/wording/config-advice.ts';
 import { inSentences } from '../../../findings/wording/sentences.ts';
 import { brokerKeyOf, type StaticChange } from '../../../inference/configs/static-changes.ts';
 import * as say from '../../../wording/say.ts';
-
-const MILLIS_PER_UNIT = new Map([
-  ['log.retention.hours', 3_600_000],
-  ['log.retention.minutes', 60_000],
-]);
 
 /** For advice, like `undoMessage`. */
 export function staticUndoMessage({ changes: [change], brokers }: StaticChange): Message {
@@ -38,9 +34,7 @@ function oldSetting(change: ConfigChange): Message {
   const old = canonical(change.from.value ?? '');
   if (!isShortValue(old)) return message`${key}=OLD_VALUE`;
 
-  const unit = MILLIS_PER_UNIT.get(change.key);
-  // Any negative retention time means unlimited (`KafkaConfig.logRetentionTimeMillis`).
-  const text = unit === undefined ? old : String(Math.max(-1, unit * Number(old)));
+  const text = inMillis({ key: change.key, value: old, source: null }) ?? old;
   const value = typed('value', text, text);
   // Outside of brackets, a comma separates configs.
   return text.includes(',') ? message`'${key}=[${value}]'` : message`${key}=${value}`;
