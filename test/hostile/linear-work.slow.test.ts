@@ -49,7 +49,7 @@ for (const { recordsRead, isUnsettled } of [
         isUnsettled,
       );
       // A pass for each member would take at least COUNT lookups per member.
-      t.true(lookups.mock.callCount() < 80 * COUNT, `${lookups.mock.callCount()} lookups`);
+      t.true(lookups.mock.callCount() < 70 * COUNT, `${lookups.mock.callCount()} lookups`);
     },
   );
 }

@@ -237,7 +237,7 @@ export class PrintedExchanges {
   }
 }
 
-/** The keys that a resource doesn't have if its result lacks them. Null stands for all keys. */
+/** The keys whose absence from a result shows that they were deleted. Null stands for all keys. */
 function coveredKeys(resource: ShownResource, askedFor: readonly string[] | null | undefined): readonly string[] | null {
   if (askedFor === undefined || !isWhole(resource)) return [];
   if (resource.configCount !== 0) return askedFor;

@@ -14,7 +14,7 @@ import { isUnsubscribed } from '../consumers/subscribers.ts';
 import { committedPartitions, type PartitionProgress, UNKNOWN_CONSUMER, uncommittedPartition } from './partitions.ts';
 
 /** What the capture shows of one group. */
-export interface Evidence {
+export interface GroupEvidence {
   readonly group: Group;
   readonly span: Span;
   /** Those that are in the group at the end. */
@@ -23,6 +23,8 @@ export interface Evidence {
   readonly offsets: readonly CommittedOffset[];
   /** Without those whose latest commits the capture would not show. */
   readonly partitions: readonly PartitionProgress[];
+  /** Of all its topics, including the partitions that only Metadata shows. */
+  readonly partitionCount: number;
 }
 
 const readsByGroup = memoized((model) =>
@@ -45,7 +47,7 @@ export class EvidenceIndex {
     this.#growingLogs = groupBy(growing, ({ topic }) => topic);
   }
 
-  of(group: Group, span: Span): Evidence {
+  of(group: Group, span: Span): GroupEvidence {
     const model = this.#model;
     const members = membersOf(model, group).filter((member) => isMemberAt(model, member, span.to));
     const byTopic = groupBy(this.#offsets.get(group) ?? [], ({ topic }) => topic);
@@ -55,11 +57,12 @@ export class EvidenceIndex {
     const isCurrent = (offset: CommittedOffset) =>
       offset.committed.value !== null && !isInDoubt(offset) && commitsSeenUntil(model, offset, span.to) === null;
     const evidence = { group, span, members, topics, offsets, partitions: committedPartitions(model, offsets.filter(isCurrent), span) };
-    return { ...evidence, partitions: [...evidence.partitions, ...this.#uncommittedPartitions(evidence)] };
+    const partitions = [...evidence.partitions, ...this.#uncommittedPartitions(evidence)];
+    return { ...evidence, partitions, partitionCount: countPartitions(topics, [...offsets, ...partitions]) };
   }
 
   /** Many clients commit only the offsets that have changed, so a partition in which they hang has no commit at all. */
-  #uncommittedPartitions({ span, members, topics, offsets, partitions }: Evidence): PartitionProgress[] {
+  #uncommittedPartitions({ span, members, topics, offsets, partitions }: Omit<GroupEvidence, 'partitionCount'>): PartitionProgress[] {
     const model = this.#model;
     // A consumer that doesn't join its group may assign itself only some of a topic's partitions.
     if (members.length === 0) return [];
@@ -78,7 +81,7 @@ export class EvidenceIndex {
 }
 
 /** Whether the group had members, and has none at the end. */
-export function hasStopped(model: Model, { group, members }: Evidence): boolean {
+export function hasStopped(model: Model, { group, members }: GroupEvidence): boolean {
   return members.length === 0 && membersOf(model, group).length > 0;
 }
 
@@ -98,9 +101,9 @@ const topicsWithOneReader = memoized((model) => {
   return new Set([...groupBy(oncePerGroup, (topic) => topic)].flatMap(([topic, readers]) => (readers.length === 1 ? topic : [])));
 });
 
-export function countPartitions({ topics, offsets, partitions }: Evidence): number {
+function countPartitions(topics: readonly Topic[], facts: readonly Pick<PartitionProgress, 'partition'>[]): number {
   const seen = groupBy(
-    unique([...offsets, ...partitions], ({ partition }) => partition),
+    unique(facts, ({ partition }) => partition),
     ({ topic }) => topic,
   );
   return sumOf(topics, (topic) => Math.max(topic.partitionCount ?? 0, seen.get(topic)?.length ?? 0));

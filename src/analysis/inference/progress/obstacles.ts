@@ -3,7 +3,7 @@ import type { Topic } from '../../entities/topics.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
 import type { Model } from '../../model/model.ts';
 import { lengthOf } from '../consumers/commit-rhythm.ts';
-import { type Evidence, hasStopped } from './evidence.ts';
+import { type GroupEvidence, hasStopped } from './evidence.ts';
 import { isCapturedAtClient, showsAllFetches } from './fetch-activity.ts';
 import { type Advance, showsWrites } from './rates.ts';
 import { pollSecondsOf } from './stalls.ts';
@@ -27,7 +27,7 @@ export type Obstacle =
   | 'steady-lag'
   | 'too-short';
 
-export function obstacleOf(model: Model, evidence: Evidence, advance: Advance | null): Obstacle {
+export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advance | null): Obstacle {
   const { members, offsets, partitions, topics, span } = evidence;
   if (offsets.some(isInDoubt)) return 'transactions-unseen';
   if (offsets.length > 0 && offsets.every(({ committed }) => committed.value === null)) return 'no-offset';
@@ -39,7 +39,7 @@ export function obstacleOf(model: Model, evidence: Evidence, advance: Advance | 
       : members.every(({ hasLostCoordinator }) => hasLostCoordinator);
   if (lacksCommits) return 'coordinator-unseen';
 
-  const isWithinPollInterval = lengthOf(span) <= maxOf(members, (member) => pollSecondsOf({ member }));
+  const isWithinPollInterval = lengthOf(span) <= maxOf(members, pollSecondsOf);
   if (offsets.length === 0 && !isWithinPollInterval) return 'never-commits';
 
   const isBehind = partitions.some(({ status }) => status === 'behind');

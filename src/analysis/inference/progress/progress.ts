@@ -17,7 +17,7 @@ import type { Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { hasDropped, hasUnreadTraffic } from '../blind-spots.ts';
 import { lengthOf, type Span } from '../consumers/commit-rhythm.ts';
-import { countPartitions, type Evidence, EvidenceIndex, hasStopped, isShareGroup } from './evidence.ts';
+import { EvidenceIndex, type GroupEvidence, hasStopped, isShareGroup } from './evidence.ts';
 import { fetchActivityOf, isCapturedAtClient, showsAllFetches } from './fetch-activity.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
 import { changedAt, hasLateRecord, type PartitionProgress } from './partitions.ts';
@@ -70,12 +70,12 @@ export class GroupProgress {
     const evidence = this.#evidence.of(group, this.#span);
     const verdict = decide(model, evidence);
     const judgedCount = evidence.partitions.filter(({ status }) => status !== 'unknown').length;
-    const counts = { partitionCount: countPartitions(evidence), judgedCount, topicCount: evidence.topics.length };
+    const counts = { partitionCount: evidence.partitionCount, judgedCount, topicCount: evidence.topics.length };
     return { ...verdict, ...counts, isPartial: isPartial(model, evidence, verdict.state, judgedCount) };
   }
 }
 
-function decide(model: Model, evidence: Evidence): Verdict & Pick<Progress, 'advance'> {
+function decide(model: Model, evidence: GroupEvidence): Verdict & Pick<Progress, 'advance'> {
   const { partitions, offsets, span } = evidence;
   // A group without any offset may store its positions outside Kafka.
   const stalled = offsets.length > 0 ? stalledPartitions(partitions, span.to, hasUnreadTraffic(model)) : [];
@@ -84,7 +84,7 @@ function decide(model: Model, evidence: Evidence): Verdict & Pick<Progress, 'adv
   const hasAdvanced = partitions.some(({ consumer }) => (consumer.advancedAt ?? 0) > span.from);
   if (!hasAdvanced && isIdle(model, evidence)) return { state: 'idle', advance: null };
 
-  const trend = trendOf(partitions, span, countPartitions(evidence));
+  const trend = trendOf(partitions, span, evidence.partitionCount);
   const isOutdated = trend?.direction === 'catches-up' && hasStopped(model, evidence);
   if (trend !== null && !isOutdated) return { state: trend.direction, advance: trend.advance };
 
@@ -93,7 +93,7 @@ function decide(model: Model, evidence: Evidence): Verdict & Pick<Progress, 'adv
   return { state: 'unknown', obstacle: obstacleOf(model, evidence, advance), advance };
 }
 
-function isIdle(model: Model, { members, offsets, partitions, span }: Evidence): boolean {
+function isIdle(model: Model, { members, offsets, partitions, span }: GroupEvidence): boolean {
   if (offsets.some(isInDoubt) || partitions.some(({ status }) => status === 'behind')) return false;
 
   const isAtQuietEnd = ({ status, logEnd, offset }: PartitionProgress) =>
@@ -105,7 +105,7 @@ function isIdle(model: Model, { members, offsets, partitions, span }: Evidence):
   return lengthOf(span) >= MIN_STALL_SECONDS && readers.length > 0 && readers.every(getsNothing);
 }
 
-function keepsUp(model: Model, evidence: Evidence, advance: Advance | null): boolean {
+function keepsUp(model: Model, evidence: GroupEvidence, advance: Advance | null): boolean {
   const { partitions, span } = evidence;
   if (partitions.some((each) => each.status === 'behind' || hasLateRecord(each, span.to))) return false;
   if (advance !== null && isOutpaced(advance)) return false;
@@ -122,11 +122,11 @@ function keepsUp(model: Model, evidence: Evidence, advance: Advance | null): boo
   return [...advancing, ...withNewRecords].some(({ status }) => status === 'up-to-date');
 }
 
-function isPartial(model: Model, evidence: Evidence, state: ProgressState, judgedCount: number): boolean {
+function isPartial(model: Model, evidence: GroupEvidence, state: ProgressState, judgedCount: number): boolean {
   if (state === 'unknown' || state === 'no-progress' || state === 'falls-behind') return false;
 
   // Such a capture has every partition that gets records.
   const hasWholeCluster = showsAllFetches(model) && !isCapturedAtClient(model);
-  if (judgedCount === 0 || judgedCount < countPartitions(evidence)) return true;
+  if (judgedCount === 0 || judgedCount < evidence.partitionCount) return true;
   return !hasWholeCluster && evidence.topics.some(({ partitionCount }) => partitionCount === null);
 }

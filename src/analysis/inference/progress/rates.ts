@@ -77,15 +77,18 @@ function trendIn(partitions: readonly PartitionProgress[], span: Span): Trend | 
   );
   const direction = directionOf(advance);
   if (direction === null) return null;
+  if (direction === 'falls-behind') return { direction, advance };
 
   const untilEnd = advanceIn(advance.partitions, { from: advance.from, to: span.to });
-  const hasLostItsGain = direction === 'catches-up' && untilEnd.writtenAtLeast >= untilEnd.committed;
-  return hasLostItsGain ? null : { direction, advance };
+  const hasLagGrownBack = untilEnd.writtenAtLeast >= untilEnd.committed;
+  return hasLagGrownBack ? null : { direction, advance };
 }
 
 function isSteady(partition: PartitionProgress, span: Span): boolean {
+  if (partition.status !== 'up-to-date') return false;
+
   const { committed, writtenAtLeast } = advanceIn([partition], span);
-  return partition.status === 'up-to-date' && Math.abs(writtenAtLeast - committed) <= TOLERANCE * committed + MAX_UNSEEN_MARKERS;
+  return Math.abs(writtenAtLeast - committed) <= TOLERANCE * committed + MAX_UNSEEN_MARKERS;
 }
 
 function directionOf(advance: Advance): Trend['direction'] | null {

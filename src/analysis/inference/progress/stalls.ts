@@ -1,5 +1,5 @@
 import { groupBy, maxOf } from '../../../base/collections.ts';
-import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
+import { type Member, POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt } from '../../model/series.ts';
 import { MIN_INTERVALS, STALL_FACTOR } from '../consumers/commit-rhythm.ts';
@@ -44,10 +44,10 @@ function commitDeadline(consumer: Consumer, end: number, mayLackCommits: boolean
   if (hasLeft || intervals.length >= MIN_INTERVALS) return longestNormalPause(consumer);
 
   // A sink may go on fetching for an hour before it commits, but no batch may last longer than `max.poll.interval.ms`.
-  return fetches === 'active' ? null : pollSecondsOf(consumer);
+  return fetches === 'active' ? null : pollSecondsOf(member);
 }
 
-export function pollSecondsOf({ member }: Pick<Consumer, 'member'>): number {
+export function pollSecondsOf(member: Member | null): number {
   return (member?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000;
 }
 

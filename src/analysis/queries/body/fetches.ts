@@ -26,8 +26,8 @@ const IN_FLIGHT_SECONDS = 1;
 /** A log end that no response has confirmed for this long may be out of date. By default, a Fetch of KafkaJS or franz-go waits for 5 s. */
 const CONFIRMED_SECONDS = 7;
 
-/** What some consumers fetched from one topic. Unless `mayReassure`, it is not said that they reached the log end. */
-export function fetchClauses(facts: ScopeFacts, flows: readonly Flow[], mayReassure: boolean): Clauses {
+/** What some consumers fetched from one topic. Only with `saysUpToLogEnd` are the words "up to the log end" added. */
+export function fetchClauses(facts: ScopeFacts, flows: readonly Flow[], saysUpToLogEnd: boolean): Clauses {
   const records = volumeOf(facts, flows, 'consumer', 'records');
   if (records === null) return [clause(literal('fetched records not counted'))];
   const volume = recordsText(facts, records);
@@ -36,7 +36,7 @@ export function fetchClauses(facts: ScopeFacts, flows: readonly Flow[], mayReass
   const errors = records.value === 0 ? flows.flatMap((flow) => [...(flow.errors?.keys() ?? [])]) : [];
   return [
     clause(
-      message`${hidesRequests(facts) ? 'the selected requests ' : ''}fetched ${volume}${isAtEnd && mayReassure ? ' up to the log end' : ''}`,
+      message`${hidesRequests(facts) ? 'the selected requests ' : ''}fetched ${volume}${isAtEnd && saysUpToLogEnd ? ' up to the log end' : ''}`,
     ),
     errors.length > 0 && clause(message`a Fetch failed with ${say.list(errors.map(say.error))}`),
     again > 0 && clause(message`${say.number(again)} of them were fetched again`),

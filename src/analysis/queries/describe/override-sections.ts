@@ -120,9 +120,11 @@ function indexTable<Item extends Row>(
 /** A few resources each have their rows. For more, see {@link sectionByValue}. */
 function partSection(facts: ScopeFacts, title: string, parts: readonly Part[], note?: Message): Section {
   const withValues = parts.filter(({ values }) => values.length > 0);
+  if (withValues.length > FEW_RESOURCES) return sectionByValue(facts, title, withValues, note);
+
   const groups = alike(facts, withValues);
   const hasLongList = groups.some((same) => same.length > 1 && messageText(resourceNames(facts, same)).length > MAX_NAMES_LENGTH);
-  if (hasLongList || withValues.length > FEW_RESOURCES) return sectionByValue(facts, title, withValues, note);
+  if (hasLongList) return sectionByValue(facts, title, withValues, note);
 
   const rows = groups.flatMap((same) => same[0].values.map((last, at) => ({ last, names: at === 0 ? resourceNames(facts, same) : [] })));
   return indexTable(facts, title, rows, [{ heading: 'resource', of: ({ names }) => names }, ...valueColumns(facts)], { note });
