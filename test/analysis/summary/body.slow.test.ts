@@ -144,10 +144,10 @@ test('the body of summary lists the members of a group with their partitions, an
   const text = await summaryOf(t, [member('invoices', 0), member('loyalty', 1)]);
   t.regex(
     text,
-    /group +billing +keeps up .* · offsets: 20\/s committed, 20\/s written · lag 0 in 2 partitions · 2 members seen \(invoices and loyalty\); a record goes to only one of them\n/,
+    /group +billing +keeps up .* · offsets: 20\/s committed, 20\/s written · lag 0 in 2 partitions · 2 members seen \(invoices and loyalty\); a record goes to only one of them · fetched 400 records \(21\/s\)\n/,
   );
   t.regex(text, /member +invoices +partition 0 · fetched 200 records\n +member +loyalty +partition 1 · fetched 200 records/);
-  t.regex(await summaryOf(t, [member('billing-1', 0), member('billing-2', 1)]), /2 members seen\n/);
+  t.regex(await summaryOf(t, [member('billing-1', 0), member('billing-2', 1)]), /2 members seen · /);
 });
 
 test('the body of summary tells a member without partitions from one whose partitions are unknown', async (t) => {
