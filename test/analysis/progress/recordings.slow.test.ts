@@ -45,3 +45,8 @@ for (const [name, expected] of Object.entries(atTheClient))
     t.regex(stdout, expected);
     t.is(code, 0);
   });
+
+test("a group's page has its findings above its state", async (t) => {
+  const { stdout } = await runCli(['describe', '-f', 'table', '--group', 'badges-east-app', SIX_STATES]);
+  t.regex(stdout, /\nFindings.*is stuck.*\nConsumption +makes no progress/s);
+});

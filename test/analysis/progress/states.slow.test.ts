@@ -72,7 +72,7 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
   'a partition that stops at another broker': [
     { partitions: [{}, elsewhere({ handled: (second: number) => Math.min(second, 10) })] },
     'keeps-up',
-    /unknown in the other \(no new commit seen there since 22:13:30\)/,
+    /unknown in the other \(commits not seen to advance there since 22:13:30\)/,
   ],
   'one long batch': [{ partitions: [FAST], commitSeconds: 100 }, 'unknown', /needs a capture longer than max\.poll\.interval\.ms/],
   'a repair during the capture': [{ partitions: [REPAIRED], seconds: 180 }, 'catches-up', /20\/s committed, 10\/s written since 22:15:20/],
@@ -84,7 +84,7 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
   'a stuck partition at another broker': [
     { partitions: [{}, elsewhere(STUCK)] },
     'keeps-up',
-    /^keeps up \(judged by 1 of 2 partitions\).* unknown in the other \(no new commit seen there\)/,
+    /^keeps up \(judged by 1 of 2 partitions\).* unknown in the other \(commits not seen to advance there\)/,
   ],
   'a backlog that is read first at another broker': [
     { partitions: [SLOW, elsewhere(FAST)] },

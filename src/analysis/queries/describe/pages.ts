@@ -204,13 +204,13 @@ function groupPage(facts: ScopeFacts, group: Group): DescribePage {
       ...inferredNameCaveats(flows),
     ]),
     sections: [
-      ...(offsets.length > 0 || members.some(({ kind }) => kind === 'consumer') ? [progressSection(facts, group)] : []),
       ...problemSections(
         facts,
         { ...NO_SUBJECTS, groups: [group], clients },
         { topics, clients: [], brokers: coordinators },
         group.clusterId,
       ),
+      ...(offsets.length > 0 || members.some(({ kind }) => kind === 'consumer') ? [progressSection(facts, group)] : []),
       ...(configured ? [configSection(facts, configured)] : []),
       ...groupMemberSections(facts, group),
       memberActivitySection(facts, group),

@@ -18,7 +18,7 @@ const MAX_NAMED_OFFSETS = 4;
 const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   incomplete: 'timestamps or commits are missing',
   'share-group': 'a share group commits no offsets',
-  'never-commits': 'it may store its offsets outside Kafka',
+  'never-commits': 'it may be hung, or store its offsets outside Kafka',
   'no-members': 'no active consumer seen',
   'transactions-unseen': 'needs a capture of its transaction coordinator too',
   'no-offset': 'none of its commits was seen to succeed',
