@@ -1,4 +1,5 @@
 import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
+import { NOT_ENOUGH_REPLICAS } from '../../protocol/schema/effective-error.ts';
 import { elapsed, inOrder, isAfter } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import { type Failure as StoredFailure, THROTTLED } from '../model/errors.ts';
@@ -31,7 +32,8 @@ export interface FailurePart extends Failure {
 /** The failures in `errors`, which may be the counts of only those exchanges that match a filter. */
 export function failurePartsOf(model: Model, errors: Model['errors']): FailurePart[] {
   if (errors === model.errors) return failuresOf(model).map(asOwnPart);
-  const keyOf = ({ request, code, resource }: Failure) => `${request.client.serial} ${request.apiKey} ${code} ${resource?.name}`;
+  const keyOf = ({ request, effectiveCode, resource }: Failure) =>
+    `${request.client.serial} ${request.apiKey} ${effectiveCode} ${resource?.name}`;
   const episodes = groupBy(failuresOf(model), keyOf);
   return errors.all().map((stored) => {
     const part = resolvedFailure(model, stored);
@@ -55,6 +57,7 @@ export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
     resource,
     details,
     code: failure.code,
+    effectiveCode: failure.effectiveCode,
     count: failure.count,
     firstInResponses: failure.firstInResponses,
     records: failure.records,
@@ -80,6 +83,14 @@ export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
   };
 }
 
+/** The first version of Produce whose response has error messages (KIP-467). */
+const PRODUCE_WITH_MESSAGES = 8;
+
+/** Whether a NOT_ENOUGH_REPLICAS may stand for an error of the transaction coordinator, in a response that has no message to tell. */
+export function mayBeCoordinatorError({ code, details: { transactionalId, apiVersion } }: Failure): boolean {
+  return code === NOT_ENOUGH_REPLICAS && transactionalId !== null && apiVersion !== null && apiVersion < PRODUCE_WITH_MESSAGES;
+}
+
 /** The resource that the response names, else the group of the request. */
 export function resourceOfFailure({ resource, topic, group }: Failure): AnyResource | null {
   return topic ?? (resource?.typeName === 'GROUP' ? group : (resource ?? group));
@@ -99,10 +110,10 @@ export function brokersWithoutListener(model: Model, failures: readonly Failure[
 
 /** The episodes of each error: those with the same client, API, error code and resource, in order of time. */
 export function seriesOf<Episode extends Failure>(failures: readonly Episode[]): NonEmpty<Episode>[] {
-  return groupByFields(inOrder([...failures]), ({ request, code, resource, broker }) => [
+  return groupByFields(inOrder([...failures]), ({ request, effectiveCode, resource, broker }) => [
     request.client.serial,
     request.apiKey,
-    code,
+    effectiveCode,
     resource?.name,
     broker.clusterId,
   ]);
@@ -115,7 +126,7 @@ export function seriesOf<Episode extends Failure>(failures: readonly Episode[]):
 export function countResponses(failures: readonly Failure[]): number {
   const mostForOneResource = (own: readonly Failure[]) =>
     maxOf(
-      groupByFields(own, ({ code, resource }) => [code, resource]),
+      groupByFields(own, ({ effectiveCode, resource }) => [effectiveCode, resource]),
       (episodes) => sumOf(episodes, ({ count }) => count),
     );
   const bySender = groupByFields(failures, ({ request, code }) => [request.client.serial, request.apiKey, code === THROTTLED]);

@@ -5,6 +5,7 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
 import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
 import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
+import { effectiveErrorCode } from '../../protocol/schema/effective-error.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
@@ -68,6 +69,8 @@ export class Failure {
   /** The first request that failed. */
   readonly request: RequestInfo;
   readonly code: number;
+  /** The code by which the error is judged and grouped. It differs from `code` where Kafka sends one error in place of another. */
+  readonly effectiveCode: number;
   readonly resource: NamedResource | null;
   readonly details: ErrorDetails;
   /** The number of responses with the error. */
@@ -104,6 +107,7 @@ export class Failure {
   constructor(request: RequestInfo, code: number, resource: NamedResource | null, details: ErrorDetails) {
     this.request = this.lastRequest = request;
     this.code = code;
+    this.effectiveCode = effectiveErrorCode(code, details.message);
     this.resource = resource;
     this.details = details;
     this.longestSince = this.#runSince = request.answeredAt;
@@ -179,7 +183,9 @@ export class Errors extends PerClusterStore {
   ): Failure {
     const key = keyOf(request, resource, details.login);
     const current = this.#current.get(request.server, key) ?? [];
-    const latest = current.find((each) => each.code === code && (!this.separatesServers || each.request.server === request.server));
+    const effectiveCode = effectiveErrorCode(code, details.message);
+    const isSameError = (each: Failure) => each.code === code && each.effectiveCode === effectiveCode;
+    const latest = current.find((each) => isSameError(each) && (!this.separatesServers || each.request.server === request.server));
     let failure = latest;
     if (failure === undefined || elapsed(failure.last, request.sentAt) >= PAUSE_MILLIS) {
       if (latest !== undefined) this.#past.push(latest);

@@ -8,6 +8,7 @@ import type { Bodies } from '../../protocol/decode/views.ts';
 import { partialViewOf } from '../../protocol/decode/views.ts';
 import { auxAt, bodyEntry, fieldsNamed, memberEntry, NO_ENTRY, nodeAt } from '../../protocol/decode/walk.ts';
 import { DESCRIBE_CONFIGS, METADATA, PRODUCE, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
+import { effectiveErrorCode } from '../../protocol/schema/effective-error.ts';
 import { errorCodesOf, UNSUPPORTED_VERSION } from '../../protocol/schema/error-codes.ts';
 import { errorFacts, isProtocolStep } from '../../protocol/schema/error-table.ts';
 import { Kind } from '../../protocol/schema/plan.ts';
@@ -117,7 +118,7 @@ function readErrors(
       counts.requests.unsupported.push({ request, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
     if (isProtocolStep(apiKey, code) && apiKey !== DESCRIBE_CONFIGS) continue;
     const asked = detailsOf(exchange, response, code, struct !== bodyEntry(response));
-    for (const same of groupByFields(alike, (result) => (apiKey === DESCRIBE_CONFIGS ? result.struct : result.resource))) {
+    for (const same of groupByFields(alike, (result) => failureKey(apiKey, response, result))) {
       const [{ resource, struct: holder }] = same;
       const message = messageIn(response, holder);
       const partitions = same.map(({ partition }) => partition);
@@ -127,6 +128,13 @@ function readErrors(
       for (const batch of same.flatMap((result) => batches?.get(keyOf(result)) ?? [])) counts.errors.refusedBatch(failure, batch);
     }
   }
+}
+
+/** The results of a response that have the same code and the same key are one failure. */
+function failureKey(apiKey: number, response: Decoded, { code, resource, struct }: Result): unknown {
+  if (apiKey === DESCRIBE_CONFIGS) return struct;
+  if (apiKey === PRODUCE) return [resource, effectiveErrorCode(code, messageIn(response, struct))];
+  return resource;
 }
 
 function detailsOf(

@@ -78,7 +78,7 @@ export const causingChanges = memoized((model) => {
     const { code, request, details } = failure;
     const isPerClient = code === THROTTLED || details.login !== null || isAuthorizationError(code);
     const sender = isPerClient && [request.client.serial, request.apiKey, details.login];
-    return [code, failure.broker.clusterId, failure.topic, sender];
+    return [failure.effectiveCode, failure.broker.clusterId, failure.topic, sender];
   };
   const failures = inOrder([...failuresOf(model)]);
   for (const alike of groupByFields(failures, symptomOf)) {
@@ -242,7 +242,7 @@ function configCauses(model: Model, change: ConfigChange, failure: Failure): boo
   const { resource, from, to } = change;
   const key = topicKeyIn(change);
   const [errors, breaks] = mechanisms.get(key) as Mechanism;
-  if (!errors.has(failure.code) || to.value === null) return false;
+  if (!errors.has(failure.effectiveCode) || to.value === null) return false;
   // A redacted extract has pseudonyms instead of values, which can't be compared. There the errors must begin right after the change.
   const isPrompt = !change.isUndo && elapsed(change.at, failure.first) < ONSET_MILLIS;
   if (!(isPseudonym(to.value, 'value') ? isPrompt : breaks(from.value, to.value, failure))) return false;

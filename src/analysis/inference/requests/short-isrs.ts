@@ -2,14 +2,14 @@ import { groupBy } from '../../../base/collections.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
-import { brokersOf, type Failure, failuresOf } from '../../entities/failures.ts';
+import { brokersOf, type Failure, failuresOf, mayBeCoordinatorError } from '../../entities/failures.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { type OutOfSyncPeriod, outOfSyncPeriods } from '../brokers/isr.ts';
 import { minIsrErrors } from './blame.ts';
 
 /** For each NOT_ENOUGH_REPLICAS, the replicas of its topic that were out of sync at the refusing leader. */
 export const shortIsrs = memoized((model): ReadonlyMap<Failure, OutOfSyncPeriod[]> => {
-  const failures = failuresOf(model).filter(({ code }) => minIsrErrors.has(code));
+  const failures = failuresOf(model).filter(({ effectiveCode }) => minIsrErrors.has(effectiveCode));
   const byTopic = groupBy(failures.length === 0 ? [] : outOfSyncPeriods(model), ({ partition }) => partition.topic);
   return new Map(
     failures.map((failure) => {
@@ -33,5 +33,6 @@ function mayBeTooShort(model: Model, { partition, state }: OutOfSyncPeriod, fail
   if (!brokersOf(model, [failure]).some(({ nodeId }) => (nodeId ?? state.leader) === state.leader)) return false;
   const topic = { type: TOPIC, name: partition.topic.name };
   const required = Number(model.configs.undisputedValueAt(topic, 'min.insync.replicas', failure.first, state.server)?.value ?? Number.NaN);
+  if (Number.isNaN(required) && mayBeCoordinatorError(failure)) return false;
   return !(state.isr.length >= required) && !(state.replicas.length > 0 && state.replicas.length < required);
 }

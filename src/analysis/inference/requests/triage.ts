@@ -127,7 +127,7 @@ export const reportedFailures = memoized((model): ReadonlySet<Failure> => new Se
 export const routineFailures = memoized((model): ReadonlySet<Failure> => {
   const series = seriesOf(failuresOf(model).filter((failure) => !reportedFailures(model).has(failure)));
   const isExpected = (failure: Failure) =>
-    waitErrors.has(failure.code) || isForAwaitedInternalTopic(model, failure) || isCheckBeforeCreation(model, failure);
+    waitErrors.has(failure.effectiveCode) || isForAwaitedInternalTopic(model, failure) || isCheckBeforeCreation(model, failure);
   return new Set(
     series.flatMap((episodes) => episodes.filter((each) => isExpected(each) || (episodes.length < LASTING.count && endedSoon(each)))),
   );
@@ -176,7 +176,7 @@ function verdictInContext(model: Model, failure: Failure): Verdict {
   return verdict === 'minor' && isAfterSessionTimeout(model, failure) ? 'notable' : verdict;
 }
 
-function verdictOn({ code, request, recovered, longestCount, longestMillis }: Failure): Verdict {
+function verdictOn({ effectiveCode: code, request, recovered, longestCount, longestMillis }: Failure): Verdict {
   const { apiKey } = request;
   if (code === THROTTLED) return 'notable';
   if (apiKey === FETCH && fetchErrors.has(code)) return 'minor';
@@ -205,9 +205,13 @@ function familyOf({ code, request: { apiKey } }: Failure): ReportableError['fami
   return apiKey === PRODUCE ? 'records' : 'request';
 }
 
-export function outageBehindFailure(model: Model, { code, request, topic, first, longestSince }: Failure): Outage | undefined {
+export function outageBehindFailure(model: Model, failure: Failure): Outage | undefined {
+  const { code, effectiveCode, request, topic, first, longestSince } = failure;
   if (!outageErrors.has(code)) return undefined;
-  const isAffected = (outage: Outage) => topic === null || !recordApis.has(request.apiKey) || mayHost(outage, topic);
+
+  // A transaction coordinator need not host the topic.
+  const isAboutReplicas = recordApis.has(request.apiKey) && effectiveCode === code;
+  const isAffected = (outage: Outage) => topic === null || !isAboutReplicas || mayHost(outage, topic);
   return [longestSince, first, request.sentAt].map((at) => outageAt(model, request.server, at, isAffected)).find(Boolean);
 }
 
@@ -230,6 +234,6 @@ export function errorGroups(
 ): NonEmpty<ReportableError>[] {
   return errorsByCause(model, family).flatMap((errors) => {
     const groups = groupByFields(errors, ({ failure }) => identity(failure));
-    return groups.length <= MAX_GROUPS ? groups : groupByFields(errors, ({ failure }) => [failure.request.apiKey, failure.code]);
+    return groups.length <= MAX_GROUPS ? groups : groupByFields(errors, ({ failure }) => [failure.request.apiKey, failure.effectiveCode]);
   });
 }

@@ -26,7 +26,7 @@ export function refusalFields(model: Model, summary: ErrorSummary, hint: Hint | 
     seen: [fact, inSentences(...peerSentences(model, summary))],
     outcome: successSentence(model, summary.failures),
     more: [resources.count > (isResent ? 0 : 1) && message`the requests were for ${resources.listed}`, ...otherFacts],
-    showValuesOf: [...configsOfError(failure.request.apiKey, failure.code), ...(hint?.configKeys ?? [])],
+    showValuesOf: [...configsOfError(failure.request.apiKey, failure.effectiveCode), ...(hint?.configKeys ?? [])],
   } satisfies Partial<Finding>;
 }
 

@@ -1,0 +1,15 @@
+// Before a leader appends a transactional batch, it asks the transaction coordinator whether the partition is part of the transaction
+// (KIP-890). If that fails with a retriable error, it returns NOT_ENOUGH_REPLICAS, which all producers retry. Only the error message tells
+// this from a short ISR (`ReplicaManager.handleProduceAppend`).
+
+const NOT_COORDINATOR = 16;
+export const NOT_ENOUGH_REPLICAS = 19;
+export const CONCURRENT_TRANSACTIONS = 51;
+
+const UNVERIFIED = 'Unable to verify the partition has been added to the transaction';
+
+/** The error that a code with this message stands for. A coordinator that moved, is loading or can't be reached gives NOT_COORDINATOR. */
+export function effectiveErrorCode(code: number, message: string | null): number {
+  if (code !== NOT_ENOUGH_REPLICAS || !message?.startsWith(UNVERIFIED)) return code;
+  return message.endsWith('CONCURRENT_TRANSACTIONS') ? CONCURRENT_TRANSACTIONS : NOT_COORDINATOR;
+}
