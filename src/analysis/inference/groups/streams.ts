@@ -38,3 +38,10 @@ export function isForAwaitedInternalTopic(model: Model, { code, request, topic }
   if (code !== UNKNOWN_TOPIC || request.apiKey !== METADATA || topic === null) return false;
   return [...(internalTopicsByClient(model).get(request.client) ?? [])].some((topics) => topics.has(topic.name));
 }
+
+/** Kafka Streams appends these to its `client.id` (`ClientUtils`). With the first version of exactly-once, each task has a producer. */
+const STREAMS_CLIENT_ID = /-StreamThread-\d+-(consumer|(\d+_\d+-)?producer)$/;
+
+export function isStreamsClient({ id }: Client): boolean {
+  return id !== null && STREAMS_CLIENT_ID.test(id);
+}

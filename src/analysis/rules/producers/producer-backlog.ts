@@ -4,6 +4,7 @@ import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { findingFrom, type Rule } from '../../findings/rule.ts';
+import { isStreamsClient } from '../../inference/groups/streams.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import { exceedsError, heightOf, MIN_RISE_SECONDS, type Rise, riseOf, risesIn } from '../../inference/trend.ts';
 import type { Sender } from '../../model/producers.ts';
@@ -96,6 +97,9 @@ function hasCleared({ from, peak, end, latest }: Rise): boolean {
  */
 function backlogOf(sender: Sender) {
   const { request, age } = sender;
+  // Kafka Streams gives its output the timestamps of its input, so their age is not the time in the producer's queue.
+  if (isStreamsClient(request.client)) return null;
+
   const ages = age.samples();
   const rise = risesIn(ages, (points) => riseOf(points) ?? riseInSteps(points)).find(
     (each) =>
@@ -110,9 +114,10 @@ function backlogOf(sender: Sender) {
 }
 
 /** Whether the producer waited for the broker for half as long as the rise took, while the records of the rise may have been queued. */
-function wasBusy({ waited, waitedMillis, lastRequest }: Sender, { from, peak }: Rise): boolean {
+function wasBusy({ waited, waitedMillis, lastRequest }: Sender, rise: Rise): boolean {
+  const { from, peak } = rise;
   const waitedUntil = (time: number) => (time >= secondsAt(lastRequest?.answeredAt) ? waitedMillis : (waited?.at(time) ?? 0));
-  const margin = MAX_QUEUED_MILLIS / 1000;
+  const margin = heightOf(rise) / 1000;
   return (waitedUntil(peak.time + margin) - waitedUntil(from.time - margin)) / 1000 >= (peak.time - from.time) / 2;
 }
 
