@@ -23,3 +23,6 @@ export const IDLE_MILLIS = 60_000;
 
 /** The shortest retransmission timeout of Linux (`TCP_RTO_MIN`). */
 export const MIN_RTO_MILLIS = 200;
+
+/** Events count as repetitions only within this time. It is twice the slowest default cycle of a client (`metadata.max.age.ms`). */
+export const REPETITION_MILLIS = 600_000;

@@ -75,7 +75,7 @@ export function isGone(model: Model, member: Member): boolean {
  * The rebalances that concerned a member. A coordinator that computes the assignment also raises the group's epoch when a topic's
  * partitions or racks change (KIP-848, KIP-1101). If nobody joins and no assignment changes, the members go on without a pause.
  */
-export function effectiveRebalances({ participants }: Membership): CountedSpan | null {
+export function effectiveRebalances({ participants }: Membership): PacketPosition[] {
   const assignments = new Map<string, string>();
   const effective = new Set<number>();
   for (const { generation, memberId, member, isNew, revocationMillis, assignment } of participants) {
@@ -87,7 +87,7 @@ export function effectiveRebalances({ participants }: Membership): CountedSpan |
     if (isNew || isReassigned || (member?.protocol ?? 'classic') === 'classic') effective.add(generation);
     if (given !== undefined) assignments.set(memberId, given);
   }
-  return countedSpan(completedRebalances(participants.filter(({ generation }) => effective.has(generation))));
+  return completedRebalances(participants.filter(({ generation }) => effective.has(generation)));
 }
 
 /** A rebalance is complete with the first response that has its generation. */

@@ -6,6 +6,7 @@ import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { type Limits, Store } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
 import { FetchPosition, type SessionRun } from './fetch-position.ts';
+import { type OccurrenceCount, withOccurrence } from './occurrences.ts';
 import { takeReplaced } from './replaced.ts';
 import type { Resolution } from './series.ts';
 import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
@@ -33,13 +34,6 @@ export interface FetchRound {
   readonly addsSession: boolean;
   /** Null unless the whole response was seen. */
   readonly errorCode: number | null;
-}
-
-/** How often something happened, and when it did first and last. */
-export interface OccurrenceCount {
-  readonly count: number;
-  readonly first: PacketPosition;
-  readonly last: PacketPosition;
 }
 
 /** The Fetch requests of one connection, and so of one process, whatever client id it shares with others. */
@@ -214,8 +208,4 @@ export class Fetchers extends Store {
 
 function costOf(topic: string): number {
   return 1 + Math.floor(topic.length / POSITION_TEXT);
-}
-
-function withOccurrence(occurrences: OccurrenceCount | null, at: PacketPosition): OccurrenceCount {
-  return { count: (occurrences?.count ?? 0) + 1, first: occurrences?.first ?? at, last: at };
 }

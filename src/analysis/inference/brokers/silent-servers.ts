@@ -3,7 +3,8 @@ import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { isTls, type Stall, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';
-import { faultBehind, runsOf } from '../network/path-faults.ts';
+import { runsOf } from '../episodes.ts';
+import { faultBehind } from '../network/path-faults.ts';
 import { stalls } from '../network/paths.ts';
 import { outageAt } from './outages.ts';
 

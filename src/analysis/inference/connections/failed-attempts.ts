@@ -5,6 +5,7 @@ import { brokersOnHost, type Connection, hasForeignPort, isForKafka, tcpConnecti
 import { type Model, memoized } from '../../model/model.ts';
 import { isNotAccepted } from '../brokers/stops.ts';
 import { lacksOneDirection } from '../coverage.ts';
+import { isFrequent } from '../episodes.ts';
 import { bytesAfterHello, isHandshakeUnfinished } from './short-connections.ts';
 
 /** A server that shows no sign of Kafka counts only if the hosts of brokers or clients failed to reach it this often. */
@@ -32,7 +33,7 @@ export const failedConnections = memoized((model): ReadonlySet<Connection> => {
     [...groupBy(failed, ({ server }) => server)].flatMap(([server, attempts]) => {
       if (isForKafka(model, server) || hasKafkaPort(server.address)) return attempts;
       const own = attempts.filter((each) => isNotAccepted(each) && isFromKafkaHost(each));
-      return own.length >= MIN_ATTEMPTS_AT_UNKNOWN_PORT && !hasForeignPort(server.address) ? own : [];
+      return isFrequent(own, MIN_ATTEMPTS_AT_UNKNOWN_PORT) && !hasForeignPort(server.address) ? own : [];
     }),
   );
 });

@@ -7,6 +7,7 @@ import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Connection, carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { lacksOneDirection, wouldShowClosing } from '../coverage.ts';
+import { isFrequent } from '../episodes.ts';
 import { proxyFailures } from './proxy-failures.ts';
 import { lacksUsualServerName } from './server-names.ts';
 
@@ -46,7 +47,7 @@ const byEnding = memoized((model) => {
       return ending;
     });
     mergeRefusedLogins(endings);
-    return [...endings].filter(([, group]) => group.length >= MIN_REPEATS);
+    return [...endings].filter(([ending, group]) => ending !== null && isRepeated(group, ofPath));
   });
   return groupBy(groups, ([ending]) => ending);
 });
@@ -54,6 +55,11 @@ const byEnding = memoized((model) => {
 /** The groups of connections, one for each TCP peer and server, that repeatedly ended in this way. */
 export function shortConnections(model: Model, ending: Ending): NonEmpty<Connection>[] {
   return (byEnding(model).get(ending) ?? []).map(([, group]) => group);
+}
+
+/** A rare ending counts only if all connections of that peer had it, as with an hourly job that can never log in. */
+function isRepeated(group: readonly Connection[], ofPath: readonly Connection[]): boolean {
+  return group.length >= MIN_REPEATS && (group.length === ofPath.length || isFrequent(group, MIN_REPEATS));
 }
 
 function outlives({ ended }: Connection, other: Connection | null): boolean {

@@ -8,6 +8,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { IDLE_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { peerHost, type Resolved, resolved, type Stall } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import { runsOf, type Timed } from '../episodes.ts';
 import { type Cause, judgeEpisode, judgeStalls, type StallCase, type Verdict, verdictOf } from './causes.ts';
 import { hasDataWithin, type Path, pathKey, paths, stalls } from './paths.ts';
 
@@ -57,8 +58,6 @@ export interface PathFault extends Verdict {
   readonly first: PacketPosition;
   readonly millis: number;
 }
-
-type Timed = Pick<PathFault, 'first' | 'millis'>;
 
 /** All faults, sorted by time. */
 export const pathFaults = memoized((model): PathFault[] => {
@@ -185,19 +184,6 @@ function merged(faults: readonly PathFault[], shared: (fault: PathFault) => unkn
       episodes: run.flatMap(({ episodes }) => episodes),
       ...extent(run),
     }));
-}
-
-/** Splits items that are sorted by time into runs, wherever the gap between them exceeds `pauseMillis`. */
-export function runsOf<Item extends Timed>(items: readonly Item[], pauseMillis: number): NonEmpty<Item>[] {
-  const runs: NonEmpty<Item>[] = [];
-  let end = Number.NEGATIVE_INFINITY;
-  for (const item of items) {
-    const start = elapsed((items[0] as Item).first, item.first);
-    if (runs.length === 0 || start - end > pauseMillis) runs.push([item]);
-    else runs.at(-1)?.push(item);
-    end = Math.max(end, start + item.millis);
-  }
-  return runs;
 }
 
 function extent(run: NonEmpty<Timed>): Timed {

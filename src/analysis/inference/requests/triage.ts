@@ -17,6 +17,7 @@ import { type Failure, failuresOf, seriesOf } from '../../entities/failures.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { mayHost, type Outage, outageAt } from '../brokers/outages.ts';
+import { isFrequent } from '../episodes.ts';
 import { isAfterSessionTimeout } from '../groups/removals.ts';
 import { isForAwaitedInternalTopic } from '../groups/streams.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
@@ -129,7 +130,10 @@ export const routineFailures = memoized((model): ReadonlySet<Failure> => {
   const isExpected = (failure: Failure) =>
     waitErrors.has(failure.effectiveCode) || isForAwaitedInternalTopic(model, failure) || isCheckBeforeCreation(model, failure);
   return new Set(
-    series.flatMap((episodes) => episodes.filter((each) => isExpected(each) || (episodes.length < LASTING.count && endedSoon(each)))),
+    series.flatMap((episodes) => {
+      const isRare = !isFrequent(episodes, LASTING.count);
+      return episodes.filter((each) => isExpected(each) || (isRare && endedSoon(each)));
+    }),
   );
 });
 

@@ -6,8 +6,9 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
-import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound, type OccurrenceCount } from '../../model/fetchers.ts';
+import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound } from '../../model/fetchers.ts';
 import type { Model } from '../../model/model.ts';
+import type { OccurrenceCount } from '../../model/occurrences.ts';
 import * as say from '../../wording/say.ts';
 
 const MIN_SPINS = 100;
@@ -36,7 +37,7 @@ export const fetchBusyLoop: Rule = {
 };
 
 function loopOf({ busyLoopResponses: spins, rounds, latest, isLibrdkafka }: Fetcher): Loop | null {
-  return spins && spins.count >= Math.max(MIN_SPINS, rounds / 2) ? { ...spins, ...latest, isLibrdkafka } : null;
+  return spins && spins.mostInWindow >= MIN_SPINS && spins.count >= rounds / 2 ? { ...spins, ...latest, isLibrdkafka } : null;
 }
 
 /** The setting that keeps the broker from waiting for records, if there is one. */

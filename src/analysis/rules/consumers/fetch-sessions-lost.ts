@@ -37,7 +37,7 @@ export const fetchSessionsLost: Rule = {
     for (const [broker, fetchers] of fetchersByBroker(model)) {
       for (const [kind, errorCode] of errorsByKind) {
         const losses = fetchers.flatMap(({ [kind]: lost, latest: { request } }) =>
-          lost && lost.count >= MIN_LOSSES ? { ...lost, request } : [],
+          lost && lost.mostInWindow >= MIN_LOSSES ? { ...lost, request } : [],
         );
         const [first] = losses;
         if (first === undefined) continue;

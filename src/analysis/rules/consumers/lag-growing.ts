@@ -26,6 +26,7 @@ import { isLogEndOld } from '../../inference/consumers/lag-coverage.ts';
 import { lagsOfConsumer } from '../../inference/consumers/partition-consumers.ts';
 import { replacementsOf } from '../../inference/requests/replacements.ts';
 import { exceedsError, MIN_RISE_SECONDS, type Rise, risesIn, summed } from '../../inference/trend.ts';
+import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { byTime, type Gauge, instantAt, type Point, secondsAt, secondsOf } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
@@ -38,6 +39,12 @@ import { shortName } from './shared/wording.ts';
  */
 const MIN_GROWTH_SECONDS = 3;
 const MIN_GROWTH_RECORDS = 10;
+/**
+ * In a long capture, the lowest and the highest lag of a healthy consumer can look like the ends of a slow rise. So lag must also grow by
+ * this share of the produced records, until it has grown by more than a pause explains (the default `max.poll.interval.ms`).
+ */
+const MIN_GROWTH_SHARE = 0.05;
+const MAX_PAUSE_SECONDS = POLL_INTERVAL_MILLIS / 1000;
 /** A consumer that keeps up may still be processing one poll and have the next one prefetched. */
 const BUFFERED_POLLS = 2;
 /** A partition with more than this share of the growth may be a hot one. */
@@ -163,7 +170,8 @@ function producedIn(partitions: readonly PartitionLag[], { from, peak }: Rise): 
 function exceedsJitter({ from, peak }: Rise, produced: number, measurements: readonly Point[]): boolean {
   const seconds = peak.time - from.time;
   const pollSeconds = seconds / measurements.filter(({ time }) => time > from.time && time <= peak.time).length;
-  const jitterRecords = Math.max(MIN_GROWTH_SECONDS, BUFFERED_POLLS * pollSeconds) * (produced / seconds);
+  const pauseSeconds = Math.min(MIN_GROWTH_SHARE * seconds, MAX_PAUSE_SECONDS);
+  const jitterRecords = Math.max(MIN_GROWTH_SECONDS, BUFFERED_POLLS * pollSeconds, pauseSeconds) * (produced / seconds);
   return produced > 0 && peak.value - from.value >= Math.max(MIN_GROWTH_RECORDS, jitterRecords);
 }
 

@@ -1,10 +1,13 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter, type Span, spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
+import type { Membership } from '../../entities/memberships.ts';
 import { type CountedSpan, effectiveRebalances, isGone } from '../../entities/memberships.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
+import { burstsOf } from '../../inference/episodes.ts';
 import { endOf, rejoinLoops } from '../../inference/groups/rejoins.ts';
 import type { Member } from '../../model/members.ts';
+import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { groupFields, rebalanced } from './shared/group-findings.ts';
@@ -19,7 +22,7 @@ export const groupStartedOver: Rule = {
   code: 'group-started-over',
   docs: {
     title: 'Many rebalances',
-    what: 'A group rebalanced many times, although no consumer kept leaving and rejoining.',
+    what: 'A group rebalanced at least six times within ten minutes, although no consumer kept leaving and rejoining.',
     routineWhen: 'The application was deployed or scaled at that time, or connectors of Kafka Connect were changed.',
     action:
       'If the application was not deployed or scaled, look for subscriptions that change. With static membership, a restart within the ' +
@@ -27,31 +30,37 @@ export const groupStartedOver: Rule = {
   },
   *find(model) {
     for (const [membership, loops] of rejoinLoops(model)) {
-      const { group, members } = membership;
-      const rebalances = loops.length > 0 ? null : effectiveRebalances(membership);
-      if (rebalances === null || rebalances.count < MANY_REBALANCES) continue;
-      const clients = members.map(({ request }) => request.client);
-      const changes = changesDuring(model, members, rebalances);
-      const replaced = replacementText(changes, rebalances);
-      const events = replaced ? [replaced] : changeTexts(changes);
-      yield {
-        title: rebalanced(group, rebalances),
-        text: [
-          message`${rebalanced(group, rebalances)}${events.length > 0 ? message`, while ${say.list(events)}` : ''}`,
-          message`its members in the capture were ${say.clients(clients)}`,
-        ],
-        probableCause: replaced && literal('this was a rolling deployment or restart'),
-        routine: replaced && message`a rolling deployment or restart of ${say.group(group)} (${replaced})`,
-        action: replaced
-          ? 'To avoid these rebalances, give each consumer its own stable group.instance.id. Its partitions then stay unread while it restarts.'
-          : `Unless the application was deployed or scaled at that time, look in its log for ${events.length > 0 ? 'why members come and go' : 'subscriptions that change'}.`,
-        about: { groups: [group], clients },
-        ...rebalances,
-        ...groupFields(membership),
-      };
+      if (loops.length > 0) continue;
+
+      const bursts = burstsOf(effectiveRebalances(membership), MANY_REBALANCES).sort((one, other) => other.length - one.length);
+      for (const burst of bursts) yield describe(model, membership, { count: burst.length, ...spanOf(burst) });
     }
   },
 };
+
+function describe(model: Model, membership: Membership, rebalances: CountedSpan): Finding {
+  const { group, members } = membership;
+  const clients = members.map(({ request }) => request.client);
+  const changes = changesDuring(model, members, rebalances);
+  const replaced = replacementText(changes, rebalances);
+  const events = replaced ? [replaced] : changeTexts(changes);
+  return {
+    title: rebalanced(group, rebalances),
+    text: [
+      message`${rebalanced(group, rebalances)}${events.length > 0 ? message`, while ${say.list(events)}` : ''}`,
+      message`its members in the capture were ${say.clients(clients)}`,
+    ],
+    probableCause: replaced && literal('this was a rolling deployment or restart'),
+    routine: replaced && message`a rolling deployment or restart of ${say.group(group)} (${replaced})`,
+    action: replaced
+      ? 'To avoid these rebalances, give each consumer its own stable group.instance.id. Its partitions then stay unread while it restarts.'
+      : `Unless the application was deployed or scaled at that time, look in its log for ${events.length > 0 ? 'why members come and go' : 'subscriptions that change'}.`,
+    about: { groups: [group], clients },
+    ...rebalances,
+    ...groupFields(membership),
+    series: group,
+  };
+}
 
 /** The members that joined, and those that left or dropped out. */
 interface Changes {
@@ -62,8 +71,10 @@ interface Changes {
 /** Only the changes that can have caused a rebalance in this span. */
 function changesDuring(model: Model, members: readonly Member[], { first, last }: Span): Changes {
   const isInTime = (member: Member, at: PacketPosition) => !isAfter(at, last) && !(elapsed(at, first) > member.sessionTimeoutMillis);
+  // A JoinGroup waits for the other members for at most the rebalance timeout, which is their `max.poll.interval.ms`.
+  const isJoinInTime = (at: PacketPosition) => !isAfter(at, last) && !(elapsed(at, first) > POLL_INTERVAL_MILLIS);
   return {
-    joined: members.filter(({ isNew, generation, request }) => isNew && generation > 0 && !isAfter(request.sentAt, last)),
+    joined: members.filter(({ isNew, generation, request }) => isNew && generation > 0 && isJoinInTime(request.sentAt)),
     gone: members.filter((member) => isGone(model, member) && isInTime(member, endOf(member).sentAt)),
   };
 }

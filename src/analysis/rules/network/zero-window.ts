@@ -1,7 +1,8 @@
 import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { longestOf, runsOf } from '../../inference/network/path-faults.ts';
+import { runsOf } from '../../inference/episodes.ts';
+import { longestOf } from '../../inference/network/path-faults.ts';
 import * as say from '../../wording/say.ts';
 import { fromAndTo, othersServed, perFault } from './shared/fault-finding.ts';
 

@@ -6,7 +6,9 @@ import { logsOf, type PartitionLog, type Topic } from '../../entities/topics.ts'
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 
+/** A partition that never gets this many records within a minute is no load for a broker or a consumer. */
 const MIN_RECORDS = 200;
+const WINDOW_SECONDS = 60;
 /** A hot partition receives at least this multiple of the records of the second busiest. */
 const FACTOR = 3;
 /** Records without a key stick to one partition for `batch.size` bytes (KIP-794). This is many times the default `batch.size`. */
@@ -56,7 +58,8 @@ function hotPartitionAmong(logs: NonEmpty<PartitionLog>, captured: ReadonlySet<B
   const used = logs.filter((log) => (log.recordsProduced ?? log.bytesConsumed) !== null).length;
   const seenPartitions = Math.max(used, countLedBy(topic, captured));
   const span = spanOf(flows.flatMap(({ first, request }) => [first, request.answeredAt]));
-  if (seenPartitions < 2 || !(elapsed(span.first, span.last) >= MIN_SECONDS * 1000)) return null;
+  const seconds = elapsed(span.first, span.last) / 1000;
+  if (seenPartitions < 2 || !(seconds >= MIN_SECONDS) || !hasBusyMinute(hot, seconds)) return null;
 
   // A producer that sent more records than all other partitions received must have written to the hot one.
   const certain = flows.filter((flow) => flow.records > totalRecords - records).map(({ request }) => request);
@@ -89,6 +92,14 @@ function hotPartitionAmong(logs: NonEmpty<PartitionLog>, captured: ReadonlySet<B
 
 function written({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
   return (recordsProduced ?? 0) + (recordsUnconfirmed ?? 0);
+}
+
+/** The average rate is known even with acks=0. The high watermark also shows a busy period among quiet hours. */
+function hasBusyMinute(log: PartitionLog, seconds: number): boolean {
+  if (written(log) / seconds >= MIN_RECORDS / WINDOW_SECONDS) return true;
+
+  const { highWatermark } = log;
+  return highWatermark.points().some(({ time, value }) => (highWatermark.at(time + WINDOW_SECONDS) ?? value) - value >= MIN_RECORDS);
 }
 
 function isHot(hot: PartitionLog, others: readonly PartitionLog[]): boolean {

@@ -59,6 +59,8 @@ interface Candidate {
 }
 
 export class DropPolicy {
+  /** How many of the dropped connections had details that the analysis now lacks. */
+  droppedWithDetails = 0;
   readonly #series = new Map<TcpAnalysis, Series>();
   /** The latest series with each key. */
   readonly #current = new Map<string, Series>();
@@ -100,6 +102,7 @@ export class DropPolicy {
   }
 
   #drop({ analysis, facts, series, rank }: Candidate): void {
+    if (rank >= Rank.uncounted || !isHealthCheck(facts)) this.droppedWithDetails++;
     if (rank >= Rank.uncounted) getOrCreate(this.#uncounted, analysis.path.listener, () => new Set<string>()).add(outcomeKey(facts));
     if (series === undefined) return;
     this.#series.delete(analysis);
@@ -108,6 +111,11 @@ export class DropPolicy {
     series.longestMillis = Math.max(series.longestMillis, nanosBetween(facts.first, facts.ended ?? facts.last) / 1e6);
     if (--series.kept === 0 && this.#current.get(series.key) === series) this.#current.delete(series.key);
   }
+}
+
+/** The count of its series says all that there is to know about such a connection. */
+function isHealthCheck({ answer, clientBytes, serverBytes, endedBy }: ConnectionFacts): boolean {
+  return answer === 'accepted' && clientBytes + serverBytes === 0 && endedBy === 'client';
 }
 
 function outcomeKey({ answer, clientBytes, serverBytes, endedBy }: ConnectionFacts): string {

@@ -8,8 +8,9 @@ import { MIN_RISE_SECONDS } from '../../../inference/trend.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
-/** Two reports can't tell growth from jitter, so the lag must grow by this many records, and by this factor. */
+/** Two reports can't tell growth from jitter, so the lag must grow by this many records in each ten minutes, and by this factor. */
 const MIN_GROWTH_RECORDS = 100;
+const WINDOW_MILLIS = 600_000;
 const MIN_GROWTH_FACTOR = 1.5;
 
 /** The findings of `lag-growing` about share groups, from the first and the last lag that a broker reported. They are notices. */
@@ -22,7 +23,8 @@ export function* growingShareLags(model: Model): Generator<Finding> {
     const requests = offsets.flatMap(({ first, latest }) => [first.request, latest.request]);
     const { first, last } = spanOf(requests);
     const millis = elapsed(first, last);
-    if (to - from < MIN_GROWTH_RECORDS || to < from * MIN_GROWTH_FACTOR || !(millis >= MIN_RISE_SECONDS * 1000)) continue;
+    const minGrowth = MIN_GROWTH_RECORDS * Math.max(1, millis / WINDOW_MILLIS);
+    if (to - from < minGrowth || to < from * MIN_GROWTH_FACTOR || !(millis >= MIN_RISE_SECONDS * 1000)) continue;
     yield findingFrom(requests, {
       title: message`the lag of share ${say.group(group)} on ${say.topic(topic)} grew to ${say.pluralize(to, 'record')}`,
       seen: [

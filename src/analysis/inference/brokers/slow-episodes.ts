@@ -1,0 +1,72 @@
+// Decides which slow responses of a server belong together, and whether they were confined to the shutdown of another broker.
+
+import { groupBy, isNonEmpty, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
+import type { Model } from '../../model/model.ts';
+import { burstsOf, runsOf } from '../episodes.ts';
+import { brokerOf, type Outage, outageAt } from './outages.ts';
+import { SHUTDOWN_MILLIS } from './stops.ts';
+import type { Wait } from './waits.ts';
+
+/** Fewer slow responses within a minute may come from a broker that was busy for a moment. */
+export const MIN_SLOW_RESPONSES = 5;
+/** An episode also ends after this long without a slow response. */
+const WINDOW_MILLIS = 60_000;
+
+export interface SlowEpisode {
+  readonly waits: NonEmpty<Wait>;
+  /** The controlled shutdown of another broker, to whose handover the waits were confined. */
+  readonly shutdown: Outage | null;
+}
+
+/** The episodes that are worth a finding, the one with the longest wait first. `waits` are those of one server, sorted by time. */
+export function slowEpisodes(model: Model, waits: readonly Wait[]): SlowEpisode[] {
+  return splitAtPauses(waits)
+    .flatMap((run) => splitAtShutdowns(model, run))
+    .filter((episode) => isNotable(episode.waits))
+    .sort((one, other) => longestMillis(other.waits) - longestMillis(one.waits));
+}
+
+/** Whether the waits of an episode are more than a few. Long waits in a row count even if they don't fit into one window. */
+export function isSustained(waits: readonly Wait[]): boolean {
+  if (waits.filter(({ millis }) => millis >= TIMEOUT_MILLIS).length >= MIN_SLOW_RESPONSES) return true;
+
+  const starts = waits.map(({ request }) => request.sentAt);
+  return burstsOf(starts, MIN_SLOW_RESPONSES, WINDOW_MILLIS).length > 0;
+}
+
+function isNotable(waits: readonly Wait[]): boolean {
+  return longestMillis(waits) >= TIMEOUT_MILLIS || isSustained(waits);
+}
+
+function longestMillis(waits: readonly Wait[]): number {
+  return maxOf(waits, ({ millis }) => millis);
+}
+
+function splitAtPauses(waits: readonly Wait[]): NonEmpty<Wait>[] {
+  const timed = waits.map((wait) => ({ wait, first: wait.request.sentAt, millis: wait.delayMillis }));
+  return runsOf(timed, WINDOW_MILLIS)
+    .map((run) => run.map(({ wait }) => wait))
+    .filter(isNonEmpty);
+}
+
+function splitAtShutdowns(model: Model, run: NonEmpty<Wait>): SlowEpisode[] {
+  const byShutdown = groupBy(run, (wait) => shutdownDuring(model, wait));
+
+  // If the server was about as slow just before or after a handover, then the handover explains nothing.
+  const atOtherTimes = byShutdown.get(null) ?? [];
+  const isSlowAnyway = isNotable(atOtherTimes) && longestMillis(atOtherTimes) >= longestMillis(run) / 2;
+  if (isSlowAnyway) return [{ waits: run, shutdown: null }];
+
+  return Array.from(byShutdown, ([shutdown, waits]) => ({ waits, shutdown }));
+}
+
+/** In the first seconds of a controlled shutdown, the other brokers take over the partitions and load the groups of the one that stops. */
+function shutdownDuring(model: Model, { broker, request: { server, sentAt, answeredAt } }: Wait): Outage | null {
+  const isHandover = (outage: Outage) => {
+    const sinceStartMillis = elapsed(outage.first, answeredAt);
+    return outage.kind === 'shutdown' && brokerOf(model, outage) !== broker && sinceStartMillis > 0 && sinceStartMillis < SHUTDOWN_MILLIS;
+  };
+  return outageAt(model, server, sentAt, isHandover) ?? null;
+}

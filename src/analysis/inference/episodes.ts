@@ -1,0 +1,48 @@
+// A capture that is long enough reaches any total. So a threshold applies to one episode, or to the events within a window of time.
+
+import type { NonEmpty } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed } from '../../request/instants.ts';
+import { REPETITION_MILLIS } from '../../request/timings.ts';
+
+export interface Timed {
+  readonly first: PacketPosition;
+  readonly millis: number;
+}
+
+/** Splits items that are sorted by time into runs, wherever the gap between them exceeds `pauseMillis`. */
+export function runsOf<Item extends Timed>(items: readonly Item[], pauseMillis: number): NonEmpty<Item>[] {
+  const runs: NonEmpty<Item>[] = [];
+  let end = Number.NEGATIVE_INFINITY;
+  for (const item of items) {
+    const start = elapsed((items[0] as Item).first, item.first);
+    if (runs.length === 0 || start - end > pauseMillis) runs.push([item]);
+    else runs.at(-1)?.push(item);
+    end = Math.max(end, start + item.millis);
+  }
+  return runs;
+}
+
+/**
+ * The stretches in which at least `count` events fall within a sliding window, in order of time. Events without timestamps count as
+ * simultaneous.
+ */
+export function burstsOf(events: readonly PacketPosition[], count: number, windowMillis = REPETITION_MILLIS): PacketPosition[][] {
+  const times = events.toSorted(compareTimes);
+  const bursts: { readonly start: number; end: number }[] = [];
+  for (let start = 0; start + count <= times.length; start++) {
+    const end = start + count;
+    if (elapsed(times[start] ?? null, times[end - 1] ?? null) > windowMillis) continue;
+
+    const previous = bursts.at(-1);
+    if (previous !== undefined && start < previous.end) previous.end = end;
+    else bursts.push({ start, end });
+  }
+  return bursts.map(({ start, end }) => times.slice(start, end));
+}
+
+/** Whether at least `count` of these items began within one window. */
+export function isFrequent(items: readonly Pick<Timed, 'first'>[], count: number, windowMillis = REPETITION_MILLIS): boolean {
+  const starts = items.map(({ first }) => first);
+  return burstsOf(starts, count, windowMillis).length > 0;
+}
