@@ -22,6 +22,8 @@ export interface Broker {
   readonly servers: readonly Server[];
   /** All its listeners that the capture shows are those of a KRaft controller. */
   readonly isController: boolean;
+  /** What to call it. A node with both roles is a broker, even if the capture shows only its controller listener. */
+  readonly role: 'broker' | 'controller';
 }
 
 const inferredNodeIds = memoized(() => new Map<Server, number>());
@@ -38,8 +40,21 @@ function nodeIdAt(model: Model, server: Server): number | null {
 }
 
 function newBroker(model: Model, nodeId: number | null, clusterId: string | null, servers: readonly Server[]): Broker {
-  return { nodeId, clusterId, servers, isController: isController(model, { servers }) };
+  const hasOnlyControllerListeners = isController(model, { servers });
+  const isBroker = !hasOnlyControllerListeners || (nodeId !== null && brokerIds(model).get(clusterId)?.has(nodeId));
+  return { nodeId, clusterId, servers, isController: hasOnlyControllerListeners, role: isBroker ? 'broker' : 'controller' };
 }
+
+/** By cluster id, the nodes that hold a replica, fetched as a follower, or told the controller that they start or stop. */
+const brokerIds = memoized((model) => {
+  const byCluster = new Map<string | null, Set<number>>();
+  const idsAt = (server: Server) => getOrCreate(byCluster, clusterIdOf(model, server), () => new Set<number>());
+  for (const { nodeId, server } of model.servers.announcements.all()) idsAt(server).add(nodeId);
+  for (const { nodeId, lastFetch } of model.servers.followerSilences()) idsAt(lastFetch.server).add(nodeId);
+  for (const { replicas, isr, server } of model.topics.latestStates())
+    for (const nodeId of [...replicas, ...isr]) idsAt(server).add(nodeId);
+  return byCluster;
+});
 
 /** By cluster id and node id. */
 const nodes = memoized((model) => {

@@ -77,12 +77,14 @@ export const closedUnanswered: Rule = {
         action: idleTimeoutAdvice(model, clients, message`broker or its proxy`),
       };
     });
-    yield* closedFor(model, 'stale', (group) => ({
-      occasion: message`that began before the capture`,
-      cause: [
-        message`the capture shows no earlier response on ${unique(group, ({ request }) => request.endpoint).length === 1 ? 'it' : 'them'}`,
-      ],
-    }));
+    yield* closedFor(model, 'stale', (group) => {
+      const isOne = unique(group, ({ request }) => request.endpoint).length === 1;
+      return {
+        occasion: message`that began before the capture`,
+        cause: [message`the capture shows no earlier response on ${isOne ? 'it' : 'them'}`],
+        routine: isOne && message`one old connection that ${say.listener(model, group[0].request.server, 'short')} closed`,
+      };
+    });
     yield* closedFor(model, 'unknown', (group, clients) => ({
       occasion: message`without a response`,
       ...commonTrait(model, group, clients),

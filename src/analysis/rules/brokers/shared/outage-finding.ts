@@ -1,7 +1,7 @@
 import { unique } from '../../../../base/collections.ts';
 import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../../request/instants.ts';
-import { literal, message } from '../../../../wording/message.ts';
+import { message } from '../../../../wording/message.ts';
 import { committedOffsetsOf } from '../../../entities/offsets.ts';
 import { countClients } from '../../../findings/harm.ts';
 import { lastRequestAt } from '../../../findings/rule.ts';
@@ -37,7 +37,7 @@ export function describeOutage(model: Model, outage: Outage) {
   return {
     broker: say.broker(broker),
     /** `the broker` or `the controller`. */
-    theNode: literal(broker.isController ? 'the controller' : 'the broker'),
+    theNode: message`the ${broker.role}`,
     succession:
       successor &&
       message`it was the active controller, and ${say.broker(successor.node)} had taken over that role ${say.duration(elapsed(first, successor.at))} later`,

@@ -125,7 +125,7 @@ function whyClosed(model: Model, unanswered: Unanswered, { serverBytes, attempts
   return elapsed(unanswered.answeredAt, request.sentAt) >= IDLE_MILLIS ? 'idle' : 'unknown';
 }
 
-export interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause' | 'action'> {
+export interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause' | 'action' | 'routine'> {
   /** The end of the title `broker 1 closed 2 connections …`. */
   readonly occasion: Message;
   readonly cause: Sentences;

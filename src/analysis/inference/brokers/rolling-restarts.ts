@@ -1,0 +1,61 @@
+import { groupBy, type NonEmpty } from '../../../base/collections.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { brokerOf, isDuring, type Outage, outages, waitsByCause } from './outages.ts';
+import { type Delayed, withQueued } from './waits.ts';
+
+/** The next broker is stopped when the previous one has caught up. Stops that are further apart are taken for separate events. */
+const MAX_PAUSE_MILLIS = 30 * 60_000;
+
+/**
+ * Maps each stop in a rolling restart to all its stops, in order of time. Different brokers of a cluster stopped one at a time, at least one
+ * of them in a controlled shutdown, and none with a sign of a crash.
+ */
+export const rollingRestarts = memoized((model): ReadonlyMap<Outage, NonEmpty<Outage>> => {
+  const stops = outages(model).filter((outage) => outage.kind !== 'unresponsive' && brokerOf(model, outage).role === 'broker');
+  const restarts = [...groupBy(stops, (outage) => brokerOf(model, outage).clusterId).values()]
+    .flatMap((ofCluster) => sequencesOf(model, ofCluster))
+    .filter((sequence) => sequence.length > 1 && sequence.some(({ kind }) => kind === 'shutdown'));
+  return new Map(restarts.flatMap((restart) => restart.map((outage) => [outage, restart])));
+});
+
+function sequencesOf(model: Model, stops: readonly Outage[]): NonEmpty<Outage>[] {
+  const sequences: NonEmpty<Outage>[] = [];
+  for (const outage of stops) {
+    const current = sequences.at(-1);
+    if (current !== undefined && continues(model, current, outage)) current.push(outage);
+    else sequences.push([outage]);
+  }
+  return sequences;
+}
+
+function continues(model: Model, sequence: NonEmpty<Outage>, next: Outage): boolean {
+  const previous = sequence.at(-1) ?? sequence[0];
+  if (!mayBePlanned(model, previous) || !mayBePlanned(model, next)) return false;
+  if (sequence.some((outage) => brokerOf(model, outage) === brokerOf(model, next))) return false;
+
+  // A client may return to a restarted broker only when the next one hands its partitions over.
+  const pauseMillis = elapsed(previous.back, next.stops[0]?.at ?? next.first);
+  return pauseMillis > -EARLY_MILLIS && pauseMillis < MAX_PAUSE_MILLIS;
+}
+
+/** A capture on one host often lacks the handover. But a broker that crashes stays in the ISR for a while, and so delays writes. */
+function mayBePlanned(model: Model, outage: Outage): boolean {
+  if (outage.kind === 'shutdown') return true;
+  return !outage.stops.some(({ isAbrupt }) => isAbrupt) && !waitsByCause(model).has(outage);
+}
+
+/** The requests of clients that had to wait for a broker, the longest wait first. */
+const clientWaits = memoized((model) =>
+  withQueued(model, [...waitsByCause(model).values()].flat())
+    .filter(({ request }) => request.client.nodeId === null)
+    .sort((one, other) => other.delayMillis - one.delayMillis),
+);
+
+/** The longest wait of a client at any broker during these outages, whether or not they caused it. */
+export function longestWaitDuring(model: Model, restart: readonly Outage[]): Delayed | null {
+  const isInRestart = ({ request }: Delayed) =>
+    restart.some((outage) => isDuring(model, outage, request.server, request.sentAt, RECOVERY_MILLIS));
+  return clientWaits(model).find(isInRestart) ?? null;
+}
