@@ -8,8 +8,10 @@ import { connectionOf } from '../../entities/connections.ts';
 import { groupOfMember, membersOf } from '../../entities/memberships.ts';
 import { knownSince, offsetsByGroup } from '../../entities/offsets.ts';
 import type { Harm } from '../../findings/harm.ts';
+import type { Doubt } from '../../findings/rule.ts';
 import { aboutResource, type Finding, lastRequestAt, type Rule } from '../../findings/rule.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
+import { tooShortToTell } from '../../findings/wording/doubts.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { hasDropped } from '../../inference/blind-spots.ts';
 import { fixedDelay, isMuchShorter, lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
@@ -33,6 +35,19 @@ const RARE_COMMIT_SECONDS = 150;
 const USUAL_WAIT_MILLIS = 5000;
 
 const evidenceApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit', 'OffsetFetch', 'LeaveGroup');
+
+const MAY_BE_DELAYED: Doubt = {
+  doubt: message`the capture cannot tell whether the delay is intended, as it is in a retry topic`,
+  actionInDoubt: message`check whether the application is meant to delay these records`,
+};
+const MAY_BE_TAKEN_OVER: Doubt = {
+  doubt: message`a consumer outside the capture may have taken over`,
+  actionInDoubt: message`check with kafka-consumer-groups --describe whether the group has members, and whether its offsets advance`,
+};
+const MAY_RUN_AGAIN = tooShortToTell(message`whether this is a job that will run again`, message`the time between two of its runs`);
+// Four intervals include the three whole ones that show a rhythm (MIN_INTERVALS).
+const MAY_BE_SCHEDULED = tooShortToTell(message`whether this is a scheduled job`, message`four times this pause`);
+const MAY_COMMIT_RARELY = tooShortToTell(message`whether the consumer just commits rarely`, message`four times its commit interval`);
 
 export const consumerStopped: Rule = {
   code: 'consumer-stopped',
@@ -64,26 +79,30 @@ export const consumerStopped: Rule = {
     const stalls = [...stallsOf(model)]
       .filter((stall) => stall.usualSeconds !== null || !stall.isFetching || lengthOf(stall) >= RARE_COMMIT_SECONDS)
       .sort((one, other) => lengthOf(other) - lengthOf(one));
-    const keyOf = (stall: CommitStall) => [stall.group, stall.state, doubtOf(model, stall)];
+    const keyOf = (stall: CommitStall) => [stall.group, stall.state, doubtOf(model, stall)?.doubt];
     for (const same of groupByFields(stalls, keyOf)) yield describe(model, same);
   },
 };
 
-/** A sentence on why the capture can't show that the stall is a problem; null if it can. */
-function doubtOf(model: Model, stall: CommitStall): Message | null {
+/** Why the capture can't show that the stall is a problem; null if it can. */
+function doubtOf(model: Model, stall: CommitStall): Doubt | null {
   const { state, usualSeconds, owner, isFetching, committedOffset } = stall;
-  if (delayOf(stall) !== null) return message`the capture cannot tell whether the delay is intended, as it is in a retry topic`;
-  if (state === 'resumed')
-    return isBetweenRuns(model, stall) ? message`the capture is too short to tell whether this is a scheduled job` : null;
-  if (stall.isUnconfirmed) return message`a consumer outside the capture may have taken over`;
+  if (delayOf(stall) !== null) return MAY_BE_DELAYED;
+  if (state === 'resumed') return isBetweenRuns(model, stall) ? MAY_BE_SCHEDULED : null;
+  if (stall.isUnconfirmed) return MAY_BE_TAKEN_OVER;
+
   const isGone = state === 'left' || state === 'silent';
-  if (isGone && mayBeJob(model, stall, owner, committedOffset.committer))
-    return message`the capture is too short to tell whether this is a job that will run again`;
-  if (usualSeconds === null && isFetching) return message`the capture is too short to tell whether the consumer just commits rarely`;
+  if (isGone && mayBeJob(model, stall, owner, committedOffset.committer)) return MAY_RUN_AGAIN;
+  if (usualSeconds === null && isFetching) return MAY_COMMIT_RARELY;
   if (abandonedFetchOf(model, stall) !== undefined) return null;
-  const allowedSeconds = usualSeconds === null ? (owner?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000 : 0;
-  if (lengthOf(stall) >= Math.max(allowedSeconds, RESTART_SECONDS)) return null;
-  return message`the capture is too short to tell ${isGone ? 'whether the consumer is only restarting' : 'a hang from a slow poll or a pause'}`;
+
+  const pollMillis = usualSeconds === null ? (owner?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) : 0;
+  if (lengthOf(stall) >= Math.max(pollMillis / 1000, RESTART_SECONDS)) return null;
+
+  // A new capture would begin during the stall, and so would not show how often the consumer usually commits.
+  const neededMillis = Math.max(owner?.pollIntervalMillis ?? 0, POLL_INTERVAL_MILLIS);
+  const question = isGone ? message`whether the consumer is only restarting` : message`a hang from a slow poll or a pause`;
+  return tooShortToTell(question, say.duration(neededMillis));
 }
 
 function delayOf(stall: CommitStall): number | null {
@@ -189,7 +208,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
         message`the client let the broker hold a Fetch for up to ${say.duration(abandoned.allowedMillis)}, but closed the connection after ${say.duration(abandoned.millis)} without a response`,
     ],
     probableCause: abandoned && message`the consumer's request timeout is shorter than its maximum fetch wait`,
-    doubt: doubtOf(model, stall),
+    ...doubtOf(model, stall),
     action: adviceFor(model, stall),
     about: {
       groups: [group],

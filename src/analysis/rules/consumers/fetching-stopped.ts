@@ -14,6 +14,7 @@ import { lagsOfConsumer, startsIn } from '../../inference/consumers/partition-co
 import { wouldShow } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import { usualSilenceSeconds } from '../../inference/rare-pauses.ts';
+import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
@@ -135,6 +136,7 @@ function describe(stops: NonEmpty<Stop>): Finding {
     doubt: stops.every((stop) => wasKeepingUp(stop.position))
       ? message`the capture cannot tell a hang from a pause or a reassignment`
       : message`without commits, the capture cannot tell whether it is still processing the records that it fetched earlier`,
+    actionInDoubt: message`check in the log of ${say.client(client)} whether it still processes records, or capture at its host for more than ${say.duration(POLL_INTERVAL_MILLIS)}`,
     about: { ...aboutConsumers([position]), topics: [topic] },
     count: records,
     first: position.behind?.seen ?? null,

@@ -7,6 +7,7 @@ import { type Writer, writersOf } from '../../entities/producers.ts';
 import { guessByTopic } from '../../entities/topics.ts';
 import { countClients, type Harm } from '../../findings/harm.ts';
 import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { tooShortToTell } from '../../findings/wording/doubts.ts';
 import { RARE_SHARE, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { wouldShow } from '../../inference/coverage.ts';
@@ -127,6 +128,7 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
   const duration = say.duration(waitMillis(wait));
   // A consumer that stops fetching the partition doesn't learn when the transaction ends.
   const isPast = wait.isOver || elapsed(wait.until.last, model.capture.end) >= MIN_MILLIS;
+  const isUndecided = !isPast && !isRepeated(wait);
   const isOpen = message`${isPast ? 'was' : 'has been'} open for at least ${duration} in ${say.partitions([...byPartition.keys()])}`;
   const is = isPast ? 'was' : 'is';
   // Offsets also count transaction markers.
@@ -142,7 +144,7 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
         message`${isRegular(same[0]) ? 'this may be normal, because ' : ''}another transaction there was open for at least ${say.duration(wait.otherMillis)}`,
     ],
     probableCause: name && !isOwnerCertain && message`it ${is} ${name}`,
-    doubt: isRepeated(wait) || isPast ? null : message`the capture is too short to tell whether the producer just commits that rarely`,
+    ...(isUndecided && tooShortToTell(message`whether the producer just commits that rarely`, say.duration(CHECKPOINT_MILLIS))),
     action: adviceFor(same[0]),
     about: { topics: [topic], clients, groups },
     count: records,
