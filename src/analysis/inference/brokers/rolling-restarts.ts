@@ -1,8 +1,12 @@
-import { groupBy, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { LATE_MILLIS } from '../../../contract/exchange-timing.ts';
 import { elapsed } from '../../../request/instants.ts';
-import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
+import { EARLY_MILLIS } from '../../../request/timings.ts';
+import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { brokerOf, isDuring, type Outage, outages, waitsByCause } from './outages.ts';
+import { Intervals, interval } from '../intervals.ts';
+import { brokerOf, type Outage, outages, waitsByCause } from './outages.ts';
+import { SHUTDOWN_MILLIS } from './stops.ts';
 import { type Delayed, withQueued } from './waits.ts';
 
 /** The next broker is stopped when the previous one has caught up. Stops that are further apart are taken for separate events. */
@@ -46,16 +50,20 @@ function mayBePlanned(model: Model, outage: Outage): boolean {
   return !outage.stops.some(({ isAbrupt }) => isAbrupt) && !waitsByCause(model).has(outage);
 }
 
-/** The requests of clients that had to wait for a broker, the longest wait first. */
-const clientWaits = memoized((model) =>
-  withQueued(model, [...waitsByCause(model).values()].flat())
-    .filter(({ request }) => request.client.nodeId === null)
-    .sort((one, other) => other.delayMillis - one.delayMillis),
-);
+/** The requests of clients that had to wait for a broker, by the time at which they were sent. */
+const clientWaits = memoized((model) => {
+  const own = [...waitsByCause(model).values()].flat().filter(({ request }) => request.client.nodeId === null);
+  const late = own.filter(({ outcome, millis }) => outcome === 'late' || millis >= LATE_MILLIS);
+  return new Intervals(withQueued(model, late), ({ request }) => interval(request.sentAt, request.sentAt));
+});
 
 /** The longest wait of a client at any broker during these outages, whether or not they caused it. */
 export function longestWaitDuring(model: Model, restart: readonly Outage[]): Delayed | null {
-  const isInRestart = ({ request }: Delayed) =>
-    restart.some((outage) => isDuring(model, outage, request.server, request.sentAt, RECOVERY_MILLIS));
-  return clientWaits(model).find(isInRestart) ?? null;
+  const waits = restart.flatMap(({ first, back, seenAt }) =>
+    clientWaits(model)
+      .overlapping(interval(first, back ?? first, EARLY_MILLIS, SHUTDOWN_MILLIS))
+      .filter(({ request }) => mayBeOneCluster(model, seenAt, request.server)),
+  );
+  const longestMillis = maxOf(waits, ({ delayMillis }) => delayMillis);
+  return waits.find(({ delayMillis }) => delayMillis === longestMillis) ?? null;
 }

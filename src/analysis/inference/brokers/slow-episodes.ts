@@ -22,10 +22,17 @@ export interface SlowEpisode {
 
 /** The episodes that are worth a finding, the one with the longest wait first. `waits` are those of one server, sorted by time. */
 export function slowEpisodes(model: Model, waits: readonly Wait[]): SlowEpisode[] {
-  return splitAtPauses(waits)
+  return splitAtPauses(model, waits)
     .flatMap((run) => splitAtShutdowns(model, run))
     .filter((episode) => isNotable(episode.waits))
     .sort((one, other) => longestMillis(other.waits) - longestMillis(one.waits));
+}
+
+/** The shutdown to whose handover `some` of the waits at a server were confined; null if there is none. */
+export function shutdownBehind(model: Model, some: NonEmpty<Wait>, all: readonly Wait[]): Outage | null {
+  const episode = slowEpisodes(model, all).find(({ waits }) => waits.includes(some[0]));
+  const inEpisode = new Set(episode?.waits);
+  return episode && some.every((wait) => inEpisode.has(wait)) ? episode.shutdown : null;
 }
 
 /** Whether the waits of an episode are more than a few. Long waits in a row count even if they don't fit into one window. */
@@ -44,11 +51,17 @@ function longestMillis(waits: readonly Wait[]): number {
   return maxOf(waits, ({ millis }) => millis);
 }
 
-function splitAtPauses(waits: readonly Wait[]): NonEmpty<Wait>[] {
-  const timed = waits.map((wait) => ({ wait, first: wait.request.sentAt, millis: wait.delayMillis }));
+function splitAtPauses(model: Model, waits: readonly Wait[]): NonEmpty<Wait>[] {
+  const timed = waits.map((wait) => ({ wait, first: wait.request.sentAt, millis: millisWithDowntime(model, wait) }));
   return runsOf(timed, WINDOW_MILLIS)
     .map((run) => run.map(({ wait }) => wait))
     .filter(isNonEmpty);
+}
+
+/** A broker that is down sends no slow responses, so an outage that follows a wait doesn't end the episode. */
+function millisWithDowntime(model: Model, { broker, request: { server, sentAt, answeredAt }, delayMillis }: Wait): number {
+  const back = outageAt(model, server, answeredAt, (outage) => brokerOf(model, outage) === broker)?.back;
+  return back ? Math.max(delayMillis, elapsed(sentAt, back)) : delayMillis;
 }
 
 function splitAtShutdowns(model: Model, run: NonEmpty<Wait>): SlowEpisode[] {
@@ -63,9 +76,9 @@ function splitAtShutdowns(model: Model, run: NonEmpty<Wait>): SlowEpisode[] {
 }
 
 /** In the first seconds of a controlled shutdown, the other brokers take over the partitions and load the groups of the one that stops. */
-function shutdownDuring(model: Model, { broker, request: { server, sentAt, answeredAt } }: Wait): Outage | null {
+function shutdownDuring(model: Model, { broker, until, request: { server, sentAt } }: Wait): Outage | null {
   const isHandover = (outage: Outage) => {
-    const sinceStartMillis = elapsed(outage.first, answeredAt);
+    const sinceStartMillis = elapsed(outage.first, until);
     return outage.kind === 'shutdown' && brokerOf(model, outage) !== broker && sinceStartMillis > 0 && sinceStartMillis < SHUTDOWN_MILLIS;
   };
   return outageAt(model, server, sentAt, isHandover) ?? null;

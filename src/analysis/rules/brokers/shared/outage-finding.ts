@@ -6,7 +6,15 @@ import { committedOffsetsOf } from '../../../entities/offsets.ts';
 import { countClients } from '../../../findings/harm.ts';
 import { lastRequestAt } from '../../../findings/rule.ts';
 import { successorOf } from '../../../inference/brokers/controllers.ts';
-import { brokerOf, ISR_MILLIS, mayHost, newAddressOf, type Outage, waitsByCause } from '../../../inference/brokers/outages.ts';
+import {
+  brokerOf,
+  cutOffOnlyOneFetch,
+  ISR_MILLIS,
+  mayHost,
+  newAddressOf,
+  type Outage,
+  waitsByCause,
+} from '../../../inference/brokers/outages.ts';
 import { withQueued } from '../../../inference/brokers/waits.ts';
 import { capturedUntil } from '../../../inference/coverage.ts';
 import { type Model, memoized } from '../../../model/model.ts';
@@ -25,7 +33,8 @@ export function describeOutage(model: Model, outage: Outage) {
   const ofRecords = waits.filter(({ request }) => request.apiKey === PRODUCE);
   const described = ofRecords.length > 0 ? ofRecords : waits;
   const [wait, ...others] = described.filter(({ millis }) => millis >= SILENCE_MILLIS);
-  const delay = wait && describeWaits(model, [wait, ...others], withQueued(model, described)).fields.harm;
+  const hasDelayed = wait !== undefined && !cutOffOnlyOneFetch(model, outage);
+  const delay = hasDelayed ? describeWaits(model, [wait, ...others], withQueued(model, described)).fields.harm : null;
   const cutOff = outage.stops.flatMap((stop) => stop.cutOff);
   const waitingClients = unique(waits, ({ request }) => request.client);
   const topics =

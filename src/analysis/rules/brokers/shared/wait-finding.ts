@@ -6,7 +6,8 @@ import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../../request/timings.ts'
 import { type Message, message } from '../../../../wording/message.ts';
 import { type Subject, sentBy } from '../../../findings/rule.ts';
 import { hasFollowers } from '../../../inference/brokers/isr.ts';
-import { outageAt, waitsByCause } from '../../../inference/brokers/outages.ts';
+import { cutOffOnlyOneFetch, outageAt, waitsByCause } from '../../../inference/brokers/outages.ts';
+import { shutdownBehind } from '../../../inference/brokers/slow-episodes.ts';
 import { type Delayed, type Wait, waitsByFault } from '../../../inference/brokers/waits.ts';
 import { lacksTcpEvidence } from '../../../inference/coverage.ts';
 import type { Model } from '../../../model/model.ts';
@@ -89,8 +90,10 @@ export function* unansweredWaits(model: Model, outcome: 'overdue' | 'given-up') 
     const { words, fields } = describeWaits(model, group);
     // A server is not an event, so only a fault that it had during the waits explains them.
     const end = instantAt(maxOf(group, ({ request, millis }) => secondsOf(request.sentAt) + millis / 1000));
-    const link = cause instanceof Server ? { subjects: suspectsOf(model, group[0]), beganBy: end } : { explainedBy: [cause] };
-    yield { cause, server: group[0].request.server, words, fields: { ...fields, ...link, action: waitAdvice(model, group) } };
+    const event = cause instanceof Server ? shutdownBehind(model, group, all) : cause;
+    const link = event === null ? { subjects: suspectsOf(model, group[0]), beganBy: end } : { explainedBy: [event] };
+    const harm = 'stops' in cause && cutOffOnlyOneFetch(model, cause) ? null : fields.harm;
+    yield { cause, server: group[0].request.server, words, fields: { ...fields, ...link, harm, action: waitAdvice(model, group) } };
   }
 }
 

@@ -1,6 +1,6 @@
 import { groupBy, lastWhere, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { STALL_MILLIS } from '../../../../pipeline/tcp/connection-facts.ts';
-import { API_VERSIONS } from '../../../../protocol/schema/api-keys.ts';
+import { API_VERSIONS, FETCH } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed, inOrder } from '../../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../../request/request-info.ts';
 import { EARLY_MILLIS, IDLE_MILLIS } from '../../../../request/timings.ts';
@@ -21,6 +21,7 @@ import { mayBeEndedByStop } from '../../../inference/brokers/stops.ts';
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
 import { shortConnections } from '../../../inference/connections/short-connections.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE, wouldShowResponse } from '../../../inference/coverage.ts';
+import { burstsOf } from '../../../inference/episodes.ts';
 import { faultBehind } from '../../../inference/network/path-faults.ts';
 import { pathKey } from '../../../inference/network/paths.ts';
 import type { Unanswered } from '../../../model/connections.ts';
@@ -125,6 +126,17 @@ function whyClosed(model: Model, unanswered: Unanswered, { serverBytes, attempts
   return elapsed(unanswered.answeredAt, request.sentAt) >= IDLE_MILLIS ? 'idle' : 'unknown';
 }
 
+/** A consumer or follower nearly always has a Fetch pending, so any shutdown cuts one off, even if the capture shows nothing else of it. */
+function isHarmless(group: NonEmpty<Closing>): boolean {
+  const [{ why }] = group;
+  if (why !== 'unknown') return why === 'stale';
+
+  const areRunningFetches = group.every(({ request, answeredAt }) => request.apiKey === FETCH && answeredAt !== null);
+  const times = group.map(({ request }) => request.sentAt);
+  const isRepeated = burstsOf(times, 2).length > 0;
+  return areRunningFetches && !isRepeated;
+}
+
 export interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause' | 'action' | 'routine'> {
   /** The end of the title `broker 1 closed 2 connections …`. */
   readonly occasion: Message;
@@ -162,7 +174,7 @@ export function closedFor(
       variant: why,
       count: closed.length,
       evidence: { view: 'trace', server, clients, since: why === 'idle' ? answeredAt : null },
-      harm: why === 'stale' ? null : blockedDuring(requests),
+      harm: isHarmless(group) ? null : blockedDuring(requests),
     });
     // The capture may not show whether the server or the network ended the connections.
     if (NOT_CAUSED_BY_REQUEST.includes(why) && closed.some((each) => each?.isReset) && lacksTcpEvidence(model, server)) return finding;
