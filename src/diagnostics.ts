@@ -181,6 +181,8 @@ export interface Diagnostic {
   side?: Side;
   streamOffset?: number;
   path?: string;
+  /** If a limit was reached, what there were too many of, such as `network paths`. It has no text from the capture. */
+  limit?: string;
   /** The number of bytes lost or affected. */
   bytes?: number;
   /** Number of occurrences, 1 if absent. 0 if it only adds bytes to an earlier occurrence. */

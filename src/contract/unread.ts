@@ -17,6 +17,8 @@ export interface Unread {
   readonly tlsReason?: UndecryptedReason;
   /** With `no-key-log`: how many of these connections have no handshake in the capture. Absent if all have one. */
   readonly withoutHandshake?: Count;
+  /** With `limit`: what there were too many of, in words for people. Absent if the diagnostic already says that. */
+  readonly limits?: readonly string[];
   readonly count: Count;
   /** 0 if the number of bytes is unknown. */
   readonly bytes: Count;

@@ -69,6 +69,7 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
       const when = isoTime(tracer.stoppedAt) ?? `packet ${tracer.stoppedAt.number}`;
       diagnostics.report({
         code: 'answer-limited',
+        limit: 'steps in the trace',
         message: `a limit was reached, and the trace ends at ${when}; narrow it with --client-id or --since`,
       });
     },

@@ -23,7 +23,7 @@ export const keptMembers: ReadonlySet<string> = new Set([
     'sourceName',
     'timestampType',
   ],
-  ...['version', 'cipher', 'notAfter', 'reason', 'tlsReason', 'diagnostic', 'from', 'id', 'causedBy'],
+  ...['version', 'cipher', 'notAfter', 'reason', 'tlsReason', 'diagnostic', 'limits', 'from', 'id', 'causedBy'],
   ...['patternTypeName', 'operationName', 'permissionTypeName'],
   ...['faults', 'evidence', 'effect', 'explanation'],
   ...['stages', 'unusual', 'endedBy', 'measure'],

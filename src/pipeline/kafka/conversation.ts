@@ -210,6 +210,7 @@ export class Conversation implements BufferOwner, LegTransport {
       if (dropped.isWanted) {
         this.report('client', dropped.first, {
           code: 'pending-dropped',
+          limit: 'pending requests on one connection',
           message: `more than ${MAX_PENDING_REQUESTS} requests or ${MAX_PENDING_BYTES} bytes of them await a response: the oldest is dropped`,
         });
       }
@@ -262,6 +263,7 @@ export class Conversation implements BufferOwner, LegTransport {
     if (first !== undefined) {
       this.report('client', first.first, {
         code: 'pending-dropped',
+        limit: 'bytes buffered for all connections',
         message: `more than ${MAX_KEPT_BYTES} bytes are buffered for all connections: the pending requests of this one, the longest idle, are dropped`,
         count: asked.length,
       });
