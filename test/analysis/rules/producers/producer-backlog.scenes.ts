@@ -3,12 +3,12 @@ import { connectionOnPort } from '../../../helpers/group-lab.ts';
 import { timeAt } from '../../../helpers/lab.ts';
 import type { Scene } from '../scene.ts';
 
-function delayed(ageAt: (second: number) => number, takes: number) {
+function delayed(ageAt: (second: number) => number, takes: number, clientId = 'writer', seconds = 20) {
   return [
     connectionOnPort(
-      'writer',
+      clientId,
       0,
-      everySecond(20, (n) => ({ ...writes(n, 10 * n, { timestamp: Date.parse(timeAt(n)) - 1000 * ageAt(n) }), takes })),
+      everySecond(seconds, (n) => ({ ...writes(n, 10 * n, { timestamp: Date.parse(timeAt(n)) - 1000 * ageAt(n) }), takes })),
     ),
   ];
 }
@@ -21,6 +21,8 @@ function sentAt(ages: Readonly<Record<number, number>>) {
   }));
   return [connectionOnPort('writer', 0, script)];
 }
+
+const risesAfter100 = (second: number) => Math.max((second % 2) / 100, (second - 100) / 2);
 
 export const scenes: readonly Scene[] = [
   {
@@ -37,6 +39,20 @@ export const scenes: readonly Scene[] = [
     trigger: delayed((n) => (n < 15 ? n / 2 : 0), 0.9),
     expected: /^notice: .*The backlog cleared 1 s after its peak\.$/,
     nearMiss: delayed((n) => n / 2, 0.002),
+  },
+  {
+    code: 'producer-backlog',
+    about: 'not in Kafka Streams, which copies the timestamps of its input',
+    trigger: delayed((n) => n / 2, 0.9, 'stats-producer'),
+    expected: /^problem: /,
+    nearMiss: delayed((n) => n / 2, 0.9, 'stats-StreamThread-1-producer'),
+  },
+  {
+    code: 'producer-backlog',
+    about: 'the waits before the rise do not count',
+    trigger: delayed(risesAfter100, 0.9, 'writer', 120),
+    expected: /^problem: /,
+    nearMiss: delayed(risesAfter100, 0.2, 'writer', 120),
   },
   {
     code: 'producer-backlog',
