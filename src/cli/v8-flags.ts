@@ -23,6 +23,7 @@ const FLAGS = [
 
 /** To be called once, before the command runs: Node warns against changing flags later. */
 export function setV8Flags(): void {
-  if (!TESTED_NODES.includes(nodeVersion)) return;
+  // Bun reports a version of Node, but has no V8.
+  if (!TESTED_NODES.includes(nodeVersion) || 'bun' in process.versions) return;
   process.getBuiltinModule('node:v8').setFlagsFromString(FLAGS.join(' '));
 }
