@@ -1,46 +1,10 @@
 import { existsSync } from 'node:fs';
 import { nearest } from '../../base/text/nearest.ts';
 import type { Command } from './command.ts';
-import { COMMANDS, NAMED_COMMANDS } from './commands.ts';
+import { COMMANDS, NAMED_COMMANDS, OPTIONS } from './commands.ts';
+import { ALTERNATIVES, entryFor, guessedCommand, RECIPES } from './guesses.ts';
 
 // Error messages for mistakes in a command line, with suggested corrections.
-
-/** Options of tcpdump, tshark and Kafka's own tools that we don't support, and what to type instead, the fullest advice first. */
-const ALTERNATIVES: Readonly<Record<string, readonly string[]>> = {
-  A: ['--show-records prints the contents of records'],
-  D: ['tcpdump -D lists the interfaces'],
-  T: ['--json prints NDJSON, -V whole trees', '--json prints NDJSON'],
-  X: ['-f tree --hex prints the bytes'],
-  Y: ['--resource, --client-id, --server and other filters choose exchanges', '--topic, --group and --client-id choose a subject'],
-  s: ['packets are read whole'],
-  v: ['-V prints whole trees, --verbose all warnings, --version the version', '--verbose prints all warnings, --version the version'],
-  x: ['-f tree --hex prints the bytes'],
-  broker: ['use --resource broker:ID or --server ADDRESS'],
-  config: ['use --key NAME'],
-  host: ['use --server ADDRESS or --client ADDRESS', 'use --client ADDRESS or --resource broker:ADDRESS:PORT'],
-  port: ['use --server PORT', 'use --resource broker:ADDRESS:PORT'],
-};
-
-/** Words that users try as a command, in the singular, and the command that answers them. */
-const GUESSED_COMMANDS: Readonly<Record<string, string>> = {
-  broker: 'describe',
-  client: 'summary --rows profile',
-  config: 'describe',
-  connection: 'summary --rows openConnections',
-  consumer: 'traffic',
-  error: 'summary',
-  finding: 'summary',
-  group: 'traffic --rows group',
-  lag: 'traffic --rows lag',
-  latency: 'summary --rows api',
-  message: '--rows record',
-  partition: 'traffic --rows partition',
-  producer: 'traffic',
-  rebalance: 'summary --rows rebalance',
-  record: '--rows record',
-  stat: 'summary',
-  topic: 'traffic --rows topic',
-};
 
 /** Matches the start of a tcpdump capture filter. */
 const CAPTURE_FILTER = /^(?:not|port|portrange|host|net|src|dst|tcp|udp|ip|ip6|ether)(?:\s|$)/;
@@ -49,18 +13,32 @@ export function unknownOption(name: string, command: Command, words: readonly st
   const dashed = `${name.length === 1 ? '-' : '--'}${name}`;
   const owners = NAMED_COMMANDS.filter(({ options }) => Object.hasOwn(options, name)).map((owner) => owner.name);
   if (owners.length > 0 && command.name === '') return `${dashed} is an option of ${wordList(owners, 'and')}`;
+
   const problem = `${command.name === '' ? 'there is' : `${command.name} has`} no option ${dashed}`;
   if (command.subjectKinds?.includes(name)) {
     const [, id = 'ID'] = / --broker[ =](\d+) /.exec(` ${words.join(' ')} `) ?? [];
     return `${problem}: use ${command.name} ${name} ${id}`;
   }
-  const advice = Object.hasOwn(ALTERNATIVES, name) ? adviceFor(command, ALTERNATIVES[name] ?? []) : null;
+
+  const advice = alternativeTo(name, command);
   if (advice !== null) return `${problem}: ${advice}`;
+
+  const recipes = 'read' in command.options ? entryFor(name, RECIPES) : undefined;
+  if (recipes) return [problem, ...recipes.map(([goal, line]) => `To ${goal}:\n  kafka-dissect ${line}`)].join('\n');
+
+  // An option of another command is not a misspelling: --api doesn't mean --api-version.
+  if (OPTIONS.has(name)) return problem;
   const meant = similarOptions(name, Object.keys(command.options)).map((option) => `--${option}`);
   return meant.length === 0 ? problem : `${problem}: did you mean ${wordList(meant, 'or')}?`;
 }
 
-/** The option that `name` misspells, or else those that it shortens (`slow`, `records`), or else those that it extends (`group-id`). */
+function alternativeTo(name: string, command: Command): string | null {
+  const texts = entryFor(name, ALTERNATIVES) ?? [];
+  // traffic accepts the filters for configs, but they match nothing there.
+  return adviceFor(command, command.name === 'traffic' ? texts.filter((text) => !/--key|--resource broker:/.test(text)) : texts);
+}
+
+/** The option that `name` misspells, or else those that it shortens (`slow`, `secrets`), or else those that it extends (`group-id`). */
 function similarOptions(name: string, options: readonly string[]): string[] {
   if (name.length === 1) return [];
   const misspelt = nearest(name, options);
@@ -85,9 +63,7 @@ export function unknownChoice(name: string, choices: readonly unknown[], value: 
 /** Suggests a command for a misspelt or guessed first word. Null if the word may be a file, or resembles no command. */
 export function misspeltCommand(word: string | undefined): string | null {
   if (word === undefined || /[./\\]/.test(word) || existsSync(word)) return null;
-  const singular = word.replace(/s$/, '');
-  const guessed = Object.hasOwn(GUESSED_COMMANDS, singular) ? GUESSED_COMMANDS[singular] : undefined;
-  const meant = guessed ?? nearest(word, [...NAMED_COMMANDS.map(({ name }) => name), 'help', '--version']);
+  const meant = guessedCommand(word) ?? nearest(word, [...NAMED_COMMANDS.map(({ name }) => name), 'help', '--version']);
   return meant && `no command or file ${word}: did you mean ${meant}?`;
 }
 

@@ -100,7 +100,8 @@ export function chosenFormat(parsed: PrintArguments, { terminal }: Streams): Non
     ['--hex', parsed.hex],
     ['--depth', parsed.depth !== undefined],
   ] as const) {
-    if (given && format !== 'tree') throw new UsageError(`${option} is for trees, but the format is ${format} here: add --format tree`);
+    if (given && format !== 'tree')
+      throw new UsageError(`${option} is for trees, but the format is ${format} here: ${parsed.format ? 'use' : 'add'} --format tree`);
   }
   timeStyle(parsed, format);
   return format;
