@@ -1,6 +1,7 @@
 import { withInferredNodeIds } from '../analysis/inference/brokers/node-ids.ts';
 import { Details } from '../analysis/model/details/details.ts';
 import { describePages, describeRows } from '../analysis/queries/describe/describe.ts';
+import { subjectListPage } from '../analysis/queries/describe/subject-list.ts';
 import type { SectionStyle } from '../analysis/queries/shared/scope-facts.ts';
 import { clientDetails } from '../analysis/read/details/clients.ts';
 import { fetchDetails } from '../analysis/read/details/fetches.ts';
@@ -27,8 +28,10 @@ import { BROKER, GROUP, TOPIC } from '../protocol/schema/enums.ts';
 import { PacketNames } from '../request/instants.ts';
 import type { DescribePage } from '../wording/description.ts';
 import type { Message } from '../wording/message.ts';
+import type { SubjectKind } from '../wording/subject-kinds.ts';
 import { type Answer, analysisPass, answerRows } from './answer.ts';
 import type { ReadSettings } from './settings.ts';
+import { type SubjectName, subjectNames } from './subject-names.ts';
 
 const DESCRIBE_FILTERS = ['topic', 'group', 'clientId', 'client', 'resource', 'key', 'since', 'until', 'localTime'] as const;
 
@@ -59,8 +62,10 @@ export async function describe(captures: GivenCapture | readonly GivenCapture[],
 export interface DescribeAnswer extends Answer<DescribeRow> {
   /** The options that name the subject; null for the index. */
   readonly subject: Filter | null;
-  /** Call this after the captures have been read. */
-  pages(record: SummaryRecord, style: SectionStyle): DescribePage[];
+  /** Call this after the captures have been read. With `listedKind`, the only page is a list of the subjects of that kind. */
+  pages(record: SummaryRecord, style: SectionStyle, listedKind?: SubjectKind): DescribePage[];
+  /** The names of all subjects, whichever one was chosen, and at any time. Call this after the captures have been read. */
+  names(record: SummaryRecord): SubjectName[];
   /** Where to capture instead, if the subject is a group that was not found. */
   missingGroupHints(): Message[];
 }
@@ -106,9 +111,13 @@ export function describeAnswer(
       withInferredNodeIds(pass.observer.finish(record));
       return describeRows(query, choice);
     },
-    pages(record, style) {
+    names(record) {
+      pass.observer.finish(record);
+      return subjectNames(query);
+    },
+    pages(record, style, listedKind) {
       withInferredNodeIds(pass.observer.finish(record));
-      return describePages(query, choice, style);
+      return listedKind ? [subjectListPage(query, choice, style, listedKind)] : describePages(query, choice, style);
     },
   };
 }

@@ -155,7 +155,7 @@ linuxTest('a name that a topic and a group share gets a command for each', async
     ['Topic "a b"', 'Group "a b"'],
   );
   const redacted = await runCli(['describe', 'a b', '--redact=k', file]);
-  t.regex(redacted.stderr, /named NAME.*\n.* --topic TOPIC --redact .*\n.* --group GROUP --redact /);
+  t.regex(redacted.stderr, /named NAME.*\n.* describe topic NAME --redact .*\n.* describe group NAME --redact /);
 });
 
 test('in a pipe, a subject without rows is sent to its page', async (t) => {

@@ -44,7 +44,7 @@ export class Scope {
    */
   readonly exchanges: Filter | null;
   /** The unfiltered model, which is the source of all facts. */
-  readonly model = new Model();
+  readonly model: Model;
   readonly filteredCounts: {
     /** Requests and errors of the exchanges that {@link filter} matches. */
     readonly requests: CountingStores;
@@ -53,11 +53,14 @@ export class Scope {
     /** Watermarks and committed offsets of all exchanges before `--until`. */
     readonly offsets: CountingStores;
   };
-  readonly matches = new Matches(this.model.limits, this.model.brokers);
+  readonly matches: Matches;
   /** The first packet that has a timestamp. Offsets such as `+30s` count from it. */
   start: PacketPosition | null = null;
 
-  constructor(filter: Filter | null) {
+  /** `builtModel` is the model of another scope, to be queried without that scope's filter. */
+  constructor(filter: Filter | null, builtModel?: Model) {
+    this.model = builtModel ?? new Model();
+    this.matches = new Matches(this.model.limits, this.model.brokers);
     this.filter = filter;
     this.exchanges = filter?.withoutRows() ?? null;
     const counts = (isNeeded: boolean) => (isNeeded ? emptyCounts(this.model) : this.model);
@@ -66,6 +69,8 @@ export class Scope {
       volumes: counts(this.exchanges !== null),
       offsets: counts(filter?.options.until !== undefined),
     };
+    if (builtModel) return;
+
     if (filter !== null) this.model.limits.priorityOf = (item) => this.#priorityOf(item);
     this.model.clients.isSelected = (id) => selectsClientId(filter, id);
     this.model.topics.isInWindow = (at) => this.overlaps(at, null);

@@ -48,10 +48,10 @@ export function readCommandLine(args: readonly string[]): CommandLine {
   const [, operand = ''] = at < 0 ? [] : positionals.splice(at, command.operand ? 2 : 1);
   throwIfProblem(operandProblem(command, operand));
   const afterRedact = args.find((_, index) => args[index - 1] === '--redact');
-  const subject = command.subjectKinds && takeSubject(positionals, afterRedact);
+  const { subject, listedKind } = command.subjectKinds ? takeSubject(positionals, afterRedact) : {};
   const inputs = [...inTypedOrder(positionals, read as string[], words), ...(rest as string[])];
   throwIfProblem(misplacedFilter(subject?.kind === null ? [subject.name, ...inputs] : inputs, command));
-  return { command, asksFor: 'run', parsed: { ...values, operand, subject, inputs, afterRedact } };
+  return { command, asksFor: 'run', parsed: { ...values, operand, subject, listedKind, inputs, afterRedact } };
 }
 
 /** A yargs instance that parses and validates these options. */

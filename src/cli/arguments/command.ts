@@ -1,7 +1,7 @@
 import type { InferredOptionType, Options } from 'yargs';
 import type { ExitCode } from '../exit-code.ts';
 import type { Streams } from '../io/streams.ts';
-import type { SubjectWords } from './subject-words.ts';
+import type { DescribeWords } from './subject-words.ts';
 
 /** The headings of `--help`, in their order. */
 export const OPTION_GROUPS = ['Input', 'Comparison', 'Filters', 'Output', 'Trees', 'Privacy', 'Diagnostics', 'Help'] as const;
@@ -19,6 +19,8 @@ export interface Option extends Options {
   readonly isList?: boolean;
   /** The items that the list may have, for shell completion. */
   readonly listChoices?: readonly string[];
+  /** The choices that the help leaves to a page of the manual. */
+  readonly rareChoices?: { readonly names: readonly string[]; readonly page: string };
   /** The spaces that stand for a comma in the list. npm's launcher for PowerShell passes `a,b` on as `a b`. */
   readonly listSpaces?: RegExp;
   /** The options that this one is short for, each as `--name=value`. */
@@ -38,10 +40,9 @@ export type Parsed<Table extends OptionTable> = { readonly [Name in keyof Table 
 export type Arguments<Table extends OptionTable> = Parsed<Table> & Positionals;
 
 /** The words of a command line that are not options. */
-export interface Positionals {
+export interface Positionals extends DescribeWords {
   /** Empty for a command that takes no operand. */
   readonly operand: string;
-  readonly subject?: SubjectWords | undefined;
   readonly inputs: readonly string[];
   /** The word after a `--redact` without `=`, which may have been meant as its key. */
   readonly afterRedact: string | undefined;
@@ -64,12 +65,14 @@ export interface Command<Table extends OptionTable = OptionTable> {
   /** `$0` stands for the program name. */
   readonly examples: readonly (readonly [command: string, about: string])[];
   readonly options: Table;
+  /** The options that the command's help explains; by default all. It only names the others, so the main help must explain those. */
+  readonly explains?: readonly (keyof NoInfer<Table> & string)[];
   /** Imports the command's file in commands/. `run` throws a `UsageError` if the options are invalid. */
   load(): Promise<{ readonly run: (parsed: Arguments<NoInfer<Table>>, streams: Streams) => Promise<ExitCode> }>;
 }
 
 const helpOptions = {
-  help: { alias: 'h', type: 'boolean', group: 'Help', describe: 'Explain every option; -h is a short help' },
+  help: { alias: 'h', type: 'boolean', group: 'Help', describe: 'Print the full help; -h prints a short one' },
   version: { type: 'boolean', group: 'Help', describe: 'Print the version' },
 } as const satisfies OptionTable;
 

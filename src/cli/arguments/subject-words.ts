@@ -4,9 +4,15 @@ import { SUBJECT_KINDS, type SubjectKind } from '../../wording/subject-kinds.ts'
 import { UsageError } from '../usage-error.ts';
 
 /** The subject that the words after `describe` name. `kind` is null for a name alone. */
-export interface SubjectWords {
+interface SubjectWords {
   readonly kind: SubjectKind | null;
   readonly name: string;
+}
+
+/** What the words after `describe` ask for: one subject, or a list of all of one kind. */
+export interface DescribeWords {
+  readonly subject?: SubjectWords | undefined;
+  readonly listedKind?: SubjectKind | undefined;
 }
 
 /** Matches `topic`, `topics`, `topic/orders` and `topic:orders`, but not the remote path `broker:/tmp/dump`. */
@@ -16,23 +22,29 @@ const ARCHIVE_NAME = /\.(?:zip|tar|tgz|gz|zst)$/i;
 const PATH = /[/\\*?]/;
 
 /** Removes the words that name a subject from `words`. `possibleKey` may be the secret key of `--redact`, so it is never a name alone. */
-export function takeSubject(words: string[], possibleKey: string | undefined): SubjectWords | undefined {
+export function takeSubject(words: string[], possibleKey: string | undefined): DescribeWords {
   const at = words.findIndex((word) => KIND.test(word) && !isMeantAsFile(word));
   if (at < 0) {
     const [name = ''] = words;
-    if (name === '' || name === possibleKey || PATH.test(name) || isFile(name)) return undefined;
+    if (name === '' || name === possibleKey || PATH.test(name) || isFile(name)) return {};
     words.shift();
-    return { kind: null, name };
+    return { subject: { kind: null, name } };
   }
+
   const [, kind, joined] = KIND.exec(words[at] as string) as RegExpExecArray;
   const name = joined ?? words[at + 1] ?? '';
-  if (name === '' || (joined === undefined && isMeantAsFile(name, words.length > 2))) {
-    const hint =
-      existsSync(name) && !hasCaptureName(name) ? `: ${name} is a file, so write ${kind}/${name}` : `; describe CAPTURE lists the ${kind}s`;
-    throw new UsageError(`describe ${kind} needs ${kind === 'broker' ? 'an id' : 'a name'}${hint}`);
+  if (name !== '' && (joined !== undefined || !isMeantAsFile(name, words.length > 2))) {
+    words.splice(at, joined === undefined ? 2 : 1);
+    return { subject: { kind: kind as SubjectKind, name } };
   }
-  words.splice(at, joined === undefined ? 2 : 1);
-  return { kind: kind as SubjectKind, name };
+  if (words[at] === `${kind}s`) {
+    words.splice(at, 1);
+    return { listedKind: kind as SubjectKind };
+  }
+
+  const hint =
+    existsSync(name) && !hasCaptureName(name) ? `: ${name} is a file, so write ${kind}/${name}` : `; describe ${kind}s lists them`;
+  throw new UsageError(`describe ${kind} needs ${kind === 'broker' ? 'an id' : 'a name'}${hint}`);
 }
 
 /** With a kind, a word that only looks like a file can be a name, such as `market.cap`. `flows.pcap` is one only if a capture is given too. */

@@ -1,8 +1,10 @@
-import { NO_STYLE } from '../../analysis/queries/shared/scope-facts.ts';
+import { NO_STYLE, type SectionStyle } from '../../analysis/queries/shared/scope-facts.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
+import type { DescribeRow } from '../../contract/describe-rows.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import { undecryptedConnections } from '../../contract/unread.ts';
 import type { Filter } from '../../filters/filter.ts';
+import type { FilterOptions } from '../../filters/filter-options.ts';
 import { type DescribeAnswer, describeAnswer } from '../../library/describe.ts';
 import { describeKey } from '../../output/explain/key-docs/index.ts';
 import { commandText } from '../../output/shell.ts';
@@ -10,6 +12,7 @@ import { showDescription } from '../../output/tables/description.ts';
 import { configKey } from '../../protocol/schema/config-keys.ts';
 import { SECTION_ROWS } from '../../wording/description.ts';
 import { type Message, messageText } from '../../wording/message.ts';
+import type { SubjectKind } from '../../wording/subject-kinds.ts';
 import type { Arguments } from '../arguments/command.ts';
 import type { describeOptions } from '../arguments/options.ts';
 import type { ExitCode } from '../exit-code.ts';
@@ -19,43 +22,80 @@ import { filterText } from '../print/filter-notes.ts';
 import { missingNameHints, nothingMatches } from '../print/no-match.ts';
 import { filterFor, findSubject } from '../run/find-subject.ts';
 import { Run } from '../run/run.ts';
-import { answerSettings, isUnreadable, printAnswer } from '../run/run-answer.ts';
+import { type AnswerPass, answerSettings, isUnreadable, printAnswer } from '../run/run-answer.ts';
 import { UsageError } from '../usage-error.ts';
 
 type Parsed = Arguments<typeof describeOptions>;
 
+/** The rows that stand for a list in NDJSON and CSV, and which subjects have none. */
+const LIST_ROWS: Readonly<Record<SubjectKind, { readonly type: DescribeRow['type']; readonly omitted?: string }>> = {
+  topic: { type: 'topic', omitted: 'topics without traffic' },
+  group: { type: 'group', omitted: 'groups without known offsets' },
+  client: { type: 'profile' },
+  broker: { type: 'broker' },
+};
+
 export async function run(given: Parsed, streams: Streams): Promise<ExitCode> {
-  const parsed = withSubject(withRowFormat(given, []), streams);
+  const parsed = withList(withSubject(withRowFormat(given, []), streams));
   const isForPages = printsTables(parsed, streams);
   return Run.of(parsed, streams, async (run) => {
-    const found = parsed.subject ? await findSubject(parsed.subject.name, parsed, run) : {};
-    if (found === null) return;
-    const settings = answerSettings({ ...parsed, ...found } as Parsed);
-    const answer = { ...describeAnswer(run.inputs.names, settings, isForPages), isRepeat: parsed.subject !== undefined };
-    if (isForPages) return printPages(run, { ...parsed, subject: given.subject }, answer, await run.read(answer));
-    let isEmpty = true;
-    function* rows(record: SummaryRecord) {
-      for (const row of answer.rows(record)) {
-        isEmpty = false;
-        yield row;
-      }
-      if (!isEmpty || !answer.subject || isUnreadable(record)) return;
-      const hasPage = answer.pages(record, NO_STYLE).length > 0;
-      const onlyOnPage = [
-        `${subjectText(given, answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}.`,
-        `Its facts are only on its page: use -f table${parsed.rows ? ' without --rows' : ''}.`,
-      ];
-      run.note(hasPage ? onlyOnPage : missingSubjectLines(run, given, answer, record));
-    }
-    await printAnswer(run, parsed, { ...answer, rows, hasExplainedNoRows: () => isEmpty && answer.subject !== null }, () => '');
+    const answerFor = (subject: FilterOptions) =>
+      describeAnswer(run.inputs.names, answerSettings({ ...parsed, ...subject } as Parsed), isForPages);
+    const answer = parsed.subject ? await findSubject(parsed.subject.name, parsed, run, answerFor) : answerFor({});
+    if (answer === null) return;
+
+    const asked = { ...parsed, subject: given.subject };
+    if (isForPages) return printPages(run, asked, answer);
+    if (parsed.listedKind && parsed.rows === undefined) return printListRows(run, asked, answer, parsed.listedKind);
+    return printRows(run, asked, answer);
   });
+}
+
+async function printListRows(run: Run, parsed: Parsed, answer: DescribeAnswer, kind: SubjectKind): Promise<void> {
+  const { type, omitted } = LIST_ROWS[kind];
+  await printRows(run, { ...parsed, rows: type }, answer);
+  if (omitted && !run.records.some(isUnreadable)) run.note([`${omitted} have no rows; -f table lists them too`]);
+}
+
+async function printRows(run: Run, parsed: Parsed, answer: DescribeAnswer & AnswerPass): Promise<void> {
+  let isEmpty = true;
+  function* rows(record: SummaryRecord) {
+    for (const row of answer.rows(record)) {
+      isEmpty = false;
+      yield row;
+    }
+    if (!isEmpty || !answer.subject || isUnreadable(record)) return;
+    const hasPage = answer.pages(record, NO_STYLE).length > 0;
+    const onlyOnPage = [
+      `${subjectText(parsed, answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}.`,
+      `Its facts are only on its page: use -f table${parsed.rows ? ' without --rows' : ''}.`,
+    ];
+    run.note(hasPage ? onlyOnPage : missingSubjectLines(run, parsed, answer, record));
+  }
+  await printAnswer(run, parsed, { ...answer, rows, hasExplainedNoRows: () => isEmpty && answer.subject !== null }, () => '');
+}
+
+/** Checks the options of a list. With `--key` the question is about configs, which the overview answers. */
+function withList(parsed: Parsed): Parsed {
+  const { listedKind: kind, key } = parsed;
+  if (kind === undefined) return parsed;
+  if (hasSubjectOption(parsed))
+    throw new UsageError(`describe ${kind}s lists all ${kind}s: leave out either ${kind}s or the option that names a subject`);
+  if (key === undefined) return parsed;
+
+  if (kind === 'client') throw new UsageError("describe clients shows no configs: for a client's settings, use describe client NAME");
+  return { ...parsed, listedKind: undefined };
+}
+
+function hasSubjectOption({ topic, group, resource, clientId, client }: Parsed): boolean {
+  return (topic ?? group ?? resource ?? clientId ?? client) !== undefined;
 }
 
 /** Turns a kind and a name into the option that means the same. `subject` remains only if it is a name that has to be looked up. */
 function withSubject({ subject, ...parsed }: Parsed, { stdin }: Streams): Parsed {
   if (subject === undefined) return parsed;
   const { kind, name } = subject;
-  const hasOption = (parsed.topic ?? parsed.group ?? parsed.resource ?? parsed.clientId ?? parsed.client) !== undefined;
+  const hasOption = hasSubjectOption(parsed);
   const hasCapture = parsed.inputs.length > 0 || parsed.interface !== undefined || stdin === 'data';
   if (kind === null) return hasCapture && !hasOption ? { ...parsed, subject } : { ...parsed, inputs: [name, ...parsed.inputs] };
   if (hasOption) throw new UsageError(`describe takes one subject: leave out either ${kind} ${name} or the option that names another`);
@@ -75,19 +115,21 @@ function missingSubjectLines(run: Run, given: Parsed, answer: DescribeAnswer, re
   return nothingMatches(subject, record, run, hints, subjectText(given, subject, run));
 }
 
-async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer, record: SummaryRecord): Promise<void> {
+async function printPages(run: Run, parsed: Parsed, answer: DescribeAnswer & AnswerPass): Promise<void> {
+  const record = answer.record ?? (await run.read(answer));
   if (isUnreadable(record)) return;
   const isFull = parsed.full === true || formatOf(parsed, run.streams) === 'markdown';
   const { printer, cells: cellsOf, footer } = await tablesOf(parsed, run, isFull ? 'kept' : 'named');
   answer.observer.snapshot(record);
   const cells = cellsOf(record, answer.scope);
-  const pages = answer.pages(record, {
+  const style: SectionStyle = {
     clock: (time) => cells.times.clock(time),
     explain: firstSentenceOn,
     maxRows: isFull ? Number.POSITIVE_INFINITY : SECTION_ROWS,
     width: printer.width,
     listsAllFindings: parsed.full === true,
-  });
+  };
+  const pages = answer.pages(record, style, parsed.listedKind);
   const view = {
     span: `${cells.times.isPart ? 'Part of the capture' : 'Capture'}: ${cells.times.span()}`,
     text: (message: Message) => run.redactor?.message(message) ?? messageText(message),

@@ -1,21 +1,28 @@
 import { isIP } from 'node:net';
+import type { Model } from '../../analysis/model/model.ts';
 import { missingTopicHints } from '../../analysis/scope/missing-topic.ts';
 import { unique } from '../../base/collections.ts';
 import { filterWords, withOptions, withPlaceholders } from '../../base/text/filter-words.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
 import type { FilterOptions } from '../../filters/filter-options.ts';
 import { Misses } from '../../filters/misses.ts';
-import { subjectNamesAnswer } from '../../library/subject-names.ts';
+import type { DescribeAnswer } from '../../library/describe.ts';
+import { mentionsPass, type SubjectName } from '../../library/subject-names.ts';
+import type { Cells } from '../../output/tables/cells.ts';
 import { type SubjectKind, subjectFilter } from '../../wording/subject-kinds.ts';
 import { inReadPart } from '../../wording/unread.ts';
 import { filterOptionsOf } from '../arguments/filter-options.ts';
+import { guessedCommand } from '../arguments/guesses.ts';
 import { type AnswerArguments, tablesOf } from '../print/answers.ts';
 import { undecryptedNote } from '../print/filter-notes.ts';
 import { hintLines } from '../print/no-match.ts';
 import { UsageError } from '../usage-error.ts';
 import { InputError } from './input-error.ts';
 import type { Run } from './run.ts';
-import { isUnreadable } from './run-answer.ts';
+import { type AnswerPass, isUnreadable } from './run-answer.ts';
+
+/** How far to look for the first mention of a name. A wrong guess of its kind costs only time. */
+const MAX_PREVIEW_PACKETS = 50_000;
 
 /** The filter for a subject that the user named. An IP address stands for the clients on that host, and `cart-*` for a service. */
 export function filterFor(kind: SubjectKind, name: string): FilterOptions {
@@ -24,33 +31,79 @@ export function filterFor(kind: SubjectKind, name: string): FilterOptions {
 }
 
 /**
- * Reads the captures to find the subject of this name, and returns its filter; null if they are unreadable or the user interrupted that.
- * Throws an {@link InputError} if there is none, as for any missing file, and a {@link UsageError} if there are several.
+ * Returns the answer for the subject of this name; null if the captures are unreadable or the user interrupted the reading.
+ * They are analysed for the likely kind of subject, and the answer has to be read again only if that guess was wrong.
+ * Throws an {@link InputError} if there is no such subject, as for any missing file, and a {@link UsageError} if there are several.
  */
-export async function findSubject(name: string, parsed: AnswerArguments, run: Run): Promise<FilterOptions | null> {
-  const shown = run.redactor ? 'NAME' : name;
+export async function findSubject(
+  name: string,
+  parsed: AnswerArguments,
+  run: Run,
+  answerFor: (subject: FilterOptions) => DescribeAnswer,
+): Promise<(DescribeAnswer & AnswerPass) | null> {
+  const shown = shownName(name, run);
   if (!run.inputs.canReadAgain)
     throw new InputError(`${shown} is not a file\nA pipe or an interface is read once, so give the kind too: describe topic ${shown}`);
-  const answer = subjectNamesAnswer();
+
+  const likelyKind = await guessKind(name, run);
+  if (run.isInterrupted) return null;
+
+  const answer = answerFor(filterFor(likelyKind, name));
   const record = await run.read(answer);
   if (run.isInterrupted || isUnreadable(record)) return null;
-  const all = [...answer.rows(record)];
-  const found = all.filter((each) => each.name === name);
-  const misses = new Misses('names', [name]);
-  for (const each of all) if (each.kind !== 'broker' && isIP(each.name) === 0) misses.note(each.name, false, each.kind === 'topic');
-  const filters = unique(found, ({ kind }) => kind).map((kind) => filterFor(kind, name));
-  const [only, other] = filters;
-  if (only === undefined) {
-    const undecrypted = undecryptedNote(record.unread, run);
-    const notFound = `no file, topic, group, client or broker is named ${shown}${inReadPart(undecrypted.length > 0)}`;
-    const unnamed = hintLines(missingTopicHints(answer.scope.model), run);
-    throw new InputError([...undecrypted, notFound, ...(run.redactor ? [] : misses.hints()), ...unnamed].join('\n'));
-  }
-  if (other === undefined) return only;
-  const cells = (await tablesOf(parsed, run)).cells(record, answer.scope);
-  const commands = filters.map((filter) => {
-    const options = filterWords({ ...filterOptionsOf(parsed), ...filter });
-    return `  ${unwrapped(cells.exactCommand(withOptions(['describe'], run.redactor ? withPlaceholders(options) : options)).text)}`;
+
+  const names = answer.names(record);
+  const found = names.filter((each) => each.name === name);
+  const kinds = unique(found, ({ kind }) => kind);
+  const [kind] = kinds;
+  if (kind === undefined) throw unknownNameError(name, names, answer.scope.model, run);
+  if (kinds.length > 1) throw ambiguousNameError(name, kinds, parsed, (await tablesOf(parsed, run)).cells(record, answer.scope), run);
+
+  return kind === likelyKind ? { ...answer, record } : { ...answerFor(filterFor(kind, name)), isRepeat: true };
+}
+
+/** Guesses from the form of the name, or else reads up to its first mention. */
+async function guessKind(name: string, run: Run): Promise<SubjectKind> {
+  if (/^\d+$/.test(name)) return 'broker';
+  if (isIP(name) !== 0) return 'client';
+
+  let firstKind: SubjectKind | undefined;
+  const pass = mentionsPass(name, (kind) => {
+    firstKind ??= kind;
+    run.stop();
   });
-  throw new UsageError([`${filters.length} subjects are named ${shown}; choose one:`, ...commands].join('\n'));
+  const onWait = () => {
+    if ((run.totals?.packets ?? 0) >= MAX_PREVIEW_PACKETS) run.stop();
+  };
+  await run.read({ ...pass, onWait, isRepeat: true });
+  return firstKind ?? 'topic';
+}
+
+function unknownNameError(name: string, names: readonly SubjectName[], model: Model, run: Run): InputError {
+  const undecrypted = undecryptedNote(run.unread, run);
+  const notFound = `no file, topic, group, client or broker is named ${shownName(name, run)}${inReadPart(undecrypted.length > 0)}`;
+  const similar = run.redactor ? [] : similarNameHints(name, names);
+
+  const command = guessedCommand(name);
+  const advice = command === undefined ? hintLines(missingTopicHints(model), run) : [`Did you mean kafka-dissect ${command} CAPTURE?`];
+  return new InputError([...undecrypted, notFound, ...similar, ...advice].join('\n'));
+}
+
+function similarNameHints(name: string, names: readonly SubjectName[]): string[] {
+  const misses = new Misses('names', [name]);
+  for (const each of names) if (each.kind !== 'broker' && isIP(each.name) === 0) misses.note(each.name, false, each.kind === 'topic');
+  return misses.hints();
+}
+
+function ambiguousNameError(name: string, kinds: readonly SubjectKind[], parsed: AnswerArguments, cells: Cells, run: Run): UsageError {
+  const options = filterWords(filterOptionsOf(parsed));
+  const commands = kinds.map((kind) => {
+    const words = withOptions(['describe', kind, shownName(name, run)], run.redactor ? withPlaceholders(options) : options);
+    return `  ${unwrapped(cells.exactCommand(words).text)}`;
+  });
+  return new UsageError([`${kinds.length} subjects are named ${shownName(name, run)}; choose one:`, ...commands].join('\n'));
+}
+
+function shownName(name: string, { redactor }: Run): string {
+  return redactor ? 'NAME' : name;
 }

@@ -5,6 +5,11 @@ import { filterOptionsOf } from '../arguments/filter-options.ts';
 import { type AnswerArguments, type Answered, RowPrinter, type ShowRows } from '../print/answers.ts';
 import type { Run, RunPass } from './run.ts';
 
+export interface AnswerPass extends RunPass {
+  /** The closing record, if the pass has already been read. */
+  readonly record?: SummaryRecord;
+}
+
 /** Converts the parsed options to the settings of the library's analyses. */
 export function answerSettings(parsed: AnswerArguments) {
   return { filter: filterOptionsOf(parsed), showSecrets: parsed.showSecrets ?? false };
@@ -14,12 +19,12 @@ export function answerSettings(parsed: AnswerArguments) {
 export async function printAnswer<Row extends object>(
   run: Run,
   parsed: AnswerArguments,
-  answer: Answer<Row> & Answered & RunPass,
+  answer: Answer<Row> & Answered & AnswerPass,
   show: ShowRows<Row>,
   extras?: Extras,
 ): Promise<void> {
   const printer = await RowPrinter.create(parsed, show, run, extras);
-  const record = await run.read(answer);
+  const record = answer.record ?? (await run.read(answer));
   // If no capture could be read, print no tables. NDJSON and CSV still get the row that reports the failure.
   if (!isUnreadable(record) || !printer.isHumanReadable) printer.print(answer.rows(record), record, answer);
 }

@@ -47,7 +47,7 @@ export interface RunPass extends Pass {
   readonly printsAtEnd?: boolean;
   /** The output is the tables of `summary`, which stderr need not repeat. */
   readonly showsSummary?: boolean;
-  /** An earlier pass has already reported the diagnostics of these captures. */
+  /** Another pass reports the diagnostics of these captures. */
   readonly isRepeat?: boolean;
   /** What rules have thrown by the end of the run, by their codes. */
   readonly failedChecks?: ReadonlyMap<string, unknown>;

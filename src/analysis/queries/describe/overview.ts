@@ -9,6 +9,7 @@ import { topicsByGroup } from '../../entities/assignments.ts';
 import { type Broker, brokerAt, hasSeveralClusters } from '../../entities/brokers.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
+import type { Sentences } from '../../findings/rule.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { capturePoint } from '../../inference/capture-point.ts';
 import * as say from '../../wording/say.ts';
@@ -57,19 +58,19 @@ export function overviewPage(facts: ScopeFacts, subjects: Subjects, resources: r
   const point = capturePoint(facts.model);
   const overviewTitle = point ? `Overview ${capturePointText(point)}` : 'Overview';
   const unconfirmedWrites = unconfirmedWriteRows(facts.scope).map(({ explanation }) => literal(explanation));
-  const trafficCaveats = [
-    ...clusterCaveats(facts, facts.serverUsages),
-    damageCaveat(facts.damagedUsages),
-    ...inferredNameCaveats(facts.flows),
-  ];
   return {
     title: isChosen ? choiceTitle(resources, counts.length > 0) : literal(overviewTitle),
     introduction,
     captureNote: isOfConfigs ? undefined : soleClientHostNote(facts),
-    caveats: [...captureCaveats(facts), ...sentences([...unconfirmedWrites, ...(isOfConfigs ? [] : trafficCaveats)])],
+    caveats: [...captureCaveats(facts), ...sentences([...unconfirmedWrites, ...(isOfConfigs ? [] : trafficCaveats(facts))])],
     sections,
     related: [...abnormalSubjects([], sections), ...(largest ? [topicOption(largest)] : [])],
   };
+}
+
+/** Why the counts of the whole capture may be incomplete, or under a wrong name. */
+export function trafficCaveats(facts: ScopeFacts): Sentences {
+  return [...clusterCaveats(facts, facts.serverUsages), damageCaveat(facts.damagedUsages), ...inferredNameCaveats(facts.flows)];
 }
 
 function choiceTitle(resources: readonly Configured[], hasSubjects: boolean): Message {
@@ -95,7 +96,7 @@ function clusterColumn<Item extends { readonly clusterId: string | null }>({ mod
 }
 
 /** Topics without traffic are only counted, unless there are no others or the page is printed in full. */
-function topicSection(facts: ScopeFacts, topics: readonly Topic[]): Section {
+export function topicSection(facts: ScopeFacts, topics: readonly Topic[]): Section {
   const flows = groupBy(facts.flows, ({ topic }) => topic);
   const volume = (role: Flow['role'], member: 'records' | 'bytes') => (topic: Topic) =>
     volumeOf(facts, flows.get(topic) ?? [], role, member);
@@ -165,7 +166,7 @@ export function groupSection(facts: ScopeFacts, groups: readonly Group[], topic?
   );
 }
 
-function brokerSection(facts: ScopeFacts, brokers: readonly Broker[]): Section {
+export function brokerSection(facts: ScopeFacts, brokers: readonly Broker[]): Section {
   const usages = groupBy(facts.serverUsages, ({ request }) => brokerAt(facts.model, request.server));
   const nameOf = (broker: Broker) => {
     const id = broker.nodeId === null ? null : say.node(broker.nodeId);

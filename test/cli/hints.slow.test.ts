@@ -1,0 +1,130 @@
+import test, { type ExecutionContext } from 'ava';
+import { getOrCreate } from '../../src/base/collections.ts';
+import { ALTERNATIVES, GUESSED_COMMANDS, RECIPES } from '../../src/cli/arguments/guesses.ts';
+import { runInProcess } from '../helpers/run-cli.ts';
+
+// Makes each mistake that has a hint, runs what the hint suggests, and looks for an answer.
+
+const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
+const REBALANCES = 'test/data/findings/restart-waits-for-the-dead.pcap.gz';
+const BROKER_CONFIGS = 'captures/incident-orders-retention.pcap.gz';
+const TERMINAL = { columns: 120, rows: 50 };
+
+/** Values from the capture for the placeholders of hints. */
+const PLACEHOLDERS = {
+  'TOPIC-PARTITION': 'orders-0',
+  OFFSET: '5',
+  TEXT: 'tenant-10',
+  NAME: 'max.message.bytes',
+  ID: '1',
+  '--client ADDRESS': '--client 127.0.20.0/24',
+  ADDRESS: '127.0.10.1',
+  PORT: '9092',
+  ' CAPTURE': '',
+};
+
+const RECORD = /tenant-10/;
+const ANY_SUBJECT = /invoices|orders|kafka-ui/;
+const BYTES = /00 00 00/;
+
+/** What the answer to a guessed option or command must contain. */
+const ANSWERS: Readonly<Record<string, RegExp>> = {
+  A: RECORD,
+  X: BYTES,
+  x: BYTES,
+  broker: /127\.0\.10\.1|invoices|broker 1/,
+  client: /kgo v1/,
+  config: /max\.message\.bytes|Overrides/,
+  connection: /billing/,
+  error: /MESSAGE_TOO_LARGE/,
+  grep: RECORD,
+  group: /shipping/,
+  header: RECORD,
+  lag: /shipping/,
+  latency: /Produce/,
+  message: RECORD,
+  offset: RECORD,
+  override: /Overrides/,
+  rebalance: /welcome-mailer/,
+  record: RECORD,
+  search: RECORD,
+  unanswered: /Fetch/,
+  value: RECORD,
+};
+
+/** The hints for these only describe other options or programs. */
+const WITHOUT_COMMAND = ['D', 'Y', 's', 'v'];
+
+function captureFor(line: string): string {
+  if (line.includes('rebalance')) return REBALANCES;
+  return line.includes('broker:ID') ? BROKER_CONFIGS : INCIDENT;
+}
+
+const outputs = new Map<string, Promise<string>>();
+
+/** What a command line prints on a terminal, or through its grep. */
+async function outputOf(line: string, capture: string): Promise<string> {
+  const filledIn = Object.entries(PLACEHOLDERS).reduce((text, [placeholder, value]) => text.replace(placeholder, value), line);
+  const [command = '', pattern] = filledIn.trim().split(' | grep ');
+  const { code, stdout, stderr } = await runInProcess([...command.split(' '), '--no-color', capture], pattern ? null : TERMINAL);
+  if (code !== 0) throw new Error(`${line}: ${stderr}`);
+
+  const wanted = pattern?.replaceAll('"', '') ?? '';
+  return stdout
+    .toString()
+    .split('\n')
+    .filter((each) => each.includes(wanted))
+    .join('\n');
+}
+
+async function assertAnswers(t: ExecutionContext, guess: string, line: string): Promise<void> {
+  const output = await getOrCreate(outputs, line, () => outputOf(line, captureFor(line)));
+  t.regex(output, ANSWERS[guess] ?? ANY_SUBJECT, line);
+  t.notRegex(output, /Nothing matches|No rows/, line);
+}
+
+async function hintFor(line: string): Promise<string> {
+  return (await runInProcess([...line.trim().split(' '), INCIDENT])).stderr.toString();
+}
+
+/** The command lines in a hint. Options alone are meant for the `command` that was typed. */
+function suggestedLines(hint: string, command: string): string[] {
+  const advice = /no option \S+: (?:use )?(.*)/.exec(hint)?.[1];
+  if (advice === undefined) return hint.match(/(?<=^ {2}kafka-dissect ).*/gm) ?? [];
+
+  const choices = advice.split(/,? or |, /).map((each) => each.replace(/ (prints|whole|for) .*/, ''));
+  return choices.map((each) => (each.startsWith('-') ? `${command} ${each}` : each));
+}
+
+for (const guess of Object.keys({ ...ALTERNATIVES, ...RECIPES }).filter((each) => !WITHOUT_COMMAND.includes(each))) {
+  const option = `${guess.length === 1 ? '-' : '--'}${guess}`;
+  for (const command of ['', 'summary', 'describe', 'traffic', 'trace', 'timeline']) {
+    test.serial(`the hint for ${command} ${option} leads to an answer`, async (t) => {
+      const lines = suggestedLines(await hintFor(`${command} ${option}`), command);
+      t.true(lines.length > 0 || (command !== '' && guess.length === 1));
+      for (const line of lines) await assertAnswers(t, guess, line);
+    });
+  }
+}
+
+for (const guess of Object.keys(GUESSED_COMMANDS)) {
+  test.serial(`the hint for the command ${guess}s leads to an answer`, async (t) => {
+    const [, line = ''] = /did you mean (.*)\?/.exec(await hintFor(`${guess}s`)) ?? [];
+    t.not(line, '');
+    await assertAnswers(t, guess, line);
+  });
+}
+
+for (const [mistake, suggestion, guess] of [
+  ['describe overrides', /Did you mean kafka-dissect (.*)\?/, 'override'],
+  ['describe lag', /Did you mean kafka-dissect (.*)\?/, 'lag'],
+  ['describe group', /; (.*) lists them/, 'group'],
+  ['--records', /--records: (.*) prints/, 'record'],
+  ['--key tenant-10', /kafka-dissect (--rows .*)/, 'record'],
+] as const) {
+  test.serial(`${mistake} names a command that has the answer`, async (t) => {
+    const [, line = ''] = suggestion.exec(await hintFor(mistake)) ?? [];
+    t.not(line, '');
+    await assertAnswers(t, guess, line);
+  });
+}
