@@ -1,7 +1,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { COMMANDS } from '../../src/cli/arguments/commands.ts';
+import { COMMANDS, DEFAULT_COMMAND, NAMED_COMMANDS } from '../../src/cli/arguments/commands.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { runCli, runScript } from '../helpers/run-cli.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
@@ -13,11 +13,11 @@ const errors: readonly (readonly [string, readonly string[], RegExp])[] = [
   ['an unknown option', ['--nope', 'x.pcap'], /there is no option --nope\n/],
   ['a misspelt option', ['--formt', 'tree', 'x.pcap'], /there is no option --formt: did you mean --format\?/],
   ['a misspelt command', ['summry', 'x.pcap'], /no command or file summry: did you mean summary\?/],
-  ['the end of an option', ['--records', 'x.pcap'], /no option --records: did you mean --show-records\?/],
+  ['the end of an option', ['--secrets', 'x.pcap'], /no option --secrets: did you mean --show-secrets\?/],
   ['the beginning of an option', ['--slow', '1s', 'x.pcap'], /no option --slow: did you mean --slower-than\?/],
   ['a part of two options', ['--id', '7', 'x.pcap'], /did you mean --client-id or --correlation-id\?/],
   ['an option with one more word', ['traffic', '--group-id', 'a', 'x.pcap'], /did you mean --group\?/],
-  ['a guessed command', ['clients', 'x.pcap'], /no command or file clients: did you mean summary --rows profile\?/],
+  ['a guessed command', ['clients', 'x.pcap'], /no command or file clients: did you mean describe clients\?/],
   ['a guessed command in the singular', ['lag', 'x.pcap'], /no command or file lag: did you mean traffic --rows lag\?/],
   ["another command's option", ['show', '1', '--client-id', 'a', 'x.pcap'], /show has no option --client-id/],
   ["a command's option without the command", ['--left', 'broker:1', 'x.pcap'], /--left is an option of diff/],
@@ -28,11 +28,15 @@ const errors: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["an option of Kafka's tools", ['--config', 'retention.ms', 'x.pcap'], /there is no option --config: use --key NAME/],
   ['an option of tshark', ['-Y', 'kafka', 'x.pcap'], /there is no option -Y: --resource/],
   ['--broker after describe', ['describe', '--broker', '1', 'x.pcap'], /describe has no option --broker: use describe broker 1\n/],
-  ['--broker after summary', ['summary', '--broker', '1', 'x.pcap'], /use --resource broker:ID or --server ADDRESS/],
+  ['--broker after summary', ['summary', '--broker', '1', 'x.pcap'], /use --server ADDRESS for .* or --resource broker:ID/],
   ['a client id as an address', ['describe', '--client', 'billing', 'x.pcap'], /did you mean --client-id billing\?/],
-  ['a kind without a name', ['describe', 'topic', 'x.pcap'], /describe topic needs a name; describe CAPTURE lists the topics/],
+  ['a kind without a name', ['describe', 'topic', 'x.pcap'], /describe topic needs a name; describe topics lists them/],
   ['a kind before a folder', ['describe', 'group', 'src', 'x.pcap'], /src is a file, so write group\/src/],
   ['a subject in words and in an option', ['describe', 'topic', 'a', '--group', 'b', 'x.pcap'], /describe takes one subject/],
+  ['a list with a subject', ['describe', 'clients', '--topic', 'a', 'x.pcap'], /leave out either clients or the option/],
+  ['a config of all clients', ['describe', 'clients', '--key', 'acks', 'x.pcap'], /use describe client NAME/],
+  ["another command's option that resembles one of its own", ['summary', '--api', 'Produce', 'x.pcap'], /summary has no option --api\n/],
+  ['the byte layout in lines', ['--hex', '-f', 'line', 'x.pcap'], /the format is line here: use --format tree/],
   ['a subject without a capture', ['describe', 'topic', 'a'], /no capture given/],
   ['a value for a flag', ['--strict=maybe', 'x.pcap'], /--strict stands alone, or takes true or false, not maybe/],
   ['two keys', ['--redact=a', '--redact=b', 'x.pcap'], /--redact is given twice: leave one out/],
@@ -70,12 +74,15 @@ for (const [title, words, message] of errors) {
   });
 }
 
+/** hints.slow.test.ts runs these. */
+const WHOLE_COMMAND = /^ {2}kafka-dissect .*/gm;
+
 for (const { name, options } of COMMANDS) {
   test(`the advice of kafka-dissect ${name} names only its own options`, async (t) => {
     const mistakes = ['-A', '-T', '-X', '-Y', '-v', '--broker', '--config', '--host', '--port'].map((option) => [option]);
     for (const words of [...mistakes, ['bash', 'port', '9092']]) {
       const { stderr } = await runCli([name, ...words].filter(Boolean));
-      const advice = stderr.replace(/^.*?(no option \S+|not a file)/, '');
+      const advice = stderr.replace(/^.*?(no option \S+|not a file)/, '').replaceAll(WHOLE_COMMAND, '');
       for (const [, option = ''] of advice.matchAll(/--([a-z-]+)/g)) t.true(option in options, stderr);
       t.true('trees' in options || !advice.includes('-V'), stderr);
     }
@@ -116,10 +123,29 @@ for (const { name, options } of COMMANDS) {
   test(`kafka-dissect ${name} --help fits 80 columns, and names the value of each option that takes one`, async (t) => {
     const { stdout } = await runCli([name, '--help'].filter(Boolean));
     t.notRegex(stdout, /^.{81}|\[(string|boolean|array)\]/m);
-    for (const [option, { type }] of Object.entries(options)) {
+    const others: string[] =
+      stdout
+        .split('\nAlso accepted')[1]
+        ?.split(':')[1]
+        ?.match(/(?<=--)[a-z-]+/g) ?? [];
+    for (const option of others)
+      t.is(options[option]?.describe, DEFAULT_COMMAND.options[option]?.describe, `the main help explains --${option}`);
+    for (const [option, { type }] of Object.entries(options).filter(([each]) => !others.includes(each))) {
       const value = type === 'string' ? '( [A-Z:]+|\\[=[A-Z]+\\])' : '';
       t.regex(stdout, new RegExp(`^ {2}(-\\w, )?--${option}${value} +[A-Z][a-z]`, 'm'));
     }
+  });
+}
+
+for (const { name, options } of NAMED_COMMANDS) {
+  test(`the help of ${name} explains at most 25 options, and mentions none that it lacks`, async (t) => {
+    const { stdout } = await runCli([name, '--help']);
+    t.true((stdout.match(/^ {2}(-\w, )?--/gm) ?? []).length <= 25);
+
+    const text = (stdout + (await runCli([name, '-h'])).stdout).replace('npm root -g', '');
+    const accepted = Object.entries(options).flatMap(([option, { alias }]) => [`--${option}`, `-${alias}`]);
+    for (const [option] of text.matchAll(/(?<![\w-])--?[a-z][a-z-]*/gi)) t.true(accepted.includes(option), option);
+    for (const [, format] of text.matchAll(/ (?:-f|--format) ([a-z]+)/g)) t.true(options['format']?.choices?.includes(format), format);
   });
 }
 

@@ -27,6 +27,9 @@ export const DEFAULT_COMMAND = defineCommand({
   load: () => import('../commands/dissect.ts'),
 });
 
+/** The options that matter for every command that analyses captures. */
+const ANALYSIS_BASICS = ['keylog', 'since', 'until', 'redact', 'quiet'] as const;
+
 /** In the order in which the help lists them. */
 export const NAMED_COMMANDS: readonly Command[] = [
   defineCommand({
@@ -44,6 +47,23 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 summary --fail-on "problem,incomplete" capture.pcap', 'for scripts: exit with 4 on a problem or unread data'],
     ],
     options: options.summaryOptions,
+    explains: [
+      ...ANALYSIS_BASICS,
+      'client-id',
+      'principal',
+      'client',
+      'server',
+      'resource',
+      'topic',
+      'group',
+      'format',
+      'full',
+      'rows',
+      'fail-on',
+      'local',
+      'interface',
+      'filter',
+    ],
     load: () => import('../commands/summary.ts'),
   }),
   defineCommand({
@@ -54,15 +74,30 @@ export const NAMED_COMMANDS: readonly Command[] = [
     about:
       'Shows what captures prove about one topic, group, client or broker: first what went wrong, then its configs or settings, ' +
       'partitions, offsets, members, requests and connections. Without a subject, it shows the configs that are overridden, and an index.\n\n' +
-      'NAME is exact: a topic, a group, a client id or address, or a broker id. Without its kind, the captures are read twice. ' +
+      'NAME is exact: a topic, a group, a client id or address, or a broker id. With a pipe or an interface, give its kind too. ' +
       'A word that names a file is read as a capture; topic/NAME avoids that.',
     examples: [
       ['$0 describe capture.pcap', 'the overridden configs, and an index'],
+      ['$0 describe topics capture.pcap', 'a list of the topics; also groups, clients and brokers'],
       ['$0 describe topic orders capture.pcap', 'one topic; also group billing, client billing-1 and broker 1'],
       ['$0 describe orders capture.pcap', 'the topic, group, client or broker of that name'],
       ['$0 describe --key retention.ms capture.pcap', 'one config of all resources'],
     ],
     options: options.describeOptions,
+    explains: [
+      ...ANALYSIS_BASICS,
+      'client-id',
+      'client',
+      'resource',
+      'topic',
+      'group',
+      'key',
+      'format',
+      'full',
+      'rows',
+      'local',
+      'show-secrets',
+    ],
     load: () => import('../commands/describe.ts'),
   }),
   defineCommand({
@@ -78,6 +113,20 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 traffic -i eth0 --filter "port 9092"', 'live, like top'],
     ],
     options: options.trafficOptions,
+    explains: [
+      ...ANALYSIS_BASICS,
+      'client-id',
+      'principal',
+      'client',
+      'server',
+      'topic',
+      'group',
+      'format',
+      'rows',
+      'local',
+      'interface',
+      'filter',
+    ],
     load: () => import('../commands/traffic.ts'),
   }),
   defineCommand({
@@ -93,6 +142,21 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 trace --since 18:15 --until 18:16 capture.pcap', 'all clients in one minute'],
     ],
     options: options.traceOptions,
+    explains: [
+      ...ANALYSIS_BASICS,
+      'client-id',
+      'principal',
+      'client',
+      'server',
+      'topic',
+      'group',
+      'api',
+      'error',
+      'format',
+      'full',
+      'local',
+      'relative',
+    ],
     load: () => import('../commands/trace.ts'),
   }),
   defineCommand({
@@ -108,6 +172,19 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 timeline --rows history -f csv capture.pcap', 'the changes and their authors, for a spreadsheet'],
     ],
     options: options.timelineOptions,
+    explains: [
+      ...ANALYSIS_BASICS,
+      'client-id',
+      'principal',
+      'resource',
+      'topic',
+      'key',
+      'non-default',
+      'format',
+      'rows',
+      'local',
+      'show-secrets',
+    ],
     load: () => import('../commands/timeline.ts'),
   }),
   defineCommand({
@@ -126,6 +203,20 @@ export const NAMED_COMMANDS: readonly Command[] = [
       ['$0 diff --left server:10.0.0.1:9092 \\\n    --right server:10.0.0.2:9092 capture.pcap', 'the responses of two servers'],
     ],
     options: options.diffOptions,
+    explains: [
+      ...ANALYSIS_BASICS,
+      'left',
+      'right',
+      'resource',
+      'topic',
+      'key',
+      'non-default',
+      'format',
+      'rows',
+      'fail-on',
+      'local',
+      'show-secrets',
+    ],
     load: () => import('../commands/diff.ts'),
   }),
   defineCommand({
@@ -136,7 +227,7 @@ export const NAMED_COMMANDS: readonly Command[] = [
     about: `Shows one exchange in full: its result, its timing and the Wireshark filter that finds it, then its fields, bytes and packets.
 
 EXCHANGE is one of:
-  17                  its number, as -f line and NDJSON have it
+  17                  its number in the list that kafka-dissect CAPTURE prints
   packet:2010         a packet in which its request or response begins or ends
   packet:2010@FILE    the same, where several captures are read
   3:42                its TCP connection (tcp.stream) and correlation id
@@ -150,6 +241,7 @@ EXCHANGE is one of:
       ['$0 show packet:2010 -f tree capture.pcap > exchange.txt', 'as text, to share'],
     ],
     options: options.showOptions,
+    explains: ['keylog', 'api', 'key', 'format', 'local', 'full', 'no-about', 'depth', 'redact', 'show-secrets', 'show-records'],
     load: () => import('../commands/show.ts'),
   }),
   defineCommand({
@@ -165,6 +257,7 @@ EXCHANGE is one of:
       ['$0 report --empty -o kafka-dissect.html', 'an empty report that reads captures dropped on it'],
     ],
     options: options.reportOptions,
+    explains: [...ANALYSIS_BASICS, 'output', 'empty', 'client-id', 'client', 'server', 'resource', 'topic', 'group'],
     load: () => import('../commands/report.ts'),
   }),
   defineCommand({

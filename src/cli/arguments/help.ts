@@ -26,7 +26,7 @@ export const EXIT_CODES: readonly (readonly [codes: string, meaning: string])[] 
   ['130, 143', 'Ended by SIGINT (Ctrl-C) or SIGTERM'],
 ];
 
-/** `--help`: usage, examples and every option, in 80 columns. */
+/** `--help`: usage, examples and options, in 80 columns. */
 export function fullHelp(command: Command): string {
   const isMain = command === DEFAULT_COMMAND;
   const introduction = `${isMain ? MAIN_USAGE : usageOf(command)}\n\n${command.about}`
@@ -38,14 +38,28 @@ export function fullHelp(command: Command): string {
     section('Examples', examplesOf(command)),
     section('Commands', isMain ? commands : []),
     ...optionsByGroup(command).map(([group, options]) => section(group, options.map(optionEntry))),
+    otherOptionsText(command),
     section('Exit codes', isMain ? EXIT_CODES.map(([codes, meaning]) => entry(codes, meaning)) : []),
   ];
   return `${sections.filter((text) => text !== '').join('\n\n')}\n`;
 }
 
-/** A command's options by group, in the order of the help. Empty groups are omitted. */
-export function optionsByGroup({ options }: Command): [group: string, options: [name: string, option: Option][]][] {
-  const all = Object.entries(options);
+function isExplained(name: string, { explains }: Command): boolean {
+  return explains === undefined || name === 'help' || explains.includes(name);
+}
+
+/** Names the options that the command's help doesn't explain. Empty if there are none. */
+function otherOptionsText(command: Command): string {
+  const others = Object.keys(command.options).filter((name) => !isExplained(name, command));
+  if (others.length === 0) return '';
+
+  const names = others.sort().map((name) => `--${name}`);
+  return wrapText(`Also accepted, and explained by kafka-dissect --help: ${names.join(', ')}.`, COLUMNS).join('\n');
+}
+
+/** The options that a command's help explains, by group and in its order. Empty groups are omitted. */
+export function optionsByGroup(command: Command): [group: string, options: [name: string, option: Option][]][] {
+  const all = Object.entries(command.options).filter(([name]) => isExplained(name, command));
   const used = OPTION_GROUPS.filter((group) => all.some(([, option]) => option.group === group));
   return used.map((group) => [group, all.filter(([, option]) => option.group === group)]);
 }
@@ -57,8 +71,12 @@ export function valueSyntax({ valueName, requiresArg }: Option): string {
 }
 
 /** The option's description, followed by its choices if it has any. */
-export function optionDescription({ describe, valueName, choices }: Option): string {
-  return choices === undefined ? describe : `${describe}. ${valueName} is ${wordList(choices, 'or')}`;
+export function optionDescription({ describe, valueName, choices, rareChoices }: Option): string {
+  if (choices === undefined) return describe;
+
+  const listed = choices.filter((choice) => !rareChoices?.names.includes(String(choice)));
+  if (rareChoices) listed.push(`another that ${rareChoices.page} lists`);
+  return `${describe}. ${valueName} is ${wordList(listed, 'or')}`;
 }
 
 function optionEntry([name, option]: [string, Option]): string {
@@ -82,7 +100,7 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
        kafka-dissect COMMAND [options] CAPTURE..
 
   summary CAPTURE             what went wrong, and why
-  describe [NAME] CAPTURE     one topic, group, client or broker; or overrides
+  describe [NAME] CAPTURE     an overview, or one topic, group, client or broker
   trace CAPTURE               what clients did, step by step
   traffic CAPTURE             producers, consumers and lag
   timeline CAPTURE            who changed which config, and when
@@ -112,7 +130,7 @@ export function shortHelp(command: Command): string {
     usageOf(command),
     `${describe}.`,
     examplesOf(command).join('\n'),
-    wrapText(`Options: ${names.join(' ')}`, COLUMNS - 2).join('\n  '),
+    wrapText(`${command.explains ? 'Main options' : 'Options'}: ${names.join(' ')}`, COLUMNS - 2).join('\n  '),
   ].join('\n\n')}\nkafka-dissect ${name} --help explains them.\n`;
 }
 
