@@ -89,10 +89,11 @@ test('two brokers that crash one after the other keep their own symptoms', async
   );
 });
 
-test('the stops of a rolling restart are not folded', async (t) => {
+test('the stops of a rolling restart are folded, although a client sees each broker back only late', async (t) => {
   const file = 'test/data/findings/rolling-at-client.pcap.gz';
   const stops = (await folded(file)).filter(({ code }) => code === 'broker-stopped');
-  t.deepEqual(stops.map(({ title }) => title?.slice(0, 8)).sort(), ['Broker 1', 'Broker 2', 'Broker 3']);
+  t.is(stops.length, 1);
+  t.regex(stops[0]?.text ?? '', /^Rolling restart of brokers 1, 2 and 3.* does not show broker 3 coming back/);
 });
 
 test('a problem is not folded with a notice', async (t) => {

@@ -59,8 +59,9 @@ const sends = ({ at, offset, count }: Write, options: BatchOptions = {}, result 
     'orders-0': { baseOffset: offset, records: [batch(count, { timestamp: NOW + 1000 * at - 50 * count, ...options })], ...result },
   });
 const sendsLate = (write: Write) => sends(write, { timestamp: NOW + 1000 * write.at - 50 * write.count - 100 * ramp(write) });
+/** Partition 0 gets twice the usual records, which is enough for a hot partition only while they are written every 5 s. */
 const sendsToBoth = (write: Write, baseOffset: number) => [
-  sends(write),
+  sends({ ...write, offset: 2 * write.offset, count: 2 * write.count }),
   produce(write.at + 0.1, { 'orders-1': { baseOffset, records: [batch(1)] } }),
 ];
 const fetches = ({ at, offset, count, end }: Write) => reads(at + 0.2, { offset, count, highWatermark: end });

@@ -102,7 +102,11 @@ function doubtOf(model: Model, stall: CommitStall): Doubt | null {
   // A new capture would begin during the stall, and so would not show how often the consumer usually commits.
   const neededMillis = Math.max(owner?.pollIntervalMillis ?? 0, POLL_INTERVAL_MILLIS);
   const question = isGone ? message`whether the consumer is only restarting` : message`a hang from a slow poll or a pause`;
-  return tooShortToTell(question, say.duration(neededMillis));
+  return tooShortToTell(
+    question,
+    say.duration(neededMillis),
+    message`check with kafka-consumer-groups --describe whether the offsets advance in that time`,
+  );
 }
 
 function delayOf(stall: CommitStall): number | null {

@@ -21,6 +21,12 @@ const MIN_MILLIS = 10_000;
 /** A producer that keeps writing may hold a transaction for a whole checkpoint interval: 60 s in Connect. */
 const CHECKPOINT_MILLIS = 120_000;
 
+const MAY_COMMIT_RARELY = tooShortToTell(
+  message`whether the producer just commits that rarely`,
+  say.duration(CHECKPOINT_MILLIS),
+  message`check with kafka-transactions describe-producers whether the transaction is still open`,
+);
+
 interface Blocked {
   readonly position: FetchPosition;
   readonly wait: StableOffsetWait;
@@ -144,7 +150,7 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
         message`${isRegular(same[0]) ? 'this may be normal, because ' : ''}another transaction there was open for at least ${say.duration(wait.otherMillis)}`,
     ],
     probableCause: name && !isOwnerCertain && message`it ${is} ${name}`,
-    ...(isUndecided && tooShortToTell(message`whether the producer just commits that rarely`, say.duration(CHECKPOINT_MILLIS))),
+    ...(isUndecided && MAY_COMMIT_RARELY),
     action: adviceFor(same[0]),
     about: { topics: [topic], clients, groups },
     count: records,

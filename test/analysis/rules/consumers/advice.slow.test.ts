@@ -1,17 +1,38 @@
+import { commitsAll, consumerConnection, everySecond, keepsUp, writes } from '../../../helpers/consumer-lab.ts';
+import { connectionOnPort, heartbeat, leave, offsetFetch } from '../../../helpers/group-lab.ts';
+import type { ScriptedExchange } from '../../../helpers/lab.ts';
 import { testAdvice } from '../advice-cases.ts';
 
 const recording = (name: string) => `test/data/findings/${name}.pcap.gz`;
 
+/** A consumer keeps up for 100 s, and then commits nothing for 100 s, which leaves no doubt. */
+const stalls = (afterwards: (second: number) => ScriptedExchange[]) => [
+  connectionOnPort(
+    'writer',
+    9,
+    everySecond(200, (n) => writes(n, 10 * n)),
+  ),
+  consumerConnection(everySecond(200, (n) => (n < 100 ? [heartbeat(n), keepsUp(n), commitsAll(n)] : afterwards(n)))),
+];
+
 testAdvice([
+  ['consumer-stopped', 'is a longer capture if a member may only be slow', /^a member hangs/, /capture .* 5 min/, /thread dump|restart/],
+  ['consumer-stopped', 'is a check if another member may have taken over', /^the last member/, /--describe/, /start it/],
   ['began-at-end', 'resets one topic', /^a member goes to the end/, /reset only its offsets in topic "orders"/],
   ['began-at-end', 'resets one topic of a share group', /^a new share group/, /reset only its offsets in topic "orders"/],
   ['lock-expired', "names the brokers' limit", /^the same records expire/, /group.share.max.record.lock.duration.ms .* restarts/],
   ['began-at-end', 'warns of repeated records', /^a member goes/, /^If.* twice.* auto.offset.reset=earliest/, /share/],
   ['began-at-end', 'fits a share group', /^a new share/, /kafka-share-groups.* share.auto.offset.reset=earliest/],
-  ['consumer-stopped', 'is about commits if the consumer fetches', /^a member hangs/, /commits the records/],
-  ['consumer-stopped', 'is to start a consumer that left', /^the last member/, /start it again/, /thread dump/],
+  ['consumer-stopped', 'is about commits if the consumer fetches', stalls((n) => [heartbeat(n), keepsUp(n)]), /commits the records/],
+  [
+    'consumer-stopped',
+    'is to start a consumer that left',
+    [...stalls((n) => (n === 100 ? [leave(n)] : [])), connectionOnPort('exporter', 5, offsetFetch(199, 1000))],
+    /start it again/,
+    /thread dump/,
+  ],
   ['consumer-stopped', 'restarts nothing that resumed', /^it resumes/, /log of client "reader"/, /start/],
-  ['consumer-stopped', 'is a thread dump before a restart', /^it commits one/, /thread dump.* restart/],
+  ['consumer-stopped', 'is a thread dump before a restart', stalls((n) => [heartbeat(n)]), /thread dump.* restart/],
   [
     'consumer-stuck',
     'skips exactly one record',

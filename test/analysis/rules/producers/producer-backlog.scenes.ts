@@ -22,7 +22,7 @@ function sentAt(ages: Readonly<Record<number, number>>) {
   return [connectionOnPort('writer', 0, script)];
 }
 
-const risesAfter100 = (second: number) => Math.max((second % 2) / 100, (second - 100) / 2);
+const risesAfter100 = (second: number) => Math.max((second % 2) / 5, (second - 100) / 2);
 
 export const scenes: readonly Scene[] = [
   {
