@@ -1,10 +1,11 @@
 // The words for config values and their changes. Findings, `describe`, `timeline` and the HTML report all use these.
 
-import { exactQuantity } from '../base/text/config-values.ts';
+import { configValueText, escapeInvisible, visibleText, withListBrackets } from '../base/text/config-values.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
 import { misplacedText } from '../protocol/schema/config-keys.ts';
 import { canonical, isSameValue } from '../protocol/schema/config-verdicts.ts';
 import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../protocol/schema/enums.ts';
+import { SET_FOR_ALL_BROKERS, STATIC_CONFIG } from '../wording/config-source.ts';
 import { literal, type Message, message, term, typed } from '../wording/message.ts';
 import { reloadsFile } from './caveats.ts';
 import type { ConfigChange } from './facts.ts';
@@ -25,27 +26,37 @@ export function isShortValue(value: string): boolean {
 }
 
 /** A value in quotes, exactly as it was written, but truncated if it is long. */
-function quotedValue(value: string): Message {
-  return typed('value', value, JSON.stringify(value.length > MAX_SHOWN_LENGTH ? `${value.slice(0, MAX_SHOWN_LENGTH)}…` : value));
+function quotedText(value: string): string {
+  return JSON.stringify(value.length > MAX_SHOWN_LENGTH ? `${value.slice(0, MAX_SHOWN_LENGTH)}…` : value);
 }
 
-/** A value in the unit of its key, never rounded: `7 days`, `1 MiB`, `2,000,000 bytes`, `unlimited`. */
-export function valueMessage(key: string, value: string): Message {
-  if (!isShortValue(value)) return quotedValue(value);
-  const text = canonical(value);
-  return typed('value', value, exactQuantity(key, text) ?? text);
+function quotedValue(value: string): Message {
+  return typed('value', value, quotedText(value));
+}
+
+/** {@link configValueText} for a sentence, in which free text is quoted. Redaction hides the value and its meaning, but not `note`. */
+export function valueMessage(key: string, value: string, note = ''): Message {
+  const text = isShortValue(value) ? canonical(value) : quotedText(value);
+  return [{ kind: 'value', value, shown: configValueText(key, text, note), note }];
+}
+
+/** `configText` for a sentence. Unless `isFull` is set, a long value is truncated. */
+export function settingMessage(key: string, value: string, isFull: boolean, note = ''): Message {
+  const whole = value.includes(' ') ? escapeInvisible(JSON.stringify(value)) : visibleText(value);
+  const text = isFull || value.length <= MAX_SHOWN_LENGTH ? whole : quotedText(value);
+  return [`${visibleText(key)}=`, { kind: 'value', value, shown: configValueText(key, withListBrackets(text), note), note }];
 }
 
 /** What applies without an override. A broker's own properties file is not a default. */
 export function fallbackMessage(resource: Resource, state: ConfigValue): Message {
-  if (state.source === DYNAMIC_DEFAULT_BROKER_CONFIG) return literal('the cluster-wide default');
+  if (state.source === DYNAMIC_DEFAULT_BROKER_CONFIG) return literal(`the default ${SET_FOR_ALL_BROKERS}`);
   if (resource.type === BROKER && state.source === DYNAMIC_BROKER_CONFIG) return literal('the broker-wide value');
   if (!isStaticValue(resource, state)) return literal('the default');
   // Each broker has a file of its own, and the capture may not show them all.
-  return literal(isClusterDefault(resource) ? "a broker's static value" : 'its static value');
+  return literal(`${isClusterDefault(resource) ? 'a' : 'its'} ${STATIC_CONFIG}`);
 }
 
-/** ` from 7 days to 1 hour`, ` back to the default`, with the leading space; nothing for a secret. */
+/** ` from 2 to 1`, ` back to the default`, with the leading space; nothing for a secret. */
 export function valuesMessage({ resource, key, from, to, edit, isSecret }: Change): Message {
   const isRemoved = to.isSet === false && from.isSet !== false;
   const toDefault = message` ${from.isSet ? 'back ' : ''}to ${fallbackMessage(resource, to)}`;
@@ -54,8 +65,8 @@ export function valuesMessage({ resource, key, from, to, edit, isSecret }: Chang
   if (after && isSameValue(from.value, to.value))
     return message`${isRemoved ? message` back to ${fallbackMessage(resource, to)}` : ' to an override'}, with the same value of ${after}`;
   const start = before ? message` from ${before}` : [];
-  // Negative values are shown as phrases, such as "unlimited".
-  if (isRemoved) return message`${start}${toDefault}${after ? message`${Number(to.value) < 0 ? ', which is' : ' of'} ${after}` : ''}`;
+  if (isRemoved)
+    return message`${start}${toDefault}${after ? message`${to.source === DYNAMIC_DEFAULT_BROKER_CONFIG ? ',' : ' of'} ${after}` : ''}`;
   if (after || !edit?.value) return message`${start}${after ? message` to ${after}` : ''}`;
   return message` by ${edit.op === 'APPEND' ? 'adding' : 'removing'} ${valueMessage(key, edit.value)}`;
 }
@@ -69,7 +80,7 @@ export function editMessage({ key, op, value }: ConfigEdit, config: Message): Me
   return message`${op === 'DELETE' ? 'deleted' : 'set'} ${config}`;
 }
 
-/** What was done to `config`, as the predicate of a sentence: `changed retention.ms of topic "orders" from 7 days to 1 hour`. */
+/** What was done to `config`, as the predicate of a sentence: `changed min.insync.replicas of topic "orders" from 2 to 1`. */
 export function actionMessage(change: Change, config: Message): Message {
   const { key, op, edit, effect, isSecret } = change;
   if (effect === 'changed' || edit === null || (effect === 'unknown' && op !== 'DELETE'))
@@ -115,7 +126,7 @@ export function readBackMessage({ key, edit, to, evidence, isSecret }: Change): 
   return isSameValue(edit.value, to.value) ? message`${wrote}, and the broker describes it as ${quotedValue(to.value)}` : null;
 }
 
-/** What a response had instead of the result of a change: `still had 7 days`, `still had no override`. */
+/** What a response had instead of the result of a change: `still had 604800000 (7 d)`, `still had no override`. */
 export function conflictMessage({ key, from, to, isSecret }: Change, read: ConfigValue): Message {
   const had = from.isSet === null && from.value === null ? 'had' : 'still had';
   if (read.isSet === false) return message`${had} no override`;

@@ -4,8 +4,8 @@ import { columnsOf } from './text.ts';
 
 const CONTINUATION = ' \\';
 
-/** A space, unless it is between a number and its unit, or after `: delete`, where a line would end in `topic orders: delete`. */
-const WORD_BREAK = /(?<!: delete)(?:(?<!\d) | (?!(?:ms|s|min|h|d|hours?|days?|[kMG]?B|[KMGT]iB)(?:[,.;:) ]|$)))/;
+/** A space, unless it is between a number and its unit or meaning, or after `: delete`, where a line would end in `topic orders: delete`. */
+const WORD_BREAK = /(?<!: delete)(?:(?<!\d) | (?!\(unlimited|(?:\([\d.]+ )?(?:ms|s|min|h|d|hours?|days?|[kMG]?B|[KMGT]iB)(?:[,.;:) ]|$)))/;
 
 /**
  * Wraps text between words into lines of at most `columns` columns. A word is split only if it is longer than a line, preferably after

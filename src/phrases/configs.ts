@@ -1,5 +1,5 @@
 import { groupByFields } from '../base/collections.ts';
-import { describedValueText, visibleText } from '../base/text/config-values.ts';
+import { configText, describedValueText, visibleText, withListBrackets } from '../base/text/config-values.ts';
 import { unwrapped } from '../base/text/no-break.ts';
 import { pluralizeRaw } from '../base/text/quantities.ts';
 import { type DescribedConfig, describedConfigs, keysAsked, otherEntriesOf } from '../protocol/decode/configs.ts';
@@ -42,7 +42,7 @@ function alteredText(
 }
 
 /**
- * `retention.ms=1000, delete segment.ms`. It also remembers the keys, so that later DescribeConfigs phrases show them even at their
+ * `retention.ms=1000 (1 s), delete segment.ms`. It also remembers the keys, so that later DescribeConfigs phrases show them even at their
  * defaults.
  */
 export function writtenText(type: number, all: readonly WrittenConfig[], context: Context): string {
@@ -64,10 +64,18 @@ export function writtenText(type: number, all: readonly WrittenConfig[], context
   );
 }
 
-function settingText({ key, value, isSensitive }: DescribedConfig, { say, showSecrets, message }: Context): string {
-  if (value === null)
-    return `${keyText(key)}=${message.plan.side === 'response' ? unwrapped(describedValueText(null, isSensitive)) : 'null'}`;
-  return `${keyText(key)}=${isSensitive && !showSecrets ? redactedText(Buffer.byteLength(value)) : visibleText(say.value('value', value))}`;
+function settingText(config: DescribedConfig, context: Context, source = ''): string {
+  return configText(term(config.key), shownValue(config, context), source);
+}
+
+/** Without the value's meaning and source, for a line that has no room for them. */
+function briefSettingText(config: DescribedConfig, context: Context): string {
+  return `${keyText(config.key)}=${withListBrackets(visibleText(shownValue(config, context)))}`;
+}
+
+function shownValue({ value, isSensitive }: DescribedConfig, { say, showSecrets, message }: Context): string {
+  if (value === null) return message.plan.side === 'response' ? unwrapped(describedValueText(null, isSensitive)) : 'null';
+  return isSensitive && !showSecrets ? redactedText(Buffer.byteLength(value)) : say.value('value', value);
 }
 
 function keyText(key: string): string {
@@ -146,19 +154,19 @@ export function describedConfigsPhrase(context: Context): Phrase {
   }
   const few = results.flatMap((result) =>
     Array.from(describedConfigs(message, result.index, leftOut), (config) => ({
-      setting: named(result, settingText(config, context)),
-      source: config.source !== null && `(${sourceWord(result.type, config, otherEntriesOf(message, result.index))})`,
+      setting: named(result, briefSettingText(config, context)),
+      sourced: named(result, settingText(config, context, sourceWord(result.type, config, otherEntriesOf(message, result.index)))),
     })),
   );
   if (few.length === 0) return { text };
   return {
-    text: few.map(({ setting, source }) => joined(' ', setting, source)).join(', '),
+    text: few.map(({ sourced }) => sourced).join(', '),
     brief: few.map(({ setting }) => setting).join(', '),
   };
 }
 
 function sourceWord(resourceType: number, config: DescribedConfig, otherEntry: OtherEntry): string {
-  return sourceText({ source: config.source, origin: originOf(resourceType, config, otherEntry) }, 'constant');
+  return sourceText({ key: config.key, source: config.source, origin: originOf(resourceType, config, otherEntry) }, '');
 }
 
 function notableText({ index, type }: ResourceEntry, leftOut: ReadonlySet<number> | null, context: Context): string {
@@ -171,7 +179,7 @@ function notableText({ index, type }: ResourceEntry, leftOut: ReadonlySet<number
   notable.sort((a, b) => Number(a.source) - Number(b.source));
   const groupText = (same: readonly [DescribedConfig, ...DescribedConfig[]]) =>
     joined(
-      ' ',
+      ': ',
       sourceWord(type, same[0], otherEntry),
       shortList(same, (config) => settingText(config, context), ', ', LISTED_CONFIGS),
     );

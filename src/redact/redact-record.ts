@@ -80,9 +80,10 @@ export function redactedText(message: Message, pseudonyms: Pseudonyms): string {
   return messageText(message, (value) => redactValue(value, pseudonyms));
 }
 
-function redactValue({ kind, value, shown }: TypedValue, pseudonyms: Pseudonyms): string {
+function redactValue({ kind, value, shown, note }: TypedValue, pseudonyms: Pseudonyms): string {
   const pseudonym = pseudonymOf(kind, value, pseudonyms);
-  return shown.startsWith('"') ? JSON.stringify(pseudonym) : pseudonym;
+  const text = shown.startsWith('"') ? JSON.stringify(pseudonym) : pseudonym;
+  return note ? `${text} (${note})` : text;
 }
 
 function redactResource(name: string, { resourceType, resourceTypeName }: JsonObject, pseudonyms: Pseudonyms): string {

@@ -1,3 +1,5 @@
+import { listenerConfig } from '../protocol/schema/broker-configs.ts';
+import { configKeys } from '../protocol/schema/config-keys.ts';
 import type { ConfigOrigin } from '../protocol/schema/config-verdicts.ts';
 import { codeName, configSources, DEFAULT_CONFIG } from '../protocol/schema/enums.ts';
 
@@ -5,17 +7,22 @@ import { codeName, configSources, DEFAULT_CONFIG } from '../protocol/schema/enum
  * The source that a broker reported (null in DescribeConfigs v0), with the result of `originOf` or `isDefaultConfig`. The source alone is
  * not enough, since brokers also report DEFAULT_CONFIG for some values from their properties file.
  */
-type Sourced = { readonly source: number | null } & ({ readonly origin: ConfigOrigin } | { readonly isDefault: boolean });
+type Sourced = { readonly key: string; readonly source: number | null } & (
+  | { readonly origin: ConfigOrigin }
+  | { readonly isDefault: boolean }
+);
 
-/** `Kafka's default`, `default` or `DEFAULT_CONFIG`. The last two forms are empty if the source is unknown. */
-type Form = 'long' | 'short' | 'constant';
+export const SET_FOR_ALL_BROKERS = 'set for all brokers';
+export const STATIC_CONFIG = 'static broker config';
+/** For an inherited value that the capture doesn't show, or whose source it doesn't show. */
+export const NO_OVERRIDE = 'no override';
+const BROKER_DEFAULT = "the broker's default";
 
 const SOURCE_WORDS: Readonly<Record<string, string>> = {
   DYNAMIC_TOPIC_CONFIG: 'set on the topic',
   DYNAMIC_BROKER_CONFIG: 'set on the broker',
-  DYNAMIC_DEFAULT_BROKER_CONFIG: 'set for all brokers',
-  STATIC_BROKER_CONFIG: 'static broker config',
-  DEFAULT_CONFIG: "Kafka's default",
+  DYNAMIC_DEFAULT_BROKER_CONFIG: SET_FOR_ALL_BROKERS,
+  STATIC_BROKER_CONFIG: STATIC_CONFIG,
   // Brokers give all loggers this source.
   DYNAMIC_BROKER_LOGGER_CONFIG: 'set or inherited',
   DYNAMIC_CLIENT_METRICS_CONFIG: 'set on the client metrics',
@@ -23,15 +30,16 @@ const SOURCE_WORDS: Readonly<Record<string, string>> = {
 };
 
 /** Says where a config's value comes from. */
-export function sourceText(value: Sourced, form: Form = 'long'): string {
-  if (isBrokerDefault(value)) return "the broker's default";
-  if (form === 'short' && 'origin' in value && (value.origin === 'default' || value.origin === 'static')) return value.origin;
-  if (value.source === null) return form === 'long' ? 'source unknown' : '';
+export function sourceText(value: Sourced, ifUnknown = 'source unknown'): string {
+  const { key, source } = value;
+  const origin = 'origin' in value ? value.origin : null;
+  const isDefault = 'origin' in value ? origin === 'default' : value.isDefault;
 
-  const name = codeName(configSources, value.source);
-  return form === 'constant' ? name : (SOURCE_WORDS[name] ?? name);
-}
+  // Kafka has no default for a vendor's key.
+  if (isDefault) return configKeys().has(listenerConfig(key) ?? key) ? "Kafka's default" : BROKER_DEFAULT;
+  if (origin === 'broker-default' || source === DEFAULT_CONFIG) return BROKER_DEFAULT;
+  if (source === null) return ifUnknown;
 
-function isBrokerDefault(value: Sourced): boolean {
-  return 'origin' in value ? value.origin === 'broker-default' : value.source === DEFAULT_CONFIG && !value.isDefault;
+  const name = codeName(configSources, source);
+  return SOURCE_WORDS[name] ?? name;
 }

@@ -6,6 +6,8 @@ export interface TypedValue {
   readonly value: string;
   /** The value as it appears in the sentence: quoted, or with a unit. */
   readonly shown: string;
+  /** Our own words in the parentheses that end `shown`. They are kept beside a pseudonym. */
+  readonly note?: string;
   /** The value is named only for comparison. The finding is not about it, so a filter for the value doesn't select the finding. */
   readonly isPeer?: true;
   /** The value is a `--client-id` pattern for the instances of a service, not the id of one client. */

@@ -1,32 +1,41 @@
 import { nonBreaking } from './no-break.ts';
-import { durationText, exactDurationText, exactSizeText, sizeText } from './quantities.ts';
+import { durationText, sizeText } from './quantities.ts';
 
 /** Java's `Long.MAX_VALUE`, which Kafka's defaults use for "no limit". */
 const LONG_MAX_VALUE = '9223372036854775807';
 const UNIT_MILLIS = new Map(Object.entries({ '.ms': 1, '.minutes': 60_000, '.hours': 3_600_000 }));
 
 /** Formats a numeric config value in the unit that its key implies: `7 d`, `1 MiB`, `unlimited`. Null for any other value. */
-function configQuantity(key: string, value: string, timeText = durationText, bytesText = sizeText): string | null {
+export function configQuantity(key: string, value: string): string | null {
   // `LogConfig.DEFAULT_LOCAL_RETENTION_MS`
   if (value === '-2' && key.includes('local.retention.')) return `the same as ${key.replace('local.', '')}`;
   if (value === LONG_MAX_VALUE || (/^-\d+$/.test(value) && /\bretention\.(ms|bytes)$/.test(key))) return 'unlimited';
   if (!/^\d{1,18}$/.test(value)) return null;
   const unit = UNIT_MILLIS.get(key.slice(key.lastIndexOf('.')));
-  if (unit !== undefined) return timeText(unit * Number(value));
-  return /\bbytes$|\bbuffer\.size$/.test(key) ? bytesText(Number(value)) : null;
-}
-
-/** Like {@link configQuantity}, but different values never get the same text. */
-export function exactQuantity(key: string, value: string): string | null {
-  const quantity = configQuantity(key, value, exactDurationText, exactSizeText);
-  if (quantity === 'unlimited') return value === '-1' || !key.includes('retention') ? quantity : `${value} (unlimited)`;
-  return Number.isSafeInteger(Number(value)) ? quantity : null;
+  if (unit !== undefined) return durationText(unit * Number(value));
+  return /\bbytes$|\bbuffer\.size$/.test(key) ? sizeText(Number(value)) : null;
 }
 
 /** The quantity to show next to a config's value; empty if it would only repeat the value. */
 export function meaningOf(key: string, value: string | null): string {
   const quantity = value === null ? null : configQuantity(key, value);
   return quantity === null || quantity.startsWith(`${value} `) ? '' : quantity;
+}
+
+/** A value as Kafka's tools take it, then its meaning and a note: `259200000 (3 d)`, `2048 (2 KiB, set on the topic)`. */
+export function configValueText(key: string, shownValue: string, note = ''): string {
+  return shownValue + valueSuffix(key, shownValue, note);
+}
+
+/** The parentheses after a value, with the leading space; empty if there is nothing to add. */
+export function valueSuffix(key: string, value: string, note = ''): string {
+  const notes = [meaningOf(key, value), note].filter(Boolean);
+  return notes.length === 0 ? '' : ` (${notes.join(', ')})`;
+}
+
+/** `kafka-configs --add-config` splits its argument at commas outside square brackets. A secret's placeholder is no list. */
+export function withListBrackets(value: string): string {
+  return value.includes(',') && !value.startsWith('<redacted') ? `[${value}]` : value;
 }
 
 /** White space other than U+0020, and format characters such as U+200B. They can't be told from a space, or from nothing. */
@@ -51,12 +60,8 @@ export function describedValueText(value: string | null, isSensitive: boolean): 
   return isSensitive ? SENSITIVE : nonBreaking('(no value)');
 }
 
-/** A longer text may be wrapped after its `=`. */
-const MAX_UNBROKEN_LENGTH = 40;
-
-/** `retention.ms = 3600000 (1 h)` */
-export function configText(key: string, value: string | null): string {
-  const meaning = meaningOf(key, value);
-  const text = `${nonBreaking(`${visibleText(key)} =`)} ${value === null ? 'null' : visibleText(value)}${meaning === '' ? '' : ` ${nonBreaking(`(${meaning})`)}`}`;
-  return text.length > MAX_UNBROKEN_LENGTH ? text : nonBreaking(text);
+/** `retention.ms=3600000 (1 h)`, `cleanup.policy=[compact,delete]` */
+export function configText(key: string, value: string | null, note = ''): string {
+  const shown = value === null ? 'null' : visibleText(value);
+  return `${visibleText(key)}=${configValueText(key, withListBrackets(shown), note)}`;
 }

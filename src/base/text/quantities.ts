@@ -1,10 +1,10 @@
 // Formats numbers for people to read, often rounded. NDJSON has the exact values.
 
 const TIME_UNITS = [
-  { symbol: 'd', word: 'day', millis: 86_400_000 },
-  { symbol: 'h', word: 'hour', millis: 3_600_000 },
-  { symbol: 'min', word: 'minute', millis: 60_000 },
-  { symbol: 's', word: 'second', millis: 1000 },
+  { symbol: 'd', millis: 86_400_000 },
+  { symbol: 'h', millis: 3_600_000 },
+  { symbol: 'min', millis: 60_000 },
+  { symbol: 's', millis: 1000 },
 ] as const;
 const BINARY_UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
 
@@ -56,21 +56,6 @@ export function sizeText(bytes: number): string {
   if (bytes < 1024) return pluralizeRaw(bytes, 'byte');
   const unit = Math.min(Math.floor(Math.log2(bytes) / 10), BINARY_UNITS.length - 1);
   return `${tenths(bytes / 1024 ** unit)} ${BINARY_UNITS[unit]}`;
-}
-
-/** A config's size in the largest unit that needs no rounding: `1 MiB`, `1,048,588 bytes`. */
-export function exactSizeText(bytes: number): string {
-  const unit = BINARY_UNITS.findLastIndex((_, power) => bytes >= 1024 ** power && bytes % 1024 ** power === 0);
-  return unit < 1 ? pluralize(bytes, 'byte') : `${countText(bytes / 1024 ** unit)} ${BINARY_UNITS[unit]}`;
-}
-
-/** A config's time in the largest unit that needs no rounding: `7 days`, `90 seconds`, `43,830 minutes (30.4 d)`. */
-export function exactDurationText(millis: number): string {
-  const unit = TIME_UNITS.find((each) => millis >= each.millis && millis % each.millis === 0);
-  const amount = millis / (unit?.millis ?? 1);
-  const exact = unit === undefined ? `${countText(amount)} ms` : pluralize(amount, unit.word);
-  const isHardToRead = amount >= 1000 && millis >= 120_000 && unit !== TIME_UNITS[0];
-  return isHardToRead ? `${exact} (${durationText(millis)})` : exact;
 }
 
 /** A latency, in the units of {@link durationText}, but with trailing zeros so that a column lines up: `0.30 ms`, `4.0 ms`, `640 ms`, `1.5 s`. */

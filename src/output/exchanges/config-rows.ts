@@ -1,4 +1,4 @@
-import { describedValueText, meaningOf, visibleText } from '../../base/text/config-values.ts';
+import { configText, configValueText, describedValueText, meaningOf, visibleText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { countText } from '../../base/text/quantities.ts';
 import { caveatOf } from '../../configs/caveats.ts';
@@ -117,13 +117,15 @@ function absentText(isSynonym: boolean): string {
 }
 
 export function originText(config: ShownValue): string {
-  return sourceText(config, 'short');
+  return sourceText(config, '');
 }
 
 /** `retention.ms=3600000 (1 h)` */
 export function settingText(config: ShownValue, full: boolean): string {
-  const text = `${visibleText(config.key)}=${valueText(config, limitOf(full))}`;
-  return meaningOf(config.key, config.value) || config.checksum !== undefined ? nonBreaking(text) : text;
+  const { key, value, checksum } = config;
+  const isWhole = value !== null && value.length <= limitOf(full);
+  const text = isWhole ? configText(key, value) : `${visibleText(key)}=${valueText(config, limitOf(full))}`;
+  return meaningOf(key, value) || checksum !== undefined ? nonBreaking(text) : text;
 }
 
 function valueText(config: ShownValue, most: number): string {
@@ -131,8 +133,7 @@ function valueText(config: ShownValue, most: number): string {
   const value = masked?.isCertain ? actualValue(config) : config.value;
   if (value === undefined) return '(unknown)';
   if (value !== null && value.length > most) return `${visibleText(value.slice(0, most))}… ${lengthNote(value)}`;
-  const meaning = meaningOf(key, value);
-  return describedValueText(value, isSensitive) + (meaning && ` (${meaning})`);
+  return configValueText(key, describedValueText(value, isSensitive));
 }
 
 function lengthNote({ length }: string): string {

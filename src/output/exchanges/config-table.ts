@@ -24,8 +24,8 @@ const WIDEST_VALUE_COLUMN = 32;
 /** Used if the terminal is too narrow for the widest cells. Fits `604800000 (7 d)` and most other values. */
 const NARROW_VALUE_COLUMN = 17;
 const SHORT_VALUE_COLUMN = 11;
-/** Fits `default` and `static`, the sources of most rows. */
-const NARROW_SOURCE_COLUMN = 11;
+/** Fits `Kafka's default` and `set on the topic`, the sources of most rows. */
+const NARROW_SOURCE_COLUMN = 16;
 
 /** Key, value and source in columns that begin at `indent`. With `marksOverrides`, the mark goes into the indentation. Nothing is cut. */
 export function configTableLines(given: readonly ConfigRow[], indent: number, marksOverrides: boolean, view: View): string[] {

@@ -7,6 +7,7 @@ import type { ShownConfig } from '../../configs/recent/shown-config.ts';
 import { misplacedText } from '../../protocol/schema/config-keys.ts';
 import { type ConfigOrigin, parentLoggers } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
+import { STATIC_CONFIG } from '../../wording/config-source.ts';
 import { isWhole, type ShownResource } from '../shown-configs.ts';
 import { configRow, differenceRow, isOverride, synonymRows } from './config-rows.ts';
 import { type ConfigRow, configTableLines, OVERRIDE_MARK } from './config-table.ts';
@@ -139,7 +140,7 @@ function unlistedText(unlisted: readonly ShownConfig[], listed: readonly ConfigR
   const loggers = count('logger');
   const defaults = count('default');
   const counts = [
-    statics > 0 && pluralize(statics, 'static broker config'),
+    statics > 0 && pluralize(statics, STATIC_CONFIG),
     loggers > 0 && `${pluralize(loggers, 'logger')} at the level of ${loggers === 1 ? 'its' : 'their'} parent`,
     defaults > 0 && pluralize(defaults, 'default'),
   ];

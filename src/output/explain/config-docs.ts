@@ -1,5 +1,5 @@
 import { groupByFields } from '../../base/collections.ts';
-import { meaningOf } from '../../base/text/config-values.ts';
+import { configValueText } from '../../base/text/config-values.ts';
 import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
 import {
   brokerBounds,
@@ -107,8 +107,7 @@ function overReleases(key: ConfigKey, textOf: (revision: KeyRevision) => string)
 }
 
 function defaultText(name: string, value: string | null): string {
-  const meaning = meaningOf(name, value);
-  return value === null ? 'not set' : (value || 'empty') + (meaning && ` (${meaning})`);
+  return value === null ? 'not set' : configValueText(name, value || 'empty');
 }
 
 /** Spells out the notation of `ConfigDef.Range` and `ConfigDef.ValidString`. */

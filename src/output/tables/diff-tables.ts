@@ -1,5 +1,5 @@
 import { groupByFields } from '../../base/collections.ts';
-import { describedValueText, meaningOf } from '../../base/text/config-values.ts';
+import { configValueText, describedValueText } from '../../base/text/config-values.ts';
 import type { DifferenceRow, SideValue, UnseenRow } from '../../contract/rows.ts';
 import { sourceText } from '../../wording/config-source.ts';
 import { exactPattern } from '../../wording/exact-pattern.ts';
@@ -81,7 +81,6 @@ function differenceCells({ key, left, right }: DifferenceRow, cells: Cells): Cel
 }
 
 function sideCell(key: string, side: SideValue, showSource: boolean, cells: Cells): Cell {
-  const notes = [meaningOf(key, side.value), showSource ? sourceText(side) : ''].filter((note) => note !== '');
-  const text = describedValueText(side.value, side.isSensitive);
-  return cells.good(notes.length === 0 ? text : `${text} (${notes.join(', ')})`);
+  const source = showSource ? sourceText({ ...side, key }) : '';
+  return cells.good(configValueText(key, describedValueText(side.value, side.isSensitive), source));
 }

@@ -1,4 +1,4 @@
-import { meaningOf, visibleText } from '../../base/text/config-values.ts';
+import { configValueText, visibleText } from '../../base/text/config-values.ts';
 import type { SynonymRow } from '../../contract/synonym-row.ts';
 import { configKey } from '../../protocol/schema/config-keys.ts';
 import { sourceText } from '../../wording/config-source.ts';
@@ -38,13 +38,16 @@ export class SynonymChains {
         prose: true,
         rows: [
           ...synonyms.map(({ key: name, value, source, isDefault }, rank) => {
-            const meaning = meaningOf(name, value);
-            const origin = sourceText({ source, isDefault });
-            const texts = [rank === 0 ? stateOfFirst : 'overridden', name, visibleText(value ?? '') + (meaning && ` (${meaning})`), origin];
+            const origin = sourceText({ key: name, source, isDefault });
+            const texts = [rank === 0 ? stateOfFirst : 'overridden', name, configValueText(name, visibleText(value ?? '')), origin];
             return texts.map((text) => (rank === 0 && !hasNote ? cells.good(text) : cells.plain(text)));
           }),
           ...(fallback
-            ? [['overridden', fallback, '?', sourceText({ source: null, origin: 'broker-default' })].map((text) => cells.muted(text))]
+            ? [
+                ['overridden', fallback, '?', sourceText({ key: fallback, source: null, origin: 'broker-default' })].map((text) =>
+                  cells.muted(text),
+                ),
+              ]
             : []),
         ],
         footers: isCut ? [cells.muted(`${this.#leftOut} more have other values: choose one with --resource.`)] : [],

@@ -1,5 +1,5 @@
 import { groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
-import { configText, describedValueText, meaningOf } from '../../base/text/config-values.ts';
+import { configText, configValueText, describedValueText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { isStaticChange, ownSource } from '../../configs/values.ts';
 import { conflictMessage, editMessage, effectMessage, readBackMessage } from '../../configs/wording.ts';
@@ -10,7 +10,7 @@ import type { CauseMembers, HistoryRow, HistoryValue, PacketRef, TimelineRow, Un
 import type { SynonymRow } from '../../contract/synonym-row.ts';
 import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
-import { sourceText } from '../../wording/config-source.ts';
+import { NO_OVERRIDE, sourceText } from '../../wording/config-source.ts';
 import { literal, type Message, messageText } from '../../wording/message.ts';
 import { resourceText } from '../../wording/resources.ts';
 import { accessTable } from './access-tables.ts';
@@ -141,16 +141,13 @@ function* showChangesByKey(changeList: ChangeList, printer: TablePrinter, cells:
 }
 
 function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf: NamesOf, cells: Cells): Table {
-  const valueCells = (state: HistoryValue) => [
-    cells[state.value === null ? 'muted' : 'good'](valueText(steps[0], state)),
-    cells.muted(meaningOf(key, state.value)),
-  ];
+  const valueCell = (state: HistoryValue) => cells[state.value === null ? 'muted' : 'good'](valueText(steps[0], state));
   const [first] = steps;
   const { from } = first;
   const origin = originText(first, from);
   const equalsDefault = from.isSet && from.value !== null && steps.some(({ to }) => to.isDefault && to.value === from.value);
   const originCell = cells.muted(equalsDefault ? `${origin}, although the default is the same` : origin);
-  const before = isOfFirstCreation(first) ? [] : [[cells.muted('before'), ...valueCells(from), originCell]];
+  const before = isOfFirstCreation(first) ? [] : [[cells.muted('before'), valueCell(from), originCell]];
   // The history begins with the first change, or with the deletion that led to it.
   const earlier = events.filter(({ time }) => (time ?? '') < (timeOf(first) ?? ''));
   const shown = events.slice(earlier.at(-1)?.isDeletion ? earlier.length - 1 : earlier.length);
@@ -158,15 +155,13 @@ function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf:
     steps.map((step) => [step]),
     otherEvents(shown, steps),
   ).map((line) => {
-    if ('changes' in line)
-      return line.changes.flatMap((step) => [cells.clock(timeOf(step)), ...valueCells(step.to), reasonCell(step, cells)]);
-    return [cells.clock(line.events[0].time), cells.muted('-'), cells.plain(''), eventCell(line.events, 'the topic', cells)];
+    if ('changes' in line) return line.changes.flatMap((step) => [cells.clock(timeOf(step)), valueCell(step.to), reasonCell(step, cells)]);
+    return [cells.clock(line.events[0].time), cells.muted('-'), eventCell(line.events, 'the topic', cells)];
   });
-  const isNumber = [from, ...steps.map(({ to }) => to)].every(({ value }) => value === null || /^-?\d+$/.test(value));
   return {
     title: key,
     note: namesOf(resources) + (steps.every(({ inherited }) => inherited.length > 0) ? ' (inherited value)' : ''),
-    columns: [{ heading: '' }, { heading: '', isNumber }, { heading: '' }, { heading: '' }],
+    columns: [{ heading: '' }, { heading: '' }, { heading: '' }],
     prose: true,
     rows: [...before, ...rows],
   };
@@ -175,8 +170,8 @@ function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf:
 function originText(row: HistoryRow, { source, isDefault, value, isSet }: HistoryValue): string {
   // Without the general key's name, the listener's own key would seem to be set.
   const generalKey = isSet === false && source === ownSource(changeOf(row).resource) && listenerConfig(row.key);
-  if (generalKey) return `${generalKey}, ${sourceText({ source, isDefault })}`;
-  if (source !== null) return sourceText({ source, isDefault });
+  if (generalKey) return `${generalKey}, ${sourceText({ key: row.key, source, isDefault })}`;
+  if (source !== null) return sourceText({ key: row.key, source, isDefault });
   return value === null && isSet === null ? 'not in the capture' : '';
 }
 
@@ -220,10 +215,7 @@ function requestText(cause: Sender & PacketRef, did: string, cells: Cells): stri
 }
 
 function lineTable(title: string, lines: readonly Line[], isFolded: (row: HistoryRow) => boolean, namesOf: NamesOf, cells: Cells): Table {
-  const valueCell = (row: HistoryRow, state: HistoryValue) => {
-    const meaning = meaningOf(row.key, state.value);
-    return cells.good(valueText(row, state) + (meaning && ` (${meaning})`));
-  };
+  const valueCell = (row: HistoryRow, state: HistoryValue) => cells.good(valueText(row, state));
   return {
     title,
     columns: ['time', 'resource', 'key', 'from', 'to', 'by'].map((heading) => ({ heading })),
@@ -293,9 +285,9 @@ function textOf(words: Message | null): string | null {
 }
 
 /** A null value is withheld, or not in the capture. Without an override, a config may still have a static value. */
-function valueText({ isSensitive }: HistoryRow, { value, source, isDefault, isSet }: HistoryValue): string {
-  if (value !== null || (isSensitive && source !== null && !isDefault)) return describedValueText(value, isSensitive);
-  return isSet === false ? 'default' : '?';
+function valueText({ key, isSensitive }: HistoryRow, { value, source, isDefault, isSet }: HistoryValue): string {
+  if (value !== null || (isSensitive && source !== null && !isDefault)) return configValueText(key, describedValueText(value, isSensitive));
+  return isSet === false ? NO_OVERRIDE : '?';
 }
 
 function reasonCell(row: HistoryRow, cells: Cells): Cell {

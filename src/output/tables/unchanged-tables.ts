@@ -1,5 +1,5 @@
 import { groupByFields } from '../../base/collections.ts';
-import { describedValueText, meaningOf } from '../../base/text/config-values.ts';
+import { configValueText, describedValueText } from '../../base/text/config-values.ts';
 import { type HistoryRow, METADATA_LOG, type ValueRow } from '../../contract/rows.ts';
 import { sourceText } from '../../wording/config-source.ts';
 import { resourceText } from '../../wording/resources.ts';
@@ -37,21 +37,19 @@ export class UnchangedConfigs {
       isPipe && this.#count <= MAX_SINGLE_LINES ? line.names.map((name) => ({ row: line.row, names: [name] })) : [line],
     );
     const isDefault = ([{ row }]: readonly [Line, ...Line[]]) => Number(row.isDefault);
-    const bySource = groupByFields(lines, ({ row }) => [row.source, row.isDefault]).sort((one, other) => isDefault(one) - isDefault(other));
+    const bySource = groupByFields(lines, ({ row }) => sourceText(row)).sort((one, other) => isDefault(one) - isDefault(other));
     return bySource.map((group) => {
       const [{ row: first, names: firstNames }] = group;
       const only = firstNames[0] ? listedText(firstNames[0]) : '';
       const isOfOne = !isPipe && group.every(({ names }) => names.length === 1 && names.map(listedText)[0] === only);
-      const isNumber = group.every(({ row }) => /^-?\d+$/.test(row.value ?? '0'));
       return {
         title: `Unchanged: ${sourceText(first)}`,
         note: isOfOne ? only : '',
-        columns: [{ heading: '' }, { heading: '', isNumber }, { heading: '' }, { heading: '' }],
+        columns: [{ heading: '' }, { heading: '' }, { heading: '' }],
         prose: true,
         rows: group.map(({ row: { key, value, isSensitive }, names }) => [
           cells.plain(key),
-          cells.good(describedValueText(value, isSensitive)),
-          cells.muted(meaningOf(key, value)),
+          cells.good(configValueText(key, describedValueText(value, isSensitive))),
           cells.subject(isOfOne ? '' : list(names)),
         ]),
       };

@@ -1,7 +1,9 @@
 import test from 'ava';
-import { exactQuantity, meaningOf } from '../../../src/base/text/config-values.ts';
+import { configText } from '../../../src/base/text/config-values.ts';
 import { bytesText, durationText, millisText, pluralize, pluralizeRaw } from '../../../src/base/text/quantities.ts';
+import { settingMessage } from '../../../src/configs/wording.ts';
 import { wrapText } from '../../../src/output/wrap.ts';
+import { messageText } from '../../../src/wording/message.ts';
 
 for (const [millis, symbols] of [
   [0.254, '0.25 ms'],
@@ -16,25 +18,31 @@ for (const [millis, symbols] of [
   test(`${millis} ms are ${symbols}`, (t) => t.is(durationText(millis), symbols));
 }
 
-for (const [key, value, inSentence, inTable] of [
-  ['retention.ms', '-1', 'unlimited', 'unlimited'],
-  ['retention.ms', '100000000', '100,000 seconds (27.8 h)', '27.8 h'],
-  ['retention.ms', '604800000', '7 days', '7 d'],
-  ['retention.ms', '129600000', '36 hours', '36 h'],
-  ['retention.ms', '9223372036854775807', '9223372036854775807 (unlimited)', 'unlimited'],
-  ['segment.ms', '1500', '1,500 ms', '1.5 s'],
-  ['segment.bytes', '1610612736', '1,536 MiB', '1.5 GiB'],
-  ['segment.bytes', '1048576', '1 MiB', '1 MiB'],
-  ['flush.ms', '500', '500 ms', ''],
-  ['local.retention.ms', '-2', 'the same as retention.ms', 'the same as retention.ms'],
-  ['max.message.bytes', '1000', '1,000 bytes', ''],
-  ['max.message.bytes', '1048588', '1,048,588 bytes', '1 MiB'],
-  ['min.insync.replicas', '2', null, ''],
+for (const [key, value, shown] of [
+  ['retention.ms', '-1', '-1 (unlimited)'],
+  ['retention.ms', '100000000', '100000000 (27.8 h)'],
+  ['retention.ms', '604800000', '604800000 (7 d)'],
+  ['retention.ms', '129600000', '129600000 (36 h)'],
+  ['retention.ms', '9223372036854775807', '9223372036854775807 (unlimited)'],
+  ['segment.ms', '1500', '1500 (1.5 s)'],
+  ['segment.bytes', '1610612736', '1610612736 (1.5 GiB)'],
+  ['segment.bytes', '1048576', '1048576 (1 MiB)'],
+  ['flush.ms', '500', '500'],
+  ['local.retention.ms', '-2', '-2 (the same as retention.ms)'],
+  ['max.message.bytes', '1000', '1000'],
+  ['max.message.bytes', '1048588', '1048588 (1 MiB)'],
+  ['min.insync.replicas', '2', '2'],
+  ['cleanup.policy', 'compact,delete', '[compact,delete]'],
 ] as const) {
-  test(`a sentence has the exact ${key}=${value}, and a table the rounded one`, (t) => {
-    t.deepEqual([exactQuantity(key, value), meaningOf(key, value)], [inSentence, inTable]);
+  test(`${key}=${shown} is spelled alike in tables and sentences`, (t) => {
+    t.is(configText(key, value), `${key}=${shown}`);
+    t.is(messageText(settingMessage(key, value, false)), `${key}=${shown}`);
   });
 }
+
+test('a value and its meaning stay on one line', (t) => {
+  t.deepEqual(wrapText('it was set to 2048 (2 KiB)', 20), ['it was set to', '2048 (2 KiB)']);
+});
 
 test('nouns agree with their count', (t) => {
   const texts = [pluralizeRaw(1, 'batch'), pluralizeRaw(2, 'batch'), pluralizeRaw(0, 'epoch'), pluralize(7221, 'packet')];

@@ -1,9 +1,8 @@
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
-import { isShortValue, valueMessage } from '../../../configs/wording.ts';
+import { valueMessage } from '../../../configs/wording.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
-import { canonical } from '../../../protocol/schema/config-verdicts.ts';
-import { type Message, message, messageText, typed } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
 import { configsMessage } from './config-changes.ts';
 
@@ -13,17 +12,7 @@ const MAX_UNDONE_VALUES = 4;
 /** Instead of an undo, which would overwrite a later decision. */
 export const CHANGED_AGAIN = message`the config was changed again later. Check that its last value is the intended one`;
 
-/** A value as Kafka's tools take it, and its meaning if that reads differently: `604800000 (7 days)`. */
-export function valueToType(key: string, value: string): Message {
-  const meaning = valueMessage(key, value);
-  if (!isShortValue(value)) return meaning;
-
-  const text = canonical(value);
-  const isSameNumber = messageText(meaning).replaceAll(',', '').split(/\s/)[0] === text.replaceAll(',', '');
-  return typed('value', value, isSameNumber ? text : `${text} (${messageText(meaning)})`);
-}
-
-/** For advice: `set retention.ms of topic "a" back to 604800000 (7 days)`. */
+/** For advice: `set retention.ms of topic "a" back to 604800000 (7 d)`. */
 export function undoMessage(changes: Readonly<NonEmpty<ConfigChange>>): Message {
   const oldValueOf = ({ from, isSecret }: ConfigChange) => (isSecret ? null : from.value);
   const parts = groupByFields(changes, (change) => [change.key, oldValueOf(change)]);
@@ -35,7 +24,7 @@ export function undoMessage(changes: Readonly<NonEmpty<ConfigChange>>): Message 
     const [{ key }] = same;
     const value = oldValueOf(same[0]);
     const config = isOneResource && index > 0 ? say.configKey(key) : configsMessage(same);
-    return message`${config} back to ${value === null ? 'its old value' : valueToType(key, value)}`;
+    return message`${config} back to ${value === null ? 'its old value' : valueMessage(key, value)}`;
   });
   return message`set ${say.list(steps, MAX_UNDONE_VALUES)}`;
 }

@@ -2,7 +2,7 @@ import { groupByFields, type NonEmpty, unique } from '../../../base/collections.
 import { visibleText } from '../../../base/text/config-values.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { timeOf, topicEventsOf } from '../../../configs/updates.ts';
-import { actionMessage, effectMessage, readBackMessage, valuesMessage } from '../../../configs/wording.ts';
+import { actionMessage, effectMessage, readBackMessage, settingMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted, isCreation } from '../../../configs/writes.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
@@ -11,7 +11,7 @@ import { spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Section } from '../../../wording/description.ts';
-import { literal, type Message, message, typed } from '../../../wording/message.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
 import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { groupAt } from '../../entities/groups.ts';
 import type { Operation } from '../../entities/operations.ts';
@@ -174,7 +174,7 @@ function writeSentences({ model, options }: ScopeFacts, writes: NonEmpty<ConfigW
   const settings = edits.map(({ key, op, value }) => {
     const name = literal(visibleText(key));
     const isHidden = value === null || (!options.showSecrets && model.configs.history.secrecy.isSecret(resource.type, key));
-    const setting = op === 'DELETE' || isHidden ? name : message`${name}=${typed('value', value, visibleText(value))}`;
+    const setting = op === 'DELETE' || isHidden ? name : settingMessage(key, value, true);
     return op === 'SET' || op === 'REPLACE_ALL' ? setting : message`${literal(op.toLowerCase())} ${setting}`;
   });
   const partitions = layout?.givenPartitions ?? layout?.partitions ?? 0;

@@ -52,8 +52,8 @@ export function valuesOf({ model, options }: ScopeFacts, configured: Configured)
 }
 
 export function sourceOf(last: LastValue): string {
-  const { source, origin, isDescribed, isDeleted } = last;
-  const text = sourceText({ source: source || null, origin });
+  const { key, source, origin, isDescribed, isDeleted } = last;
+  const text = sourceText({ key, source: source || null, origin });
   if (isDeleted) return `${text}, until the topic was deleted`;
   const doubt = doubtOf(last);
   if (doubt !== null) return `${text}, ${doubt}`;

@@ -1,5 +1,5 @@
 import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import { meaningOf } from '../../../base/text/config-values.ts';
+import { valueSuffix } from '../../../base/text/config-values.ts';
 import type { ResourceDescription } from '../../../configs/facts.ts';
 import type { ProfileRow } from '../../../contract/profile-row.ts';
 import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
@@ -208,6 +208,5 @@ function toneOf(setting: Setting) {
 }
 
 function withMeaning(key: string, value: string, text: Message): Message {
-  const meaning = meaningOf(key, value);
-  return meaning === '' ? text : message`${text} (${literal(meaning)})`;
+  return message`${text}${literal(valueSuffix(key, value))}`;
 }

@@ -1,14 +1,15 @@
 import { groupByFields } from '../../../base/collections.ts';
 import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
-import { type ConfigValue, isStaticValue } from '../../../configs/values.ts';
+import type { ConfigValue } from '../../../configs/values.ts';
 import { actionMessage, valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted, isCreation } from '../../../configs/writes.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
+import { isDefaultConfig, isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { compareTimes, isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
+import { NO_OVERRIDE, sourceText } from '../../../wording/config-source.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Band, Lane, LinkedText, Mark, ReportFinding } from '../../../wording/report.ts';
 import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
@@ -119,7 +120,7 @@ function senderName(context: ReportContext, by: RequestInfo): LinkedText {
 }
 
 /**
- * `from 7 days to 1 hour`, with the leading space. Changes of different keys are grouped only if they are deletions of keys that may never
+ * `from 2 to 1`, with the leading space. Changes of different keys are grouped only if they are deletions of keys that may never
  * have been set, and get no values.
  */
 function resultOf(alike: Changes): Message {
@@ -177,6 +178,13 @@ function startOf({ at, by, inherited }: ConfigChange): number | null {
   return millisOf(by === null ? (inherited.at(-1)?.write.sentAt ?? at) : at);
 }
 
+/** Where the value comes from while the resource has no override. */
+function fallbackSource(type: number, key: string, { value, source }: ConfigValue): string {
+  // Without the value, Kafka's default can't be told from the broker's.
+  if (value === null || !source) return NO_OVERRIDE;
+  return sourceText({ key, source, isDefault: isDefaultConfig(type, { key, value, source }) });
+}
+
 function bandsOf(context: ReportContext, steps: Changes): Band[] {
   const edges = context.axis.millis;
   const [{ key, from: original, resource, at, server }] = steps;
@@ -185,12 +193,11 @@ function bandsOf(context: ReportContext, steps: Changes): Band[] {
   const isSecret = steps.some((step) => step.isSecret);
   const state = (config: ConfigValue, isChanged: boolean): Pick<Band, 'text' | 'tone'> => {
     const { value, isSet } = config;
-    const shown = value === null || isSecret ? null : context.text(valueMessage(key, value));
-    if (shown === null && isSet === null && !isChanged) return { text: 'not seen', tone: 'unknown' };
     const tone = isChanged ? 'changed' : 'original';
-    if (isSet !== false) return { text: shown ?? (isSecret ? 'secret' : 'value not seen'), tone };
-    const fallback = isStaticValue(resource, config) ? 'static value' : 'default';
-    return { text: shown === null ? fallback : `${shown} (${fallback})`, tone };
+    const fallback = isSet === false ? fallbackSource(resource.type, key, config) : '';
+    if (value !== null && !isSecret) return { text: context.text(valueMessage(key, value, fallback)), tone };
+    if (isSet === null && !isChanged) return { text: 'not seen', tone: 'unknown' };
+    return { text: fallback || (isSecret ? 'secret' : 'value not seen'), tone };
   };
   const isRestored = (to: ConfigValue) =>
     to.value === null ? to.isSet === false && !original.isSet : isSameValue(to.value, original.value);

@@ -1,9 +1,9 @@
 import type { NonEmpty } from '../../../base/collections.ts';
-import { describedValueText, meaningOf, SENSITIVE, visibleText } from '../../../base/text/config-values.ts';
+import { describedValueText, SENSITIVE, valueSuffix, visibleText } from '../../../base/text/config-values.ts';
 import { nonBreaking } from '../../../base/text/no-break.ts';
 import type { Configured } from '../../../configs/last-values.ts';
 import { isClusterDefault } from '../../../configs/values.ts';
-import { valueMessage } from '../../../configs/wording.ts';
+import { settingMessage } from '../../../configs/wording.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue, originOf } from '../../../protocol/schema/config-verdicts.ts';
@@ -39,21 +39,18 @@ export function isIdentity({ type, name }: Resource, { key, value }: LastValue):
 export function valueText({ options }: ScopeFacts, { key, value, isSecret }: Pick<LastValue, 'key' | 'value' | 'isSecret'>): Message {
   if (value === null) return literal(describedValueText(null, isSecret));
   if (isSecret && !options.showSecrets) return literal(SENSITIVE);
-  const meaning = meaningOf(key, value);
-  const shown = meaning === '' ? visibleText(value) : nonBreaking(`${visibleText(value)} (${meaning})`);
-  return typed('value', value, shown);
+  return typed('value', value, visibleText(value) + nonBreaking(valueSuffix(key, value)));
 }
 
-/** `retention.ms=30 days`, `log.retention.hours=72 (3 d)` */
+/** `retention.ms=2592000000 (30 d)`, `log.retention.hours=72 (3 d)` */
 export function settingText(
   facts: ScopeFacts,
   last: Pick<LastValue, 'key' | 'value' | 'isSecret' | 'isOutdated' | 'conflictsWith'>,
 ): Message {
   const { key, value, isSecret } = last;
-  const doubt = doubtOf(last);
-  const keepsNumber = value === null || isSecret || /\.(hours|minutes|seconds)$/.test(key);
-  const shown = keepsNumber ? valueText(facts, last) : valueMessage(key, value);
-  return message`${literal(visibleText(key))}=${shown}${doubt ? literal(` (${doubt})`) : ''}`;
+  const doubt = doubtOf(last) ?? '';
+  if (value !== null && !isSecret) return settingMessage(key, value, facts.isFull, doubt);
+  return message`${literal(visibleText(key))}=${valueText(facts, last)}${doubt ? literal(` (${doubt})`) : ''}`;
 }
 
 /** Why a value may not be the one in effect. */
@@ -77,7 +74,7 @@ export function overriddenText(facts: ScopeFacts, { resource, server }: Configur
     return null;
 
   const origin = originOf(first.key === last.key ? resource.type : BROKER, first);
-  const whose = first.source === DEFAULT_CONFIG ? literal(sourceText({ source: first.source, origin })) : "the broker's";
+  const whose = first.source === DEFAULT_CONFIG ? literal(sourceText({ ...first, origin })) : "the broker's";
   if (first.key === last.key && first.value === last.value && !last.isOutdated) return message`is the same as ${whose}`;
   return message`overrides ${whose} ${settingText(facts, { ...first, isSecret: false, isOutdated: false })}`;
 }

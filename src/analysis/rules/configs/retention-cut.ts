@@ -1,6 +1,7 @@
-import { valueMessage, valuesMessage } from '../../../configs/wording.ts';
+import { configQuantity } from '../../../base/text/config-values.ts';
+import { canonical } from '../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
-import { literal, type Message, message } from '../../../wording/message.ts';
+import { literal, type Message, message, messageText, typed } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { undoMessage } from '../../findings/wording/config-advice.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
@@ -44,7 +45,7 @@ export const retentionCut: Rule = {
     for (const value of staticChanges(model)) {
       const { changes } = value;
       if (!changes.some((change) => cutsRetention(change, model))) continue;
-      const titleOf = (brokers: Message) => message`default retention of ${brokers} was cut${valuesMessage(changes[0])}`;
+      const titleOf = (brokers: Message) => message`default retention of ${brokers} was cut${limitsMessage(changes[0])}`;
       const consequence = consequenceOf([changes[0]]);
       const action = stopDeletionAdvice(value);
       yield { ...staticFinding(model, [value], { titleOf, consequence, action, afterUndo: AFTER_UNDO }), ...harmOf(changes) };
@@ -71,9 +72,16 @@ function harmOf(changes: Changes): Pick<Finding, 'until' | 'harm'> {
 }
 
 function titleOf({ changes, parts }: Batch): Message {
-  const [{ resource, key, from, to }] = changes;
+  const [{ resource }] = changes;
   const cut = message`${resource.type === TOPIC ? '' : 'default '}retention of ${resourcesInShort(changes)} was cut`;
-  if (parts?.length !== 1 || to.value === null) return cut;
-  const before = from.value ? message` from ${valueMessage(key, from.value)}` : '';
-  return message`${cut}${before} to ${valueMessage(key, to.value)}`;
+  return parts?.length === 1 ? message`${cut}${limitsMessage(changes[0])}` : cut;
+}
+
+/** ` from 7 d to 1 h`. A title lacks the key that gives a raw value its unit, so it has only the durations or sizes. */
+function limitsMessage({ key, from, to }: Changes[0]): Message {
+  const [before, after] = [from, to].map(({ value }) => value && typed('value', value, configQuantity(key, canonical(value)) ?? undefined));
+  if (!after) return [];
+  if (!before) return message` to ${after}`;
+  // Rounding may hide a small cut.
+  return messageText(before) === messageText(after) ? [] : message` from ${before} to ${after}`;
 }

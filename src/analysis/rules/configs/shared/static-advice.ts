@@ -1,16 +1,15 @@
 import type { ConfigChange } from '../../../../configs/facts.ts';
 import { inMillis } from '../../../../configs/synonyms.ts';
-import { isShortValue } from '../../../../configs/wording.ts';
+import { isShortValue, valueMessage } from '../../../../configs/wording.ts';
 import { canonical } from '../../../../protocol/schema/config-verdicts.ts';
 import { type Message, message, typed } from '../../../../wording/message.ts';
-import { valueToType } from '../../../findings/wording/config-advice.ts';
 import { inSentences } from '../../../findings/wording/sentences.ts';
 import { brokerKeyOf, type StaticChange } from '../../../inference/configs/static-changes.ts';
 import * as say from '../../../wording/say.ts';
 
 /** For advice, like `undoMessage`. */
 export function staticUndoMessage({ changes: [change], brokers }: StaticChange): Message {
-  const value = valueToType(change.key, change.from.value ?? '');
+  const value = valueMessage(change.key, change.from.value ?? '');
   return message`set ${say.configKey(brokerKeyOf(change))} back to ${value} in the properties file of ${say.brokers(brokers)}, and restart one broker at a time`;
 }
 
