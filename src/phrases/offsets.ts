@@ -5,6 +5,7 @@ import { ENTRY_WORDS } from '../protocol/decode/decoded.ts';
 import { mentionsOf } from '../protocol/decode/mentions.ts';
 import { auxAt, fieldsNamed, NO_ENTRY, nodeAt } from '../protocol/decode/walk.ts';
 import { Kind } from '../protocol/schema/plan.ts';
+import { LOG_END } from '../wording/lag.ts';
 import type { Context, Phrase, Phrases } from './description.ts';
 import { subjectText } from './fields.ts';
 import { clauses, dateText, joined, partitionsText, shortList } from './words.ts';
@@ -35,7 +36,7 @@ export const offsetPhrases: Phrases = {
     return shortList(texts, String, '; ') || 'no partitions';
   },
   DeleteRecordsRequest: (_, context) =>
-    valuesPhrase(context, ['offset'], (offset) => `before ${offset < 0 ? 'the high watermark' : `@${offset}`}`),
+    valuesPhrase(context, ['offset'], (offset) => `before ${offset < 0 ? `the ${LOG_END}` : `@${offset}`}`),
   DeleteRecordsResponse: (_, context) => valuesPhrase(context, ['lowWatermark'], (offset) => `starts @${offset}`),
 };
 

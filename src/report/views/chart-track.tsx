@@ -40,7 +40,7 @@ const styles: Readonly<Record<Chart['kind'], ChartStyle>> = {
     unit: 'peak, records',
     legend: 'peak',
     leastTop: 40,
-    about: 'High watermark minus committed offset',
+    about: 'Log end minus committed offset',
   },
   network: {
     title: 'Network',

@@ -2,6 +2,7 @@ import { groupBy, groupByFields, sumOf, unique } from '../../../base/collections
 import { spareHeapBytes } from '../../../base/platform/heap.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Section } from '../../../wording/description.ts';
+import { LOG_END } from '../../../wording/lag.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { assignedPartitions, type MemberTopics, subscribedTopics } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
@@ -15,7 +16,7 @@ import { isCommitted, type Offset } from '../lag.ts';
 import { offsetsAbout, positionsOfClients } from '../shared/lookups.ts';
 import { absenceOf, describedMembersOf } from '../shared/member-states.ts';
 import { partitionsOf } from '../shared/partition-counts.ts';
-import { firstValueOf, isWaitOpen, lagColumns, lagOver, logEndOf, offsetMove } from '../shared/partition-offsets.ts';
+import { firstValueOf, isWaitOpen, lagColumns, lagLegend, lagOver, logEndOf, offsetMove } from '../shared/partition-offsets.ts';
 import { quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL, after, type ClientName, clientNames, listOf, name, numberList, offset, table, topicColumn } from '../shared/table.ts';
@@ -91,7 +92,7 @@ export function offsetSection(
         isNumber: true,
         ...(blindSpot !== 'limit' && { ifUnseen: isShared ? 'the start offset' : 'commits' }),
       },
-      { heading: 'log end', of: ({ end }) => quantityText(facts, end, offset), isNumber: true, ifUnseen: 'the log end' },
+      { heading: LOG_END, of: ({ end }) => quantityText(facts, end, offset), isNumber: true, ifUnseen: `the ${LOG_END}` },
       ...lagColumns(facts, rows),
       {
         heading: 'assigned to',
@@ -116,6 +117,7 @@ export function offsetSection(
       facts: [
         omittedGroups > 0 && message`the table leaves out ${say.pluralize(omittedGroups, 'group')}, for which the heap is too small`,
         ...unsubscribedSentences(facts, committed),
+        lagLegend(rows),
         rows.some(isWaitOpen) && literal('the oldest uncommitted records may have been written long before the capture'),
         resumeSentence(
           facts,

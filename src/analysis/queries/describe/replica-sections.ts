@@ -2,6 +2,7 @@ import { getOrCreate, groupBy, groupByFields, maxOf, type NonEmpty, sumOf } from
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Section } from '../../../wording/description.ts';
+import { LOG_END } from '../../../wording/lag.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import type { Partition, Topic } from '../../entities/topics.ts';
@@ -17,6 +18,7 @@ import { ABNORMAL, after, type Column, millis, name, nodeIds, numberList, offset
 
 const DELAY_NOTE = literal(`"delay" runs from a Fetch response to the follower's next Fetch`);
 const WRITE_NOTE = literal('"replicated in" runs from a Produce to that Fetch, and acks=all waits for it');
+const BEYOND_LOG_END = literal(`the ${LOG_END} is the high watermark, and followers also fetch the records beyond it`);
 
 /** It is known only for the whole capture, so a page for a time window has none. */
 function followerDelayOf({ model, scope }: ScopeFacts, replicas: readonly Replica[]): number | null {
@@ -102,8 +104,14 @@ export function topicFollowerSection(facts: ScopeFacts, topic: Topic): Section {
       { heading: 'fetch offset', of: ([{ row }]) => offset(row.fetchOffset), isNumber: true },
       ...progressColumns(facts, ([{ row }]) => row.delayMs),
     ],
-    optionsFor(facts, rows),
+    { ...optionsFor(facts, rows), facts: [rows.some(([replica]) => showsUnreplicatedRecords(facts, replica)) && BEYOND_LOG_END] },
   );
+}
+
+/** Whether a follower's fetch offset and lag add up to more than the high watermark. */
+function showsUnreplicatedRecords(facts: ScopeFacts, { partition, row: { fetchOffset, lag } }: Replica): boolean {
+  const highWatermark = facts.logOf(partition)?.highWatermark.value ?? null;
+  return highWatermark !== null && fetchOffset !== null && fetchOffset + (lag ?? 0) > highWatermark;
 }
 
 /** A row for each broker that follows this one, and for each that it follows. */

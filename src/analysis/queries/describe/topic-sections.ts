@@ -3,6 +3,7 @@ import { isoTime } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isAfter, spanOf } from '../../../request/instants.ts';
 import type { Section } from '../../../wording/description.ts';
+import { LOG_END } from '../../../wording/lag.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { operationsOnTopic } from '../../entities/operations.ts';
 import { type Flow, inPartition, logsOf, type Partition, type Topic, topicAt } from '../../entities/topics.ts';
@@ -94,7 +95,7 @@ export function partitionSection(facts: ScopeFacts, topic: Topic, flows: readonl
       { heading: 'in sync', of: ({ isr }) => nodeIds(isr), ifSame: after('in sync:') },
       { heading: 'offline', of: ({ offlineReplicas }) => nodeIds(offlineReplicas) },
       { heading: 'log start', of: ({ start }) => offset(start), isNumber: true, ifUnseen: 'the log start', ifSame: after('log start:') },
-      { heading: 'log end', of: ({ end }) => end, isNumber: true, ifUnseen: 'the log end' },
+      { heading: LOG_END, of: ({ end }) => end, isNumber: true, ifUnseen: `the ${LOG_END}` },
       { heading: 'last stable', of: ({ stable }) => offset(stable), isNumber: true },
       { heading: 'written', of: ({ written, indexes }) => ofEach(quantityText(facts, written), indexes), isNumber: true },
       {

@@ -1,11 +1,11 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { isAfter } from '../../../request/instants.ts';
+import { LAG_AT_COMMITS, TIME_LAG, timeLagText } from '../../../wording/lag.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Partition, Topic } from '../../entities/topics.ts';
 import { isLogEndOld } from '../../inference/consumers/lag-coverage.ts';
 import { type Gauge, secondsAt } from '../../model/series.ts';
-import * as say from '../../wording/say.ts';
 import { hasLag, type Offset } from '../lag.ts';
 import { count, type Quantity, quantityColumn, quantityText } from './quantity.ts';
 import type { ScopeFacts } from './scope-facts.ts';
@@ -42,6 +42,8 @@ export interface Lag {
   readonly lag: Quantity | null;
   /** The lag when it was first measured; null if the capture shows no trend. */
   readonly firstLag: number | null;
+  /** `lag` was measured at the group's last commit, and the log has grown since. */
+  readonly isAtCommits: boolean;
   /** The offsets that were written after the time of `lag`: the group's last commit, or the last that the capture would show. */
   readonly writtenSince: number;
   /** How long the oldest uncommitted record has waited. A lower bound under a second is left out. */
@@ -53,7 +55,8 @@ export interface Lag {
 /** The sum over some offsets of one group, as `traffic` has it. With `topics`, it stands for all the partitions of those. */
 export function lagOver(facts: ScopeFacts, offsets: readonly Offset[], topics: readonly Topic[] = []): Lag {
   const { lag, measuredLag, lastKnown, lagSeconds, lagSecondsAtLeast, markers } = facts.lag.members(offsets);
-  if (lag === null || measuredLag === null) return { lag: null, firstLag: null, writtenSince: 0, seconds: null, markers: 0 };
+  if (lag === null || measuredLag === null)
+    return { lag: null, firstLag: null, isAtCommits: false, writtenSince: 0, seconds: null, markers: 0 };
   const known = offsets.filter(hasLag);
   const byTopic = groupBy(offsets, ({ topic }) => topic);
   const counts = topics.map((topic) => facts.partitionCountOf(topic)?.value);
@@ -67,6 +70,7 @@ export function lagOver(facts: ScopeFacts, offsets: readonly Offset[], topics: r
       asOf: lastKnown?.time,
     },
     firstLag: measuredLag.first,
+    isAtCommits: measuredLag.isAtCommits && lag !== value,
     writtenSince: lag - value,
     seconds: lagSeconds !== null || (lagSecondsAtLeast ?? 0) >= 1 ? count(lagSecondsAtLeast, lagSeconds === null) : null,
     markers: lag === value ? (markers ?? 0) : 0,
@@ -78,18 +82,21 @@ export function isWaitOpen({ lag, seconds }: Lag): boolean {
   return seconds?.bound !== undefined && lag?.value !== 0 && !lag?.asOf;
 }
 
-function waitText(facts: ScopeFacts, item: Lag): Message | null {
-  const { lag, seconds } = item;
+function timeLagCell({ lag, seconds }: Lag): Message | null {
   if (seconds === null || lag?.value === 0) return null;
-  if (isWaitOpen(item)) return message`at least ${say.duration(seconds.value * 1000)}`;
-  return quantityText(facts, seconds, (value) => (value < 1 ? literal('< 1 s') : say.duration(value * 1000)));
+  return literal(timeLagText(seconds.value, seconds.bound === 'lower'));
+}
+
+/** Says why a lag leaves out what was written since the last commit, if one does. */
+export function lagLegend(items: readonly Lag[]): Message | null {
+  return items.some(({ isAtCommits }) => isAtCommits) ? literal(LAG_AT_COMMITS) : null;
 }
 
 export function lagColumns<Item extends Lag>(facts: ScopeFacts, items: readonly Item[]): (Column<Item> | false)[] {
   const hasWaits = items.some(({ seconds }) => (seconds?.value ?? 0) >= 1);
   return [
     { ...quantityColumn(facts, 'lag', ({ lag }: Item) => lag), ifUnseen: 'the lag' },
-    hasWaits && { heading: 'uncommitted for', of: (item) => waitText(facts, item), isNumber: true, isExtra: true },
+    hasWaits && { heading: TIME_LAG, of: timeLagCell, isNumber: true, isExtra: true },
     { heading: 'written since', of: ({ lag, writtenSince }) => (lag ? writtenSince : null), isRare: true },
   ];
 }
