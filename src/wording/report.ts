@@ -101,6 +101,8 @@ export interface Claim {
 export interface ReportFinding extends Pick<Claim, 'at'>, Pick<FindingRow, 'code' | 'severity' | 'see' | 'routine'> {
   /** It says that TLS connections were not decrypted, and what to do. */
   readonly isAboutKeys?: true;
+  /** It reports config changes that their lanes show, so it needs no bar. */
+  readonly isInLane?: true;
   /** `Evidence` if the command `see` lists the exchanges that the finding counted. */
   readonly seeLabel: 'Evidence' | 'Details';
   readonly title: string;
@@ -124,6 +126,8 @@ export interface Mark extends Claim {
   readonly label: string;
   /** The labels of harmful changes take priority over other labels. */
   readonly isHarmful: boolean;
+  /** The lane of its config shows it, so it needs no flag. */
+  readonly isInLane: boolean;
 }
 
 /** One row of the timeline: the successive states of a config, a broker, a group or a network path. */

@@ -80,7 +80,7 @@ function placedOn(axis: TimeAxis, findings: readonly ReportFinding[]): Placed[] 
   const rank = ({ causedBy, routine }: ReportFinding) => Number(causedBy !== null) + 2 * Number(routine !== undefined);
   for (const finding of findings.toSorted((one, other) => rank(one) - rank(other))) {
     const { span } = finding;
-    if (span === null || !axis.overlaps(span)) continue;
+    if (span === null || finding.isInLane || !axis.overlaps(span)) continue;
     const room = widened(span, TITLE_SHARE, axis);
     const row = rows.findIndex((others) => others.every((other) => other.room.end <= room.start || other.room.start >= room.end));
     (rows[row] ?? untitled).push({ finding, span, room, row: row < 0 ? TITLED_ROWS : row });

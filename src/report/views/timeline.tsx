@@ -73,7 +73,7 @@ export function Timeline() {
         onPointerLeave={leave}
       >
         <FindingTrack pointed={pointed} />
-        {report.marks.length > 0 && <MarkTrack pointed={pointed} />}
+        <MarkTrack pointed={pointed} />
         {lanesOf(report).map((lane) => (
           <LaneTrack key={lane} lane={lane} pointed={pointed} />
         ))}

@@ -107,16 +107,19 @@ function BandBox({ band, text }: { readonly band: Band; readonly text: string })
 }
 
 /**
- * Flags for changes, spread round-robin over a few rows. A flag may extend up to the next one in its row. Harmful changes get separate
- * rows.
+ * Flags for the changes that no lane shows, spread round-robin over a few rows. A flag may extend up to the next one in its row. Harmful
+ * changes get separate rows.
  */
 export function MarkTrack({ pointed }: HoverState) {
   const { report, zoomed: axis } = useReport();
-  const flags = useMemo(() => flagsOf(report.marks, axis), [report, axis]);
+  const marks = useMemo(() => report.marks.filter(({ isInLane }) => !isInLane), [report]);
+  const flags = useMemo(() => flagsOf(marks, axis), [marks, axis]);
+  if (marks.length === 0) return null;
+
   // Zooming doesn't change the height, which would move the charts under the pointer.
-  const rows = Math.min(FLAG_ROWS, report.marks.length);
+  const rows = Math.min(FLAG_ROWS, marks.length);
   return (
-    <Track kind="marks" label="Changes" pointed={pointed}>
+    <Track kind="marks" label={marks.length < report.marks.length ? 'Other changes' : 'Changes'} pointed={pointed}>
       <svg height={rows * FLAG_PIXELS + 2} role="img" aria-label="When the changes in the table below were made">
         {flags.map(({ time, row }) => (
           <line key={`${row} ${time}`} class="mark" x1={axis.x(time)} x2={axis.x(time)} y1={row * FLAG_PIXELS + 2} y2="100%" />

@@ -3,17 +3,19 @@ import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
 import { actionMessage, valueMessage, valuesMessage } from '../../../configs/wording.ts';
 import { isAccepted, isCreation } from '../../../configs/writes.ts';
+import type { FindingCode } from '../../../contract/findings.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isDefaultConfig, isSameValue } from '../../../protocol/schema/config-verdicts.ts';
-import { TOPIC } from '../../../protocol/schema/enums.ts';
-import { compareTimes, isAfter } from '../../../request/instants.ts';
+import { DEFAULT_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
+import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { NO_OVERRIDE, sourceText } from '../../../wording/config-source.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Band, Lane, LinkedText, Mark, ReportFinding } from '../../../wording/report.ts';
 import { brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
+import type { Finding } from '../../findings/rule.ts';
 import { configsMessage, conflictSuffix, keysMessage, repeatsAction, resourcesMessage } from '../../findings/wording/config-changes.ts';
 import { operationMessage } from '../../findings/wording/operations.ts';
 import { alikeIncreases, increaseMessage } from '../../findings/wording/partition-increases.ts';
@@ -24,6 +26,7 @@ import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import * as say from '../../wording/say.ts';
+import type { Found } from '../findings.ts';
 import { millisOf } from './axis.ts';
 import type { ReportContext } from './context.ts';
 import type { Label } from './labels.ts';
@@ -31,11 +34,14 @@ import type { Label } from './labels.ts';
 const CONFIG_LANES = 8;
 /** With more bands in a lane, they would be narrower than a pixel. */
 const LANE_BANDS = 400;
+/** The findings whose time is that of a config change, and not that of its consequences. */
+const CHANGE_FINDINGS: ReadonlySet<FindingCode> = new Set(['config-changed', 'configs-reset', 'retention-cut', 'safety-lowered']);
 
 interface Event {
   readonly at: PacketPosition;
   readonly by: RequestInfo | null;
   readonly isHarmful: boolean;
+  readonly isInLane?: boolean;
   message(): Message;
   label?(): Message;
 }
@@ -51,7 +57,7 @@ function isShownSeparately({ op, by, inherited }: ConfigChange): boolean {
 /**
  * Config changes and other admin operations, in order of time. If there are too many, harmful ones and those cited by findings are kept.
  */
-export function marksOf(context: ReportContext, findings: readonly ReportFinding[]): Mark[] {
+export function marksOf(context: ReportContext, findings: readonly ReportFinding[], inLanes: ReadonlySet<ConfigChange>): Mark[] {
   const { scope, model } = context;
   const operations = adminOperations(context.model).filter(({ request }) => scope.hasRequest(request));
   const own = chosenChanges(scope).filter(isShownSeparately);
@@ -68,6 +74,7 @@ export function marksOf(context: ReportContext, findings: readonly ReportFinding
       at: first.at,
       by: first.by,
       isHarmful: harmful.has(first),
+      isInLane: changes.every((change) => inLanes.has(change)),
       message: () => describe(changes),
       label: () => message`${keysMessage(changes)}${resultOf(changes)}, ${resourcesMessage(changes)}`,
     };
@@ -100,9 +107,10 @@ export function marksOf(context: ReportContext, findings: readonly ReportFinding
       'change',
     )
     .sort((one, other) => compareTimes(one.at, other.at))
-    .map(({ at, by, isHarmful, message, label = message }) => ({
+    .map(({ at, by, isHarmful, isInLane = false, message, label = message }) => ({
       at,
       isHarmful,
+      isInLane,
       time: millisOf(at),
       by: by && senderName(context, by),
       label: context.text(label()),
@@ -133,10 +141,26 @@ function effectSuffix(alike: Changes): Message {
   return alike[0].effect === 'not-applied' ? literal(', with no effect') : conflictSuffix(alike);
 }
 
+interface ConfigLanes {
+  readonly lanes: Lane[];
+  /** The changes that have a band in one of the lanes. */
+  readonly drawn: ReadonlySet<ConfigChange>;
+}
+
+/** The ids of the findings that only report config changes which the lanes show. */
+export function findingsInLanes({ scope }: ReportContext, found: readonly Found[], inLanes: ReadonlySet<ConfigChange>): string[] {
+  const changes = chosenChanges(scope).filter((change) => isShownSeparately(change) && mayHaveEffect(change));
+  const isInLanes = ({ first, last, about }: Finding) => {
+    const own = changes.filter(({ key, at }) => about.configKeys?.includes(key) && elapsed(first, at) >= 0 && elapsed(at, last) >= 0);
+    return own.length > 0 && own.every((change) => inLanes.has(change));
+  };
+  return found.filter(({ row, linked }) => CHANGE_FINDINGS.has(row.code) && isInLanes(linked.finding)).flatMap(({ row }) => row.id ?? []);
+}
+
 /** One lane for each changed config. Resources on which the config changed in the same way share a lane. */
-export function configLanes(context: ReportContext): Lane[] {
+export function configLanes(context: ReportContext): ConfigLanes {
   const { model, axis } = context;
-  if (axis.edges.length === 0) return [];
+  if (axis.edges.length === 0) return { lanes: [], drawn: new Set() };
   const hasEffect = (change: ConfigChange) => change.op !== 'CREATE' && mayHaveEffect(change);
   const histories = groupByFields(model.configs.changes().filter(hasEffect), ({ resource, key, broker, server }) => [
     model.configs.history.servers.clusterOf(server),
@@ -153,7 +177,7 @@ export function configLanes(context: ReportContext): Lane[] {
     axis.indexOf((startOf(step) ?? 0) / 1000),
   ];
   const chosen = new Set(chosenChanges(context.scope));
-  const lanes = groupByFields(
+  const candidates = groupByFields(
     histories.filter((steps) =>
       steps.some((step) => isShownSeparately(step) && chosen.has(step) && (!isBlindDelete(step) || isHarmful(step, model))),
     ),
@@ -164,13 +188,16 @@ export function configLanes(context: ReportContext): Lane[] {
     const weightOfAuthor = by === null ? 0 : 1;
     return { alike, subject: `config ${context.text(literal(key))}` as const, weight: hasProblem ? 2 : weightOfAuthor };
   });
-  return context.take(context.ranked(lanes), CONFIG_LANES, 'config lane').map(({ alike, subject }) => {
+
+  const kept = context.take(context.ranked(candidates), CONFIG_LANES, 'config lane');
+  const lanes = kept.map(({ alike, subject }) => {
     const [steps] = alike;
     const [{ key, broker, server }] = steps;
     const where = broker === null ? context.ofCluster(clusterIdOf(model, server)) : `, on ${context.broker(server).name}`;
     const detail = `${context.text(resourcesMessage([steps[0]]))}${alike.length > 1 ? ` and ${alike.length - 1} more` : ''}${where}`;
     return { name: context.text(literal(key)), detail, subject, bands: bandsOf(context, steps) };
   });
+  return { lanes, drawn: new Set(kept.flatMap(({ alike }) => alike.flatMap((steps) => steps.slice(0, LANE_BANDS)))) };
 }
 
 /** When a change took effect: at its request (which may have changed an inherited default), or else when the new value was first seen. */
@@ -181,7 +208,7 @@ function startOf({ at, by, inherited }: ConfigChange): number | null {
 /** Where the value comes from while the resource has no override. */
 function fallbackSource(type: number, key: string, { value, source }: ConfigValue): string {
   // Without the value, Kafka's default can't be told from the broker's.
-  if (value === null || !source) return NO_OVERRIDE;
+  if (!source || (value === null && source === DEFAULT_CONFIG)) return NO_OVERRIDE;
   return sourceText({ key, source, isDefault: isDefaultConfig(type, { key, value, source }) });
 }
 

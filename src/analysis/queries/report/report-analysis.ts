@@ -26,7 +26,7 @@ import { openConnectionsSection } from '../shared/open-connections-section.ts';
 import { shareSection } from '../shared/share-section.ts';
 import { Axis, millisOf } from './axis.ts';
 import { brokerLanes, latencyChart } from './brokers.ts';
-import { configLanes, marksOf } from './changes.ts';
+import { configLanes, findingsInLanes, marksOf } from './changes.ts';
 import { OTHERS_LABEL, ReportContext, type ReportOptions } from './context.ts';
 import { findingsOf } from './findings.ts';
 import { groupLanes } from './groups.ts';
@@ -42,9 +42,14 @@ export function reportAnalysis(model: Model, activity: Activity, options: Report
   const context = new ReportContext(model, new Axis(options.scope.span), options);
   const packets = new PacketNames(options.captures);
   const found = findingsIn(options.scope, packets);
-  const findings = findingsOf(context, foldedFindings(found, options.scope, packets));
+  const folded = foldedFindings(found, options.scope, packets);
+  const findings = findingsOf(context, folded);
   const harmful = new Set(found.flatMap(({ linked: { finding } }) => (finding.harm && finding.subjects) ?? []));
   context.feature(findings);
+  const configs = configLanes(context);
+  const listedIds = new Set<string | undefined>(findings.map(({ id }) => id));
+  const listed = folded.filter(({ row }) => listedIds.has(row.id));
+  const inLanes = findingsInLanes(context, listed, configs.drawn);
   const throughput = throughputChart(context);
   const describes = countChart(context, 'describes', activity.describesByClientId, (id) => context.label('client', id));
   const showsBytes = pathFaults(model).length > 0 || Boolean(model.capture.record?.connections.tls);
@@ -52,10 +57,10 @@ export function reportAnalysis(model: Model, activity: Activity, options: Report
     capturedAt: capturePoint(model),
     edges: context.axis.millis,
     clockShiftsMs: model.capture.shiftsNanos.map((nanos) => nanos / 1e6),
-    findings,
+    findings: findings.map((finding) => (inLanes.includes(finding.id) ? { ...finding, isInLane: true } : finding)),
     failures: context.take(otherFailures(options.scope, found), MAX_REPORT_ROWS, 'failure').map((each) => failureOf(context, each)),
-    marks: marksOf(context, findings),
-    configs: configLanes(context),
+    marks: marksOf(context, findings, configs.drawn),
+    configs: configs.lanes,
     brokers: brokerLanes(context, activity),
     groups: groupLanes(context),
     network: networkLanes(context, harmful),
