@@ -1,5 +1,6 @@
 import { IS_WINDOWS } from '../base/platform/is-windows.ts';
 import { nonBreaking, unwrapped } from '../base/text/no-break.ts';
+import { SUBJECT_KINDS } from '../wording/subject-kinds.ts';
 
 // Suggested commands get copied into tickets and reports, so we can't know which shell will run them. No argument may inject a
 // command in sh, fish, PowerShell or cmd.exe, and these shells have no escape character in common.
@@ -25,16 +26,17 @@ const UNQUOTABLE_ON_WINDOWS = /["“”„`!%\p{Cc}]|\$[^/\\.|) ]|\\$|^$/u;
  * On Windows it gives the same arguments in cmd.exe and PowerShell.
  *
  * An option and its value are never wrapped onto separate lines: only sh and fish continue a line after a backslash, and the other shells
- * would run the value as a command.
+ * would run the value as a command. The same holds for the words of `describe topic NAME`.
  */
 export function commandText(words: readonly string[], isWindows = IS_WINDOWS): string {
   const quoted = isWindows ? quotedForWindows : quotedForUnix;
+  const hasSubject = words[1] === 'describe' && SUBJECT_KINDS.some((kind) => kind === words[2]);
   let text = '';
   for (const [at, word] of words.entries()) {
     // A no-break space would be printed as an ordinary one.
     const shown = word === unwrapped(word) ? quoted(word) : PLACEHOLDER;
     const isValue = /^-[\w-]+$/.test(words[at - 1] ?? '') && !word.startsWith('-');
-    text += isValue ? nonBreaking(` ${shown}`) : ` ${nonBreaking(shown)}`;
+    text += isValue || (hasSubject && (at === 2 || at === 3)) ? nonBreaking(` ${shown}`) : ` ${nonBreaking(shown)}`;
   }
   return text.slice(1);
 }

@@ -10,6 +10,16 @@ export function exactPattern(text: string): string {
   return `/^${parts.join('.+')}$/`;
 }
 
+/** The text for which {@link exactPattern} gives this pattern; null if there is none. */
+export function textOfPattern(pattern: string): string | null {
+  const body = /^\/\^(.*)\$\/$/.exec(pattern)?.[1] ?? pattern;
+  const text = body.replace(
+    /\\u([\da-f]{4})|\\(.)/g,
+    (_, hex: string, unit?: string) => unit ?? String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+  return exactPattern(text) === pattern ? text : null;
+}
+
 function escapeUnit(unit: string): string {
   return '.+/'.includes(unit) ? `\\${unit}` : `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }

@@ -3,6 +3,7 @@ import { countText } from '../../base/text/quantities.ts';
 import { suggestedPath } from '../../contract/capture-name.ts';
 import type { PacketRef } from '../../contract/rows.ts';
 import { exactPattern } from '../../wording/exact-pattern.ts';
+import { withSubjectWords } from '../../wording/page-command.ts';
 import { commandText } from '../shell.ts';
 import type { Style, Theme } from '../theme.ts';
 import type { RowTimes } from './row-times.ts';
@@ -82,11 +83,11 @@ export class Cells {
    * Like `command`, but adds no filters: a finding's command already has those that select its evidence. A `--redact` key is never shown.
    */
   exactCommand(given: readonly string[], what = '', captures = this.#files.captures): Cell {
-    const words = withOptions(given, this.#files.isRedacted ? [['--redact']] : []);
+    const words = withOptions(withSubjectWords(given), this.#files.isRedacted ? [['--redact']] : []);
     const pathOf = (path: string) => notAnOption(suggestedPath(path, this.#files.isRedacted));
     const named = captures.length === 0 || captures.length > MAX_NAMED_CAPTURES ? ['CAPTURE'] : captures.map(pathOf);
     const keyLogs = this.#files.keyLogs.flatMap((name) => ['--keylog', pathOf(name)]);
-    return { text: what + commandText(['kafka-dissect', ...words, ...keyLogs, ...named]), style: this.theme.about, isCommand: true };
+    return { text: what + commandText(['kafka-dissect', ...words, ...keyLogs, ...named]), style: this.theme.name, isCommand: true };
   }
 
   /** Like `command`, for a command that filters by names from the output. Returns no cell if those names are pseudonyms. */

@@ -4,6 +4,7 @@ import { isCaveat } from '../../../contract/findings.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { linesInForm } from '../../../wording/finding-lines.ts';
+import { withSubjectWords } from '../../../wording/page-command.ts';
 import type { ReportFinding, SubjectKey } from '../../../wording/report.ts';
 import type { Linked } from '../../findings/link.ts';
 import type { About } from '../../findings/rule.ts';
@@ -34,7 +35,7 @@ function findingOf(context: ReportContext, { linked: { finding }, wording, row }
     causedBy,
     code,
     severity,
-    see,
+    see: withSubjectWords(see),
     seeLabel: commandLabel(row),
     title: context.text(wording.title),
     lines: linesInForm(wording.lines, 'long').map(({ label, text }) => ({ label, text: context.linked(text) })),

@@ -5,6 +5,7 @@ import { MAX_REPORT_SUBJECT_TEXT, MAX_REPORT_SUBJECTS } from '../../../limits.ts
 import type { Client } from '../../../request/request-info.ts';
 import type { DescribePage } from '../../../wording/description.ts';
 import type { Message } from '../../../wording/message.ts';
+import { withSubjectWords } from '../../../wording/page-command.ts';
 import type { PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../../../wording/report.ts';
 import { byServiceKey, serviceId } from '../../../wording/service-name.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
@@ -87,7 +88,7 @@ export function subjectPages(
       name: label.name,
       subjects: keys,
       ...(service && { service }),
-      see: withOptions(['describe', ...options], window),
+      see: withSubjectWords(withOptions(['describe', ...options], window)),
       content: room >= 0 ? content : null,
     };
   });
