@@ -21,7 +21,7 @@ import { lagColumns, lagOver } from '../shared/partition-offsets.ts';
 import { count, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { shareSection } from '../shared/share-section.ts';
-import { type Subjects, topicOption } from '../shared/subjects.ts';
+import type { Subjects } from '../shared/subjects.ts';
 import { after, type Column, listOf, name, sentences, size, table, topicName } from '../shared/table.ts';
 import { unconfirmedWriteRows } from '../unseen.ts';
 import { captureCaveats, clusterCaveats, damageCaveat, inferredNameCaveats, soleClientHostNote } from './coverage.ts';
@@ -34,8 +34,6 @@ import { clientSection, volumeColumns } from './request-sections.ts';
 /** The overrides of some resources, and a list of the subjects that have a page. `isChosen`: the subjects are those that a pattern matched. */
 export function overviewPage(facts: ScopeFacts, subjects: Subjects, resources: readonly Configured[], isChosen: boolean): DescribePage {
   const { topics, groups, clients, brokers } = subjects;
-  const chosen = new Set(topics);
-  const largest = facts.flows.find(({ topic, role }) => role !== 'follower' && chosen.has(topic))?.topic ?? topics[0];
   // A server without a node id may be a controller, or another listener of a broker.
   const hasIds = brokers.some(({ nodeId }) => nodeId !== null);
   const kindOf = (broker: Broker) => {
@@ -64,7 +62,7 @@ export function overviewPage(facts: ScopeFacts, subjects: Subjects, resources: r
     captureNote: isOfConfigs ? undefined : soleClientHostNote(facts),
     caveats: [...captureCaveats(facts), ...sentences([...unconfirmedWrites, ...(isOfConfigs ? [] : trafficCaveats(facts))])],
     sections,
-    related: [...abnormalSubjects([], sections), ...(largest ? [topicOption(largest)] : [])],
+    related: abnormalSubjects([], sections),
   };
 }
 
