@@ -23,8 +23,8 @@ const FIRST_FETCH_MILLIS = 20_000;
 export const beganAtEnd: Rule = {
   code: 'began-at-end',
   docs: {
-    title: 'Consumer began at the end of the log',
-    what: "A consumer's group had no committed offset, or a share group was new, so reading began at the end of the log. The earlier records are not read.",
+    title: 'Consumer began at the log end',
+    what: "A consumer's group had no committed offset, or a share group was new, so reading began at the log end. The earlier records are not read.",
     causes: [
       'The consumer has auto.offset.reset=latest, or the share group has share.auto.offset.reset=latest. Both are defaults.',
       'The application seeks to the end.',
@@ -70,7 +70,7 @@ function describe(model: Model, starts: NonEmpty<GroupStart>): Finding {
     title: message`${shortName(start)} skipped the existing records of ${say.topic(topic)}`,
     text: [
       message`${fullNames(starts)} had no committed offset in ${say.partitions(partitions)}`,
-      message`reading began at the end of the log, so the earlier records were skipped`,
+      message`reading began at the log end, so the earlier records were skipped`,
     ],
     probableCause: message`the consumer has auto.offset.reset=latest`,
     action: message`if the earlier records are needed, stop the group and reset only its offsets in ${say.topic(topic)} to the earliest; it then reads the newer ones twice. For new groups, set ${clientSetting(model, clients, 'auto.offset.reset=earliest')}`,
@@ -123,7 +123,7 @@ function describeShareGroup(starts: NonEmpty<ShareStart>): Finding {
   const [{ group, topic }] = starts;
   const requests = starts.map(({ request }) => request);
   const hasOneOffset = starts.every(({ offset, isExact }) => isExact && offset === starts[0].offset);
-  const where = hasOneOffset ? message`offset ${starts[0].offset}, the end of the log` : message`the end of the log`;
+  const where = hasOneOffset ? message`offset ${starts[0].offset}, the log end` : message`the log end`;
   const skipped = sumOf(starts, ({ offset, partition }) => offset - (partition.log?.logStartOffset ?? 0));
   const isLatest = starts.every((each) => each.isLatest);
   const hadRecords = starts.some((each) => each.hadRecords);

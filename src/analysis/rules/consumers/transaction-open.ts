@@ -143,7 +143,7 @@ function describe(model: Model, same: NonEmpty<Blocked>): Finding {
     title: message`an open transaction ${isPast ? 'blocked' : 'has blocked'} consumers of ${say.topic(topic)} for ${duration}`,
     text: [
       message`${name && isOwnerCertain ? name : 'a transaction'} ${isOpen}`,
-      byPartition.size === 1 && message`the last stable offset ${is} ${wait.offset}, and the high watermark ${is} ${wait.highWatermark}`,
+      byPartition.size === 1 && message`the last stable offset ${is} ${wait.offset}, and the log end ${is} ${wait.highWatermark}`,
       message`with read_committed, the broker ${isPast ? 'withheld' : 'withholds'} ${unread} from ${fullNames(positions)}${wait.isOver ? ' until the transaction ended' : ''}`,
       isPast && !wait.isOver && message`the capture does not show when the transaction ended`,
       isRepeated(wait) &&
