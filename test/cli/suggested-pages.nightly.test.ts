@@ -45,20 +45,20 @@ async function missingFromPages(file: string): Promise<{ readonly pages: number;
 }
 
 const cases: readonly (readonly [file: string, code: string, options: readonly string[], commands: RegExp])[] = [
-  [STUCK, 'consumer-stuck', [], /^Details: describe --group \S+ \S+\nDetails: show record:signups-1@9 --show-records /],
+  [STUCK, 'consumer-stuck', [], /^Details: describe group \S+ \S+\nDetails: show record:signups-1@9 --show-records /],
   [STUCK, 'consumer-stuck', ['--redact=k'], /^Details: -f line --api Fetch --full [^\n]*--redact \S+$/],
-  [INCIDENT, 'change-broke-requests', [], /^Details: describe --topic invoices \S+$/],
-  [INCIDENT, 'change-broke-requests', ['--until', '+25s'], /^Details: describe --topic invoices --until \+25s \S+$/],
-  [INCIDENT, 'change-broke-requests', ['--until', '+10s'], /^Details: describe --topic invoices \S+$/],
-  [INCIDENT, 'change-broke-requests', ['--client-id', 'billing'], /^Details: describe --topic invoices \S+$/],
-  ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', [], /^Details: describe --resource broker:1 \S+\nDetails: trace /],
-  ['test/data/cluster/acl-deleted.pcap.gz', 'change-broke-requests', [], /^Details: describe --topic claims \S+\nDetails: -f line /],
+  [INCIDENT, 'change-broke-requests', [], /^Details: describe topic invoices \S+$/],
+  [INCIDENT, 'change-broke-requests', ['--until', '+25s'], /^Details: describe topic invoices --until \+25s \S+$/],
+  [INCIDENT, 'change-broke-requests', ['--until', '+10s'], /^Details: describe topic invoices \S+$/],
+  [INCIDENT, 'change-broke-requests', ['--client-id', 'billing'], /^Details: describe topic invoices \S+$/],
+  ['test/data/cluster/broker-killed.pcap.gz', 'broker-stopped', [], /^Details: describe broker 1 \S+\nDetails: trace /],
+  ['test/data/cluster/acl-deleted.pcap.gz', 'change-broke-requests', [], /^Details: describe topic claims \S+\nDetails: -f line /],
   // Only an ACL names the topic.
   ['test/data/cluster/acl-deleted.pcap.gz', 'cluster-changed', [], /^Details: -f line [^\n]*$/],
   [`${FINDINGS}/brokers-advertise-one-address.pcap.gz`, 'address-shared', [], /^Details: -f line [^\n]*$/],
-  [`${FINDINGS}/librdkafka-spins.pcap.gz`, 'fetch-busy-loop', [], /^Details: describe --client-id rdkafka \S+\nDetails: -f line /],
-  [`${FINDINGS}/commits-one-too-low.pcap.gz`, 'commit-too-low', [], /^Details: describe --group refunding \S+$/],
-  [`${FINDINGS}/buffer-fetch-at-client.pcap.gz`, 'window-limited', [], /^Details: describe --resource broker:1 \S+\nDetails: trace /],
+  [`${FINDINGS}/librdkafka-spins.pcap.gz`, 'fetch-busy-loop', [], /^Details: describe client rdkafka \S+\nDetails: -f line /],
+  [`${FINDINGS}/commits-one-too-low.pcap.gz`, 'commit-too-low', [], /^Details: describe group refunding \S+$/],
+  [`${FINDINGS}/buffer-fetch-at-client.pcap.gz`, 'window-limited', [], /^Details: describe broker 1 \S+\nDetails: trace /],
 ];
 for (const [file, code, options, commands] of cases) {
   test.serial(`the commands under ${code} in ${[file, ...options].join(' ')}`, async (t) => {

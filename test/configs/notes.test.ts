@@ -133,7 +133,7 @@ function written(key: string, from: string | null, value: string | null, effect:
 const PLACEHOLDER = ['$', '{file:a:b}'].join('');
 
 for (const [change, expected] of [
-  [written('message.max.bytes', '1048588', '2000000', 'changed'), 'changed it from 1,048,588 bytes to 2,000,000 bytes'],
+  [written('message.max.bytes', '1048588', '2000000', 'changed'), 'changed it from 1048588 (1 MiB) to 2000000 (1.9 MiB)'],
   [written('compression.type', null, null, 'unknown'), 'deleted it'],
   [written('compression.type', 'zstd', 'zstd', 'none'), 'set it to zstd; nothing changed'],
   [

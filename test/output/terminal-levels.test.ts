@@ -111,7 +111,7 @@ const LIST_CASES: readonly ListCase[] = [
       TOPIC_WITH_ALL_LEVELS,
       describeTopic([withSynonyms(TOPIC_RETENTION, MILLIS_SET, setInFile('log.retention.hours', '48'))]),
     ),
-    changes: ['topic orders: log.retention.hours (static), which retention.ms overrides', '72 (3 d) → 48 (2 d) in #2'],
+    changes: ['topic orders: log.retention.hours (static broker config), which retention.ms overrides', '72 (3 d) → 48 (2 d) in #2'],
   },
   {
     title: 'synonyms that were cut off are not unset',
@@ -261,7 +261,7 @@ const TABLE_CASES: readonly TableCase[] = [
     key: 'log.retention.hours',
     cells: [
       '2',
-      'static',
+      'static broker config',
       '(overridden by log.retention.ms; taken from the synonyms, since the broker wrongly describes log.retention.hours as 168)',
     ],
   },
@@ -271,7 +271,7 @@ const TABLE_CASES: readonly TableCase[] = [
     key: 'log.retention.hours',
     cells: [
       '(unknown)',
-      'static',
+      'static broker config',
       '(overridden by log.retention.ms; the broker wrongly describes log.retention.hours as 168, whatever its file has)',
     ],
   },
@@ -287,7 +287,7 @@ const TABLE_CASES: readonly TableCase[] = [
     title: 'an ignored value is listed among many static ones',
     exchange: describeBroker([...MANY_STATIC_CONFIGS, setInFile('leader.replication.throttled.rate', '9')]),
     key: 'leader.replication.throttled.rate',
-    cells: ['9', 'static', '(ignored because Apache Kafka uses this key only if it is set dynamically)'],
+    cells: ['9', 'static broker config', '(ignored because Apache Kafka uses this key only if it is set dynamically)'],
   },
   {
     title: "on a broker before Kafka 4, a value that equals Kafka 4's default is called the broker's default",
@@ -299,13 +299,13 @@ const TABLE_CASES: readonly TableCase[] = [
     title: 'an override of a key that Kafka 4 removed does not prove an older broker',
     exchange: describeTopic([KAFKA_4_DEFAULT, setOnTopic('message.downconversion.enable', 'true')]),
     key: 'message.timestamp.after.max.ms',
-    cells: ['3600000 (1 h)', 'default'],
+    cells: ['3600000 (1 h)', "Kafka's default"],
   },
   {
     title: 'the message format of Kafka 0.11 is a default',
     exchange: describeTopic([byDefault('message.format.version', '0.11.0-IV2')], { version: 0 }),
     key: 'message.format.version',
-    cells: ['0.11.0-IV2', 'default'],
+    cells: ['0.11.0-IV2', "Kafka's default"],
   },
 ];
 

@@ -36,7 +36,7 @@ test.serial('many topics are grouped by their overrides, after their errors', as
     'y | 1 | 5 topics: cluster.topic-00, cluster.topic-05, cluster.topic-10, …',
     'no overrides | 19 topics: cluster.topic-02, cluster.topic-03, cluster.topic-04, …',
     'Inherited from the broker, unless overridden',
-    'x | 2 | static',
+    'x | 2 | static broker config',
     'and 21 defaults; -f configs lists them',
     FULL_HINT,
   ]);
@@ -45,8 +45,8 @@ test.serial('many topics are grouped by their overrides, after their errors', as
 test.serial('a value that one of many topics inherits differently names that topic', async (t) => {
   const rows = rowsOf(await screenOf(t, inTurn([together([...topics(25).slice(0, -1), ...topics(25, '9').slice(-1)])])));
   t.deepEqual(rows.slice(6, 8), [
-    'x | 2 | static; 23 topics: cluster.topic-00, cluster.topic-02, cluster.topic-03, …',
-    'x | 9 | static; topic cluster.topic-24',
+    'x | 2 | static broker config; 23 topics: cluster.topic-00, cluster.topic-02, cluster.topic-03, …',
+    'x | 9 | static broker config; topic cluster.topic-24',
   ]);
 });
 
@@ -54,7 +54,7 @@ test.serial('a table of selected keys does not say that topics have no overrides
   t.deepEqual(rowsOf(await screenOf(t, inTurn([together(topics(25))]), ['--key', 'k0'])).slice(1, 4), [
     'No overrides of the selected keys on 25 topics: cluster.topic-00, cluster.topic-01, …',
     'Inherited from the broker',
-    'k0 | v | default',
+    "k0 | v | the broker's default",
   ]);
 });
 
@@ -147,7 +147,7 @@ test.serial('a change that many topics inherit has its rows once', async (t) => 
   const names = [2, 3, 4, 5, 6, 7].map((n) => `topic ${nameOf(n)}`).join(', ');
   t.deepEqual(rows.slice(1, 5), [
     'topic cluster.topic-00: 22 configs',
-    'x | 2 → 1 | static | (changed since #1)',
+    'x | 2 → 1 | static broker config | (changed since #1)',
     '21 other configs unchanged',
     `the same in 23 more resources: ${names} and 17 more`,
   ]);

@@ -66,7 +66,7 @@ const answers: readonly (readonly [string, ScriptedExchange, string[]])[] = [
   [
     'keys that were asked for are listed with unit and source',
     orders([set('retention.ms', '3600000'), set('cleanup.policy', 'delete', 5)], { keys: ['retention.ms', 'cleanup.policy'] }),
-    ['topic orders', 'cleanup.policy | delete | default', 'retention.ms | 3600000 (1 h) | set on the topic'],
+    ['topic orders', "cleanup.policy | delete | Kafka's default", 'retention.ms | 3600000 (1 h) | set on the topic'],
   ],
   [
     'a key that the broker left out is named',
@@ -76,7 +76,13 @@ const answers: readonly (readonly [string, ScriptedExchange, string[]])[] = [
   [
     'of all keys the overrides are listed, and the rest is counted',
     orders([...defaults(30), set('x', '1'), set('y', '2', STATIC)]),
-    ['topic orders: 32 configs', 'x | 1 | set on the topic', 'y | 2 | static', 'and 30 defaults; -f configs lists them', ONE_LINE_EACH],
+    [
+      'topic orders: 32 configs',
+      'x | 1 | set on the topic',
+      'y | 2 | static broker config',
+      'and 30 defaults; -f configs lists them',
+      ONE_LINE_EACH,
+    ],
   ],
   [
     'many static configs are counted too',
@@ -101,7 +107,7 @@ const answers: readonly (readonly [string, ScriptedExchange, string[]])[] = [
   [
     'version 0 claims no source',
     orders([set('x', '1'), set('y', '2', 5)], { version: 0 }),
-    ['topic orders: 2 configs', 'x | 1', 'y | 2 | default', 'DescribeConfigs v0 does not say where a value was set.'],
+    ['topic orders: 2 configs', 'x | 1', "y | 2 | the broker's default", 'DescribeConfigs v0 does not say where a value was set.'],
   ],
   [
     "a default that isn't Kafka's is listed",
@@ -183,7 +189,7 @@ const sequences: readonly (readonly [title: string, script: ScriptedExchange[], 
     'a change of source alone is a change',
     [onlyX(), orders([set('x', '1', 5)])],
     2,
-    ['topic orders: 1 config', 'x | 1 | default | (changed since #1; was set on the topic)'],
+    ['topic orders: 1 config', "x | 1 | the broker's default | (changed since #1; was set on the topic)"],
   ],
   ['a key that disappears is a change', [A, onlyX()], 2, ['topic orders: 1 config', 'y | 5 → (not listed) | (changed since #1)', REST]],
   ['a key that appears is a change', [onlyX(), A], 2, [TWO, changed('y | (not listed) → 5'), REST]],
@@ -314,9 +320,9 @@ test.serial('under --non-default, removing the last override and setting it agai
   );
   t.deepEqual(from(2, text), [
     'topic orders: 1 config',
-    'x | 1 → 7 | default | (changed since #1; was set on the topic)',
+    "x | 1 → 7 | the broker's default | (changed since #1; was set on the topic)",
     'topic orders: 1 config',
-    'x | 7 → 1 | set on the topic | (changed since #2; was default)',
+    "x | 7 → 1 | set on the topic | (changed since #2; was the broker's default)",
   ]);
 });
 
@@ -406,7 +412,7 @@ test.serial('brokers that disagree are not called a change, and their repeats fo
 });
 
 test.serial('the first five lines for the sample capture have the value that was asked for', async (t) => {
-  t.regex((await screen([SAMPLE], 80)).split('\n').slice(0, 5).join('\n'), /max\.message\.bytes {2}1048588 \(1 MiB\) {2}default/);
+  t.regex((await screen([SAMPLE], 80)).split('\n').slice(0, 5).join('\n'), /max\.message\.bytes {2}1048588 \(1 MiB\) {2}Kafka's default/);
 });
 
 test.serial('of the 953 exchanges of a polled cluster, 27 are printed in full and the others are folded', async (t) => {
@@ -453,9 +459,9 @@ test.serial('-f configs on a terminal is a sorted table with its overrides marke
   ];
   t.deepEqual((await screenOf(t, [{ script: [orders(configs)] }], ['-f', 'configs'])).split('\n').slice(2, 6), [
     '    topic orders: 3 configs; * marks 1 dynamic and 1 static overrides',
-    '    * a.password    (sensitive)      static',
+    '    * a.password    (sensitive)      static broker config',
     '    * retention.ms  3600000 (1 h)    set on the topic',
-    '      segment.ms    604800000 (7 d)  default',
+    "      segment.ms    604800000 (7 d)  Kafka's default",
   ]);
 });
 
@@ -492,7 +498,10 @@ test.serial('-f line drops the source before it wraps, and keeps who changed wha
     await screen(['-f', 'line', SAMPLE], 100),
     /^ {4}3 00:20:05\.\d+ oncall-laptop +topic invoices +→ max\.message\.bytes=2048 +1\.6 ms$/m,
   );
-  t.regex(await screen(['-f', 'line', '--api', '44', ORDERS], 80), /terraform-provider .*topic orders: .*\n +retention\.ms=3600000 → done/);
+  t.regex(
+    await screen(['-f', 'line', '--api', '44', ORDERS], 80),
+    /terraform-provider .*topic orders: .*\n +retention\.ms=3600000 \(1 h\) → done/,
+  );
 });
 
 const REQUEST = / (Envelope:|(Incremental)?AlterConfigs|Produce|Metadata) /;

@@ -56,7 +56,7 @@ const lines: readonly (readonly [expected: string, ...ScriptedExchange[]])[] = [
   ['topic a: retention.ms=1, delete segment.ms → done',
     alter(2, 'a', { name: 'retention.ms', value: '1' }, { name: 'segment.ms', configOperation: 1 })],
   ['broker 1: ssl.key.password=<redacted, 6 bytes>', alter(4, '1', { name: 'ssl.key.password', value: 'hunter' })],
-  ["4 configs (DYNAMIC_TOPIC_CONFIG a=7; the broker's default retention.ms=7)",
+  ["4 configs (set on the topic: a=7; the broker's default: retention.ms=7)",
     alter(2, 'a', { name: 'retention.ms', value: '1' }), describeConfigs(0, 'topic:a', defaults)],
   ['ALLOW User:bob READ on topic orders (a prefix) → created', anyExchange('CreateAcls', 3, { creations: [{ ...acl, resourcePatternType: 4 }] })],
   ['DeleteAcls any principal on any resource → deleted 1 ACL (ALLOW User:bob READ on topic orders)',

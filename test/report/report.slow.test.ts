@@ -76,7 +76,7 @@ test('a chosen time is the whole axis', async (t) => {
 
 test('a change that the last response conflicts with is marked in its lane and in the list', async (t) => {
   const { report } = await pageOf('test/data/configs/reset-is-restored.pcap.gz');
-  t.like(report.configs.find(({ name }) => name === 'retention.ms')?.bands.at(-1), { text: 'not confirmed: default', tone: 'unknown' });
+  t.like(report.configs.find(({ name }) => name === 'retention.ms')?.bands.at(-1), { text: 'not confirmed: no override', tone: 'unknown' });
   t.is(report.marks.filter(({ label }) => label.includes('DescribeConfigs disagrees')).length, 1);
 });
 
@@ -144,7 +144,7 @@ test('a config has one lane, however many brokers describe it', async (t) => {
   );
   t.deepEqual(
     report.configs.map(({ name, bands }) => [name, ...bands.map(({ text }) => text)]),
-    [['retention.ms', '7 days', '1 hour']],
+    [['retention.ms', '604800000 (7 d)', '3600000 (1 h)']],
   );
   t.deepEqual(
     report.marks.map(({ by, time }) => [by && unlinked(by), time]),
@@ -152,7 +152,16 @@ test('a config has one lane, however many brokers describe it', async (t) => {
   );
 });
 
-test('repeats are one mark, and a harmful change keeps its label among others', async (t) => {
+test('a harmful change without a lane keeps its label among others', async (t) => {
+  const unchanged = (at: number) => describeConfigs(at, 'topic:a', [{ key: 'retention.ms', value: '9000', source: 1 }]);
+  const { html } = await pageOfTalks(
+    connectionOnPort('mirror', 1, ...[1, 2, 3, 60].map((at) => alter(at, 'topic:b', [['flush.ms', 1, null]]))),
+    connectionOnPort('ops', 2, unchanged(0), alter(1.1, 'topic:a', [['retention.ms', 0, '2000']]), unchanged(100)),
+  );
+  t.regex(html, /class="flag"[^>]*><bdi>retention\.ms from 9000 \(9 s\) to 2000 \(2 s\), [^<]*, by [^<]*ops[^<]*<\/bdi><\/div>/);
+});
+
+test('repeats are one mark, and a change with a lane has neither a flag nor a bar', async (t) => {
   const unwanted = ['flush.ms', 'segment.ms'].map((key) => [key, 1, null] as const);
   const { report, html } = await pageOfTalks(
     connectionOnPort('mirror', 1, ...[1, 2, 3, 60].map((at) => alter(at, 'topic:b', unwanted))),
@@ -163,7 +172,8 @@ test('repeats are one mark, and a harmful change keeps its label among others', 
     [false, false, true, false],
   );
   t.regex(unlinked(report.marks[3]?.text ?? []), /3 times.*nothing changed/);
-  t.regex(html, /class="flag"[^>]*><bdi>retention\.ms from 9 seconds to 2 seconds, [^<]*, by [^<]*ops[^<]*<\/bdi><\/div>/);
+  t.regex(html, /class="band changed"[^>]*>2000 \(2 s\)</);
+  t.notRegex(html, /class="flag[^>]*><bdi>retention|<label for="span-[^>]*><bdi>(Retention|Config retention)/);
   t.deepEqual(
     report.configs.map(({ name }) => name),
     ['retention.ms'],
@@ -198,9 +208,9 @@ test('the config table of a response is sorted, and has units, sources and no se
   t.deepEqual(
     table?.rows.filter(({ key }) => /^(node\.id|log\.segment\.bytes|ssl\.key\.password)$/.test(key)),
     [
-      { key: 'log.segment.bytes', value: '1073741824 (1 GiB)', source: 'default', isOverride: false },
-      { key: 'node.id', value: '1', source: 'static', isOverride: true },
-      { key: 'ssl.key.password', value: '(sensitive)', source: 'default', isOverride: false },
+      { key: 'log.segment.bytes', value: '1073741824 (1 GiB)', source: "Kafka's default", isOverride: false },
+      { key: 'node.id', value: '1', source: 'static broker config', isOverride: true },
+      { key: 'ssl.key.password', value: '(sensitive)', source: "Kafka's default", isOverride: false },
     ],
   );
   t.is(viewOf(page, exchange, 'request').configs, null);
@@ -374,12 +384,12 @@ test('a redacted page has no name, address, folder or command, and still connect
 
 test('the page advises to restore a value only if it was not restored, and tells a static value from a default', async (t) => {
   const undone = visibleText((await pageOf(RECORDED)).html);
-  t.regex(undone, /retention.ms was 7 days again.*The old value is back/);
-  t.regex(undone, /static value/);
+  t.regex(undone, /retention.ms was 604800000 \(7 d\) again.*The old value is back/);
+  t.regex(undone, /static broker config/);
   t.notRegex(undone, /If this was a mistake/);
   const week = describeConfigs(1, 'topic:orders', [{ key: 'retention.ms', value: '604800000' }]);
   const standing = await pageOfTalks(connectionOnPort('ops', 1, week, alter(2, 'topic:orders', [['retention.ms', 0, '1000']])));
-  t.regex(visibleText(standing.html), /set retention.ms .{0,40} back to 604800000 \(7 days\)/);
+  t.regex(visibleText(standing.html), /set retention.ms .{0,40} back to 604800000 \(7 d\)/);
 });
 
 const healthy = captureFile(captureOf(connectionOnPort('ui', 1, describeConfigs(0, 'topic:a', []))));

@@ -46,7 +46,7 @@ test("a report's time window applies to its pages and to their commands", async 
   const { report } = await pageOf('--since', '+10s', '--until', '+20s', lab);
   const page = report.pages.find(({ name }) => name === 'clicks');
   if (page === undefined) return t.fail();
-  t.deepEqual(page.see, ['describe', '--topic', 'clicks', '--since', '+10s', '--until', '+20s']);
+  t.deepEqual(page.see, ['describe', 'topic', 'clicks', '--since', '+10s', '--until', '+20s']);
   const { inReport, onTerminal } = await withTerminalPage(lab, page, { since: '+10s', until: '+20s' });
   t.deepEqual(inReport, onTerminal);
 });
@@ -91,7 +91,7 @@ test('a report has at most MAX_REPORT_SUBJECTS names and MAX_REPORT_SUBJECT_TEXT
   });
   const size = sumOf(pages, ({ content }) => content?.length ?? 0);
   t.true(size <= MAX_REPORT_SUBJECT_TEXT && size > 0.99 * MAX_REPORT_SUBJECT_TEXT, String(size));
-  t.like(pages.at(-1), { content: null, see: ['describe', '--topic'] });
+  t.like(pages.at(-1), { content: null, see: ['describe', 'topic'] });
   const omitted = countText(pages.filter(({ content }) => content === null).length);
   t.regex(html, new RegExp(`no room for the pages of at least ${omitted} names. To print one: <code>kafka-dissect describe NAME `));
 });

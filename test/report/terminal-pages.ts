@@ -1,3 +1,4 @@
+import { filterFor } from '../../src/cli/run/find-subject.ts';
 import type { FilterOptions } from '../../src/filters/filter-options.ts';
 import { describeAnswer } from '../../src/library/describe.ts';
 import { observe } from '../../src/library/reading.ts';
@@ -7,6 +8,7 @@ import { safeText } from '../../src/output/safe-text.ts';
 import { type DescribePage, isBlank, SECTION_ROWS } from '../../src/wording/description.ts';
 import { messageText } from '../../src/wording/message.ts';
 import { type SubjectPage, unlinked } from '../../src/wording/report.ts';
+import { SUBJECT_KINDS } from '../../src/wording/subject-kinds.ts';
 
 /** A page as lines of text, without the counts of keys, which a report lacks. */
 function linesOf<Text extends readonly unknown[]>(page: Omit<DescribePage<Text>, 'related'>, textOf: (text: Text) => string): string[] {
@@ -27,8 +29,10 @@ function linesOf<Text extends readonly unknown[]>(page: Omit<DescribePage<Text>,
 /** The lines of a report's page, and of the page that its command gives. */
 export async function withTerminalPage(file: string, page: SubjectPage, window: FilterOptions = {}) {
   const content = contentOf(page);
-  const [, option = '', value] = page.see;
-  const filter = { ...window, [option === '--client-id' ? 'clientId' : option.slice(2)]: value };
+  const [, word = '', value = ''] = page.see;
+  const kind = SUBJECT_KINDS.find((each) => each === word);
+  const subject = kind ? filterFor(kind, value) : { [word === '--client-id' ? 'clientId' : word.slice(2)]: value };
+  const filter = { ...window, ...subject };
   const answer = describeAnswer([file], { filter }, true);
   const record = await observe([file], {}, answer);
   const inReport = content === null ? [] : linesOf(content, unlinked);

@@ -208,6 +208,14 @@ inBrowser(`the first finding is open until it is closed${why}`, async (t) => {
   t.is(await details.count(), 0);
 });
 
+inBrowser(`a change without a lane has a flag, unless the zoom leaves it out${why}`, async (t) => {
+  const { page } = await openedReport('acl-flags.html', 'test/data/cluster/acl-deleted.pcap.gz');
+  const whole = await textsOf(page, '.flag');
+  t.regex(whole.join(), /ACL.*, by client/);
+  await drag(page, 0.5, 3);
+  t.true((await textsOf(page, '.flag')).length < whole.length);
+});
+
 inBrowser(`dragging zooms all tracks, also a second time, and a button or Escape zooms out${why}`, async (t) => {
   const { page, errors } = await opened(labPath);
   const shownNow = async () => ({
@@ -216,11 +224,10 @@ inBrowser(`dragging zooms all tracks, also a second time, and a button or Escape
     bands: await textsOf(page, '.band'),
   });
   const whole = await shownNow();
-  t.regex(whole.flags[0] ?? '', /^max\.message\.bytes from .* to .*, topic "documents", by client "terraform"$/);
+  t.deepEqual(whole.flags, []);
   await drag(page, 10.5, 29.5);
   const zoomed = await shownNow();
   t.notDeepEqual(zoomed.ticks, whole.ticks);
-  t.deepEqual(zoomed.flags, whole.flags.slice(0, 1));
   t.is(zoomed.bands.length, whole.bands.length - 1);
   // The errors begin at second 20, which is now in the middle.
   const filled = `[400, 600, 950].map((x) => document.querySelector('.errors .bars').isPointInFill(new DOMPoint(x, 750)))`;
@@ -261,9 +268,9 @@ inBrowser(`a DescribeConfigs response opens as a table that can be searched, and
   t.true((await keys()).includes('node.id'));
   await page.getByLabel('only overrides').uncheck();
   await page.locator('#configs [type=search]').fill('SSL.KEY.PASSWORD');
-  t.deepEqual(await textsOf(page, '#configs td'), ['ssl.key.password', '(sensitive)', 'default']);
+  t.deepEqual(await textsOf(page, '#configs td'), ['ssl.key.password', '(sensitive)', "Kafka's default"]);
   await page.locator('#configs [type=search]').fill('log.retention.hours');
-  t.deepEqual(await textsOf(page, '#configs td'), ['log.retention.hours', '168 (7 d)', 'default']);
+  t.deepEqual(await textsOf(page, '#configs td'), ['log.retention.hours', '168 (7 d)', "Kafka's default"]);
   await page.getByLabel('as tree and bytes').check();
   await awaitText(page, '#tree', 'DescribeConfigsResponse');
   t.deepEqual(errors, []);
@@ -310,7 +317,7 @@ inBrowser(`a chosen file replaces the page, and one that is no capture leaves it
 inBrowser(`a report is readable without scripts${why}`, async (t) => {
   const { page } = await openPage(browser, incidentPath, { javaScriptEnabled: false });
   t.regex(await textOf(page.locator('#findings')), /cut retention\.ms/);
-  t.true(await page.locator('.band', { hasText: '1 hour' }).isVisible());
+  t.true(await page.locator('.band', { hasText: '3600000 (1 h)' }).isVisible());
   t.true(await page.locator('.still').isVisible());
 });
 
@@ -623,7 +630,7 @@ inBrowser(`the search finds a name whose page is left out, which shows its comma
   const { page } = await openedScene('many', manyTopics(4900));
   await page.getByLabel('Search names').fill('t4899');
   await page.locator('#directory').getByRole('link').click();
-  await awaitText(page, 'article code', /^kafka-dissect describe --topic t4899 .*many\.pcap$/);
+  await awaitText(page, 'article code', /^kafka-dissect describe topic t4899 .*many\.pcap$/);
   await page.evaluate(`location.hash = 'page=topic+other'`);
   await awaitTitle(page, /not in this report/);
   t.is(await page.locator('article').count(), 0);

@@ -34,24 +34,20 @@ async function printed(
 
 const refused = produce(100, { 'orders-0': { records: [batch(1)], errorCode: errorCodeOf('MESSAGE_TOO_LARGE') } });
 for (const [title, script, ending] of [
-  ['a description', [read(99, LIMIT, '20', TOPIC), refused], `topic "orders", ${LIMIT} was 20 bytes (set on the topic).`],
-  ['a later one', [refused, read(105, LIMIT, '20', ALL_BROKERS)], '20 bytes (set for all brokers, first observed 5 s later).'],
-  [
-    'one while the errors went on',
-    [refused, read(101, LIMIT, '20', ALL_BROKERS), { ...refused, at: 102 }],
-    '20 bytes (set for all brokers).',
-  ],
-  ['a CreateTopics response', [created, refused], '20 bytes (static broker config, last seen 100 s earlier).'],
+  ['a description', [read(99, LIMIT, '20', TOPIC), refused], `topic "orders", ${LIMIT} was 20 (set on the topic).`],
+  ['a later one', [refused, read(105, LIMIT, '20', ALL_BROKERS)], '20 (set for all brokers, first observed 5 s later).'],
+  ['one while the errors went on', [refused, read(101, LIMIT, '20', ALL_BROKERS), { ...refused, at: 102 }], '20 (set for all brokers).'],
+  ['a CreateTopics response', [created, refused], '20 (static broker config, last seen 100 s earlier).'],
   ['the broker', [read(99, BROKER_LIMIT, '20', BROKER, 'broker:1'), refused], '(set on the broker), which a topic may override.'],
   [
     'before it was raised',
     [read(99, LIMIT, '20', TOPIC), refused, alter(101, 'topic:orders', [[LIMIT, 0, '900']])],
-    '20 bytes (set on the topic).',
+    '20 (set on the topic).',
   ],
   [
     'after an unseen change',
     [read(99, LIMIT, '900', TOPIC), refused, read(102, LIMIT, '20', TOPIC)],
-    '20 bytes (set on the topic, first observed 2 s later).',
+    '20 (set on the topic, first observed 2 s later).',
   ],
 ] as const)
   test(`a finding that names a key has its value from ${title}`, async (t) => {
@@ -61,7 +57,7 @@ for (const [title, script, ending] of [
 
 test('a finding has no value from another cluster', async (t) => {
   const found = await findingsIn([{ script: [clusterA, refused] }, inClusterB(read(99, LIMIT, '20', TOPIC))]);
-  t.false(found.find(({ code }) => code === 'records-refused')?.text.includes('20 bytes'));
+  t.false(found.find(({ code }) => code === 'records-refused')?.text.includes('was 20'));
 });
 
 for (const [key, hint] of [

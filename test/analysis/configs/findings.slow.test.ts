@@ -121,7 +121,10 @@ test('a storm from several hosts is not attributed to the first of them', async 
 
 test('a finding names the principal that changed a config', async (t) => {
   const cut = (await findingsIn('captures/incident-orders-retention.pcap.gz')).find(({ code }) => code === 'retention-cut');
-  t.regex(cut?.text ?? '', /"terraform-provider" \(User:ops\) cut retention.ms of topic "orders" from 7 days to 1 hour\./);
+  t.regex(
+    cut?.text ?? '',
+    /"terraform-provider" \(User:ops\) cut retention.ms of topic "orders" from 604800000 \(7 d\) to 3600000 \(1 h\)\./,
+  );
 });
 
 test("a finding at a listener that is not advertised has the configs of that listener's broker", async (t) => {
@@ -136,7 +139,7 @@ test("a finding at a listener that is not advertised has the configs of that lis
     connectionFrom('ops', [limit(2, '20')], { server: '10.0.0.2:9092' }),
     connectionFrom('app', [write(2, 0), write(3, MESSAGE_TOO_LARGE)], { server: '10.0.0.2:9094' }),
   ]);
-  t.regex(found.find(({ code }) => code === 'records-refused')?.text ?? '', /broker 2, message.max.bytes was 20 bytes/);
+  t.regex(found.find(({ code }) => code === 'records-refused')?.text ?? '', /broker 2, message.max.bytes was 20 \(/);
 });
 
 const adminOn = (host: string, port: number, ...script: ScriptedExchange[]) =>

@@ -155,7 +155,7 @@ const screens: readonly (readonly [about: string, command: string[], connections
         loggers(20, 'INFO'),
       ),
     ],
-    /default client tool deleted the override, if there was one/,
+    /no override client tool deleted the override, if there was one/,
   ],
   [
     'a level that an ancestor overwrote was applied',
@@ -190,7 +190,7 @@ test("inherited values: a finding has the brokers' default of a new topic", asyn
     nodes,
     broker(1, read(1, 'broker:1', 'message.max.bytes', '1000'), create(5, {}, { configs: [limit] }), refused),
   ]);
-  t.regex(found.map(({ row }) => row.text).join(), /max.message.bytes was 1,000 bytes/);
+  t.regex(found.map(({ row }) => row.text).join(), /max.message.bytes was 1000\b/);
 });
 
 const allOfTopic = (at: number, value: string) => describeAll(at, 'topic:orders', [{ key: KEY, value, source: STATIC }]);
@@ -201,7 +201,7 @@ const findings: readonly (readonly [about: string, connections: ScriptedConnecti
   [
     'a cut that a broker and a topic show is one finding',
     [broker(2, hours(1, 2, '72'), retention(2, '259200000', DEFAULT), hours(30, 2, '1'), retention(31, HOUR, DEFAULT))],
-    /^retention-cut: Default retention of broker 2 was cut from 3 days to 1 hour \| .*restarts.* topic "orders"[^\n]*$/,
+    /^retention-cut: Default retention of broker 2 was cut from 3 d to 1 h \| .*restarts.* topic "orders"[^\n]*$/,
   ],
   ['a cut that only a topic shows', [broker(2, retention(1, WEEK), retention(30, HOUR))], /^retention-cut: Default retention of broker 2/],
   ['a longer retention', [restart(BROKER_KEY, DAY, WEEK)], /^config-changed: The static value of log.retention.ms changed on broker 2/],
@@ -210,7 +210,7 @@ const findings: readonly (readonly [about: string, connections: ScriptedConnecti
   [
     'another broker keeps the old value',
     [broker(1, allOfTopic(60, WEEK)), broker(2, allOfTopic(1, WEEK), allOfTopic(30, HOUR))],
-    /^brokers-disagree: .*broker 1 reports 7 days/m,
+    /^brokers-disagree: .*broker 1 reports 604800000 \(7 d, /m,
   ],
   [
     'another broker is not asked again',
@@ -221,7 +221,7 @@ const findings: readonly (readonly [about: string, connections: ScriptedConnecti
   [
     'a deleted override leaves each broker its own value',
     [broker(1, retention(1, DAY, OWN), write(2, 'topic:orders', KEY, null), retention(10, WEEK)), broker(2, retention(11, HOUR))],
-    /retention.ms was 7 days on broker 1, but 1 hour on broker 2/,
+    /retention.ms was 604800000 \(7 d\) on broker 1, but 3600000 \(1 h\) on broker 2/,
   ],
 ];
 

@@ -42,7 +42,7 @@ for (const [name, topic, section, text] of [
     'old-records-in-the-open-segment',
     'visitor-passes',
     'Configs',
-    /retention\.ms 3600000 .* segment\.ms 604800000 .* segment\.bytes 1073741824 .* 9 h old were read, although retention\.ms was 1 hour/,
+    /retention\.ms 3600000 .* segment\.ms 604800000 .* segment\.bytes 1073741824 .* 9 h old were read, although retention\.ms was 3600000 \(1 h\)/,
   ],
 ] as const)
   test.serial(`the page of ${topic} gives the cause in ${name}`, async (t) => {
@@ -100,7 +100,7 @@ for (const [about, acceptedBytes, sizes] of [
     const errors = textOf(await pageOf(['--client-id', 'shop'], file), 'Errors and closed connections');
     for (const text of [await findingsOf(file, 'records-refused'), errors]) {
       t.true(text.includes(sizes), text);
-      t.regex(text, /max\.message\.bytes was 20,071 bytes/);
+      t.regex(text, /max\.message\.bytes was 20071 \(19\.6 KiB/);
       t.notRegex(text, /averaged/);
     }
   });

@@ -7,14 +7,19 @@ import { inTurn, rowsOf, screenOf } from '../../output/terminal-screen.ts';
 // What the commands say about the recordings that test/data/configs/README.md describes.
 
 const statements: [capture: string, args: string[], expected: RegExp, never: RegExp][] = [
-  ['retention-in-hours', ['summary'], /overrides the broker's default retention\.ms=3 days/, /Kafka's default/],
+  ['retention-in-hours', ['summary'], /overrides the broker's default retention\.ms=259200000 \(3 d\)/, /Kafka's default/],
   [
     'retention-in-hours',
     ['describe', 'topic', 'parcel-events'],
-    /overrides the broker's default retention\.ms=3 days/,
+    /overrides the broker's default retention\.ms=259200000 \(3 d\)/,
     /overrides Kafka's default/,
   ],
-  ['limit-raised-and-undone', ['summary'], /changed to 1 MiB, but a later DescribeConfigs response still had 2 KiB/, /was 1 MiB/],
+  [
+    'limit-raised-and-undone',
+    ['summary'],
+    /changed to 1048576 \(1 MiB\), but a later DescribeConfigs response still had 2048 \(2 KiB\)/,
+    /was 1048576/,
+  ],
   ['deletion-behind-a-proxy', ['-f', 'line', '--api', 'DeleteTopics'], /scratch-1/, /scratch-1.*scratch-1/],
   ['deletion-behind-a-proxy-whole', ['-f', 'line', '--api', 'DeleteTopics'], /scratch-1/, /scratch-1.*scratch-1/],
   ['geneve-gso-partial', [], /broker 1: 352 configs/, /missing|not captured/],

@@ -224,14 +224,8 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     slowFollower,
     /Followers all in sync.* 0 3 10 0 - 500 ms 500 ms .*0 2 10 0 0\.00 ms 10 ms 10 ms/,
   ],
-  ["the command for a slow follower's page", ORDERS, slowFollower, /Related: \S+ describe --resource broker:3 /],
-  [
-    'a slow follower, and not itself, as related to its leader',
-    broker(1),
-    slowFollower,
-    /Related: \S+ describe --resource broker:3 /,
-    /broker:1 /,
-  ],
+  ["the command for a slow follower's page", ORDERS, slowFollower, /Related: \S+ describe broker 3 /],
+  ['a slow follower, and not itself, as related to its leader', broker(1), slowFollower, /Related: \S+ describe broker 3 /, /broker:1 /],
   [
     'all APIs that a client used equally often',
     [],
@@ -397,7 +391,7 @@ const pageCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
         commits(22, 5),
       ),
     ],
-    /assignor range.* uncommitted for .* 4 20 s/,
+    /assignor range.* time lag .* 4 20 s/,
   ],
   [
     'the markers in a lag',

@@ -36,7 +36,7 @@ test.serial('in a healthy recording without Metadata, one more line says what ma
 });
 
 test.serial('only a page with a problem suggests another, and only one that has the problem too', async (t) => {
-  t.deepEqual(relatedOf(await pageOf(['topic', 'invoices'], INCIDENT)), ['--client-id billing']);
+  t.deepEqual(relatedOf(await pageOf(['topic', 'invoices'], INCIDENT)), ['client billing']);
   t.deepEqual(relatedOf(await pageOf(['topic', 'orders'], INCIDENT)), []);
 });
 

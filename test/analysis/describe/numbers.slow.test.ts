@@ -348,7 +348,7 @@ const textCases: [string, string[], ScriptedConnection[], RegExp, RegExp?][] = [
     'the lag in time of a record that is older than the capture is unknown',
     BILLING,
     [consumerConnection(member, reads(1, { offset: 0, count: 5, highWatermark: 900 }), commits(2, 5), heartbeat(9), commits(10, 5))],
-    / 895 +at least 9 s/,
+    / 895 +≥ 9 s/,
   ],
   [
     'a page has no caveat if all leaders are in the capture',

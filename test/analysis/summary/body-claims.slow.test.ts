@@ -118,7 +118,7 @@ const CASES: { title: string; connections: ScriptedConnection[]; says: RegExp; o
       till(write(60, 200)),
     ],
     says: /lag .* at 22:13:\d\d/,
-    omits: /uncommitted for/,
+    omits: /time lag/,
   },
   {
     title: 'explains a count of topics that have no block',

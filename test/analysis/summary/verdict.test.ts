@@ -63,7 +63,7 @@ test('a summary without findings repeats three highlighted facts at its top, and
   const file = scratchFile(t, 'a.pcap', captureOf(...['bills', 'carts', 'mails', 'trips'].map(late)));
   const { stdout } = await runCli(['summary', '-f', 'table', file]);
   t.regex(stdout, /\nWorth a look\n +\? +writer bills-app of topic bills: .* old when sent.*\n( +\? .*\n){2}\n/);
-  t.deepEqual(stdout.match(/kafka-dissect describe.* /g), ['kafka-dissect describe --topic bills ']);
+  t.deepEqual(stdout.match(/kafka-dissect describe.* /g), ['kafka-dissect describe topic bills ']);
   const redacted = (await runCli(['summary', '-f', 'table', '--redact', file])).stdout;
   t.regex(redacted, /Worth a look.* describe --redact /s);
   t.notRegex(redacted, /bills|--topic/);

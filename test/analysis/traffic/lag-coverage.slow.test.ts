@@ -127,6 +127,6 @@ test('the tables say as of when a lag is known, and what was written since', asy
     stdout,
     /Consumer lag\n.* latest lag +time lag +as of +written since.*\n.*\n +"as of": the capture can't show the group's commits/,
   );
-  t.regex(stdout, /billing +progress unknown +orders +\d+ +110 +>10\.5 s +22:13:40\S* +800 /);
-  t.regex(stdout, /billing +orders-0 +110 +>10\.5 s +22:13:40\S* +800 /);
+  t.regex(stdout, /billing +progress unknown +orders +\d+ +110 +≥ 10\.5 s +22:13:40\S* +800 /);
+  t.regex(stdout, /billing +orders-0 +110 +≥ 10\.5 s +22:13:40\S* +800 /);
 });

@@ -26,7 +26,7 @@ test.serial('the lag of a topic that a group left behind is marked in its rows, 
   t.like(unsubscribed[0], { group: 'loyalty', topic: 'stay-bookings', lag: 1244 });
   t.regex(
     (await runCli(['summary', '-q', '-f', 'table', file])).stdout,
-    /describe --group loyalty .*stay-bookings .*\n +group +loyalty [^\n]*lag 582 → 1,244 [^\n]*at least 34\.8 s · no member subscribes/s,
+    /describe group loyalty .*stay-bookings .*\n +group +loyalty [^\n]*lag 582 → 1,244 [^\n]*time lag ≥ 34\.8 s · no member subscribes/s,
   );
   const page = await pageOf(['group:loyalty'], file, 160);
   t.like(tableOf(page, 'Members'), [{ client: 'loyalty-worker', 'last assigned': 'stay-payments [0 to 2]' }]);

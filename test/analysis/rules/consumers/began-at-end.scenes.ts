@@ -28,7 +28,7 @@ export const scenes: readonly Scene[] = [
       ),
     ],
     expected:
-      'notice: Group "billing" skipped the existing records of topic "orders" | Client "reader" of group "billing" had no committed offset in partition 0 of topic "orders". Reading began at the end of the log, so the earlier records were skipped. Probably the consumer has auto.offset.reset=latest.',
+      'notice: Group "billing" skipped the existing records of topic "orders" | Client "reader" of group "billing" had no committed offset in partition 0 of topic "orders". Reading began at the log end, so the earlier records were skipped. Probably the consumer has auto.offset.reset=latest.',
     nearMiss: [
       consumerConnection(
         join(0, 1),
@@ -50,7 +50,7 @@ export const scenes: readonly Scene[] = [
         reads(3, { offset: 50, count: 0, highWatermark: 50 }),
       ),
     ],
-    expected: /began at the end/,
+    expected: /began at the log end/,
     nearMiss: [
       consumerConnection(
         epoch(0, { from: 0, to: 1 }),
@@ -65,7 +65,7 @@ export const scenes: readonly Scene[] = [
     about: 'a new share group; not an old one that has caught up',
     trigger: [before, reset('latest'), joins(2), beginsAt(10)],
     expected:
-      'notice: Share group "workers" skipped the existing records of topic "orders" | Share group "workers" was new in partition 0 of topic "orders". It began at offset 10, the end of the log, and so skipped up to 10 earlier records. Its share.auto.offset.reset is latest.',
+      'notice: Share group "workers" skipped the existing records of topic "orders" | Share group "workers" was new in partition 0 of topic "orders". It began at offset 10, the log end, and so skipped up to 10 earlier records. Its share.auto.offset.reset is latest.',
     nearMiss: [before, reset('latest'), joins(5), beginsAt(10)],
   },
   {
@@ -87,7 +87,7 @@ export const scenes: readonly Scene[] = [
     code: 'began-at-end',
     about: 'a share group waits for its first record; not one that reads from the start of a log whose oldest records are deleted',
     trigger: [joins(2), beginsAt(10)],
-    expected: /Its members in the capture began at the end of the log/,
+    expected: /Its members in the capture began at the log end/,
     nearMiss: [joins(2), worker(1, shareFetch(2), shareFetch(2.5, { acquires: [10, 19, 1] }))],
   },
   {

@@ -353,7 +353,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
   'restarts at the last record, whose own offset is committed': [restarts((at) => commits(at, 9)), /^(?!.* stuck ).* one too low/s],
   'an offset above a recent high watermark': [
     [consumerConnection(listOffsets(1, { timestamp: -1, offset: 125 }), outOfRange(2, 126))],
-    /beyond the end of the log, which is at 125/,
+    /beyond the log end, which is at 125/,
   ],
   'an offset above an old high watermark': [
     [consumerConnection(listOffsets(1, { timestamp: -1, offset: 125 }), outOfRange(61, 126))],

@@ -27,7 +27,7 @@ export const scenes: readonly Scene[] = [
     code: 'records-passed-over',
     about: 'a recreated topic; not a seek',
     trigger: [consumerConnection(outOfRange(2, 100), reads(3, { offset: 0, count: 1, highWatermark: 1 }))],
-    expected: /Offset 100 was beyond the end of the log.* went back to offset 0\.$/,
+    expected: /Offset 100 was beyond the log end.* went back to offset 0\.$/,
     nearMiss: [
       consumerConnection(reads(2, { offset: 100, count: 1, highWatermark: 101 }), reads(3, { offset: 0, count: 1, highWatermark: 101 })),
     ],

@@ -24,7 +24,7 @@ export const scenes: readonly Scene[] = [
     about: 'max.message.bytes, unlike segment.bytes',
     trigger: [ops(set(2, 'max.message.bytes', '2048')), connectionFrom('oncall', [set(7, 'max.message.bytes', null)]), tooLarge],
     expected:
-      /^problem: Produce failed twice.* "ops" set max.message.bytes of topic "orders" to 2 KiB.* "shop".* MESSAGE_TOO_LARGE.* up to 4 records.* until client "oncall" removed the override, 5 s.* the default/,
+      /^problem: Produce failed twice.* "ops" set max.message.bytes of topic "orders" to 2048 \(2 KiB\).* "shop".* MESSAGE_TOO_LARGE.* up to 4 records.* until client "oncall" removed the override, 5 s.* the default/,
     also: ['records-refused', 'config-changed'],
     nearMiss: [ops(set(2, 'segment.bytes', '2048')), tooLarge],
   },
@@ -33,7 +33,7 @@ export const scenes: readonly Scene[] = [
     about: 'a limit that the batch had met, unlike one that it exceeded anyway',
     trigger: [ops(ordersConfig('max.message.bytes', '4096'), set(2, 'max.message.bytes', '1024')), tooLarge],
     expected:
-      /^problem: Produce failed twice.* "ops" changed max.message.bytes of topic "orders" from 4 KiB to 1 KiB.* "shop".* MESSAGE_TOO_LARGE.* succeeded 4 s later.* value: 1 KiB/,
+      /^problem: Produce failed twice.* "ops" changed max.message.bytes of topic "orders" from 4096 \(4 KiB\) to 1024 \(1 KiB\).* "shop".* MESSAGE_TOO_LARGE.* succeeded 4 s later.* value: 1024 \(1 KiB\)/,
     also: ['records-refused'],
     nearMiss: [ops(ordersConfig('max.message.bytes', '2048'), set(2, 'max.message.bytes', '1024')), tooLarge],
   },
@@ -42,7 +42,7 @@ export const scenes: readonly Scene[] = [
     about: "the brokers' default, unless the topic overrides it",
     trigger: [ops(set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
     expected:
-      /^problem: Produce failed twice.* "ops" set message.max.bytes of all brokers to 1 KiB.* "shop".* MESSAGE_TOO_LARGE.* succeeded 4 s later.* value: 1 KiB/,
+      /^problem: Produce failed twice.* "ops" set message.max.bytes of all brokers to 1024 \(1 KiB\).* "shop".* MESSAGE_TOO_LARGE.* succeeded 4 s later.* value: 1024 \(1 KiB\)/,
     also: ['records-refused'],
     nearMiss: [ops(ordersConfig('max.message.bytes', '2048'), set(2, 'message.max.bytes', '1024', 'broker:')), tooLarge],
   },

@@ -22,7 +22,7 @@ export const scenes: readonly Scene[] = [
     about: 'a trial that ends with other configs',
     trigger: [ops(createTopic(1, { 'retention.ms': '1000' }), deleteTopic(2), createTopic(3, { 'retention.ms': '2000' }))],
     expected:
-      'notice: Topic "orders" was deleted and created again | Client "ops" deleted topic "orders", and created it again 1 s later. The records of the old topic are gone. In the new topic, retention.ms went from 1 second to 2 seconds.',
+      'notice: Topic "orders" was deleted and created again | Client "ops" deleted topic "orders", and created it again 1 s later. The records of the old topic are gone. In the new topic, retention.ms went from 1000 (1 s) to 2000 (2 s).',
     nearMiss: [ops(createTopic(1), deleteTopic(2), createTopic(3))],
   },
   {
