@@ -222,7 +222,7 @@ const incidents: Record<string, Incident> = {
         worker(1, shareFetch(at + 4), shareFetch(at + 7, { acquires: [end, end, 1] })),
       ];
     },
-    text: /end of the log/,
+    text: /the log end/,
   },
   'a transaction that stays open': {
     code: 'transaction-open',
