@@ -69,7 +69,7 @@ function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
       outageBehindFailure(model, episode) === undefined &&
       !coverages.some((isCovered) => isCovered(episode)),
   );
-  return groupByFields(inOrder(others), ({ request, code, broker }) => [broker.clusterId, request.apiKey, code])
+  return groupByFields(inOrder(others), ({ request, effectiveCode, broker }) => [broker.clusterId, request.apiKey, effectiveCode])
     .flatMap((alike) => {
       const byClient = groupByFields(alike, ({ request: { client } }) => client.nodeId !== null || client.id);
       return byClient.length > MAX_SEPARATE_CLIENTS ? [alike] : byClient;
@@ -109,7 +109,7 @@ export function leaderChangeCoverage(model: Model, found: readonly Found[]): (fa
   const byTopic = groupBy(changes, ({ topic }) => topic);
   const ofCoordinators = changes.filter(({ topic }) => coordinatorTopics.has(topic.name));
   return (failure) => {
-    const { code, topic, broker, request, first } = failure;
+    const { effectiveCode: code, topic, broker, request, first } = failure;
     if (coordinatorErrors.has(code))
       return ofCoordinators.some((each) => each.topic.clusterId === broker.clusterId && isDuring(each.finding, failure));
     if (!leaderErrors.has(code) || topic === null) return false;

@@ -132,8 +132,8 @@ export function errorSection(facts: ScopeFacts, subjects: Subjects, findings: Se
   const isOfLeaderChange = leaderChangeCoverage(facts.model, findingsAbout(facts, subjects));
   const isRoutine = ({ episode }: FailurePart) => routineFailures(facts.model).has(episode);
   const isShown = (part: FailurePart) => reported.has(part.episode) || !(isRoutine(part) || isOfLeaderChange(part.episode));
-  const kinds = groupByFields(own.filter(isShown), ({ code, request, details: { login, message: text } }) => [
-    code,
+  const kinds = groupByFields(own.filter(isShown), ({ effectiveCode, request, details: { login, message: text } }) => [
+    effectiveCode,
     request.apiKey,
     login?.user,
     login?.mechanism,
