@@ -198,8 +198,8 @@ export function group({ id }: Pick<Group, 'id'>): Message {
 }
 
 /** `broker 3`; `broker 10.0.0.3:9092` where its node id isn't known. */
-export function broker({ nodeId, servers, isController }: Broker): Message {
-  return message`${isController ? 'controller' : 'broker'} ${nodeId === null ? list(servers.map(server)) : node(nodeId)}`;
+export function broker({ nodeId, servers, role }: Broker): Message {
+  return message`${role} ${nodeId === null ? list(servers.map(server)) : node(nodeId)}`;
 }
 
 /** `broker 1`, `brokers 1 and 2`; `nodes 1 and 9` if only some are controllers. */
@@ -213,7 +213,7 @@ export function brokers(all: readonly Broker[], most = MAX_LISTED): Message {
 }
 
 function nounOfBrokers(all: readonly Broker[]): string {
-  const controllers = all.filter(({ isController }) => isController).length;
+  const controllers = all.filter(({ role }) => role === 'controller').length;
   if (controllers === 0) return 'broker';
   return controllers === all.length ? 'controller' : 'node';
 }

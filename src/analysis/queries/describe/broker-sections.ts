@@ -28,7 +28,7 @@ export function brokerIntroduction(facts: ScopeFacts, broker: Broker): Message {
 /** When a broker was stopped or unresponsive, and when its replicas were out of sync. */
 export function availabilitySection(facts: ScopeFacts, broker: Broker): Section {
   const { model, scope } = facts;
-  const unavailable = message`the ${broker.isController ? 'controller' : 'broker'} became unavailable`;
+  const unavailable = message`the ${broker.role} became unavailable`;
   const events = outages(model)
     .filter((outage) => brokerOf(model, outage) === broker && scope.overlaps(outage.first, outage.back))
     .map((outage): Event => {

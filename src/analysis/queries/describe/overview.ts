@@ -168,7 +168,7 @@ export function brokerSection(facts: ScopeFacts, brokers: readonly Broker[]): Se
   const usages = groupBy(facts.serverUsages, ({ request }) => brokerAt(facts.model, request.server));
   const nameOf = (broker: Broker) => {
     const id = broker.nodeId === null ? null : say.node(broker.nodeId);
-    return broker.isController ? say.joined(' ', literal('controller'), id) : (id ?? literal('id not seen'));
+    return broker.role === 'controller' ? say.joined(' ', literal('controller'), id) : (id ?? literal('id not seen'));
   };
   return table(
     facts,

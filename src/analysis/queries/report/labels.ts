@@ -85,7 +85,7 @@ export class Labels {
   brokerLabel(broker: Broker): Label {
     const { nodeId, clusterId } = broker;
     const id = nodeId === null ? this.text(say.list(broker.servers.map(say.server))) : `${nodeId}${this.ofCluster(clusterId)}`;
-    return { name: nodeId === null ? id : `${broker.isController ? 'controller' : 'broker'} ${id}`, subject: `broker ${id}` };
+    return { name: nodeId === null ? id : `${broker.role} ${id}`, subject: `broker ${id}` };
   }
 }
 
