@@ -126,7 +126,7 @@ export function readBackMessage({ key, edit, to, evidence, isSecret }: Change): 
   return isSameValue(edit.value, to.value) ? message`${wrote}, and the broker describes it as ${quotedValue(to.value)}` : null;
 }
 
-/** What a response had instead of the result of a change: `still had 604800000 (7 d)`, `still had no override`. */
+/** What a response had instead of the result of a change: `still had 604800000 (7 days)`, `still had no override`. */
 export function conflictMessage({ key, from, to, isSecret }: Change, read: ConfigValue): Message {
   const had = from.isSet === null && from.value === null ? 'had' : 'still had';
   if (read.isSet === false) return message`${had} no override`;

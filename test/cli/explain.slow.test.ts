@@ -48,7 +48,7 @@ for (const [name, expected] of [
   });
 
 for (const [name, expected] of [
-  ['retention.ms', /^retention.ms: a topic config\n.*604800000 \(7 d\).*at least -1.*log.retention.ms, log.retention.minutes, log/s],
+  ['retention.ms', /^retention.ms: a topic config\n.*604800000 \(7 days\).*at least -1.*log.retention.ms, log.retention.minutes, log/s],
   ['log.retention.hours', /only with a restart.*Overridden by +a topic's retention.ms/s],
   ['message.max.bytes', /1048588.*up to Kafka 2.4: 1000012.*without a restart, for one broker or all/s],
   ['max.request.size', /a client config \(Java producers\).*no broker can show/s],

@@ -111,7 +111,7 @@ const LIST_CASES: readonly ListCase[] = [
       TOPIC_WITH_ALL_LEVELS,
       describeTopic([withSynonyms(TOPIC_RETENTION, MILLIS_SET, setInFile('log.retention.hours', '48'))]),
     ),
-    changes: ['topic orders: log.retention.hours (static broker config), which retention.ms overrides', '72 (3 d) → 48 (2 d) in #2'],
+    changes: ['topic orders: log.retention.hours (static broker config), which retention.ms overrides', '72 (3 days) → 48 (2 days) in #2'],
   },
   {
     title: 'synonyms that were cut off are not unset',
@@ -293,13 +293,13 @@ const TABLE_CASES: readonly TableCase[] = [
     title: "on a broker before Kafka 4, a value that equals Kafka 4's default is called the broker's default",
     exchange: describeTopic([KAFKA_4_DEFAULT, byDefault('message.downconversion.enable', 'true')]),
     key: 'message.timestamp.after.max.ms',
-    cells: ['3600000 (1 h)', "the broker's default"],
+    cells: ['3600000 (1 hour)', "the broker's default"],
   },
   {
     title: 'an override of a key that Kafka 4 removed does not prove an older broker',
     exchange: describeTopic([KAFKA_4_DEFAULT, setOnTopic('message.downconversion.enable', 'true')]),
     key: 'message.timestamp.after.max.ms',
-    cells: ['3600000 (1 h)', "Kafka's default"],
+    cells: ['3600000 (1 hour)', "Kafka's default"],
   },
   {
     title: 'the message format of Kafka 0.11 is a default',

@@ -66,7 +66,7 @@ const answers: readonly (readonly [string, ScriptedExchange, string[]])[] = [
   [
     'keys that were asked for are listed with unit and source',
     orders([set('retention.ms', '3600000'), set('cleanup.policy', 'delete', 5)], { keys: ['retention.ms', 'cleanup.policy'] }),
-    ['topic orders', "cleanup.policy | delete | Kafka's default", 'retention.ms | 3600000 (1 h) | set on the topic'],
+    ['topic orders', "cleanup.policy | delete | Kafka's default", 'retention.ms | 3600000 (1 hour) | set on the topic'],
   ],
   [
     'a key that the broker left out is named',
@@ -114,7 +114,7 @@ const answers: readonly (readonly [string, ScriptedExchange, string[]])[] = [
     orders([...defaults(30), set('retention.ms', '7200000', 5), set('segment.ms', '604800000', 5)]),
     [
       'topic orders: 32 configs',
-      "retention.ms | 7200000 (2 h) | the broker's default",
+      "retention.ms | 7200000 (2 hours) | the broker's default",
       'and 31 defaults; -f configs lists them',
       BROKER_DEFAULT,
       ONE_LINE_EACH,
@@ -353,7 +353,7 @@ test.serial('the orders incident has its refused writes, and ends with its chang
   t.regex(end, /^Changes seen in these responses$/m);
   t.regex(
     end,
-    /topic orders: retention\.ms\n +604800000 \(7 d\) → 3600000 \(1 h\) in #250 → 86400000 \(1 d\) in #622 → 604800000 \(7 d\) in #870/,
+    /topic orders: retention\.ms\n +604800000 \(7 days\) → 3600000 \(1 hour\) in #250 → 86400000 \(1 day\) in #622\n +→ 604800000 \(7 days\) in #870/,
   );
   t.regex(end, /topic audit-log, topic clicks and 37 more: max\.message\.bytes/);
   t.deepEqual(text.match(/(?<=refused with )\w+/g), ['TOPIC_AUTHORIZATION_FAILED', 'INVALID_CONFIG', 'TOPIC_ALREADY_EXISTS']);
@@ -429,7 +429,7 @@ test.serial('of the 953 exchanges of a polled cluster, 27 are printed in full an
   );
   const lineCount = text.split('\n').length;
   t.true(lineCount < 670, `${lineCount} lines`);
-  t.regex(text, /^ +retention\.ms +604800000 \(7 d\) → 3600000 \(1 h\) /m);
+  t.regex(text, /^ +retention\.ms +604800000 \(7 days\) → 3600000 \(1 hour\) /m);
 });
 
 test.serial('many configs are one line each of the tree, with their offsets; -f tree and --hex keep every field', async (t) => {
@@ -459,9 +459,9 @@ test.serial('-f configs on a terminal is a sorted table with its overrides marke
   ];
   t.deepEqual((await screenOf(t, [{ script: [orders(configs)] }], ['-f', 'configs'])).split('\n').slice(2, 6), [
     '    topic orders: 3 configs; * marks 1 dynamic and 1 static overrides',
-    '    * a.password    (sensitive)      static broker config',
-    '    * retention.ms  3600000 (1 h)    set on the topic',
-    "      segment.ms    604800000 (7 d)  Kafka's default",
+    '    * a.password    (sensitive)         static broker config',
+    '    * retention.ms  3600000 (1 hour)    set on the topic',
+    "      segment.ms    604800000 (7 days)  Kafka's default",
   ]);
 });
 
@@ -500,7 +500,7 @@ test.serial('-f line drops the source before it wraps, and keeps who changed wha
   );
   t.regex(
     await screen(['-f', 'line', '--api', '44', ORDERS], 80),
-    /terraform-provider .*topic orders: .*\n +retention\.ms=3600000 \(1 h\) → done/,
+    /terraform-provider .*topic orders: .*\n +retention\.ms=3600000 \(1 hour\) → done/,
   );
 });
 

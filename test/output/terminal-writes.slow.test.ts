@@ -61,7 +61,11 @@ function refusal(messages: Readonly<Record<string, string | null>>, { error = 'I
 }
 
 const cases: readonly (readonly [title: string, script: ScriptedExchange[], expected: string[], args?: string[]])[] = [
-  ['each operation is named', [alter(0, 'topic:a', edits)], [line(0, 'altered topic a: retention.ms=3600000 (1 h), delete y, append z=a')]],
+  [
+    'each operation is named',
+    [alter(0, 'topic:a', edits)],
+    [line(0, 'altered topic a: retention.ms=3600000 (1 hour), delete y, append z=a')],
+  ],
   ['AlterConfigs replaces all configs', [replaceAll(0, 'topic:a', { x: '1' })], [line(0, 'replaced all configs of topic a: x=1')]],
   ['a new topic is shown if it has configs', [create({}), create({ x: '1' })], [line(1, 'created topic orders: x=1')]],
   [

@@ -144,7 +144,7 @@ test('a config has one lane, however many brokers describe it', async (t) => {
   );
   t.deepEqual(
     report.configs.map(({ name, bands }) => [name, ...bands.map(({ text }) => text)]),
-    [['retention.ms', '604800000 (7 d)', '3600000 (1 h)']],
+    [['retention.ms', '604800000 (7 days)', '3600000 (1 hour)']],
   );
   t.deepEqual(
     report.marks.map(({ by, time }) => [by && unlinked(by), time]),
@@ -384,12 +384,12 @@ test('a redacted page has no name, address, folder or command, and still connect
 
 test('the page advises to restore a value only if it was not restored, and tells a static value from a default', async (t) => {
   const undone = visibleText((await pageOf(RECORDED)).html);
-  t.regex(undone, /retention.ms was 604800000 \(7 d\) again.*The old value is back/);
+  t.regex(undone, /retention.ms was 604800000 \(7 days\) again.*The old value is back/);
   t.regex(undone, /static broker config/);
   t.notRegex(undone, /If this was a mistake/);
   const week = describeConfigs(1, 'topic:orders', [{ key: 'retention.ms', value: '604800000' }]);
   const standing = await pageOfTalks(connectionOnPort('ops', 1, week, alter(2, 'topic:orders', [['retention.ms', 0, '1000']])));
-  t.regex(visibleText(standing.html), /set retention.ms .{0,40} back to 604800000 \(7 d\)/);
+  t.regex(visibleText(standing.html), /set retention.ms .{0,40} back to 604800000 \(7 days\)/);
 });
 
 const healthy = captureFile(captureOf(connectionOnPort('ui', 1, describeConfigs(0, 'topic:a', []))));

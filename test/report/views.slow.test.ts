@@ -270,7 +270,7 @@ inBrowser(`a DescribeConfigs response opens as a table that can be searched, and
   await page.locator('#configs [type=search]').fill('SSL.KEY.PASSWORD');
   t.deepEqual(await textsOf(page, '#configs td'), ['ssl.key.password', '(sensitive)', "Kafka's default"]);
   await page.locator('#configs [type=search]').fill('log.retention.hours');
-  t.deepEqual(await textsOf(page, '#configs td'), ['log.retention.hours', '168 (7 d)', "Kafka's default"]);
+  t.deepEqual(await textsOf(page, '#configs td'), ['log.retention.hours', '168 (7 days)', "Kafka's default"]);
   await page.getByLabel('as tree and bytes').check();
   await awaitText(page, '#tree', 'DescribeConfigsResponse');
   t.deepEqual(errors, []);
@@ -317,7 +317,7 @@ inBrowser(`a chosen file replaces the page, and one that is no capture leaves it
 inBrowser(`a report is readable without scripts${why}`, async (t) => {
   const { page } = await openPage(browser, incidentPath, { javaScriptEnabled: false });
   t.regex(await textOf(page.locator('#findings')), /cut retention\.ms/);
-  t.true(await page.locator('.band', { hasText: '3600000 (1 h)' }).isVisible());
+  t.true(await page.locator('.band', { hasText: '3600000 (1 hour)' }).isVisible());
   t.true(await page.locator('.still').isVisible());
 });
 

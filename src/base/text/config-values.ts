@@ -1,18 +1,18 @@
 import { nonBreaking } from './no-break.ts';
-import { durationText, sizeText } from './quantities.ts';
+import { configDurationText, sizeText } from './quantities.ts';
 
 /** Java's `Long.MAX_VALUE`, which Kafka's defaults use for "no limit". */
 const LONG_MAX_VALUE = '9223372036854775807';
 const UNIT_MILLIS = new Map(Object.entries({ '.ms': 1, '.minutes': 60_000, '.hours': 3_600_000 }));
 
-/** Formats a numeric config value in the unit that its key implies: `7 d`, `1 MiB`, `unlimited`. Null for any other value. */
+/** Formats a numeric config value in the unit that its key implies: `7 days`, `1 MiB`, `unlimited`. Null for any other value. */
 export function configQuantity(key: string, value: string): string | null {
   // `LogConfig.DEFAULT_LOCAL_RETENTION_MS`
   if (value === '-2' && key.includes('local.retention.')) return `the same as ${key.replace('local.', '')}`;
   if (value === LONG_MAX_VALUE || (/^-\d+$/.test(value) && /\bretention\.(ms|bytes)$/.test(key))) return 'unlimited';
   if (!/^\d{1,18}$/.test(value)) return null;
   const unit = UNIT_MILLIS.get(key.slice(key.lastIndexOf('.')));
-  if (unit !== undefined) return durationText(unit * Number(value));
+  if (unit !== undefined) return configDurationText(unit * Number(value));
   return /\bbytes$|\bbuffer\.size$/.test(key) ? sizeText(Number(value)) : null;
 }
 
@@ -22,7 +22,7 @@ export function meaningOf(key: string, value: string | null): string {
   return quantity === null || quantity.startsWith(`${value} `) ? '' : quantity;
 }
 
-/** A value as Kafka's tools take it, then its meaning and a note: `259200000 (3 d)`, `2048 (2 KiB, set on the topic)`. */
+/** A value as Kafka's tools take it, then its meaning and a note: `259200000 (3 days)`, `2048 (2 KiB, set on the topic)`. */
 export function configValueText(key: string, shownValue: string, note = ''): string {
   return shownValue + valueSuffix(key, shownValue, note);
 }
@@ -60,7 +60,7 @@ export function describedValueText(value: string | null, isSensitive: boolean): 
   return isSensitive ? SENSITIVE : nonBreaking('(no value)');
 }
 
-/** `retention.ms=3600000 (1 h)`, `cleanup.policy=[compact,delete]` */
+/** `retention.ms=3600000 (1 hour)`, `cleanup.policy=[compact,delete]` */
 export function configText(key: string, value: string | null, note = ''): string {
   const shown = value === null ? 'null' : visibleText(value);
   return `${visibleText(key)}=${configValueText(key, withListBrackets(shown), note)}`;

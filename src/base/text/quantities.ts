@@ -83,6 +83,14 @@ export function durationText(millis: number): string {
   return `${amount} ${unit.symbol}`;
 }
 
+/** Like {@link durationText}, with days and hours spelled out as in Kafka's documentation of configs: `7 days`, `1 hour`, `30 s`. */
+export function configDurationText(millis: number): string {
+  const text = durationText(millis);
+  if (text.endsWith(' d')) return pluralize(Number.parseFloat(text), 'day');
+  if (text.endsWith(' h')) return pluralize(Number.parseFloat(text), 'hour');
+  return text;
+}
+
 /** `a, b or c` */
 export function alternativesText(words: readonly string[]): string {
   return [words.slice(0, -1).join(', '), words.at(-1)].filter(Boolean).join(' or ');

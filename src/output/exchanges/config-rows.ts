@@ -120,7 +120,7 @@ export function originText(config: ShownValue): string {
   return sourceText(config, '');
 }
 
-/** `retention.ms=3600000 (1 h)` */
+/** `retention.ms=3600000 (1 hour)` */
 export function settingText(config: ShownValue, full: boolean): string {
   const { key, value, checksum } = config;
   const isWhole = value !== null && value.length <= limitOf(full);

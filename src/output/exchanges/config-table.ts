@@ -21,7 +21,7 @@ export const OVERRIDE_MARK = '*';
 const GAP = 2;
 /** A longer value, such as a list of listeners, pushes its source aside instead of widening the column for all rows. */
 const WIDEST_VALUE_COLUMN = 32;
-/** Used if the terminal is too narrow for the widest cells. Fits `604800000 (7 d)` and most other values. */
+/** Used if the terminal is too narrow for the widest cells. Fits `604800000 (7 days)` and most other values. */
 const NARROW_VALUE_COLUMN = 17;
 const SHORT_VALUE_COLUMN = 11;
 /** Fits `Kafka's default` and `set on the topic`, the sources of most rows. */

@@ -228,7 +228,7 @@ function stepTexts(difference: ConfigDifference): [old: string, now: string] {
   return old === now && before && after ? [`${old} [${originText(before)}]`, `${now} [${originText(after)}]`] : [old, now];
 }
 
-/** `604800000 (7 d) → 3600000 (1 h) in #250 → 86400000 (1 d) in #622`. For several resources or servers, the numbers are those of the first. */
+/** `604800000 (7 days) → 3600000 (1 hour) in #250 → 86400000 (1 day) in #622`. For several resources or servers, the numbers are those of the first. */
 function historyText({ initial, steps, count }: History, isOfSeveral: boolean): string {
   const texts = steps.map(({ value, number }) => `→ ${value} ${isOfSeveral ? 'first in' : 'in'} #${number}`);
   if (count > steps.length) texts.splice(-1, 0, `→ ${pluralize(count - steps.length, 'more change')}`);

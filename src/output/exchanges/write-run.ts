@@ -79,7 +79,7 @@ export class WriteRun {
     if (this.#titles.size <= MANY_RESOURCES || (this.#view.full && !this.#isRepeat)) this.#titles.add(title);
   }
 
-  /** `12:26:13  "terraform" altered topic orders: retention.ms=3600000 (1 h); from 10.0.0.8` */
+  /** `12:26:13  "terraform" altered topic orders: retention.ms=3600000 (1 hour); from 10.0.0.8` */
   lines(): string[] {
     const view = this.#view;
     const { name, host } = this.#writer;
@@ -131,7 +131,7 @@ function verbsOf(apiKey: number): { done: string; tried: string } {
   return { done: 'altered', tried: 'tried to alter' };
 }
 
-/** `retention.ms=3600000 (1 h), delete segment.ms`. In a list that is shortened, deletions come last. */
+/** `retention.ms=3600000 (1 hour), delete segment.ms`. In a list that is shortened, deletions come last. */
 function editsText(edits: readonly ShownEdit[], { full }: View): string {
   const isDeletion = ({ operation }: ShownEdit) => Number(operation === 'delete');
   const isWhole = full || edits.length <= LISTED_EDITS;

@@ -103,7 +103,7 @@ for (const [title, words, script, chain] of [
   ],
   ['an override alone', [LIMIT], [read(0, LIMIT, '1', TOPIC)], [own, `${BROKER_LIMIT} ? the broker's default`]],
   ["the broker's hours, which it calls a default", ['retention.ms'], hours, ['log.retention.hours 1 static broker config']],
-  ["a default that is not Kafka's", ['retention.ms'], hours.slice(1), ["retention.ms 3600000 (1 h) the broker's default"]],
+  ["a default that is not Kafka's", ['retention.ms'], hours.slice(1), ["retention.ms 3600000 (1 hour) the broker's default"]],
 ] as const)
   test.serial(`timeline --key shows where the value comes from: ${title}`, async (t) => {
     const lines = (await printed(t, ['timeline', '--key', ...words], script)).match(/(?<=^ )(in effect|overridden) .*/gm);

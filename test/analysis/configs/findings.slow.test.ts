@@ -123,7 +123,7 @@ test('a finding names the principal that changed a config', async (t) => {
   const cut = (await findingsIn('captures/incident-orders-retention.pcap.gz')).find(({ code }) => code === 'retention-cut');
   t.regex(
     cut?.text ?? '',
-    /"terraform-provider" \(User:ops\) cut retention.ms of topic "orders" from 604800000 \(7 d\) to 3600000 \(1 h\)\./,
+    /"terraform-provider" \(User:ops\) cut retention.ms of topic "orders" from 604800000 \(7 days\) to 3600000 \(1 hour\)\./,
   );
 });
 

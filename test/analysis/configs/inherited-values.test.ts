@@ -126,7 +126,7 @@ const screens: readonly (readonly [about: string, command: string[], connections
     'a retention in hours is compared with one in milliseconds',
     BROKERS,
     [broker(1, hours(1, 1, '24')), broker(2, read(2, 'broker:2', BROKER_KEY, HOUR))],
-    /log.retention.ms 86400000 \(1 d\) 3600000/,
+    /log.retention.ms 86400000 \(1 day\) 3600000/,
   ],
   ['loggers that follow their ancestor are counted', ['timeline'], followers, /3 loggers in kafka.server/, /kafka.server.B/],
   [
@@ -201,7 +201,7 @@ const findings: readonly (readonly [about: string, connections: ScriptedConnecti
   [
     'a cut that a broker and a topic show is one finding',
     [broker(2, hours(1, 2, '72'), retention(2, '259200000', DEFAULT), hours(30, 2, '1'), retention(31, HOUR, DEFAULT))],
-    /^retention-cut: Default retention of broker 2 was cut from 3 d to 1 h \| .*restarts.* topic "orders"[^\n]*$/,
+    /^retention-cut: Default retention of broker 2 was cut from 3 days to 1 hour \| .*restarts.* topic "orders"[^\n]*$/,
   ],
   ['a cut that only a topic shows', [broker(2, retention(1, WEEK), retention(30, HOUR))], /^retention-cut: Default retention of broker 2/],
   ['a longer retention', [restart(BROKER_KEY, DAY, WEEK)], /^config-changed: The static value of log.retention.ms changed on broker 2/],
@@ -210,7 +210,7 @@ const findings: readonly (readonly [about: string, connections: ScriptedConnecti
   [
     'another broker keeps the old value',
     [broker(1, allOfTopic(60, WEEK)), broker(2, allOfTopic(1, WEEK), allOfTopic(30, HOUR))],
-    /^brokers-disagree: .*broker 1 reports 604800000 \(7 d, /m,
+    /^brokers-disagree: .*broker 1 reports 604800000 \(7 days, /m,
   ],
   [
     'another broker is not asked again',
@@ -221,7 +221,7 @@ const findings: readonly (readonly [about: string, connections: ScriptedConnecti
   [
     'a deleted override leaves each broker its own value',
     [broker(1, retention(1, DAY, OWN), write(2, 'topic:orders', KEY, null), retention(10, WEEK)), broker(2, retention(11, HOUR))],
-    /retention.ms was 604800000 \(7 d\) on broker 1, but 3600000 \(1 h\) on broker 2/,
+    /retention.ms was 604800000 \(7 days\) on broker 1, but 3600000 \(1 hour\) on broker 2/,
   ],
 ];
 

@@ -36,22 +36,22 @@ const nodes = metadata(
 
 /** The patterns are matched against `code: title | text` of the findings, one a line. */
 const cases: readonly (readonly [about: string, connections: ScriptedConnection[], says: RegExp, neverSays?: RegExp])[] = [
-  ['a cut that still holds', [cut, endAt(60)], /ended 58 s later; last value: 3600000 \(1 h\)/, /undone/],
+  ['a cut that still holds', [cut, endAt(60)], /ended 58 s later; last value: 3600000 \(1 hour\)/, /undone/],
   [
     'a cut that is undone in two steps',
     [cut, oncall(set(84, DAY), set(104, WEEK))],
-    /^retention-cut: .* \(later undone\) .* overwrote the change 82 s later, with 86400000 \(1 d\)\. .* was 604800000 \(7 d\) again, as set 102 s after the first change/m,
+    /^retention-cut: .* \(later undone\) .* overwrote the change 82 s later, with 86400000 \(1 day\)\. .* was 604800000 \(7 days\) again, as set 102 s after the first change/m,
   ],
   [
     'a cut that is only eased',
     [cut, oncall(set(84, DAY))],
-    /^retention-cut: .* At the end of the capture, retention.ms was 86400000 \(1 d\)\./m,
+    /^retention-cut: .* At the end of the capture, retention.ms was 86400000 \(1 day\)\./m,
     /undone/,
   ],
   [
     'a cut that is undone and repeated',
     [cut, oncall(set(12, WEEK), set(22, HOUR))],
-    /undid the change 10 s later\. At the end of the capture, retention.ms was 3600000 \(1 h\), as set 20 s after/,
+    /undid the change 10 s later\. At the end of the capture, retention.ms was 3600000 \(1 hour\), as set 20 s after/,
     /^retention-cut: .*\(later undone\)/m,
   ],
   ['an undo whose request was not seen', [cut, oncall(read(3, HOUR), read(32, WEEK))], /The change was undone within 30 s/],
@@ -65,7 +65,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'a deleted override follows a later default',
     [ops(read(1, HOUR), set(2, null), read(3, WEEK, DEFAULT), set(9, DAY, 'log.retention.ms', 'broker:'), ordersMetadata(12))],
-    /back to the default of 604800000 \(7 d\)\. At the end of the capture, retention.ms was 86400000 \(1 d\)/,
+    /back to the default of 604800000 \(7 days\)\. At the end of the capture, retention.ms was 86400000 \(1 day\)/,
   ],
   ['a key that brokers do not list has no value', [ops(set(1, HOUR, 'vendor.key'), describeAll(2, 'topic:orders'))], /missing/, /still/],
   [
@@ -82,7 +82,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'a change that had no effect at first',
     [ops(read(1, WEEK), set(2, HOUR), read(20, WEEK), set(30, DAY))],
-    /^change-without-effect: .* At the end of the capture, the value was 86400000 \(1 d\)/m,
+    /^change-without-effect: .* At the end of the capture, the value was 86400000 \(1 day\)/m,
   ],
   [
     'failures that ended before the undo',
@@ -104,7 +104,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'brokers that agree in the end',
     [ops(nodes, read(1, WEEK), read(30, WEEK)), atBroker2(read(2, HOUR), read(31, HOUR), read(40, WEEK))],
-    /broker 2 reported 3600000 \(1 h, .* Broker 2 later reported another value/,
+    /broker 2 reported 3600000 \(1 hour, .* Broker 2 later reported another value/,
   ],
   ['an ACL that is deleted again', [ops(aclChange(2, 'CreateAcls'), aclChange(7, 'DeleteAcls'))], /lasted 5 s, .* the ACL did not exist/],
   [
@@ -120,23 +120,23 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'a server that ignores the configs of a new topic',
     [ops(created, read(3, WEEK, DEFAULT), read(30, WEEK, DEFAULT))],
-    /^topic-differs: .* In a description 2 s later, the value of retention.ms was 604800000 \(7 d, Kafka's default\) instead of 86400000 \(1 d\)\.$/,
+    /^topic-differs: .* In a description 2 s later, the value of retention.ms was 604800000 \(7 days, Kafka's default\) instead of 86400000 \(1 day\)\.$/,
   ],
   [
     'a server that lowers the value of a new topic',
     [ops(created, read(30, HOUR))],
-    /^topic-differs: .* was 3600000 \(1 h, .* instead of 86400000 \(1 d\)\.$/,
+    /^topic-differs: .* was 3600000 \(1 hour, .* instead of 86400000 \(1 day\)\.$/,
   ],
   [
     'a new topic whose value was described once',
     [ops(created, read(2, DAY), read(30, WEEK, DEFAULT))],
-    /Somebody .* from 86400000 \(1 d\) back/,
+    /Somebody .* from 86400000 \(1 day\) back/,
     /topic-differs/,
   ],
   [
     'a new topic whose value CreateTopics confirmed',
     [ops(confirmed, read(30, WEEK, DEFAULT))],
-    /Somebody .* from 86400000 \(1 d\) back/,
+    /Somebody .* from 86400000 \(1 day\) back/,
     /topic-differs/,
   ],
   ['a server that describes a requested value as its default', [ops(created, read(3, DAY, DEFAULT))], /^$/],

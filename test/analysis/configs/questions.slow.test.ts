@@ -42,7 +42,7 @@ for (const [name, topic, section, text] of [
     'old-records-in-the-open-segment',
     'visitor-passes',
     'Configs',
-    /retention\.ms 3600000 .* segment\.ms 604800000 .* segment\.bytes 1073741824 .* 9 h old were read, although retention\.ms was 3600000 \(1 h\)/,
+    /retention\.ms 3600000 .* segment\.ms 604800000 .* segment\.bytes 1073741824 .* 9 h old were read, although retention\.ms was 3600000 \(1 hour\)/,
   ],
 ] as const)
   test.serial(`the page of ${topic} gives the cause in ${name}`, async (t) => {

@@ -7,11 +7,11 @@ import { inTurn, rowsOf, screenOf } from '../../output/terminal-screen.ts';
 // What the commands say about the recordings that test/data/configs/README.md describes.
 
 const statements: [capture: string, args: string[], expected: RegExp, never: RegExp][] = [
-  ['retention-in-hours', ['summary'], /overrides the broker's default retention\.ms=259200000 \(3 d\)/, /Kafka's default/],
+  ['retention-in-hours', ['summary'], /overrides the broker's default retention\.ms=259200000 \(3 days\)/, /Kafka's default/],
   [
     'retention-in-hours',
     ['describe', 'topic', 'parcel-events'],
-    /overrides the broker's default retention\.ms=259200000 \(3 d\)/,
+    /overrides the broker's default retention\.ms=259200000 \(3 days\)/,
     /overrides Kafka's default/,
   ],
   [

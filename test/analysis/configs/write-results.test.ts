@@ -43,7 +43,7 @@ async function historyOf(capture: string | Uint8Array) {
 
 for (const [name, topic, key, value, had] of [
   ['omitted-key-stays', 'stock-moves', 'flush.ms', '100', 'the override of 100'],
-  ['reset-is-restored', 'invoice-lines', KEY, '2592000000', 'the override of 2592000000 (30 d)'],
+  ['reset-is-restored', 'invoice-lines', KEY, '2592000000', 'the override of 2592000000 (30 days)'],
   ['default-value-not-stored', 'cart-events', 'cleanup.policy', 'delete', 'no override'],
 ] as const)
   test.serial(`every view has the last response of ${name}`, async (t) => {
@@ -78,53 +78,53 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'the old value',
     [ops(...cut, old(3), old(5))],
-    /to 1 h, but DescribeConfigs disagrees.* 3 s after the change, still had 604800000 \(7 d\)/,
+    /to 1 h, but DescribeConfigs disagrees.* 3 s after the change, still had 604800000 \(7 days\)/,
     /last value/,
   ],
-  ['the old value, and then the new one', [ops(...cut, old(3), retention(4, hour, OWN))], /last value: 3600000 \(1 h\)/, /disagrees/],
+  ['the old value, and then the new one', [ops(...cut, old(3), retention(4, hour, OWN))], /last value: 3600000 \(1 hour\)/, /disagrees/],
   [
     'the new value, and then a lagging broker',
     [ops(nodes, ...cut, retention(3, hour, OWN)), atOtherBroker(old(4))],
-    /last value: 3600000 \(1 h\)/,
+    /last value: 3600000 \(1 hour\)/,
     /disagrees/,
   ],
   [
     'the old value before the write was answered',
     [ops(old(1), { ...set(2, KEY, hour), takes: 2 }), oncall(old(3))],
-    /last value: 3600000 \(1 h\)/,
+    /last value: 3600000 \(1 hour\)/,
     /disagrees/,
   ],
   [
     'the old value after a repeated write',
     [ops(...cut, set(3, KEY, hour), old(4))],
-    /still had 604800000 \(7 d\)/,
+    /still had 604800000 \(7 days\)/,
     /last value|already had/,
   ],
-  ['the old value long after a repeated write', [ops(...cut, set(3, KEY, hour), old(100))], /still had 604800000 \(7 d\)/, /last value/],
+  ['the old value long after a repeated write', [ops(...cut, set(3, KEY, hour), old(100))], /still had 604800000 \(7 days\)/, /last value/],
   [
     'the new value after a repeated write',
     [ops(...cut, old(3), set(4, KEY, hour), retention(5, hour, OWN))],
-    /last value: 3600000 \(1 h\)/,
+    /last value: 3600000 \(1 hour\)/,
     /disagrees/,
   ],
   [
     'another value, while the old one is unknown',
     [ops(set(2, KEY, hour), old(22))],
-    /20 s after the change, had 604800000 \(7 d\)/,
+    /20 s after the change, had 604800000 \(7 days\)/,
     /last value/,
   ],
   [
     'only the old source, much later',
     [ops(retention(1, week), set(2, KEY, week), retention(200, week))],
-    /still 604800000 \(7 d, Kafka's default\)/,
+    /still 604800000 \(7 days, Kafka's default\)/,
     /last value/,
   ],
-  ['the override after its deletion', [ops(remove(2, KEY), old(3))], /still had the override of 604800000 \(7 d\)/, /last value/],
+  ['the override after its deletion', [ops(remove(2, KEY), old(3))], /still had the override of 604800000 \(7 days\)/, /last value/],
   [
     'the cut value after an undo',
     [ops(...cut, retention(3, hour, OWN), set(30, KEY, week), retention(31, hour, OWN))],
-    /after the last change, still had 3600000 \(1 h\)/,
-    /later undone|604800000 \(7 d\) again/,
+    /after the last change, still had 3600000 \(1 hour\)/,
+    /later undone|604800000 \(7 days\) again/,
   ],
   [
     'one of two values',
@@ -144,7 +144,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'a topic with the old default',
     [ops(retention(1, week, OF_CLUSTER), set(2, `log.${KEY}`, hour, 'broker:'), retention(3, week, OF_CLUSTER))],
-    /still had 604800000 \(7 d\)/,
+    /still had 604800000 \(7 days\)/,
     /last value/,
   ],
   [
@@ -251,5 +251,5 @@ test('a key with underscores is matched with a key of its resource type', (t) =>
 test.serial('the advice on a reset that the last response contradicts is to read the config again', async (t) => {
   const screen = await screenOf('summary', recording('reset-is-restored'));
   t.regex(screen, /Do Read the config again/);
-  t.notRegex(screen, /back to 2592000000 \(30 d\)/);
+  t.notRegex(screen, /back to 2592000000 \(30 days\)/);
 });

@@ -262,8 +262,8 @@ const described = (...script: Parameters<typeof connectionOnPort>[2][]) => [conn
 test("the body of summary and the topic's page name the broker's value that a topic overrides", async (t) => {
   const connections = described(describeAll(1, 'topic:logs', [RETENTION]), describeAll(2, 'broker:1', [BROKER_RETENTION]));
   const text = await summaryOf(t, connections);
-  t.regex(text, /topic logs +sets retention\.ms=2592000000 \(30 d\), which overrides the broker's log\.retention\.hours=72 \(3 d\)/);
-  t.regex(text, /inherits cleanup\.policy=delete, segment\.ms=604800000 \(7 d\) and segment\.bytes=1073741824 \(1 GiB\)/);
+  t.regex(text, /topic logs +sets retention\.ms=2592000000 \(30 days\), which overrides the broker's log\.retention\.hours=72 \(3 days\)/);
+  t.regex(text, /inherits cleanup\.policy=delete, segment\.ms=604800000 \(7 days\) and segment\.bytes=1073741824 \(1 GiB\)/);
   const page = await runInProcess(['describe', '-f', 'table', '--topic', 'logs', scratchFile(t, 'a.pcap', captureOf(...connections))]);
   t.regex(String(page.stdout), /retention\.ms overrides the broker's log\.retention\.hours=72/);
 });

@@ -20,9 +20,9 @@ for (const [millis, symbols] of [
 
 for (const [key, value, shown] of [
   ['retention.ms', '-1', '-1 (unlimited)'],
-  ['retention.ms', '100000000', '100000000 (27.8 h)'],
-  ['retention.ms', '604800000', '604800000 (7 d)'],
-  ['retention.ms', '129600000', '129600000 (36 h)'],
+  ['retention.ms', '100000000', '100000000 (27.8 hours)'],
+  ['retention.ms', '604800000', '604800000 (7 days)'],
+  ['retention.ms', '129600000', '129600000 (36 hours)'],
   ['retention.ms', '9223372036854775807', '9223372036854775807 (unlimited)'],
   ['segment.ms', '1500', '1500 (1.5 s)'],
   ['segment.bytes', '1610612736', '1610612736 (1.5 GiB)'],

@@ -12,7 +12,7 @@ const MAX_UNDONE_VALUES = 4;
 /** Instead of an undo, which would overwrite a later decision. */
 export const CHANGED_AGAIN = message`the config was changed again later. Check that its last value is the intended one`;
 
-/** For advice: `set retention.ms of topic "a" back to 604800000 (7 d)`. */
+/** For advice: `set retention.ms of topic "a" back to 604800000 (7 days)`. */
 export function undoMessage(changes: Readonly<NonEmpty<ConfigChange>>): Message {
   const oldValueOf = ({ from, isSecret }: ConfigChange) => (isSecret ? null : from.value);
   const parts = groupByFields(changes, (change) => [change.key, oldValueOf(change)]);

@@ -42,7 +42,7 @@ export function valueText({ options }: ScopeFacts, { key, value, isSecret }: Pic
   return typed('value', value, visibleText(value) + nonBreaking(valueSuffix(key, value)));
 }
 
-/** `retention.ms=2592000000 (30 d)`, `log.retention.hours=72 (3 d)` */
+/** `retention.ms=2592000000 (30 days)`, `log.retention.hours=72 (3 days)` */
 export function settingText(
   facts: ScopeFacts,
   last: Pick<LastValue, 'key' | 'value' | 'isSecret' | 'isOutdated' | 'conflictsWith'>,

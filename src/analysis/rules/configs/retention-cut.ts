@@ -77,7 +77,7 @@ function titleOf({ changes, parts }: Batch): Message {
   return parts?.length === 1 ? message`${cut}${limitsMessage(changes[0])}` : cut;
 }
 
-/** ` from 7 d to 1 h`. A title lacks the key that gives a raw value its unit, so it has only the durations or sizes. */
+/** ` from 7 days to 1 hour`. A title lacks the key that gives a raw value its unit, so it has only the durations or sizes. */
 function limitsMessage({ key, from, to }: Changes[0]): Message {
   const [before, after] = [from, to].map(({ value }) => value && typed('value', value, configQuantity(key, canonical(value)) ?? undefined));
   if (!after) return [];

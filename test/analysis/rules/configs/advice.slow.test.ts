@@ -59,7 +59,7 @@ testAdvice([
     /^an override that/,
     /retention.ms of topic "orders" back to -1 \(unlimited\).* IncrementalAlterConfigs/,
   ],
-  ['retention-cut', 'names the old value', /^a lower retention/, /^If.* retention.ms of topic "orders" back to 604800000 \(7 d\)/],
+  ['retention-cut', 'names the old value', /^a lower retention/, /^If.* retention.ms of topic "orders" back to 604800000 \(7 days\)/],
   ['retention-cut', 'is a check after an undo', /^a cut that/, /earliest offsets/, /back to/],
   ['retention-cut', 'does not lower a retention that was raised since', [cutThenRaised], /last value/, /back to/],
   ['safety-lowered', 'waits for the ISR', /^fewer in-sync replicas/, /^Once.* in sync.* min.insync.replicas.* back to 3/, /cleanup/],

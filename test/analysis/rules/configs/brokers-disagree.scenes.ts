@@ -12,7 +12,7 @@ export const scenes: readonly Scene[] = [
     expected:
       'notice: Brokers report different values for retention.ms of topic "orders" | ' +
       'Brokers disagree on retention.ms of topic "orders". ' +
-      'Broker 1 reports 604800000 (7 d, set on the topic), and broker 2 reports 3600000 (1 h, set on the topic).',
+      'Broker 1 reports 604800000 (7 days, set on the topic), and broker 2 reports 3600000 (1 hour, set on the topic).',
     nearMiss: [
       ops(nodes, retention(1, week, OWN), retention(3, week, OWN)),
       atOtherBroker(retention(2, hour, OWN), retention(31, hour, OWN)),
@@ -25,7 +25,7 @@ export const scenes: readonly Scene[] = [
     expected:
       'notice: Brokers report different values for retention.ms of topic "orders" | ' +
       'Brokers disagree on retention.ms of topic "orders". ' +
-      "Broker 1 reports 604800000 (7 d, Kafka's default), and broker 2 reports 3600000 (1 h, static broker config).",
+      "Broker 1 reports 604800000 (7 days, Kafka's default), and broker 2 reports 3600000 (1 hour, static broker config).",
     nearMiss: [ops(allKeys(1, week, DEFAULT)), atOtherBroker(allKeys(2, hour, STATIC))],
   },
 ];

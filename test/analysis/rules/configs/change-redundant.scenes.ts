@@ -18,7 +18,7 @@ export const scenes: readonly Scene[] = [
     expected:
       'notice: Writing retention.ms of topic "orders" changed nothing | ' +
       'Client "ops" deleted retention.ms of topic "orders", but nothing changed. ' +
-      "There was no override to delete, so the value is still 604800000 (7 d, Kafka's default).",
+      "There was no override to delete, so the value is still 604800000 (7 days, Kafka's default).",
     nearMiss: [ops(remove(2, 'retention.ms'))],
   },
 ];

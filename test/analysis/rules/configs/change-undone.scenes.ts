@@ -8,7 +8,7 @@ export const scenes: readonly Scene[] = [
     trigger: [oncall(set(1, 'segment.ms', hour), set(11, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],
     expected:
       'problem: Two clients keep overwriting segment.ms of topic "orders" | ' +
-      'Client "oncall" set segment.ms of topic "orders" to 3600000 (1 h). ' +
+      'Client "oncall" set segment.ms of topic "orders" to 3600000 (1 hour). ' +
       'Client "ops" reverted that client\'s changes twice, the first time after 2 s. The last of these changes was by client "ops". ' +
       'No further change was seen before the capture ended less than 1 s later; last value: the default.',
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(remove(3, 'segment.ms'), remove(13, 'segment.ms'))],

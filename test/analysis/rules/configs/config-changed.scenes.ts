@@ -20,14 +20,14 @@ export const scenes: readonly Scene[] = [
     about: 'many keys in one request are listed in short sentences',
     trigger: [ops(alter(1, 'topic:orders', manyKeys))],
     expected:
-      /^notice: 5 configs of topic "orders".* "ops".* flush.ms to 3600000 \(1 h\) and segment.ms.* segment.jitter.ms to 3600000 \(1 h\).* delete.retention.ms and file.delete.delay.ms/,
+      /^notice: 5 configs of topic "orders".* "ops".* flush.ms to 3600000 \(1 hour\) and segment.ms.* segment.jitter.ms to 3600000 \(1 hour\).* delete.retention.ms and file.delete.delay.ms/,
     nearMiss: [ops(alter(1, 'topic:orders', manyKeys, { errorCode: errorCodeOf('INVALID_CONFIG') }))],
   },
   {
     code: 'config-changed',
     about: '-2 is the whole retention',
     trigger: changing('local.retention.ms', hour, '-2'),
-    expected: /^notice:.* "ops" changed local.retention.ms of topic "orders" from 3600000 \(1 h\) to -2 \(the same as retention.ms\)/,
+    expected: /^notice:.* "ops" changed local.retention.ms of topic "orders" from 3600000 \(1 hour\) to -2 \(the same as retention.ms\)/,
     nearMiss: changing('local.retention.ms', '-2', '-2'),
   },
   {

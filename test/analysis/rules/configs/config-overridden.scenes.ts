@@ -12,8 +12,8 @@ export const scenes: readonly Scene[] = [
     trigger: [ops(retention(1, hour, OWN), set(2, 'log.retention.ms', week, 'broker:'))],
     expected:
       'notice: The new default of log.retention.ms has no effect on topic "orders" | ' +
-      'Client "ops" set log.retention.ms of all brokers to 604800000 (7 d). ' +
-      'This has no effect on topic "orders", whose own retention.ms of 3600000 (1 h) overrides the default.',
+      'Client "ops" set log.retention.ms of all brokers to 604800000 (7 days). ' +
+      'This has no effect on topic "orders", whose own retention.ms of 3600000 (1 hour) overrides the default.',
     also: ['config-changed'],
     nearMiss: [ops(retention(1, hour, OWN), set(2, 'log.retention.ms', week, 'broker:'), remove(3, 'retention.ms'))],
   },

@@ -13,7 +13,7 @@ export const scenes: readonly Scene[] = [
     about: 'an override that an AlterConfigs leaves out',
     trigger: [ops(retention(1, '-1', OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), afterReset)],
     expected:
-      /^problem:.* "ops".* "orders" with only segment.ms.* retention.ms \(was -1 \(unlimited\)\).* deleted sooner.* value: 604800000 \(7 d\)/,
+      /^problem:.* "ops".* "orders" with only segment.ms.* retention.ms \(was -1 \(unlimited\)\).* deleted sooner.* value: 604800000 \(7 days\)/,
     also: ['config-changed'],
     nearMiss: [ops(retention(1, week, OWN), replaceAll(2, 'topic:orders', { 'segment.ms': hour }), retention(3, week))],
   },
@@ -24,7 +24,7 @@ export const scenes: readonly Scene[] = [
       oncall(...topics(5).map((name) => set(1, 'segment.ms', hour, name))),
       ops(...topics(5).map((name) => replaceAll(2, name, {}))),
     ],
-    expected: /^problem:.* 5 topics.* "ops".* no configs.* segment.ms \(was 3600000 \(1 h\)\).* value: the default/,
+    expected: /^problem:.* 5 topics.* "ops".* no configs.* segment.ms \(was 3600000 \(1 hour\)\).* value: the default/,
     also: ['config-changed'],
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
   },

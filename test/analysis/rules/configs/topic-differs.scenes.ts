@@ -25,7 +25,7 @@ export const scenes: readonly Scene[] = [
     expected:
       'notice: CreateTopics did not give topic "orders" the requested retention.ms | ' +
       'Client "ops" asked to create topic "orders", which already existed. ' +
-      "The value of retention.ms was 604800000 (7 d, Kafka's default, corrected later) instead of 3600000 (1 h).",
+      "The value of retention.ms was 604800000 (7 days, Kafka's default, corrected later) instead of 3600000 (1 hour).",
     also: ['retention-cut'],
     nearMiss: [ops(create(1, { 'retention.ms': hour }, EXISTS), retention(2, week), set(3, 'retention.ms', hour))],
   },

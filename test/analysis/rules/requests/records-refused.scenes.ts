@@ -54,7 +54,7 @@ export const scenes: readonly Scene[] = [
       ops(describeConfigs(0, 'topic:orders', [{ key: 'message.timestamp.difference.max.ms', value: String(HOUR), source: 1 }])),
       shop(write(1, errorCodeOf('INVALID_TIMESTAMP'))),
     ],
-    expected: /message\.timestamp\.difference\.max\.ms was 3600000 \(1 h, /,
+    expected: /message\.timestamp\.difference\.max\.ms was 3600000 \(1 hour, /,
     nearMiss: [shop(write(1))],
   },
   {

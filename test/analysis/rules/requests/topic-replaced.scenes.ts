@@ -8,7 +8,7 @@ export const scenes: readonly Scene[] = [
     about: "unlike a client's own trial",
     trigger: [ops(ordersConfig('retention.ms', '604800000'), deleteTopic(2), createTopic(5, { 'retention.ms': '3600000' }))],
     expected:
-      'problem: Topic "orders" was deleted and created again | Client "ops" deleted topic "orders", and created it again 3 s later. The records of the old topic are gone. In the new topic, retention.ms went from 604800000 (7 d) to 3600000 (1 h).',
+      'problem: Topic "orders" was deleted and created again | Client "ops" deleted topic "orders", and created it again 3 s later. The records of the old topic are gone. In the new topic, retention.ms went from 604800000 (7 days) to 3600000 (1 hour).',
     nearMiss: [ops(createTopic(1), deleteTopic(2), createTopic(3))],
   },
 ];
