@@ -10,7 +10,7 @@ import { scratchFile } from '../../helpers/scratch.ts';
 import { batch, fetchExchange, produce } from '../../helpers/traffic-lab.ts';
 import { type Captures, findingsIn, modelOf } from '../rules/scene.ts';
 
-const recording = (name: string) => `test/data/findings/${name}.pcap.gz`;
+const recording = (name: string) => `test/data/routine/${name}.pcap.gz`;
 const monitorUntil = (at: number) => connectionFrom('monitor', [ordersMetadata(0), ordersMetadata(at)]);
 const write = (at: number, result = {}) => produce(at, { 'orders-0': { records: [batch(1)], baseOffset: Math.round(at * 10), ...result } });
 const shop = (...script: ScriptedExchange[]) => connectionFrom('shop', script, { closedBy: null });
@@ -196,6 +196,7 @@ test('a starting broker that resets an old connection has not stopped', async (t
     findings.flatMap(({ code, routine }) => (routine ? [] : code)),
     ['isr-shrunk', 'connection-refused'],
   );
+  t.notRegex(JSON.stringify(findings), /accepted|firewall/);
 });
 
 test('Kafka Streams is not told to close its consumer', async (t) => {
