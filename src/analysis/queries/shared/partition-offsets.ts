@@ -97,6 +97,6 @@ export function lagColumns<Item extends Lag>(facts: ScopeFacts, items: readonly 
   return [
     { ...quantityColumn(facts, 'lag', ({ lag }: Item) => lag), ifUnseen: 'the lag' },
     hasWaits && { heading: TIME_LAG, of: timeLagCell, isNumber: true, isExtra: true },
-    { heading: 'written since', of: ({ lag, writtenSince }) => (lag ? writtenSince : null), isRare: true },
+    { heading: 'written since', of: ({ lag, writtenSince }) => (lag ? writtenSince : null), isRare: true, isExtra: true },
   ];
 }
