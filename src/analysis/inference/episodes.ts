@@ -5,6 +5,7 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed } from '../../request/instants.ts';
 import { REPETITION_MILLIS } from '../../request/timings.ts';
 
+/** Something that began with the packet `first`, and lasted for `millis`. */
 export interface Timed {
   readonly first: PacketPosition;
   readonly millis: number;
@@ -25,7 +26,7 @@ export function runsOf<Item extends Timed>(items: readonly Item[], pauseMillis: 
 
 /**
  * The stretches in which at least `count` events fall within a sliding window, in order of time. Events without timestamps count as
- * simultaneous.
+ * simultaneous, so that a capture without timestamps still shows a repeated failure.
  */
 export function burstsOf(events: readonly PacketPosition[], count: number, windowMillis = REPETITION_MILLIS): PacketPosition[][] {
   const times = events.toSorted(compareTimes);

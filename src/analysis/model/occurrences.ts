@@ -10,7 +10,7 @@ export interface OccurrenceCount {
   /** The current window of REPETITION_MILLIS, which began with the first occurrence after the previous window. */
   readonly windowStart: PacketPosition;
   readonly inWindow: number;
-  /** The highest count of any window. */
+  /** The highest count of these consecutive windows. A sliding window could have up to twice as many. */
   readonly mostInWindow: number;
 }
 

@@ -8,7 +8,7 @@ export const CONCURRENT_TRANSACTIONS = 51;
 
 const UNVERIFIED = 'Unable to verify the partition has been added to the transaction';
 
-/** The error that a code with this message stands for. A coordinator that moved, is loading or can't be reached gives NOT_COORDINATOR. */
+/** The error that a code with this message stands for. We use NOT_COORDINATOR also if the coordinator is loading or unreachable. */
 export function effectiveErrorCode(code: number, message: string | null): number {
   if (code !== NOT_ENOUGH_REPLICAS || !message?.startsWith(UNVERIFIED)) return code;
   return message.endsWith('CONCURRENT_TRANSACTIONS') ? CONCURRENT_TRANSACTIONS : NOT_COORDINATOR;

@@ -36,7 +36,7 @@ function sequencesOf(model: Model, stops: readonly Outage[]): NonEmpty<Outage>[]
 
 function continues(model: Model, sequence: NonEmpty<Outage>, next: Outage): boolean {
   const previous = sequence.at(-1) ?? sequence[0];
-  if (!mayBePlanned(model, previous) || !mayBePlanned(model, next)) return false;
+  if (previous.back === null || !mayBePlanned(model, previous) || !mayBePlanned(model, next)) return false;
   if (sequence.some((outage) => brokerOf(model, outage) === brokerOf(model, next))) return false;
 
   // A client may return to a restarted broker only when the next one hands its partitions over.
