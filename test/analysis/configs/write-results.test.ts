@@ -50,7 +50,9 @@ for (const [name, topic, key, value, had] of [
     const file = recording(name);
     t.regex(
       await screenOf('summary', file),
-      new RegExp(`DescribeConfigs disagrees .* still had ${had.replace(/[()]/g, '\\$&')}.* ${key}=${value} \\((\\d+ d, )?despite a write`),
+      new RegExp(
+        `DescribeConfigs disagrees .* still had ${had.replace(/[()]/g, '\\$&')}.* ${key}=${value} \\((\\d+ days, )?despite a write`,
+      ),
     );
     t.regex(await screenOf('timeline', file), new RegExp(`not confirmed: the response at \\S+ still had ${had.replace(/[()]/g, '\\$&')}`));
     t.regex(
@@ -78,7 +80,7 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
   [
     'the old value',
     [ops(...cut, old(3), old(5))],
-    /to 1 h, but DescribeConfigs disagrees.* 3 s after the change, still had 604800000 \(7 days\)/,
+    /to 1 hour, but DescribeConfigs disagrees.* 3 s after the change, still had 604800000 \(7 days\)/,
     /last value/,
   ],
   ['the old value, and then the new one', [ops(...cut, old(3), retention(4, hour, OWN))], /last value: 3600000 \(1 hour\)/, /disagrees/],

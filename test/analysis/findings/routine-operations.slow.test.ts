@@ -196,7 +196,8 @@ test('a starting broker that resets an old connection has not stopped', async (t
     findings.flatMap(({ code, routine }) => (routine ? [] : code)),
     ['isr-shrunk', 'connection-refused'],
   );
-  t.notRegex(JSON.stringify(findings), /accepted|firewall/);
+  t.notRegex(JSON.stringify(findings), /accepted/);
+  t.regex(findings[1]?.probableCause ?? '', /^Nothing listens/);
 });
 
 test('Kafka Streams is not told to close its consumer', async (t) => {

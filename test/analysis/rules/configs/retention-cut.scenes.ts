@@ -45,7 +45,7 @@ export const scenes: readonly Scene[] = [
     about: 'a cut that is undone, not a raise that is undone',
     trigger: [...changing('retention.ms', week, hour), oncall(set(14, 'retention.ms', week))],
     expected:
-      /^problem:.* "orders".* from 7 d to 1 h \(later undone\).* "ops".* if a retention check ran.* "oncall".* 12 s later.* 604800000 \(7 days\) again/,
+      /^problem:.* "orders".* from 7 days to 1 hour \(later undone\).* "ops".* if a retention check ran.* "oncall".* 12 s later.* 604800000 \(7 days\) again/,
     also: ['config-changed'],
     nearMiss: [...changing('retention.ms', hour, week), oncall(set(14, 'retention.ms', hour))],
   },
@@ -87,7 +87,7 @@ export const scenes: readonly Scene[] = [
     code: 'retention-cut',
     about: 'static hours, unless a value in milliseconds hides them',
     trigger: restartWithOneHour(null),
-    expected: /^problem: Default retention .* from 7 d to 1 h/,
+    expected: /^problem: Default retention .* from 7 days to 1 hour/,
     nearMiss: restartWithOneHour('-1'),
   },
   {
