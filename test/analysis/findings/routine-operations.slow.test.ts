@@ -183,6 +183,12 @@ test('a recorded rolling restart is one entry', async (t) => {
   t.regex(stops[0]?.title ?? '', /^Rolling restart of brokers 1, 2 and 3/);
 });
 
+test("the requests of a ZooKeeper cluster's controller are no client's wait in a rolling restart", async (t) => {
+  const [entry] = await entriesOf('test/data/findings/rolling-at-broker1.pcap.gz');
+  t.regex(entry?.title ?? '', /^Rolling restart/);
+  t.notRegex(entry?.text ?? '', /UpdateMetadata|LeaderAndIsr/);
+});
+
 test('in a recorded handover, the slow responses are under the shutdown, and nothing else is blamed', async (t) => {
   const findings = await findingsIn(recording('slow-during-a-handover'));
   t.like(findings, { 0: { code: 'broker-stopped' }, 1: { code: 'answers-slow', causedBy: 'f1' } });

@@ -5,6 +5,7 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { Intervals, interval } from '../intervals.ts';
+import { dataPathApis } from '../requests/triage.ts';
 import { brokerOf, type Outage, outages, waitsByCause } from './outages.ts';
 import { SHUTDOWN_MILLIS } from './stops.ts';
 import { type Delayed, withQueued } from './waits.ts';
@@ -50,9 +51,11 @@ function mayBePlanned(model: Model, outage: Outage): boolean {
   return !outage.stops.some(({ isAbrupt }) => isAbrupt) && !waitsByCause(model).has(outage);
 }
 
-/** The requests of clients that had to wait for a broker, by the time at which they were sent. */
+/** The requests of producers and consumers that had to wait for a broker, by the time at which they were sent. */
 const clientWaits = memoized((model) => {
-  const own = [...waitsByCause(model).values()].flat().filter(({ request }) => request.client.nodeId === null);
+  const own = [...waitsByCause(model).values()]
+    .flat()
+    .filter(({ request }) => request.client.nodeId === null && dataPathApis.has(request.apiKey));
   const late = own.filter(({ outcome, millis }) => outcome === 'late' || millis >= LATE_MILLIS);
   return new Intervals(withQueued(model, late), ({ request }) => interval(request.sentAt, request.sentAt));
 });
