@@ -59,7 +59,8 @@ for (const command of ['explain DescribeConfigs', 'explain Fetch', '--help', 'sh
 
 for (const command of tables) {
   test.serial(`no word of kafka-dissect ${command} is split on a terminal of 80 columns`, async (t) => {
-    const words = async (columns: number) => new Set((await shown(command, columns, 'never')).join(' ').split(/\s+/));
+    // A key and its value are two words.
+    const words = async (columns: number) => new Set((await shown(command, columns, 'never')).join(' ').split(/\s+|(?<==)/));
     const whole = await words(WIDEST);
     t.deepEqual(
       [...(await words(80))].filter((word) => word !== '\\' && !whole.has(word)),

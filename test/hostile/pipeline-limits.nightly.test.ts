@@ -234,7 +234,7 @@ function namedTopics(count: number) {
 
 const summaryCases: LimitCases = {
   MAX_WATCHED_CONNECTIONS: [
-    (limit) => longCapture((capture) => range(limit + 1).map(() => capture.link().open().close())),
+    (limit) => longCapture((capture) => range(limit + 1).map(() => capture.link().open().send(0, Buffer.from('?')).close())),
     /connections: findings about connecting/,
   ],
   MAX_CONNECTION_EVENTS: [

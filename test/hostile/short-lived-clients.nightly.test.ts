@@ -17,12 +17,13 @@ const uuidRun = producerRun((index) => `web-${uuid(index)}`);
 const rowsOf = (t: ExecutionContext, words: readonly string[], run: Run, rate = RATE) =>
   readCrowd(t, words, withShortLivedClients(rate, run), HEAP_MIB);
 
-/** Asserts that a limit was reached, and that both incidents are found nevertheless. */
+/** Asserts that the limit is reported unless only health checks reached it, and that both incidents are found nevertheless. */
 async function summaryOf(t: ExecutionContext, run: Run, rate = RATE) {
   t.timeout(120_000);
   const rows = await rowsOf(t, ['summary'], run, rate);
   const finding = (wanted: string) => rows.find(({ code }) => code === wanted);
-  t.regex(finding('capture-incomplete').title, /exceeds a limit/);
+  if (run === probeRun) t.is(finding('capture-incomplete'), undefined);
+  else t.regex(finding('capture-incomplete').title, /exceeds a limit/);
   t.regex(finding('consumer-stopped').text, /"billing".* from offset 3,?000 .*"reader" stayed/);
   t.regex(finding('connection-churn').text, /10\.1\.0\.3\b/);
   return { rows, finding };
