@@ -2,7 +2,7 @@
 
 import type { NonEmpty } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { compareTimes, elapsed } from '../../request/instants.ts';
+import { compareTimes, elapsed, type Started, startOf } from '../../request/instants.ts';
 import { REPETITION_MILLIS } from '../../request/timings.ts';
 
 /** Something that began with the packet `first`, and lasted for `millis`. */
@@ -43,7 +43,6 @@ export function burstsOf(events: readonly PacketPosition[], count: number, windo
 }
 
 /** Whether at least `count` of these items began within one window. */
-export function isFrequent(items: readonly Pick<Timed, 'first'>[], count: number, windowMillis = REPETITION_MILLIS): boolean {
-  const starts = items.map(({ first }) => first);
-  return burstsOf(starts, count, windowMillis).length > 0;
+export function isFrequent(items: readonly Started[], count: number, windowMillis = REPETITION_MILLIS): boolean {
+  return burstsOf(items.map(startOf), count, windowMillis).length > 0;
 }

@@ -4,7 +4,7 @@ import { groupBy, isNonEmpty, maxOf, type NonEmpty } from '../../../base/collect
 import { elapsed } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import type { Model } from '../../model/model.ts';
-import { burstsOf, runsOf } from '../episodes.ts';
+import { isFrequent, runsOf } from '../episodes.ts';
 import { brokerOf, type Outage, outageAt } from './outages.ts';
 import { SHUTDOWN_MILLIS } from './stops.ts';
 import type { Wait } from './waits.ts';
@@ -39,8 +39,8 @@ export function shutdownBehind(model: Model, some: NonEmpty<Wait>, all: readonly
 export function isSustained(waits: readonly Wait[]): boolean {
   if (waits.filter(({ millis }) => millis >= TIMEOUT_MILLIS).length >= MIN_SLOW_RESPONSES) return true;
 
-  const starts = waits.map(({ request }) => request.sentAt);
-  return burstsOf(starts, MIN_SLOW_RESPONSES, WINDOW_MILLIS).length > 0;
+  const requests = waits.map(({ request }) => request);
+  return isFrequent(requests, MIN_SLOW_RESPONSES, WINDOW_MILLIS);
 }
 
 function isNotable(waits: readonly Wait[]): boolean {

@@ -21,7 +21,7 @@ import { mayBeEndedByStop } from '../../../inference/brokers/stops.ts';
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
 import { shortConnections } from '../../../inference/connections/short-connections.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE, wouldShowResponse } from '../../../inference/coverage.ts';
-import { burstsOf } from '../../../inference/episodes.ts';
+import { isFrequent } from '../../../inference/episodes.ts';
 import { faultBehind } from '../../../inference/network/path-faults.ts';
 import { pathKey } from '../../../inference/network/paths.ts';
 import type { Unanswered } from '../../../model/connections.ts';
@@ -132,8 +132,8 @@ function isHarmless(group: NonEmpty<Closing>): boolean {
   if (why !== 'unknown') return why === 'stale';
 
   const areRunningFetches = group.every(({ request, answeredAt }) => request.apiKey === FETCH && answeredAt !== null);
-  const times = group.map(({ request }) => request.sentAt);
-  const isRepeated = burstsOf(times, 2).length > 0;
+  const requests = group.map(({ request }) => request);
+  const isRepeated = isFrequent(requests, 2);
   return areRunningFetches && !isRepeated;
 }
 
