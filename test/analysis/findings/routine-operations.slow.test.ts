@@ -181,6 +181,7 @@ test('a recorded rolling restart is one entry', async (t) => {
   const stops = (await entriesOf('test/data/cluster/healthy-rolling-restart.pcap.gz')).filter(({ code }) => code === 'broker-stopped');
   t.is(stops.length, 1);
   t.regex(stops[0]?.title ?? '', /^Rolling restart of brokers 1, 2 and 3/);
+  t.notRegex(stops[0]?.text ?? '', /no delay/i);
 });
 
 test("the requests of a ZooKeeper cluster's controller are no client's wait in a rolling restart", async (t) => {
