@@ -1,0 +1,70 @@
+// Prints a hash of what each command prints for each capture: `node tools/same-output.js CAPTURE..`
+// It uses the build in the current folder. To check a refactoring, run it in the old and the new checkout, and compare the two lists.
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
+
+const { runInProcess } = await import(pathToFileURL('dist/test/helpers/run-cli.js'));
+
+const PIPE = null;
+const NARROW_TERMINAL = { columns: 80, rows: 50 };
+const WIDE_TERMINAL = { columns: 120, rows: 50 };
+
+/** The lines of the report's own program, which change with every build. */
+const reportTemplate = new Set(readFileSync('dist/report.html', 'utf8').split('\n'));
+
+for (const capture of process.argv.slice(2)) await runCommands(capture);
+
+async function runCommands(capture) {
+  const keyLog = capture.replace(/(\.pcap.*)?$/, '.keys');
+  const input = existsSync(keyLog) ? ['--keylog', keyLog, capture] : [capture];
+  const run = (terminal, ...args) => printHash([...args, ...input], terminal);
+
+  const summaryRows = parseRows(await run(PIPE, 'summary'));
+  await run(NARROW_TERMINAL, 'summary');
+  await run(WIDE_TERMINAL, 'summary', '--full', '--redact=same-output');
+  await run(WIDE_TERMINAL, 'summary', '--since', '+5s');
+
+  await run(PIPE, '--events');
+  await run(NARROW_TERMINAL);
+  await run(WIDE_TERMINAL, '--api', 'all', '--format', 'line', '--count', '200');
+  await run(WIDE_TERMINAL, 'show', '1');
+  await run(WIDE_TERMINAL, 'diff', '--left', '@+2s', '--right', '@+20s');
+  await run(PIPE, 'report');
+
+  for (const command of ['trace', 'traffic', 'timeline']) {
+    await run(PIPE, command);
+    await run(WIDE_TERMINAL, command);
+  }
+
+  // The report has the pages of all subjects, so one of each kind is enough here.
+  const rows = [...parseRows(await run(PIPE, 'describe')), ...summaryRows];
+  await run(NARROW_TERMINAL, 'describe');
+  for (const [kind, member] of Object.entries({ topic: 'topic', group: 'group', client: 'clientId', broker: 'broker' })) {
+    const name = rows.map((row) => row[member]).find((value) => typeof value === 'string' || typeof value === 'number');
+    if (name === undefined) continue;
+
+    await run(PIPE, 'describe', kind, String(name), '--since', '+2s');
+    await run(WIDE_TERMINAL, 'describe', kind, String(name));
+  }
+}
+
+/** Runs a command line, prints one line about it, and returns its standard output. */
+async function printHash(args, terminal) {
+  const { code, stdout, stderr } = await runInProcess(args, terminal);
+  const output = args[0] === 'report' ? reportData(stdout.toString()) : stdout.toString();
+  const hash = createHash('sha1').update(output).update(stderr).digest('hex').slice(0, 12);
+
+  console.log(`${hash} ${code} ${terminal?.columns ?? 'pipe'} ${JSON.stringify(args)}`);
+  return output;
+}
+
+function reportData(html) {
+  const filledLines = html.split('\n').filter((line) => !reportTemplate.has(line));
+  return filledLines.join('\n');
+}
+
+function parseRows(ndjson) {
+  const lines = ndjson.split('\n').filter((line) => line !== '');
+  return lines.map((line) => JSON.parse(line));
+}
