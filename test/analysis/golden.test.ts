@@ -1,6 +1,6 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { matchesGoldenFile } from '../helpers/golden-file.ts';
 import { withVersionPlaceholder } from '../helpers/provenance.ts';
 import { runCli } from '../helpers/run-cli.ts';
 
@@ -8,7 +8,7 @@ const incident = 'captures/incident-orders-retention.pcap.gz';
 const withRecords = 'captures/incident-max-message-bytes.pcap.gz';
 const FOLDER = join('test', 'golden', 'answers');
 
-/** What the commands print of the incidents; UPDATE_GOLDEN=1 in the environment writes the files instead, to be reviewed. */
+/** Each golden file, and the command line that prints it. */
 const goldens: readonly (readonly [file: string, words: readonly string[]])[] = [
   ['summary.ndjson', ['summary', '-f', 'ndjson', incident]],
   ['summary.txt', ['summary', '-f', 'table', incident]],
@@ -44,11 +44,6 @@ for (const [file, words] of goldens) {
   test(`prints ${file}`, async (t) => {
     const { code, stdout, stderr } = await runCli([...words, '--quiet']);
     t.is(code, 0, stderr);
-    const path = join(FOLDER, file);
-    if (process.env['UPDATE_GOLDEN'] === '1') {
-      mkdirSync(FOLDER, { recursive: true });
-      writeFileSync(path, withVersionPlaceholder(stdout));
-    }
-    t.is(withVersionPlaceholder(stdout), readFileSync(path, 'utf8'));
+    matchesGoldenFile(t, join(FOLDER, file), withVersionPlaceholder(stdout));
   });
 }

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import test from 'ava';
 import { goldenRuns } from '../helpers/golden-captures.ts';
+import { matchesGoldenFile } from '../helpers/golden-file.ts';
 import { withVersionPlaceholder } from '../helpers/provenance.ts';
 import { runCli } from '../helpers/run-cli.ts';
 
@@ -22,8 +23,7 @@ for (const { path, words } of goldenRuns()) {
   test.serial(`prints ${basename(path)}`, async (t) => {
     const { code, stdout, stderr } = await runCli(words);
     t.is(code, 0, stderr);
-    const difference = firstDifference(readFileSync(path, 'utf8'), withVersionPlaceholder(stdout));
-    t.is(difference, null, difference ?? '');
+    matchesGoldenFile(t, path, withVersionPlaceholder(stdout));
   });
 }
 
@@ -135,17 +135,4 @@ test('the golden lines of the recorded incident have one line per exchange', (t)
 function goldenRecords(name: string): GoldenRecord[] {
   const lines = readFileSync(`${FOLDER}/${name}.ndjson`, 'utf8').trimEnd().split('\n');
   return lines.map((line) => JSON.parse(line) as GoldenRecord);
-}
-
-/** Says where two texts part, cut to what can be read; null where they are equal. */
-function firstDifference(expected: string, actual: string): string | null {
-  if (expected === actual) return null;
-  const [expectedLines, actualLines] = [expected.split('\n'), actual.split('\n')];
-  const line = expectedLines.findIndex((text, index) => text !== actualLines[index]);
-  const at = line < 0 ? expectedLines.length : line;
-  const [a, b] = [expectedLines[at] ?? '(end)', actualLines[at] ?? '(end)'];
-  let column = 0;
-  while (column < a.length && a[column] === b[column]) column++;
-  const from = Math.max(0, column - 60);
-  return `line ${at + 1}, column ${column + 1}\nexpected …${a.slice(from, column + 120)}\nprinted  …${b.slice(from, column + 120)}`;
 }

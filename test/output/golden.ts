@@ -1,14 +1,7 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
+import { matchesGoldenFile } from '../helpers/golden-file.ts';
 
-const FOLDER = 'test/golden/output';
-
-/** Holds a text against `test/golden/output/NAME.txt`; with UPDATE_GOLDEN=1 in the environment the file is written instead, to be reviewed. */
+/** Asserts that `test/golden/output/NAME.txt` has this text. */
 export function matchesGolden(t: ExecutionContext, name: string, text: string): void {
-  const path = `${FOLDER}/${name}.txt`;
-  if (process.env['UPDATE_GOLDEN'] === '1') {
-    mkdirSync(FOLDER, { recursive: true });
-    writeFileSync(path, text);
-  }
-  t.is(text, readFileSync(path, 'utf8'));
+  matchesGoldenFile(t, `test/golden/output/${name}.txt`, text);
 }

@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import test from 'ava';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
+import { matchesGoldenFile } from '../helpers/golden-file.ts';
 
 const execute = promisify(execFile);
 const CAPTURE = resolve('captures', 'kafka2.8-franz-v4.pcap');
@@ -66,7 +67,7 @@ test('the installed command prints what this checkout prints, and Node has no co
     maxBuffer: 1 << 26,
   });
   t.is(stderr, '');
-  t.is(stdout, readFileSync('test/golden/captures/kafka2.8-franz-v4.pcap.tree.txt', 'utf8'));
+  matchesGoldenFile(t, 'test/golden/captures/kafka2.8-franz-v4.pcap.tree.txt', stdout);
 });
 
 test('the installed manual page is what man shows', async (t) => {
