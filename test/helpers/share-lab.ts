@@ -15,24 +15,25 @@ export const INVALID_RECORD_STATE = errorCodeOf('INVALID_RECORD_STATE');
 const GROUP = { groupId: 'workers' };
 
 export interface ShareScript {
-  readonly acknowledges?: readonly [firstOffset: number, lastOffset: number, ...types: number[]];
+  /** `types` has one acknowledgement type for all the offsets, or one for each. */
+  readonly acknowledges?: { readonly from: number; readonly to: number; readonly types: readonly number[] };
   readonly acknowledgeErrorCode?: number;
   /** The response has one batch, which reaches from offset 0 to beyond these records. */
-  readonly acquires?: readonly [firstOffset: number, lastOffset: number, deliveryCount: number];
+  readonly acquires?: { readonly from: number; readonly to: number; readonly deliveryCount: number };
 }
 
 function shareExchange(api: string, at: number, { acknowledges, acknowledgeErrorCode = 0, acquires }: ShareScript): ScriptedExchange {
   const topics = topicsOf({
     'orders-0': {
       acknowledgementBatches: acknowledges
-        ? [{ firstOffset: acknowledges[0], lastOffset: acknowledges[1], acknowledgeTypes: acknowledges.slice(2) }]
+        ? [{ firstOffset: acknowledges.from, lastOffset: acknowledges.to, acknowledgeTypes: [...acknowledges.types] }]
         : [],
       errorCode: api === 'ShareAcknowledge' ? acknowledgeErrorCode : 0,
       acknowledgeErrorCode,
       acknowledgeErrorMessage: null,
       currentLeader: { leaderId: 1, leaderEpoch: 0 },
-      records: acquires ? [batch(acquires[1] + 5)] : [],
-      acquiredRecords: acquires ? [{ firstOffset: acquires[0], lastOffset: acquires[1], deliveryCount: acquires[2] }] : [],
+      records: acquires ? [batch(acquires.to + 5)] : [],
+      acquiredRecords: acquires ? [{ firstOffset: acquires.from, lastOffset: acquires.to, deliveryCount: acquires.deliveryCount }] : [],
     },
   });
   const limits = { maxWaitMs: 500, minBytes: 1, maxBytes: 1_000_000, maxRecords: 500, batchSize: 500, shareAcquireMode: 0 };

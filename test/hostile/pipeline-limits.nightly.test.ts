@@ -316,8 +316,8 @@ const summaryCases: LimitCases = {
     (limit) => {
       const acceptsEveryOther = range(2 * limit + 1).map((offset) => (offset % 2 === 0 ? RENEW : ACCEPT));
       const script = [
-        shareFetch(1, { acquires: [0, 2 * limit, 1] }),
-        shareAcknowledge(2, { acknowledges: [0, 2 * limit, ...acceptsEveryOther] }),
+        shareFetch(1, { acquires: { from: 0, to: 2 * limit, deliveryCount: 1 } }),
+        shareAcknowledge(2, { acknowledges: { from: 0, to: 2 * limit, types: [...acceptsEveryOther] } }),
       ];
       return captureOf(worker(1, script));
     },

@@ -219,7 +219,7 @@ const incidents: Record<string, Incident> = {
       return [
         producer(writes),
         connectionOnPort('worker-1', 2, shareJoin(at + 3, 1)),
-        worker(1, shareFetch(at + 4), shareFetch(at + 7, { acquires: [end, end, 1] })),
+        worker(1, shareFetch(at + 4), shareFetch(at + 7, { acquires: { from: end, to: end, deliveryCount: 1 } })),
       ];
     },
     text: /the log end/,

@@ -6,7 +6,7 @@ import { configured, otherClient } from './share-group-lab.ts';
 
 const before = otherClient('writer', writes(0.5, 0));
 const joins = (memberEpoch: number) => otherClient('worker-1', shareJoin(1, memberEpoch));
-const beginsAt = (offset: number) => worker(1, shareFetch(2), shareFetch(5, { acquires: [offset, offset, 1] }));
+const beginsAt = (offset: number) => worker(1, shareFetch(2), shareFetch(5, { acquires: { from: offset, to: offset, deliveryCount: 1 } }));
 const reset = (value: string) => configured('share.auto.offset.reset', value);
 const startsAtEnd = [
   join(0, 1),
@@ -88,7 +88,7 @@ export const scenes: readonly Scene[] = [
     about: 'a share group waits for its first record; not one that reads from the start of a log whose oldest records are deleted',
     trigger: [joins(2), beginsAt(10)],
     expected: /Its members in the capture began at the log end/,
-    nearMiss: [joins(2), worker(1, shareFetch(2), shareFetch(2.5, { acquires: [10, 19, 1] }))],
+    nearMiss: [joins(2), worker(1, shareFetch(2), shareFetch(2.5, { acquires: { from: 10, to: 19, deliveryCount: 1 } }))],
   },
   {
     code: 'began-at-end',

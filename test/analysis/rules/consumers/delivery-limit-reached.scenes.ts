@@ -7,14 +7,19 @@ const limit = (value: number) => configured('share.delivery.count.limit', String
 
 /** Offset 7 is delivered once a second, and released. The last delivery gets the acknowledgement `last`. */
 const failing = (deliveries: number, last = RELEASE) => [
-  ...range(deliveries).map((n) => shareFetch(n + 1, { ...(n > 0 && { acknowledges: [7, 7, RELEASE] }), acquires: [7, 7, n + 1] })),
-  shareAcknowledge(deliveries + 1, { acknowledges: [7, 7, last] }),
+  ...range(deliveries).map((n) =>
+    shareFetch(n + 1, {
+      ...(n > 0 && { acknowledges: { from: 7, to: 7, types: [RELEASE] } }),
+      acquires: { from: 7, to: 7, deliveryCount: n + 1 },
+    }),
+  ),
+  shareAcknowledge(deliveries + 1, { acknowledges: { from: 7, to: 7, types: [last] } }),
 ];
 
 /** Offset 7 goes to one member after another, and each closes its connection. `lastClosedBy` closes the last one. */
 const crashing = (deliveries: number, lastClosedBy: 'client' | 'server' = 'client') =>
   range(deliveries).map((n) => ({
-    ...worker(n + 1, shareFetch(n + 1, { acquires: [7, 7, n + 1] })),
+    ...worker(n + 1, shareFetch(n + 1, { acquires: { from: 7, to: 7, deliveryCount: n + 1 } })),
     closedBy: n + 1 < deliveries ? ('client' as const) : lastClosedBy,
   }));
 
@@ -45,30 +50,30 @@ export const scenes: readonly Scene[] = [
   {
     code: 'delivery-limit-reached',
     about: 'the default limit; not where another record was delivered more often',
-    trigger: [worker(1, failing(5), shareFetch(10, { acquires: [8, 8, 4] }))],
+    trigger: [worker(1, failing(5), shareFetch(10, { acquires: { from: 8, to: 8, deliveryCount: 4 } }))],
     expected: /offset 7 of partition 0 was/,
-    nearMiss: [worker(1, failing(5), shareFetch(10, { acquires: [8, 8, 6] }))],
+    nearMiss: [worker(1, failing(5), shareFetch(10, { acquires: { from: 8, to: 8, deliveryCount: 6 } }))],
   },
   {
     code: 'delivery-limit-reached',
     about: 'the leader archives a released record; not a rejected one',
     trigger: [
-      worker(1, failing(2).with(2, { ...shareAcknowledge(3, { acknowledges: [7, 7, RELEASE] }), takes: 0.2 })),
+      worker(1, failing(2).with(2, { ...shareAcknowledge(3, { acknowledges: { from: 7, to: 7, types: [RELEASE] } }), takes: 0.2 })),
       otherClient('leader', archive(3.1, { offset: 7, deliveryCount: 2 })),
     ],
     expected: /delivered twice .* will not get the record again/,
     nearMiss: [
-      worker(1, failing(2).with(2, { ...shareAcknowledge(3, { acknowledges: [7, 7, REJECT] }), takes: 0.2 })),
+      worker(1, failing(2).with(2, { ...shareAcknowledge(3, { acknowledges: { from: 7, to: 7, types: [REJECT] } }), takes: 0.2 })),
       otherClient('leader', archive(3.1, { offset: 7, deliveryCount: 2 })),
     ],
   },
   {
     code: 'delivery-limit-reached',
     about: 'the last lock expires; not while it lasts',
-    trigger: [limit(2), worker(1, acquires, shareFetch(17, { acquires: [0, 9, 2] }), shareFetch(33))],
+    trigger: [limit(2), worker(1, acquires, shareFetch(17, { acquires: { from: 0, to: 9, deliveryCount: 2 } }), shareFetch(33))],
     expected: /^notice: 10 records .* offsets 0-9 of partition 0 were delivered twice .* the lock of client "worker-1" expired/,
     also: ['lock-expired'],
-    nearMiss: [limit(2), worker(1, acquires, shareFetch(17, { acquires: [0, 9, 2] }), shareFetch(30))],
+    nearMiss: [limit(2), worker(1, acquires, shareFetch(17, { acquires: { from: 0, to: 9, deliveryCount: 2 } }), shareFetch(30))],
   },
   {
     code: 'delivery-limit-reached',

@@ -11,13 +11,16 @@ import {
 import type { Scene } from '../scene.ts';
 import { acquires, configured } from './share-group-lab.ts';
 
-const refusedRenewal = shareAcknowledge(5, { acknowledges: [0, 9, RENEW], acknowledgeErrorCode: INVALID_RECORD_STATE });
-const takesOver = (at: number, deliveryCount = 2) => worker(2, shareFetch(at, { acquires: [0, 9, deliveryCount] }));
+const refusedRenewal = shareAcknowledge(5, {
+  acknowledges: { from: 0, to: 9, types: [RENEW] },
+  acknowledgeErrorCode: INVALID_RECORD_STATE,
+});
+const takesOver = (at: number, deliveryCount = 2) => worker(2, shareFetch(at, { acquires: { from: 0, to: 9, deliveryCount } }));
 const expired = [worker(1, acquires), takesOver(16.5)];
 const expiryNearMisses = {
-  'not a release': [worker(1, acquires, shareAcknowledge(2, { acknowledges: [0, 9, RELEASE] })), takesOver(16.5)],
+  'not a release': [worker(1, acquires, shareAcknowledge(2, { acknowledges: { from: 0, to: 9, types: [RELEASE] } })), takesOver(16.5)],
   'not a redelivery before the lock ends': [worker(1, acquires), takesOver(10)],
-  'not a renewed lock': [worker(1, acquires, shareAcknowledge(10, { acknowledges: [0, 9, RENEW] })), takesOver(16.5)],
+  'not a renewed lock': [worker(1, acquires, shareAcknowledge(10, { acknowledges: { from: 0, to: 9, types: [RENEW] } })), takesOver(16.5)],
   'not a closed session': [worker(1, acquires, withEpoch(-1, shareAcknowledge(2))), takesOver(30)],
   'not a closed connection': [{ ...worker(1, acquires), closedBy: 'client' as const }, takesOver(30)],
   'not where the capture lacks a request': [worker(1, acquires, withEpoch(2, shareFetch(3))), takesOver(30)],
@@ -31,7 +34,10 @@ export const scenes: readonly Scene[] = [
     trigger: [worker(1, acquires, refusedRenewal), takesOver(16.5)],
     expected: /The broker had refused to renew it\. Probably share.renew.acknowledge.enable is false for the group\.$/,
     also: ['request-refused'],
-    nearMiss: [worker(1, acquires, refusedRenewal, shareAcknowledge(6, { acknowledges: [0, 9, RELEASE] })), takesOver(16.5)],
+    nearMiss: [
+      worker(1, acquires, refusedRenewal, shareAcknowledge(6, { acknowledges: { from: 0, to: 9, types: [RELEASE] } })),
+      takesOver(16.5),
+    ],
   },
   {
     code: 'lock-expired',
@@ -44,7 +50,14 @@ export const scenes: readonly Scene[] = [
   {
     code: 'lock-expired',
     about: 'the same records expire twice, so their number is an upper bound',
-    trigger: [worker(1, acquires, shareFetch(17, { acquires: [0, 9, 2] }), shareFetch(33, { acquires: [0, 9, 3] }))],
+    trigger: [
+      worker(
+        1,
+        acquires,
+        shareFetch(17, { acquires: { from: 0, to: 9, deliveryCount: 2 } }),
+        shareFetch(33, { acquires: { from: 0, to: 9, deliveryCount: 3 } }),
+      ),
+    ],
     expected: /did not acknowledge up to 20 records/,
     nearMiss: [worker(1, acquires)],
   },
@@ -63,14 +76,20 @@ export const scenes: readonly Scene[] = [
       worker(
         1,
         acquires,
-        shareAcknowledge(2, { acknowledges: [2, 5, ACCEPT] }),
-        shareAcknowledge(20, { acknowledges: [6, 9, ACCEPT], acknowledgeErrorCode: INVALID_RECORD_STATE }),
-        shareFetch(21, { acquires: [0, 1, 2] }),
-        shareFetch(22, { acquires: [6, 9, 2] }),
+        shareAcknowledge(2, { acknowledges: { from: 2, to: 5, types: [ACCEPT] } }),
+        shareAcknowledge(20, { acknowledges: { from: 6, to: 9, types: [ACCEPT] }, acknowledgeErrorCode: INVALID_RECORD_STATE }),
+        shareFetch(21, { acquires: { from: 0, to: 1, deliveryCount: 2 } }),
+        shareFetch(22, { acquires: { from: 6, to: 9, deliveryCount: 2 } }),
       ),
     ],
     expected: /not acknowledge 6 records .* delivered 6 of them again\. It refused the late acknowledgement of 4 records\./,
     also: ['request-refused'],
-    nearMiss: [worker(1, acquires, shareAcknowledge(5, { acknowledges: [0, 9, ACCEPT], acknowledgeErrorCode: INVALID_RECORD_STATE }))],
+    nearMiss: [
+      worker(
+        1,
+        acquires,
+        shareAcknowledge(5, { acknowledges: { from: 0, to: 9, types: [ACCEPT] }, acknowledgeErrorCode: INVALID_RECORD_STATE }),
+      ),
+    ],
   },
 ];

@@ -6,4 +6,4 @@ export const otherClient = (clientId: string, ...script: ScriptedExchange[]) => 
 export const configured = (key: string, value: string) =>
   otherClient('ops', describeConfigs(0, 'group:workers', [{ key, value, source: 8 }]));
 
-export const acquires = shareFetch(1, { acquires: [0, 9, 1] });
+export const acquires = shareFetch(1, { acquires: { from: 0, to: 9, deliveryCount: 1 } });
