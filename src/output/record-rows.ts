@@ -1,5 +1,5 @@
 import type { BatchMembers, KeyAndValue, RecordMembers, RecordRow } from '../contract/record-row.ts';
-import { type RecordSink, recordRow } from '../contract/record-row-reader.ts';
+import { type RecordSink, recordRow } from '../contract/record-sink.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import { ByteBuffer, literal } from './byte-buffer.ts';
 import { csvLine } from './csv.ts';

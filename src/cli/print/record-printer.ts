@@ -1,5 +1,6 @@
 import { pluralize } from '../../base/text/quantities.ts';
-import { RecordRowReader, type RecordRowReaderOptions, type RecordSink } from '../../contract/record-row-reader.ts';
+import type { RecordSink } from '../../contract/record-sink.ts';
+import { RecordRowReader, type RecordRowReaderOptions } from '../../dissection/record-row-reader.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { RecordFilter } from '../../filters/record-filter.ts';
 import { RecordLines } from '../../output/line/record-line.ts';
@@ -24,6 +25,7 @@ export async function printRecordRows(parsed: PrintArguments, run: Run, chosen: 
   const hasContents = parsed.showRecords === true && run.redactor === null;
   const lines = format === 'line' ? new RecordLines(writer.buffer, await treeOptions(parsed, streams)) : null;
   const rows = lines ?? (format === 'csv' ? new CsvRecordRows(writer.buffer, hasContents) : new NdjsonRecordRows(writer.buffer));
+
   let exchanges = 0;
   let records = 0;
   const sink: RecordSink = {
@@ -39,6 +41,7 @@ export async function printRecordRows(parsed: PrintArguments, run: Run, chosen: 
     if (lines !== null) lines.start = decoded.start;
     reader.read(decoded);
   };
+
   const { events } = ndjsonPrinter(parsed, run);
   const summary = await run.read({
     ...chosen,
@@ -49,13 +52,15 @@ export async function printRecordRows(parsed: PrintArguments, run: Run, chosen: 
     diagnostics: events,
   });
   events?.summary(summary);
-  if (exchanges > 0 && records === 0)
-    run.note([
-      chosen.filter === null ? `no records in ${pluralize(exchanges, 'exchange')}` : `no record matches ${filterText(chosen.filter, run)}`,
-    ]);
+
+  if (exchanges > 0 && records === 0) {
+    if (chosen.filter === null) run.note([`no records in ${pluralize(exchanges, 'exchange')}`]);
+    else run.note([`no record matches ${filterText(chosen.filter, run)}`]);
+  }
   for (const note of missingNotes(reader)) run.note([note]);
-  if (lines !== null && records > 0 && !parsed.showRecords && run.redactor === null)
-    run.note(['to see the keys, values and headers, add --show-records']);
+
+  const couldShowContents = !parsed.showRecords && run.redactor === null;
+  if (format === 'line' && records > 0 && couldShowContents) run.note(['to see the keys, values and headers, add --show-records']);
 }
 
 export function missingNotes(reader: RecordRowReader): string[] {

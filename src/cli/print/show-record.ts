@@ -1,7 +1,8 @@
 import { unique } from '../../base/collections.ts';
 import { pluralize } from '../../base/text/quantities.ts';
-import { type CarriedPartition, RecordRowReader } from '../../contract/record-row-reader.ts';
+import type { CarriedPartition } from '../../contract/record-sink.ts';
 import type { Instant } from '../../contract/time.ts';
+import { RecordRowReader } from '../../dissection/record-row-reader.ts';
 import { type Occupant, OffsetHistory } from '../../output/exchanges/offset-history.ts';
 import { Paragraphs } from '../../output/exchanges/paragraphs.ts';
 import { controlText, recordParagraphs, severalRecordsText, topicText } from '../../output/exchanges/record-lines.ts';
@@ -27,18 +28,18 @@ const TOPIC_ID = /^[\w-]{21}[AQgw]$/;
  */
 export async function showRecord(address: RecordAddress, parsed: PrintArguments, run: Run): Promise<void> {
   if (parsed.key !== undefined) throw new UsageError('--key selects configs, and a record has none');
+
   const format = chosenFormat({ ...parsed, hex: false }, run.streams);
   const history = new OffsetHistory(address.offset);
   let topics: TopicNames | undefined;
   let start: Instant | null = null;
-  const isChosen = ({ name, id, partition }: CarriedPartition) =>
-    partition === address.partition && (id === address.topic || name === (topics?.get(address.topic) ?? address.topic));
+  const isChosen = (carried: CarriedPartition) => addressMatch(address, carried, topics) === 'certain';
   const reader = new RecordRowReader({ ...readerOptions(parsed, run), isChosen }, history);
-  const isUnnamedId = () => TOPIC_ID.test(address.topic) && !topics?.get(address.topic);
-  const mayBeChosen = (carried: CarriedPartition) =>
-    carried.partition === address.partition && !isChosen(carried) && (carried.name === null || (carried.id === null && isUnnamedId()));
+
   const unlinked = new OffsetHistory(address.offset);
+  const mayBeChosen = (carried: CarriedPartition) => addressMatch(address, carried, topics) === 'possible';
   const unlinkedReader = new RecordRowReader({ ...readerOptions(parsed, run), showRecords: false, isChosen: mayBeChosen }, unlinked);
+
   const firstFetch = { isUnique: true, isOfAnyApi: true, matches: () => history.wasFetched, notFoundMessage: () => '' };
   const output = format === 'tree' ? null : await ShowOutput.create(firstFetch, parsed, run);
   const exchange = (decoded: DecodedExchange) => {
@@ -48,6 +49,7 @@ export async function showRecord(address: RecordAddress, parsed: PrintArguments,
     unlinkedReader.read(decoded);
     output?.exchange(decoded);
   };
+
   // `--api` decides the number of the printed exchange, and a tree prints none.
   const apis = output === null ? recordRowApis : (parsed.api ?? 'all');
   await run.read({
@@ -60,31 +62,48 @@ export async function showRecord(address: RecordAddress, parsed: PrintArguments,
     // A network interface has no end.
     onWait: () => (run.inputs.isInterface && history.wasFetched ? run.stop() : undefined),
   });
+
   const { occupants, leftOut } = history;
-  const skipped = [...recordRowApis].filter((key) => apis !== 'all' && !apis.has(key)).map((key) => apiNames.get(key));
-  const apiNotes = skipped.length > 0 ? [`--api leaves out ${skipped.join(', ')}`] : [];
+  const apiNotes = apis === 'all' ? [] : skippedApiNotes(apis);
   const gaps = [...apiNotes, ...recordUnreadTexts(run.unread), ...missingRecordNotes(reader)];
-  if (occupants.length === 0 && !run.hasFailed)
-    throw notFoundError(
-      run,
-      [absenceText(address, history), ...unlinkedNotes('a record', unlinked.occupants), ...apiNotes, ...missingNotes(reader)].join(';\n'),
-    );
+  if (occupants.length === 0 && !run.hasFailed) {
+    const reasons = [absenceText(address, history), ...unlinkedNotes('a record', unlinked.occupants), ...apiNotes, ...missingNotes(reader)];
+    throw notFoundError(run, reasons.join(';\n'));
+  }
+
   await output?.finish();
   if (format === 'ndjson') {
     printRows(history, run);
-    gaps.push(
-      ...unlinkedNotes(
-        'an equal record',
-        occupants.flatMap((each) => unlinked.find(each) ?? []),
-      ),
-    );
+    const equalRecords = occupants.flatMap((occupant) => unlinked.find(occupant) ?? []);
+    gaps.push(...unlinkedNotes('an equal record', equalRecords));
   } else if (format === 'tree') {
     const paragraphs = new Paragraphs(run.writer.buffer);
     const found = { occupants, unlinked, hasUnreadPart: gaps.length > 0 };
     for (const lines of recordParagraphs(found, start, await treeOptions(parsed, run.streams))) paragraphs.add(lines);
   }
+
   if (gaps.length > 0) note('warning: writers or readers may be missing', run, gaps);
   if (leftOut > 0) note(`left out ${pluralize(leftOut, 'further transfer')} of this offset; --rows record prints all`, run);
+}
+
+/** A match is only `possible` if one side has a topic id, and the capture doesn't link that id to a name. */
+function addressMatch(
+  address: RecordAddress,
+  { name, id, partition }: CarriedPartition,
+  topics: TopicNames | undefined,
+): 'certain' | 'possible' | 'none' {
+  if (partition !== address.partition) return 'none';
+
+  const linkedName = topics?.get(address.topic);
+  if (id === address.topic || name === (linkedName ?? address.topic)) return 'certain';
+  if (name === null) return 'possible';
+
+  return id === null && TOPIC_ID.test(address.topic) && !linkedName ? 'possible' : 'none';
+}
+
+function skippedApiNotes(apis: ReadonlySet<number>): string[] {
+  const skippedNames = [...recordRowApis].filter((key) => !apis.has(key)).map((key) => apiNames.get(key));
+  return skippedNames.length > 0 ? [`--api leaves out ${skippedNames.join(', ')}`] : [];
 }
 
 /** Where else the offset was seen, if the capture doesn't show which name a topic id has. */

@@ -2,7 +2,7 @@ import { getOrCreate } from '../../base/collections.ts';
 import { sha256 } from '../../base/platform/digest.ts';
 import { splitEndpoint } from '../../base/text/endpoint.ts';
 import type { BatchMembers, RecordMembers, RecordRow } from '../../contract/record-row.ts';
-import { type CarriedPartition, type RecordSink, recordRow } from '../../contract/record-row-reader.ts';
+import { type CarriedPartition, type RecordSink, recordRow } from '../../contract/record-sink.ts';
 import { MAX_REMEMBERED_BYTES } from '../../limits.ts';
 import { contentBuffer, type Integer } from '../../protocol/decode/content.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';

@@ -1,7 +1,7 @@
 import { splitEndpoint } from '../../base/text/endpoint.ts';
 import { bytesText } from '../../base/text/quantities.ts';
 import type { BatchMembers, KeyAndValue, RecordMembers, RecordRow } from '../../contract/record-row.ts';
-import { type RecordSink, recordRow } from '../../contract/record-row-reader.ts';
+import { type RecordSink, recordRow } from '../../contract/record-sink.ts';
 import { type Instant, parseIsoTime } from '../../contract/time.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';

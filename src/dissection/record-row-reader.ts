@@ -1,5 +1,9 @@
 import { utf8Text } from '../base/wire/text.ts';
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
+import { exchangeId } from '../contract/exchange-id.ts';
+import type { BatchMembers, RecordMembers } from '../contract/record-row.ts';
+import type { CarriedPartition, RecordSink } from '../contract/record-sink.ts';
+import { isoTime } from '../contract/time.ts';
+import type { ValueKind } from '../contract/value-kind.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import { type Frame, type KafkaConnection, principalOf } from '../pipeline/kafka/exchange.ts';
 import { contentBytes, type Integer } from '../protocol/decode/content.ts';
@@ -8,35 +12,16 @@ import type { MessageContext } from '../protocol/decode/message-context.ts';
 import { fetcherRole, type Outline, outlineOf, type PartitionOutline, type TopicOutline } from '../protocol/decode/outline.ts';
 import { FetchOffsets } from '../protocol/decode/records/fetch-offsets.ts';
 import type { BatchRecord, RecordBatch } from '../protocol/decode/records/record-batch.ts';
-import { contentsValue, type RecordsShown, showsBytes } from '../protocol/decode/records/record-values.ts';
+import { type RecordsShown, showsBytes } from '../protocol/decode/records/record-values.ts';
 import type { RecordsField } from '../protocol/decode/records/records-field.ts';
 import { AbortedTransactions, AcquiredOffsets } from '../protocol/decode/records/skipped-batches.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY, nextAt } from '../protocol/decode/walk.ts';
 import { FETCH, PRODUCE, recordRowApis, SHARE_FETCH } from '../protocol/schema/api-keys.ts';
 import { codeName } from '../protocol/schema/enums.ts';
 import { errorNames } from '../protocol/schema/error-codes.ts';
-import { exchangeId } from './exchange-id.ts';
-import type { BatchMembers, RecordMembers, RecordRow } from './record-row.ts';
-import { isoTime } from './time.ts';
-import type { ValueKind } from './value-kind.ts';
 
 /** After 2^31 - 1, a producer's sequence continues at 0 (`DefaultRecordBatch.incrementSequence`). */
 const SEQUENCES = 2 ** 31;
-
-/** The records of one partition in one message, with real names even if rows are redacted. */
-export interface CarriedPartition {
-  /** Null if the message has an id whose name isn't known. */
-  readonly name: string | null;
-  readonly id: string | null;
-  readonly partition: number;
-  /** 0 if there is no response. */
-  readonly errorCode: number;
-  /** The timestamp that the broker gave to written records; null unless the topic has LogAppendTime. */
-  readonly appendTime: number | null;
-  /** The first packet of the message. */
-  readonly at: PacketPosition;
-  readonly start: PacketPosition | null;
-}
 
 export interface RecordRowReaderOptions extends RecordsShown {
   /** The names of the captures, by index. */
@@ -46,23 +31,8 @@ export interface RecordRowReaderOptions extends RecordsShown {
   readonly redactor: { connection(connection: KafkaConnection): KafkaConnection; value(kind: ValueKind, value: string): string } | null;
 }
 
-export interface RecordSink {
-  /** Called before the records of each chosen partition of a message. */
-  partition?(carried: CarriedPartition, apiKey: number): void;
-  /** `batch` is one object for all records of a batch. `record` is valid only during the call. `isShown`: its contents may be printed. */
-  record(batch: BatchMembers, members: RecordMembers, record: Decoded, isShown: boolean): void;
-  /** A record that Kafka wrote and no application gets. `type` is one of `controlRecordTypes`, such as ABORT. */
-  control?(batch: BatchMembers, members: RecordMembers, type: string): void;
-}
-
-/** The row that the arguments of {@link RecordSink.record} stand for. */
-export function recordRow(batch: BatchMembers, members: RecordMembers, record: Decoded, isShown: boolean): RecordRow {
-  const { capture, ...others } = batch;
-  return Object.assign(others, capture === undefined ? null : { capture }, members, isShown ? contentsValue(record, true) : null);
-}
-
 /** The message of an exchange that has records. */
-interface Carrier {
+interface RecordsMessage {
   readonly decoded: DecodedExchange;
   readonly context: MessageContext;
   readonly message: Decoded;
@@ -70,7 +40,7 @@ interface Carrier {
 }
 
 /** What the rest of an exchange says about the records of a partition. */
-interface Placement {
+interface PartitionContext {
   /** The offset that the broker gave to the first written record; -1 if it gave none, and null for records that are read. */
   readonly baseOffset: number | null;
   readonly fetchOffset: number;
@@ -79,8 +49,8 @@ interface Placement {
 }
 
 /** What the rest of an exchange says about the records of a batch. */
-interface BatchPlacement {
-  readonly partition: Placement;
+interface BatchContext {
+  readonly partition: PartitionContext;
   readonly isAborted: boolean;
   /** The number of records in the partition's earlier batches, without control records. */
   readonly recordsBefore: number;
@@ -103,19 +73,23 @@ export class RecordRowReader {
     const { exchange, request, context } = decoded;
     if (context === null || !recordRowApis.has(exchange.apiKey)) return;
     if (exchange.apiKey === FETCH && request !== null) this.#fetchOffsets.requested(exchange.connection.stream, outlineOf(request));
+
     const side = exchange.apiKey === PRODUCE ? 'request' : 'response';
     const message = decoded[side];
     const frame = exchange[side];
-    if (frame === null ? exchange.responseState === 'not-captured' : message?.error !== null) this.missing.incompleteExchanges++;
-    if (frame !== null && message !== null) this.#message({ decoded, context, message, frame });
+    const isIncomplete = frame === null ? exchange.responseState === 'not-captured' : message?.error !== null;
+    if (isIncomplete) this.missing.incompleteExchanges++;
+    if (frame !== null && message !== null) this.#readMessage({ decoded, context, message, frame });
   }
 
-  #message(carrier: Carrier): void {
-    const { decoded, context, message, frame } = carrier;
+  #readMessage(source: RecordsMessage): void {
+    const { decoded, context, message, frame } = source;
     const results = message === decoded.request && decoded.response !== null ? byPartition(outlineOf(decoded.response)) : null;
+
     for (const topic of outlineOf(message).topics) {
       for (const data of topic.partitions) {
         if (data.records === NO_ENTRY || contentBytes(message, data.records) === 0) continue;
+
         const result = results?.get(`${data.partition} ${topic.topic}`);
         const appendTime = result?.logAppendTimeMs ?? -1;
         const carried: CarriedPartition = {
@@ -127,13 +101,19 @@ export class RecordRowReader {
           at: frame.first,
           start: decoded.start,
         };
+
         const field = this.#options.isChosen?.(carried) === false ? null : context.records(message, data.records);
-        if (field !== null) this.#partition(carrier, carried, field, this.#placement(carrier, topic, data, result));
+        if (field !== null) this.#readPartition(source, carried, field, this.#partitionContext(source, topic, data, result));
       }
     }
   }
 
-  #placement({ decoded, message }: Carrier, { topic }: TopicOutline, data: PartitionOutline, result?: PartitionOutline): Placement {
+  #partitionContext(
+    { decoded, message }: RecordsMessage,
+    { topic }: TopicOutline,
+    data: PartitionOutline,
+    result?: PartitionOutline,
+  ): PartitionContext {
     const { apiKey, connection } = decoded.exchange;
     const baseOffset = result?.errorCode === 0 ? result.offset : -1;
     return {
@@ -144,25 +124,27 @@ export class RecordRowReader {
     };
   }
 
-  #partition(carrier: Carrier, carried: CarriedPartition, field: RecordsField, placement: Placement): void {
-    const { context, message } = carrier;
-    const { baseOffset, aborted } = placement;
+  #readPartition(source: RecordsMessage, carried: CarriedPartition, field: RecordsField, partitionContext: PartitionContext): void {
+    const { context, message } = source;
+    const { baseOffset, aborted } = partitionContext;
     this.#sink.partition?.(carried, message.plan.apiKey);
+
     let recordsBefore = 0;
     for (const batch of field.batches()) {
-      const members = this.#batchMembers(carrier, carried, batch);
+      const members = this.#batchMembers(source, carried, batch);
       const isAborted = (aborted?.startOf(Number(members.producerId ?? -1), batch.lastOffset, batch.isControl) ?? null) !== null;
       if (batch.isRedacted) this.missing.redactedBatches++;
-      if (batch.isControl) this.#controlRecords(context, field, batch, members);
-      else recordsBefore += this.#dataRecords(field, batch, members, { partition: placement, isAborted, recordsBefore });
+      if (batch.isControl) this.#readControlRecords(context, field, batch, members);
+      else recordsBefore += this.#readDataRecords(field, batch, members, { partition: partitionContext, isAborted, recordsBefore });
       if (!batch.isChecksumValid) batch.error ??= 'wrong checksum, so its records may be corrupt';
     }
+
     // A Fetch response may end inside a batch at its size limit, and the client then fetches that batch again.
     if (baseOffset !== null && field.error === null && field.partialBytes > 0)
       context.report?.(message, `partition ${carried.partition}: a batch is cut off`, null);
   }
 
-  #controlRecords(context: MessageContext, field: RecordsField, batch: RecordBatch, members: BatchMembers): void {
+  #readControlRecords(context: MessageContext, field: RecordsField, batch: RecordBatch, members: BatchMembers): void {
     for (const record of batch.records()) {
       const type = context.meaningOf(field, batch, record)?.key?.type ?? 'UNKNOWN';
       this.#sink.control?.(members, recordMembers(record, record.offset, null, null), type);
@@ -170,18 +152,20 @@ export class RecordRowReader {
   }
 
   /** Returns the number of records. */
-  #dataRecords(field: RecordsField, batch: RecordBatch, members: BatchMembers, placement: BatchPlacement): number {
-    const { partition, isAborted, recordsBefore } = placement;
+  #readDataRecords(field: RecordsField, batch: RecordBatch, members: BatchMembers, batchContext: BatchContext): number {
+    const { partition, isAborted, recordsBefore } = batchContext;
     const { showRecords, redactor } = this.#options;
     const isShown = redactor === null && showsBytes(field.topic, this.#options);
     const baseSequence = batch.isLegacy ? -1 : batch.int('baseSequence');
     const firstOffset = batch.baseOffset;
+
     let count = 0;
     for (const record of batch.records()) {
       // The broker numbers written records itself, whatever offsets the producer gave them (`LogValidator`).
       const offset = partition.baseOffset === null ? record.offset : writtenOffset(partition.baseOffset, recordsBefore + count);
       const sequence = baseSequence < 0 ? null : (baseSequence + Number(record.offset) - firstOffset) % SEQUENCES;
       const skipReason = isAborted ? 'aborted' : skipReasonOf(record, partition);
+
       if (showRecords && !isShown && redactor === null) this.missing.internalRecords++;
       this.#sink.record(members, recordMembers(record, offset, sequence, skipReason), record.decoded, isShown);
       count++;
@@ -189,12 +173,17 @@ export class RecordRowReader {
     return count;
   }
 
-  #batchMembers({ decoded, context }: Carrier, { name, id, partition, errorCode, at }: CarriedPartition, batch: RecordBatch): BatchMembers {
+  #batchMembers(
+    { decoded, context }: RecordsMessage,
+    { name, id, partition, errorCode, at }: CarriedPartition,
+    batch: RecordBatch,
+  ): BatchMembers {
     const { captures, redactor } = this.#options;
-    const shown = (kind: ValueKind, text: string) => redactor?.value(kind, text) ?? text;
+    const redacted = (kind: ValueKind, text: string) => redactor?.value(kind, text) ?? text;
     const exchange = redactor ? { ...decoded.exchange, connection: redactor.connection(decoded.exchange.connection) } : decoded.exchange;
     const { connection, clientId } = exchange;
     const producerId = batch.isLegacy ? -1 : batch.number('producerId');
+
     return {
       type: 'record',
       time: isoTime(at),
@@ -202,12 +191,12 @@ export class RecordRowReader {
       capture: captures.length > 1 ? captures[at.capture] : undefined,
       id: exchangeId(exchange),
       role: roleOf(decoded),
-      clientId: clientId && shown('client', utf8Text(clientId)),
+      clientId: clientId && redacted('client', utf8Text(clientId)),
       principal: principalOf(connection, exchange.apiKey),
       client: connection.client,
       server: connection.server,
-      topic: shown('topic', id === null ? (name ?? '') : context.topics.shown(id)),
-      topicId: id && shown('topic', id),
+      topic: redacted('topic', id === null ? (name ?? '') : context.topics.shown(id)),
+      topicId: id && redacted('topic', id),
       isTopicInferred: id !== null && context.topics.isInferred(id),
       partition,
       errorName: errorCode === 0 ? null : codeName(errorNames, errorCode),
@@ -220,9 +209,9 @@ export class RecordRowReader {
 }
 
 function byPartition({ topics }: Outline): Map<string, PartitionOutline> {
-  const all = new Map<string, PartitionOutline>();
-  for (const { topic, partitions } of topics) for (const each of partitions) all.set(`${each.partition} ${topic}`, each);
-  return all;
+  const outlines = new Map<string, PartitionOutline>();
+  for (const { topic, partitions } of topics) for (const each of partitions) outlines.set(`${each.partition} ${topic}`, each);
+  return outlines;
 }
 
 function roleOf({ exchange: { apiKey }, request }: DecodedExchange): BatchMembers['role'] {
@@ -235,7 +224,7 @@ function writtenOffset(baseOffset: number, index: number): number | null {
   return baseOffset < 0 ? null : baseOffset + index;
 }
 
-function skipReasonOf({ offset }: BatchRecord, { fetchOffset, acquired }: Placement): RecordMembers['skipReason'] {
+function skipReasonOf({ offset }: BatchRecord, { fetchOffset, acquired }: PartitionContext): RecordMembers['skipReason'] {
   if (offset < fetchOffset) return 'before-fetch-offset';
   return acquired === null || acquired.has(Number(offset)) ? null : 'not-acquired';
 }
