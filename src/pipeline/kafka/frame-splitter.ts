@@ -4,7 +4,12 @@ import type { BufferPool } from './buffer-pool.ts';
 import type { Reason } from './exchange.ts';
 import { RecordScan, type ScanSpec } from './record-scan.ts';
 
-/** What to do with a frame once its head has arrived: skip its body, collect it, or scan it (see `record-scan.ts`). */
+/**
+ * What to do with the body of a frame, once its header has arrived:
+ * - `skip` counts its bytes, and keeps none;
+ * - `collect` keeps all of them;
+ * - a {@link ScanSpec} keeps all but the records, which are most of a Produce or Fetch. That is called a scan (`record-scan.ts`).
+ */
 export const FrameUse = { skip: 0, collect: 1 } as const;
 export type FrameUse = (typeof FrameUse)[keyof typeof FrameUse] | ScanSpec;
 
@@ -25,13 +30,13 @@ export interface FrameFacts {
 }
 
 /**
- * Receives the frames of one direction. A frame's "head" is as much of its beginning as the consumer needs to decide what to do with it.
+ * Receives the frames of one direction. "Header" here means the size prefix and as much of Kafka's header as the consumer asks for.
  * `start` is the offset of the size prefix. Byte ranges are valid only during the call, but see {@link FrameFacts.ownsBytes}.
  */
 export interface FrameConsumer {
   /** How many bytes of the frame must be available before {@link onHeader} is called; -1 if `size` is not a valid frame size. */
-  headBytes(bytes: Uint8Array, start: number, available: number, size: number): number;
-  /** The head has arrived. Returns what to do with the rest of the frame. */
+  headerBytes(bytes: Uint8Array, start: number, available: number, size: number): number;
+  /** The header has arrived. Returns what to do with the rest of the frame. */
   onHeader(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse;
   /** More bytes of the current frame have arrived, whatever its use. They begin at `frame.streamOffset`. */
   onPart?(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void;
@@ -39,16 +44,16 @@ export interface FrameConsumer {
   scanSpec?(): ScanSpec | null;
   /** A frame ended. `bytes[start, end)` is the whole frame if it was collected, the reduced copy if it was scanned, and otherwise empty. */
   onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void;
-  /** Bytes are missing after the head of the current frame. `bytes[start, end)` is the part before them, if the frame was collected. */
+  /** Bytes are missing after the header of the current frame. `bytes[start, end)` is the part before them, if the frame was collected. */
   onDamagedFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
-  /** Bytes of a head are missing. `bytes[start, end)` is the part before them. */
+  /** Bytes of a header are missing. `bytes[start, end)` is the part before them. */
   onDamagedHeader(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, cause: Reason): void;
-  /** The size prefix is invalid, so the frame boundaries are lost. `bytes[start, end)` is the part of the head that was buffered. */
+  /** The size prefix is invalid, so the frame boundaries are lost. `bytes[start, end)` is the part of the header that was buffered. */
   onDesync(bytes: Uint8Array, start: number, end: number, frame: FrameFacts): void;
 }
 
 const NOTHING = new Uint8Array(0);
-const FIRST_HEAD_BYTES = 64;
+const FIRST_HEADER_BYTES = 64;
 const FIRST_COLLECTED_BYTES = 1024;
 /** Frames up to this size are collected in pooled buffers. A larger frame gets its own buffer, which saves a copy. */
 const REUSED_BYTES = 1 << 20;
@@ -67,10 +72,10 @@ export class FrameSplitter implements FrameFacts {
   ownsBytes = false;
   omittedBytes = 0;
   #scan: RecordScan | null = null;
-  /** Bytes of the current frame that are still to come; 0 until its head is complete. */
+  /** Bytes of the current frame that are still to come; 0 until its header is complete. */
   #remaining = 0;
-  #head = NOTHING;
-  #headLength = 0;
+  #header = NOTHING;
+  #headerLength = 0;
   #isDesynced = false;
   #collected: Uint8Array | null = null;
   #collectedLength = 0;
@@ -84,7 +89,7 @@ export class FrameSplitter implements FrameFacts {
 
   /** A frame has begun and is not complete yet. */
   get isInFrame(): boolean {
-    return this.#remaining > 0 || this.#headLength > 0;
+    return this.#remaining > 0 || this.#headerLength > 0;
   }
 
   /** How many of the next bytes will only be counted, not read. */
@@ -95,13 +100,13 @@ export class FrameSplitter implements FrameFacts {
 
   /** The memory that the current frame takes. */
   get keptBytes(): number {
-    return this.#head.length + ((this.#collected ?? this.#scan?.bytes)?.length ?? 0);
+    return this.#header.length + ((this.#collected ?? this.#scan?.bytes)?.length ?? 0);
   }
 
   /** Frees the buffered part of the current frame, and reports it as damaged. The rest of it is skipped, if its size is known. */
   evict(): void {
-    if (this.#collected !== null || this.#scan !== null || this.#headLength >= 4) this.#abandonFrame(0, 'evicted');
-    if (this.#headLength === 0) this.#head = NOTHING;
+    if (this.#collected !== null || this.#scan !== null || this.#headerLength >= 4) this.#abandonFrame(0, 'evicted');
+    if (this.#headerLength === 0) this.#header = NOTHING;
   }
 
   /** Splits `bytes[start, end)`. Returns the offset at which it stopped: `end`, or an earlier one at an invalid size prefix. */
@@ -110,15 +115,15 @@ export class FrameSplitter implements FrameFacts {
     this.#isDesynced = false;
     while (at < end && !this.#isDesynced) {
       if (this.#remaining > 0) at = this.#continueFrame(bytes, at, end, position);
-      else if (this.#headLength === 0) at = this.#beginFrame(bytes, at, end, position);
-      else at = this.#continueHead(bytes, at, end, position);
+      else if (this.#headerLength === 0) at = this.#beginFrame(bytes, at, end, position);
+      else at = this.#continueHeader(bytes, at, end, position);
     }
     return at;
   }
 
   /** The next `length` bytes are missing. Returns whether the start of the next frame is still known. */
   gap(length: number, cause: Reason): boolean {
-    this.#scanCollected();
+    this.#switchToScan();
     if (length >= this.#remaining || !this.#scan?.gap(length)) return this.#abandonFrame(length, cause);
     this.#remaining -= length;
     this.streamOffset += length;
@@ -126,7 +131,7 @@ export class FrameSplitter implements FrameFacts {
   }
 
   #abandonFrame(length: number, cause: Reason): boolean {
-    const rest = this.#rest();
+    const rest = this.#bytesLeftInFrame();
     this.cut(cause);
     this.streamOffset += length;
     if (rest < length) return false;
@@ -135,34 +140,36 @@ export class FrameSplitter implements FrameFacts {
   }
 
   /** Bytes of the current frame that are still to come; -1 between frames, or if the size isn't known yet. */
-  #rest(): number {
+  #bytesLeftInFrame(): number {
     if (this.#remaining > 0) return this.#remaining;
-    return this.#headLength >= 4 ? 4 + int32(this.#head, 0) - this.#headLength : -1;
+    return this.#headerLength >= 4 ? 4 + int32(this.#header, 0) - this.#headerLength : -1;
   }
 
   /** Ends the current frame early, if there is one: at the end of the stream, or at a gap. */
   cut(cause: Reason): void {
-    this.#scanCollected();
+    this.#switchToScan();
     if (this.#scan !== null) this.#endScan(this.#scan);
+
     const remaining = this.#remaining;
-    const headLength = this.#headLength;
+    const headerLength = this.#headerLength;
     const collected = this.#collected;
     const collectedLength = this.#collectedLength;
     this.#forgetFrame();
+
     if (remaining > 0) {
       this.#consumer.onDamagedFrame(collected ?? NOTHING, 0, collectedLength, this, cause);
       if (collected !== null) this.#pool.give(collected);
       this.omittedBytes = 0;
-    } else if (headLength > 0) {
-      this.size = headLength < 4 ? -1 : int32(this.#head, 0);
-      this.#consumer.onDamagedHeader(this.#head, 0, headLength, this, cause);
+    } else if (headerLength > 0) {
+      this.size = headerLength < 4 ? -1 : int32(this.#header, 0);
+      this.#consumer.onDamagedHeader(this.#header, 0, headerLength, this, cause);
     }
   }
 
   #forgetFrame(): void {
     this.#collected = null;
     this.#collectedLength = 0;
-    this.#headLength = 0;
+    this.#headerLength = 0;
     this.#remaining = 0;
   }
 
@@ -172,6 +179,7 @@ export class FrameSplitter implements FrameFacts {
     this.#consumer.onPart?.(bytes, at, at + taken, this);
     if (this.#collected !== null) this.#collect(bytes, at, at + taken);
     else this.#scan?.data(bytes, at, at + taken);
+
     this.#remaining -= taken;
     this.streamOffset += taken;
     if (this.#remaining === 0) this.#finish(this.#latest);
@@ -183,12 +191,15 @@ export class FrameSplitter implements FrameFacts {
     assignPosition(this.first, position);
     assignPosition(this.#latest, position);
     this.offset = this.streamOffset;
+
     const available = end - at;
-    if (available < 4) return this.#keepHead(bytes, at, end);
+    if (available < 4) return this.#bufferHeader(bytes, at, end);
+
     const size = int32(bytes, at);
-    const needed = this.#consumer.headBytes(bytes, at, available, size);
+    const needed = this.#consumer.headerBytes(bytes, at, available, size);
     if (needed < 0) return this.#desync(at);
-    if (needed > available) return this.#keepHead(bytes, at, end);
+    if (needed > available) return this.#bufferHeader(bytes, at, end);
+
     const frameEnd = at + 4 + size;
     this.size = size;
     const use = this.#consumer.onHeader(bytes, at, available, this);
@@ -197,54 +208,59 @@ export class FrameSplitter implements FrameFacts {
       this.#remaining = 4 + size;
       return at;
     }
+
     const until = Math.min(end, frameEnd);
     this.streamOffset += until - at;
     if (frameEnd <= end) {
       this.#consumer.onFrame(bytes, at, use === FrameUse.collect ? frameEnd : at, this, position);
       return frameEnd;
     }
+
     this.#remaining = frameEnd - end;
     if (use === FrameUse.collect) this.#startCollecting(bytes, at, until);
     return until;
   }
 
-  /** Buffers the part of a head that has arrived so far. */
-  #keepHead(bytes: Uint8Array, at: number, end: number): number {
-    this.#growHead(end - at);
-    this.#head.set(bytes.subarray(at, end), this.#headLength);
-    this.#headLength += end - at;
+  /** Buffers the part of a header that has arrived so far. */
+  #bufferHeader(bytes: Uint8Array, at: number, end: number): number {
+    this.#growHeader(end - at);
+    this.#header.set(bytes.subarray(at, end), this.#headerLength);
+    this.#headerLength += end - at;
     this.streamOffset += end - at;
     return end;
   }
 
-  #continueHead(bytes: Uint8Array, start: number, end: number, position: PacketPosition): number {
+  #continueHeader(bytes: Uint8Array, start: number, end: number, position: PacketPosition): number {
     let at = start;
     if (isLater(position, this.#latest)) assignPosition(this.#latest, position);
     for (;;) {
-      const length = this.#headLength;
-      const needed = length < 4 ? 4 : this.#consumer.headBytes(this.#head, 0, length, int32(this.#head, 0));
+      const length = this.#headerLength;
+      const needed = length < 4 ? 4 : this.#consumer.headerBytes(this.#header, 0, length, int32(this.#header, 0));
       if (needed < 0) return this.#desync(at);
-      if (length >= 4 && needed <= length) return this.#headDone(at);
+      if (length >= 4 && needed <= length) return this.#completeHeader(at);
       if (at === end) return at;
+
       const until = Math.min(end, at + needed - length);
-      this.#keepHead(bytes, at, until);
+      this.#bufferHeader(bytes, at, until);
       at = until;
     }
   }
 
-  #headDone(at: number): number {
-    const length = this.#headLength;
-    const size = int32(this.#head, 0);
+  #completeHeader(at: number): number {
+    const length = this.#headerLength;
+    const size = int32(this.#header, 0);
     this.size = size;
-    this.#headLength = 0;
-    const use = this.#consumer.onHeader(this.#head, 0, length, this);
+    this.#headerLength = 0;
+
+    const use = this.#consumer.onHeader(this.#header, 0, length, this);
     this.#remaining = 4 + size - length;
-    if (use === FrameUse.collect) this.#startCollecting(this.#head, 0, length);
+    if (use === FrameUse.collect) this.#startCollecting(this.#header, 0, length);
     else if (use !== FrameUse.skip) {
       this.#scan = new RecordScan(use, 4 + size, this.#pool);
-      this.#scan.data(this.#head, 0, length);
+      this.#scan.data(this.#header, 0, length);
     }
-    if (this.#head.length > FIRST_HEAD_BYTES) this.#head = NOTHING;
+
+    if (this.#header.length > FIRST_HEADER_BYTES) this.#header = NOTHING;
     if (this.#remaining === 0) this.#finish(this.#latest);
     return at;
   }
@@ -260,24 +276,26 @@ export class FrameSplitter implements FrameFacts {
     let collected = this.#collected as Uint8Array;
     const needed = this.#collectedLength + end - start;
     if (needed > collected.length) {
-      const all = 4 + this.size;
+      const frameBytes = 4 + this.size;
       const length = Math.max(needed, 2 * collected.length);
       // A buffer of exactly the frame's size can be handed to the consumer without a copy.
-      const grown = length < all || all <= REUSED_BYTES ? this.#pool.take(length) : new Uint8Array(all);
+      const grown = length < frameBytes || frameBytes <= REUSED_BYTES ? this.#pool.take(length) : new Uint8Array(frameBytes);
       grown.set(collected.subarray(0, this.#collectedLength));
       this.#pool.give(collected);
       collected = grown;
       this.#collected = grown;
     }
+
     copyBytes(bytes, start, end, collected, this.#collectedLength);
     this.#collectedLength = needed;
   }
 
   /** Switches from collecting the frame to scanning it. A scan can continue after a gap inside records, and counts a truncated batch. */
-  #scanCollected(): void {
+  #switchToScan(): void {
     const collected = this.#collected;
     const spec = collected && this.#consumer.scanSpec?.();
     if (!spec) return;
+
     this.#scan = new RecordScan(spec, 4 + this.size, this.#pool);
     this.#scan.data(collected, 0, this.#collectedLength);
     this.#collected = null;
@@ -299,6 +317,7 @@ export class FrameSplitter implements FrameFacts {
     const length = this.#collectedLength;
     this.#collected = null;
     this.#collectedLength = 0;
+
     this.ownsBytes = collected !== null && collected.length === length;
     this.#consumer.onFrame(collected ?? NOTHING, 0, length, this, position);
     if (collected !== null && !this.ownsBytes) this.#pool.give(collected);
@@ -307,18 +326,18 @@ export class FrameSplitter implements FrameFacts {
   }
 
   #desync(at: number): number {
-    const length = this.#headLength;
-    this.#headLength = 0;
+    const length = this.#headerLength;
+    this.#headerLength = 0;
     this.#isDesynced = true;
     this.streamOffset -= length;
-    this.#consumer.onDesync(this.#head, 0, length, this);
+    this.#consumer.onDesync(this.#header, 0, length, this);
     return at;
   }
 
-  #growHead(more: number): void {
-    if (this.#headLength + more <= this.#head.length) return;
-    const grown = new Uint8Array(Math.max(FIRST_HEAD_BYTES, 2 * (this.#headLength + more)));
-    grown.set(this.#head.subarray(0, this.#headLength));
-    this.#head = grown;
+  #growHeader(more: number): void {
+    if (this.#headerLength + more <= this.#header.length) return;
+    const grown = new Uint8Array(Math.max(FIRST_HEADER_BYTES, 2 * (this.#headerLength + more)));
+    grown.set(this.#header.subarray(0, this.#headerLength));
+    this.#header = grown;
   }
 }

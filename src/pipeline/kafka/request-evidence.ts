@@ -34,22 +34,27 @@ export function isConvincingRequest(bytes: Uint8Array, start: number, available:
   const size = int32(bytes, start);
   const apiKey = int16(bytes, start + 4);
   const isUsualSize = size <= USUAL_REQUEST_BYTES;
-  if (available < Math.min(FIXED_HEAD_BYTES, 4 + size)) return isCut && isUsualSize;
+  const acceptsPartialEvidence = isCut && isUsualSize;
+  if (available < Math.min(FIXED_HEAD_BYTES, 4 + size)) return acceptsPartialEvidence;
   if (!isPossibleHead(bytes, start, available, size)) return false;
+
   const isLikely = isLikelyHead(bytes, start, available, size);
   const idLength = 4 + size < FIXED_HEAD_BYTES ? 0 : int16(bytes, start + 12);
-  if (idLength > 0 && hasTextClientId(bytes, start, available) && (isLikely || apiKey !== PRODUCE)) {
-    return available >= FIXED_HEAD_BYTES + idLength || (isCut && isUsualSize);
-  }
+  const hasTextId = idLength > 0 && hasTextClientId(bytes, start, available);
+  if (hasTextId && (isLikely || apiKey !== PRODUCE)) return available >= FIXED_HEAD_BYTES + idLength || acceptsPartialEvidence;
+
   // A client may probe a broker with any version of ApiVersions (KIP-511).
-  if (idLength < 0 && isUsualSize && apiKey !== PRODUCE && (isLikely || apiKey === API_VERSIONS)) return true;
+  const isPlausibleApi = apiKey === API_VERSIONS || (isLikely && apiKey !== PRODUCE);
+  const hasNullId = idLength < 0;
+  if (hasNullId && isUsualSize && isPlausibleApi) return true;
+
   switch (reader.bodyEvidence(bytes, start, start + available)) {
     case 'names-subject':
       return true;
     case 'decodes':
       return apiKey !== PRODUCE;
     case 'plausible-so-far':
-      return isCut && isUsualSize && hasTextClientId(bytes, start, available);
+      return acceptsPartialEvidence && hasTextClientId(bytes, start, available);
     case 'none':
       return false;
   }

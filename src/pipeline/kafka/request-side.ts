@@ -56,7 +56,7 @@ export class RequestSide extends ConversationSide {
     return new RequestFinder(this.clientId, validator, maxFrameBytes);
   }
 
-  headBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
+  headerBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
     const { tokensFollow, isTokenNext } = this.conversation;
     if (size > this.maxPlausibleBytes || size < 0 || (size === 0 && !tokensFollow)) return -1;
     if (isTokenNext) return 4;

@@ -78,7 +78,7 @@ export class ResponseSide extends ConversationSide {
     return new ResponseFinder(this.conversation, validator, maxFrameBytes);
   }
 
-  headBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
+  headerBytes(bytes: Uint8Array, start: number, available: number, size: number): number {
     const { conversation } = this;
     const { pending } = conversation;
     // Only the reply to a SASL token can be too short for a correlation id.

@@ -18,7 +18,13 @@ export interface BytesAfterEnd {
   readonly reason: UnreadReason;
 }
 
-/** Applies the segments of one connection, in capture order, to its two half streams: each is delivered at once or queued. */
+/** `passed-through` is the ordinary case, in which nothing was buffered, released from the buffer or closed. */
+export type SegmentEffect = 'passed-through' | 'state-changed';
+
+/**
+ * Reassembles one TCP connection. This class decides for each segment whether its bytes are next in their direction, must wait, or are old.
+ * {@link Delivery} passes the bytes to the next stage, and decides when to stop waiting for missing ones.
+ */
 export class Connection {
   readonly lifetime: Lifetime;
   readonly delivery: Delivery;
@@ -48,32 +54,41 @@ export class Connection {
   }
 
   /**
-   * Processes a segment that belongs to this connection (see `identity.ts`). This may open the sink and call any of its methods, for both
-   * directions. Returns false if nothing was buffered, released or closed, so that the caller's totals are still right.
+   * Delivers a segment's payload if it is next in order, and buffers it otherwise. Then delivers the buffered segments that waited for it.
+   * This may open the sink and call any of its methods, for both directions. `identity.ts` decides which segments belong here.
    */
-  segment(segment: Segment, direction: Direction): boolean {
+  segment(segment: Segment, direction: Direction): SegmentEffect {
     const { delivery } = this;
     const half = delivery.half(direction);
     const other = delivery.half(opposite(direction));
+    this.#countPacket(segment, half);
+
+    if (delivery.closed) {
+      this.#countAfterEnd(segment, direction, half);
+    } else if (delivery.isIgnored) {
+      this.#followIgnored(segment, direction, half, other);
+    } else if (this.#isNextInOrder(segment, half, other)) {
+      this.#deliverNow(segment, direction, half, other);
+      if (!delivery.isWaiting) return 'passed-through';
+    } else {
+      this.#queue(segment, direction, half, other);
+    }
+
+    this.deliverReady(segment.packet);
+    return 'state-changed';
+  }
+
+  #countPacket(segment: Segment, half: HalfStream): void {
     this.#packets++;
     if (!half.hasPackets) half.isOutgoing = segment.isOutgoing();
     half.hasPackets = true;
     if (segment.payloadLength > 0 || (segment.flags & TcpFlag.syn) !== 0) this.lastDataSeconds = segment.packet.seconds;
-    if (segment.packet.hasOtherTap) delivery.expectsLateCopies = true;
-
-    if (this.#isNextInOrder(segment, half, other)) {
-      this.#deliverNow(segment, direction, half, other);
-      if (!delivery.isWaiting) return false;
-    } else if (delivery.closed) this.#countAfterEnd(segment, direction, half);
-    else if (delivery.isIgnored) this.#followIgnored(segment, direction, half, other);
-    else this.#queue(segment, direction, half, other);
-    this.deliverReady(segment.packet);
-    return true;
+    if (segment.packet.hasOtherTap) this.delivery.expectsLateCopies = true;
   }
 
   /** The ordinary case: the segment continues its direction, and all that it acknowledges has been delivered. */
   #isNextInOrder(segment: Segment, half: HalfStream, other: HalfStream): boolean {
-    if (this.delivery.closed || this.delivery.isIgnored || this.lifetime.isUndecided) return false;
+    if (this.lifetime.isUndecided) return false;
     return half.isNext(segment.seq) && isPlainAndWhole(segment) && other.hasDelivered(segment.ack);
   }
 
@@ -96,16 +111,21 @@ export class Connection {
 
   /** Counts bytes that arrive after the close: those already reported as missing, and new ones with any hole before them. */
   #countAfterEnd(segment: Segment, direction: Direction, half: HalfStream): void {
-    const isBare = segment.end === segment.start && (segment.flags & TcpFlag.fin) === 0;
-    if (!this.delivery.wasDissected || !half.hasNextSeq || isBare) return;
+    const hasDataOrFin = segment.end !== segment.start || (segment.flags & TcpFlag.fin) !== 0;
+    if (!this.delivery.wasDissected || !half.hasNextSeq || !hasDataOrFin) return;
+
     const end = seqAdd(segment.seq, segment.payloadLength);
-    const late = half.gaps?.take(segment.seq, end) ?? 0;
-    const isNew = !half.ended && !half.isBeyondWindow(segment.seq) && seqGt(end, half.next);
-    if (late === 0 && !isNew) return;
-    const lacksPackets = late > 0 || seqGt(segment.seq, half.next);
-    const reason = this.lifetime.wasInFlightAtReset(segment, direction) ? 'connection-closed' : 'undecodable';
-    this.#afterEnd = { bytes: late + (isNew ? seqDiff(end, half.next) : 0), reason: lacksPackets ? 'not-captured' : reason };
-    if (isNew) half.advanceTo(end);
+    const lateBytes = half.gaps?.take(segment.seq, end) ?? 0;
+    const extendsStream = !half.ended && !half.isBeyondWindow(segment.seq) && seqGt(end, half.next);
+    if (lateBytes === 0 && !extendsStream) return;
+
+    let reason: UnreadReason = 'undecodable';
+    if (lateBytes > 0 || seqGt(segment.seq, half.next)) reason = 'not-captured';
+    else if (this.lifetime.wasInFlightAtReset(segment, direction)) reason = 'connection-closed';
+
+    const newBytes = extendsStream ? seqDiff(end, half.next) : 0;
+    this.#afterEnd = { bytes: lateBytes + newBytes, reason };
+    if (extendsStream) half.advanceTo(end);
   }
 
   /** If the sink ignores the connection, nothing is reassembled. Only the end of the connection is tracked. */
@@ -118,6 +138,7 @@ export class Connection {
       if (lifetime.reset(segment, direction, half, other) === 'accepted') delivery.close('reset');
       return;
     }
+
     if ((flags & TcpFlag.fin) !== 0 && lifetime.fin(segment, direction, half, other)) half.ended = true;
     half.followSeq(seq, seqAdd(seq, segment.payloadLength));
     if ((flags & TcpFlag.ack) !== 0) other.followAck(segment.ack);
@@ -134,6 +155,7 @@ export class Connection {
       if (payloadLength > 0) this.#hold(new HeldSegment(segment, seq, 'damaged', this.#packets), direction);
       return;
     }
+
     this.#recordAck(segment, seq, direction, half, other);
     half.sawSeq(seq, seqAdd(seq, payloadLength));
     if (isWanted) half.rememberSum(payloadLength, segment.payloadSum());
@@ -145,6 +167,7 @@ export class Connection {
     const { flags, payloadLength, packet } = segment;
     assignPosition(this.#lastPosition, packet);
     if (isForeignAck(this, segment, direction)) return;
+
     const seq = (flags & TcpFlag.syn) === 0 ? segment.seq : seqAdd(segment.seq, 1);
     if (!isHarmlessAck(segment, half, other) && half.checksums.sample(segment)) {
       if (payloadLength > 0) this.#place(segment, seq, 'damaged', direction);
@@ -154,11 +177,13 @@ export class Connection {
       this.#reset(segment, direction, half, other);
       return;
     }
+
     if ((flags & TcpFlag.syn) !== 0) this.#synchronise(segment, seq, direction, half, other);
     else if ((flags & TcpFlag.fin) !== 0) this.lifetime.fin(segment, direction, half, other);
     if ((flags & TcpFlag.ack) !== 0) this.#recordAck(segment, seq, direction, half, other);
     half.sawSeq(seq, seqAdd(seq, payloadLength));
     if (this.lifetime.isUndecided) this.lifetime.review(segment, direction, half, other);
+
     if (half.isBeforeBeginning(seq) && this.#isEarlierStart(segment, half)) this.#skipEarlierStart(direction, seq, packet);
     if (payloadLength === 0 && half.isBeforeBeginning(seq)) this.#beginEarlier(direction, seq, half.base, packet);
     if (payloadLength > 0 || (flags & TcpFlag.fin) !== 0) this.#place(segment, seq, 'data', direction);
@@ -174,8 +199,10 @@ export class Connection {
       this.#place(segment, seq, 'data', direction);
     }
     if (verdict !== 'accepted') return;
+
     const hasAck = (flags & TcpFlag.ack) !== 0;
     if (hasAck) this.#recordAck(segment, seq, direction, half, other);
+
     const waitsForOwnBytes = !half.hasNextSeq || seqGt(seq, half.next);
     const waitsForAckedBytes = seq === half.next && hasAck && other.hasNextSeq && seqGt(ack, other.next);
     if (!isRefusal && (waitsForOwnBytes || waitsForAckedBytes)) this.#place(segment, seq, 'reset', direction);
@@ -243,6 +270,7 @@ export class Connection {
       this.#report(direction, 'stray', segment.payloadLength, segment.packet);
       return;
     }
+
     if (half.hasNextSeq && seqLt(seq, half.next)) this.#checkOldBytes(segment, seq, kind === 'damaged', direction);
     const endsStream = kind === 'reset' || (kind === 'data' && (segment.flags & TcpFlag.fin) !== 0 && !half.ended);
     const isNeeded = !half.hasNextSeq || seqGt(end, half.next) || (end === half.next && endsStream);
@@ -259,6 +287,7 @@ export class Connection {
       if (seqLe(seqAdd(seq, length), half.next)) this.#report(direction, 'damaged-copy', length, packet);
       return;
     }
+
     const captured = segment.end - segment.start;
     const until = seqMin(seqAdd(seq, captured), half.next);
     const late = this.#bytesBeforeBeginning(seq, until, direction, packet) + (half.gaps?.take(seq, until) ?? 0);
@@ -266,6 +295,7 @@ export class Connection {
       this.delivery.expectsLateCopies = true;
       this.#report(direction, 'late', late, packet);
     }
+
     // A keep-alive may carry one byte of any value (RFC 9293, section 3.8.4).
     if (length === 1 || captured !== length) return;
     const sum = half.recentSums?.recall(seq, length) ?? -1;

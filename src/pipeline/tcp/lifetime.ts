@@ -156,16 +156,19 @@ function judgeReset({ seq, ack, flags }: Segment, sender: HalfStream, receiver: 
     const refusesSyn = receiver.synSeen && (flags & TcpFlag.ack) !== 0 && (ack === receiver.synNext || ack === receiver.highestSeen);
     return refusesSyn ? 'accepted' : 'unconfirmed';
   }
+
   if (isSynSent(sender, receiver) && seq !== sender.highestSeen) {
     // The reset answers the ACK of a server that still has an earlier connection open (RFC 9293, section 3.5.1), unless the capture lacks
     // everything since the SYN.
     const couldBeSent = seqGt(seq, sender.synNext) && seqDiff(seq, sender.synNext) <= UNSCALED_WINDOW_BYTES;
     return couldBeSent && !sender.ackSeen ? 'unconfirmed' : 'ignored';
   }
-  const ahead = seqDiff(seq, sender.sendNext);
-  if (Math.abs(ahead) > MAX_RESET_DISTANCE || isOld(seq, sender)) return 'ignored';
+
+  const bytesAhead = seqDiff(seq, sender.sendNext);
+  if (Math.abs(bytesAhead) > MAX_RESET_DISTANCE || isOld(seq, sender)) return 'ignored';
+
   // A closed socket answers each segment with a reset at that segment's acknowledgment number, which may be before its FIN or just after.
-  return ahead === 0 || (hasSentFin && ahead <= 1) ? 'accepted' : 'unconfirmed';
+  return bytesAhead === 0 || (hasSentFin && bytesAhead <= 1) ? 'accepted' : 'unconfirmed';
 }
 
 /** TCP's SYN-SENT state: the sender has sent nothing but SYNs, and has received neither a SYN-ACK nor data. */

@@ -23,20 +23,32 @@ export function followHandshake(entry: FlowEntry, segment: Segment, direction: D
   const { connection } = entry;
   const { opener, opened } = connection.lifetime;
   if (opener === null || opened === null || connection.isOver || connection.half(direction).checksums.isDamaged(segment)) return true;
+
   const client = connection.half(opener);
   const server = connection.half(opposite(opener));
   const flags = segment.flags & (TcpFlag.syn | TcpFlag.ack | TcpFlag.rst);
   const start = seqAdd(segment.seq, 1);
   const mayBeRetransmission = nanosBetween(opened, segment.packet) >= MIN_RETRANSMISSION_NANOS;
-  if (flags === TcpFlag.ack) chooseStart(entry, opposite(opener), direction === opener ? segment.ack : segment.seq);
-  else if (flags === TcpFlag.syn) entry.isSynRetransmitted = mayBeRetransmission && start === client.first && !server.ackSeen;
-  else if (flags === (TcpFlag.syn | TcpFlag.ack) && direction !== opener && mayBeRetransmission && segment.ack === client.first) {
-    if (!server.synSeen || start === server.synNext) return true;
-    if (server.ackSeen || server.highestSeen !== server.synNext) return !entry.isSynRetransmitted;
-    entry.serverStarts = [...(entry.serverStarts ?? [server.synNext]), start].slice(-MAX_SYN_ACKS);
-    server.restartAt(start);
-    entry.analysis?.restartServerAt(start, segment.seq);
+
+  if (flags === TcpFlag.ack) {
+    chooseStart(entry, opposite(opener), direction === opener ? segment.ack : segment.seq);
+    return true;
   }
+  if (flags === TcpFlag.syn) {
+    entry.isSynRetransmitted = mayBeRetransmission && start === client.first && !server.ackSeen;
+    return true;
+  }
+
+  const answersSyn = flags === (TcpFlag.syn | TcpFlag.ack) && direction !== opener && segment.ack === client.first;
+  const hasNewStart = server.synSeen && start !== server.synNext;
+  if (!answersSyn || !mayBeRetransmission || !hasNewStart) return true;
+
+  const isHandshakeComplete = server.ackSeen || server.highestSeen !== server.synNext;
+  if (isHandshakeComplete) return !entry.isSynRetransmitted;
+
+  entry.serverStarts = [...(entry.serverStarts ?? [server.synNext]), start].slice(-MAX_SYN_ACKS);
+  server.restartAt(start);
+  entry.analysis?.restartServerAt(start, segment.seq);
   return true;
 }
 

@@ -419,6 +419,7 @@ export class TlsStream implements StreamSink {
     const lacksOnlySyn = tcp.opener === null && this.#hasClientHello;
     const certificateName = this.#certificateName;
     const serverName = this.#session.client?.serverName;
+
     return {
       stream: tcp.stream,
       opener: lacksOnlySyn ? this.#client : tcp.opener,
@@ -515,22 +516,31 @@ export class TlsStream implements StreamSink {
     return !hasPlaintext && (hasUndecryptedData || (this.#inner === null && this.#hasGap));
   }
 
+  /** Why the connection was not read in full; null if it was. */
   #reason(): TlsReason | null {
-    const { client, server, suite, hasSecrets, version } = this.#session;
     if (this.#inner?.ignoring) return 'not-kafka';
     if (this.#inner === null && this.#alert !== null) return 'handshake-failed';
+
     const [first, second] = this.#sides;
     const failures = first.failures + second.failures;
     if (this.#reachedSearchLimit && this.#sides.some((side) => !side.hasDecrypted && side.failures > 0)) return 'search-limit';
+    if (!first.hasDecrypted && !second.hasDecrypted) return this.#reasonNothingDecrypted(failures);
     if (first.hasDecrypted !== second.hasDecrypted && failures > 0) return 'one-side-only';
-    if (first.hasDecrypted || second.hasDecrypted) {
-      if (!this.#mayHideRequests) return null;
-      return this.#hasGap ? 'damaged' : 'no-secret';
+
+    if (!this.#mayHideRequests) return null;
+    return this.#hasGap ? 'damaged' : 'no-secret';
+  }
+
+  #reasonNothingDecrypted(failures: number): TlsReason {
+    const { client, server, suite, hasSecrets, version } = this.#session;
+    if (server !== null) {
+      if (version !== null && version < TLS_1_2) return 'version-unsupported';
+      if (suite === null) return 'cipher-unsupported';
     }
-    if (server !== null && version !== null && version < TLS_1_2) return 'version-unsupported';
-    if (server !== null && suite === null) return 'cipher-unsupported';
-    if (failures === 0 && !this.#hasGap && this.#client !== null)
-      return server === null && client !== null ? 'not-answered' : 'handshake-failed';
+
+    const hadNothingToDecrypt = failures === 0 && !this.#hasGap && this.#client !== null;
+    if (hadNothingToDecrypt) return server === null && client !== null ? 'not-answered' : 'handshake-failed';
+
     if (!this.#context.hasSecrets) return this.#context.hasKeyLog ? 'empty-key-log' : 'no-key-log';
     if (client === null || (server === null && hasSecrets)) return 'no-handshake';
     return hasSecrets ? 'damaged' : 'no-secret';
@@ -539,6 +549,7 @@ export class TlsStream implements StreamSink {
   #report(reason: TlsReason | null): void {
     if (this.#isReported) return;
     this.#isReported = true;
+
     const { client, server, suite, version } = this.#session;
     this.#context.report({
       ...this.identity,

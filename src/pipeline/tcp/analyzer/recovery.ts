@@ -130,50 +130,59 @@ export class Recovery implements Watcher {
   stall(outcome: Stall['outcome'], end: PacketPosition | null): StallCore | null {
     const { first, since, retransmissions, holeAt } = this;
     const isRecovered = outcome === 'recovered';
-    const proven = this.#lastAt - since;
-    const untilEnd = end === null ? this.#tap.now - since : nanosBetween(first, end) / 1e6;
+    const provenMillis = this.#lastAt - since;
+    const millisUntilEnd = end === null ? this.#tap.now - since : nanosBetween(first, end) / 1e6;
+
     // A capture taken beyond the fault sees no retransmissions. Before the fault, the next retransmission would have come within twice the
     // time waited so far (RFC 6298, rule 5.5).
-    const presumedMillis = retransmissions === 0 && !isRecovered ? untilEnd : Math.min(untilEnd, 2 * proven);
+    const presumedMillis = retransmissions === 0 && !isRecovered ? millisUntilEnd : Math.min(millisUntilEnd, 2 * provenMillis);
+
     const isHoleLasting = holeAt !== null && since + presumedMillis - holeAt >= STALL_MILLIS;
-    const isOutage = !isRecovered && retransmissions >= OUTAGE_RETRANSMISSIONS && proven >= STALL_MILLIS / 3;
-    if (!(isOutage || isHoleLasting || (retransmissions > 1 && presumedMillis >= STALL_MILLIS))) return null;
-    const reachesEnd = end !== null && presumedMillis === untilEnd;
+    const isOutage = !isRecovered && retransmissions >= OUTAGE_RETRANSMISSIONS && provenMillis >= STALL_MILLIS / 3;
+    const isRetransmittedForLong = retransmissions > 1 && presumedMillis >= STALL_MILLIS;
+    if (!isOutage && !isHoleLasting && !isRetransmittedForLong) return null;
+
+    const reachesEnd = end !== null && presumedMillis === millisUntilEnd;
     return {
       kind: 'unacknowledged',
       first,
       last: copyPosition(reachesEnd ? end : this.#last),
-      millis: reachesEnd ? untilEnd : proven,
+      millis: reachesEnd ? millisUntilEnd : provenMillis,
       presumedMillis,
       outcome,
       retransmissions,
       // If later bytes arrived, no firewall had dropped the connection for being idle, so the idle time is irrelevant.
       idleMillis: holeAt === null ? this.#start.idleMillis : 0,
-      evidence: this.#evidence(isRecovered, since + untilEnd),
+      evidence: this.#evidence(isRecovered, since + millisUntilEnd),
     };
   }
 
   #evidence(isRecovered: boolean, endedAt: number): StallEvidence {
     const { retransmissions, since, holeAt } = this;
-    const hasLatestFailed = retransmissions > 0 && !isRecovered && endedAt - this.#latest.at > this.#settledAt - since;
+    const isLatestOverdue = endedAt - this.#latest.at > this.#settledAt - since;
+    const hasLatestFailed = retransmissions > 0 && !isRecovered && isLatestOverdue;
     const failed = hasLatestFailed ? this.#withLatestFailed() : this.#failed;
     const failures = Math.max(0, hasLatestFailed ? retransmissions : retransmissions - 1);
+
     // The fault lasted at least until the last failed retransmission. Without one, the fault may have ended halfway through the wait, since
     // backoff doubles the timeout.
     const presumedEnd = isRecovered ? (since + endedAt) / 2 : endedAt;
     const faultUntil = failures > 0 ? failed.at : presumedEnd;
+
     const lostBytes = this.#lostBytes(failed.bytes);
-    const report = this.#sender.view.path.tooBig[this.#sender.sums.sender];
+    const icmpReport = this.#sender.view.path.tooBig[this.#sender.sums.sender];
+    const hasIcmpDuringWait = icmpReport !== null && nanosBetween(this.first, icmpReport.last) >= 0;
+    const isLostBeforeCapturePoint = failures === 0 && this.#start.segmentBytes === 0;
     return {
       lostBytes,
       sackedBytes: this.#sackedBytes,
       recoveryBytes: isRecovered ? this.#latest.bytes : 0,
-      failedRetransmissions: failures === 0 && this.#start.segmentBytes === 0 ? null : failures,
+      failedRetransmissions: isLostBeforeCapturePoint ? null : failures,
       delivered: this.#deliveredDuringFault(faultUntil, lostBytes),
       isReceiverHeard: this.#receiverHeardAt <= faultUntil,
       isFirstData: this.#start.isFirstData && holeAt === null,
       repeatedSynAcks: this.synAcks,
-      icmpMtu: report !== null && nanosBetween(this.first, report.last) >= 0 ? report.mtu : null,
+      icmpMtu: hasIcmpDuringWait ? icmpReport.mtu : null,
     };
   }
 
