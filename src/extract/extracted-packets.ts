@@ -157,28 +157,32 @@ function addFrame(direction: ExtractedDirection, { streamOffset, size, seq }: Fr
 
 function selectParts(connection: ExtractedConnection, segment: Segment, isFromClient: boolean): SelectedSegment | null {
   const { requests, responses } = connection;
-  const [own, other] = isFromClient ? [requests, responses] : [responses, requests];
+  const [sender, receiver] = isFromClient ? [requests, responses] : [responses, requests];
   const { flags, payloadLength } = segment;
   const isSyn = (flags & TcpFlag.syn) !== 0;
-  own.firstSeq ??= isSyn ? (segment.seq + 1) | 0 : segment.seq;
-  if ((flags & TcpFlag.ack) !== 0) other.firstSeq ??= segment.ack;
+  sender.firstSeq ??= isSyn ? (segment.seq + 1) | 0 : segment.seq;
+  if ((flags & TcpFlag.ack) !== 0) receiver.firstSeq ??= segment.ack;
   if (isSyn) return { note: null };
-  const offset = own.offsetOf(segment.seq);
+
+  const offset = sender.offsetOf(segment.seq);
   // Called for every segment, so that the offset stays correct beyond 2 GiB even if the capture lacks the other direction.
-  const acknowledged = (flags & TcpFlag.ack) === 0 ? 0 : other.offsetOf(segment.ack);
-  const parts = own
+  const acknowledged = (flags & TcpFlag.ack) === 0 ? 0 : receiver.offsetOf(segment.ack);
+
+  const parts = sender
     .within(offset, offset + payloadLength)
-    .map(({ start, end }) => ({ start: start - offset, end: end - offset, leftOut: own.leftOutBefore(start) }));
+    .map(({ start, end }) => ({ start: start - offset, end: end - offset, leftOut: sender.leftOutBefore(start) }));
   if (parts.length === 0) {
-    const opens = isFromClient && !connection.isOpen && offset === 0 && payloadLength === 0;
-    if (!opens && (flags & FIN_OR_RST) === 0) return null;
-    parts.push({ start: payloadLength, end: payloadLength, leftOut: own.leftOutBefore(offset + payloadLength) });
+    const completesHandshake = isFromClient && !connection.isOpen && offset === 0 && payloadLength === 0;
+    if (!completesHandshake && (flags & FIN_OR_RST) === 0) return null;
+    parts.push({ start: payloadLength, end: payloadLength, leftOut: sender.leftOutBefore(offset + payloadLength) });
   }
   connection.isOpen = true;
-  const acknowledgedLeftOut = other.leftOutBefore(acknowledged);
+
+  const acknowledgedLeftOut = receiver.leftOutBefore(acknowledged);
   const [part] = parts;
-  const isAll = parts.length === 1 && part?.start === 0 && part.end === payloadLength && part.leftOut === 0 && acknowledgedLeftOut === 0;
-  return { note: isAll ? null : { parts, acknowledgedLeftOut } };
+  const isWholePayload = parts.length === 1 && part?.start === 0 && part.end === payloadLength;
+  const isUnchanged = isWholePayload && part.leftOut === 0 && acknowledgedLeftOut === 0;
+  return { note: isUnchanged ? null : { parts, acknowledgedLeftOut } };
 }
 
 function portsKey(source: number, destination: number): number {

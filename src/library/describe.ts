@@ -13,6 +13,7 @@ import { replicaDetails } from '../analysis/read/details/replicas.ts';
 import { requestCounts, requestDetails } from '../analysis/read/details/requests.ts';
 import { writerDetails } from '../analysis/read/details/writers.ts';
 import { allCountHandlers } from '../analysis/read/filtered-counts.ts';
+import type { Handler } from '../analysis/read/handler.ts';
 import { allHandlers } from '../analysis/read/index.ts';
 import { Scope, selectsClientId } from '../analysis/scope/scope.ts';
 import { SubjectChoice } from '../analysis/scope/subject-choice.ts';
@@ -84,26 +85,17 @@ export function describeAnswer(
   model.clients.isSelected = (id) => selectsClientId(choice.filter, id);
   scope.filteredCounts.volumes.traffic.timesFetches = !isForPages;
   model.requests.timesApis = false;
+
   const details = new Details(model);
-  const hasReplicas = choice.asksFor(TOPIC) || choice.asksFor(BROKER);
-  const handlers = [
-    // Pages and the search for a subject need the details. Otherwise it is enough to know which clients and servers had requests.
-    isForPages || choice.filter !== null ? requestDetails : requestCounts,
-    nodeDetails,
-    ...(hasReplicas ? [replicaDetails] : []),
-    ...(isForPages && choice.asksFor(BROKER) ? [serverErrors] : []),
-    ...(isForPages && choice.isClient ? [clientDetails, writerDetails] : []),
-    ...(choice.filter !== null ? [partitionDetails, fetchDetails] : []),
-    ...(isForPages && choice.asksFor(GROUP) ? [memberDetails] : []),
-    ...(isForPages && choice.asksFor(TOPIC) ? [recordDetails] : []),
-  ].map((handlerOf) => handlerOf(details, choice, scope));
+  const handlers = detailReaders(choice, isForPages).map((handlerOf) => handlerOf(details, choice, scope));
   const pass = analysisPass(scope, [...allHandlers, ...handlers], allCountHandlers);
   const keys = Filter.of({ key });
   const query = { scope, details, showSecrets, packets: new PacketNames(captures), hasKey: keys && ((each: string) => keys.key(each)) };
+
   return {
     ...pass,
     // Records are chosen, and matched with their followers, by the topic's name, so the names of topic ids are looked for ahead.
-    ...(hasReplicas && { namesTopics: true }),
+    ...(showsReplicas(choice) && { namesTopics: true }),
     subject: choice.filter,
     missingGroupHints: () =>
       scope.missingGroupHints([...details.coordinators.values()].filter(({ group }) => choice.hasResource(GROUP, group))),
@@ -120,4 +112,25 @@ export function describeAnswer(
       return listedKind ? [subjectListPage(query, choice, style, listedKind)] : describePages(query, choice, style);
     },
   };
+}
+
+function showsReplicas(choice: SubjectChoice): boolean {
+  return choice.asksFor(TOPIC) || choice.asksFor(BROKER);
+}
+
+type DetailReader = (details: Details, choice: SubjectChoice, scope: Scope) => Handler;
+
+/** Reading details takes time and memory, so only those that the answer shows are read. */
+function detailReaders(choice: SubjectChoice, isForPages: boolean): DetailReader[] {
+  const hasSubject = choice.filter !== null;
+  // Pages and the search for a subject need the details. Otherwise it is enough to know which clients and servers had requests.
+  const readers: DetailReader[] = [isForPages || hasSubject ? requestDetails : requestCounts, nodeDetails];
+
+  if (showsReplicas(choice)) readers.push(replicaDetails);
+  if (isForPages && choice.asksFor(BROKER)) readers.push(serverErrors);
+  if (isForPages && choice.isClient) readers.push(clientDetails, writerDetails);
+  if (hasSubject) readers.push(partitionDetails, fetchDetails);
+  if (isForPages && choice.asksFor(GROUP)) readers.push(memberDetails);
+  if (isForPages && choice.asksFor(TOPIC)) readers.push(recordDetails);
+  return readers;
 }

@@ -41,6 +41,7 @@ export function createTopicNamer(): TopicNamer {
   let nameWithoutId: string | null = null;
   let exchanges = 0;
   let requestsByName = 0;
+
   const mayInfer = () => exchanges < ALWAYS_READ_EXCHANGES || (nameWithoutId !== null && !topics.hasStatedId(nameWithoutId));
   const noteNames = (outline: Outline | null) => {
     exchanges++;
@@ -49,6 +50,7 @@ export function createTopicNamer(): TopicNamer {
   const noteCommitted = (committed: readonly { readonly name?: string }[] = []) => {
     for (const { name } of committed) if (name !== undefined && !topics.hasStatedId(name)) nameWithoutId = name;
   };
+
   const handler: Handler = {
     Metadata({ responseBody }) {
       if (responseBody?.topics.some(({ name, errorCode }) => name && errorCode === 0 && !topics.hasStatedId(name))) requestsByName = 0;
@@ -64,11 +66,13 @@ export function createTopicNamer(): TopicNamer {
       if (mayInfer()) fetchedVolumes.Fetch?.(exchange, model);
     },
   };
+
   return {
     observer: new ExchangesOnlyBuilder([handler, groupMembers, commits], scope),
     skips(apiKey, apiVersion) {
       if ((apiKey !== PRODUCE && apiKey !== FETCH) || mayInfer()) return false;
       if (apiVersion >= FIRST_VERSION_WITH_IDS) return true;
+
       requestsByName++;
       return requestsByName > ALWAYS_READ_BY_NAME && !isSampled(requestsByName, SAMPLED_SHARE);
     },

@@ -33,6 +33,7 @@ interface Row {
 export function readHexDump(text: string): Paste | null {
   const rows = rowsOf(text);
   if (!rows.some((row, index) => row.hasCertainOffset || isFollowedBy(row, rows[index + 1]))) return null;
+
   const radix = offsetRadix(rows);
   const offsetOf = (row: Row) => Number.parseInt(row.offset, radix);
   const pieces: Buffer[][] = [];
@@ -40,25 +41,35 @@ export function readHexDump(text: string): Paste | null {
   for (const [index, row] of rows.entries()) {
     const fail = (problem: string) => new PasteError(`line ${row.line}: ${problem}`);
     if (row.bytes === null) throw fail('this row of the dump has something other than hex bytes; od needs -t x1');
+
     const previous = rows[index - 1] ?? row;
     const piece = pieces.at(-1) ?? [];
-    const before = previous.bytes as Buffer;
-    const gap = offsetOf(row) - offsetOf(previous) - before.length;
+    const previousBytes = previous.bytes as Buffer;
+    const gap = offsetOf(row) - offsetOf(previous) - previousBytes.length;
     const isOtherSide = Math.abs(row.indent - previous.indent) === SERVER_INDENT;
-    if (row.endsRepeat && gap > 0 && gap % before.length === 0) {
+    const fillsRepeat = row.endsRepeat && gap > 0 && gap % previousBytes.length === 0;
+    // od and hexdump pad an odd last byte to a whole word. The final offset is then one less.
+    const followsPadding = gap === -1 && row.bytes.length === 0;
+    // Only the last row of a piece is shorter than its first.
+    const continuesPiece = gap === 0 && !isOtherSide && previousBytes.length >= (piece[0]?.length ?? 1);
+    const beginsPiece = gap === 0 || index === 0 || offsetOf(row) === 0 || isOtherSide;
+
+    if (fillsRepeat) {
       repeatedBytes += gap;
       if (repeatedBytes > MAX_PASTE_BYTES) throw fail('the repeated rows before this one are too many');
-      piece.push(Buffer.alloc(gap, before), row.bytes);
-    }
-    // od and hexdump pad an odd last byte to a whole word. The final offset is then one less, so drop the padding.
-    else if (gap === -1 && row.bytes.length === 0) piece.splice(-1, 1, before.subarray(0, -1));
-    else if (gap === 0 && !isOtherSide && before.length >= (piece[0]?.length ?? 1)) piece.push(row.bytes);
-    else if (gap === 0 || index === 0 || offsetOf(row) === 0 || isOtherSide) pieces.push([row.bytes]);
-    else {
+      piece.push(Buffer.alloc(gap, previousBytes), row.bytes);
+    } else if (followsPadding) {
+      piece.splice(-1, 1, previousBytes.subarray(0, -1));
+    } else if (continuesPiece) {
+      piece.push(row.bytes);
+    } else if (beginsPiece) {
+      pieces.push([row.bytes]);
+    } else {
       const causes = 'bytes are missing or repeated, or the lines of two dumps are mixed';
-      throw fail(`offset ${row.offset} doesn't follow the ${before.length} bytes at ${previous.offset}: ${causes}`);
+      throw fail(`offset ${row.offset} doesn't follow the ${previousBytes.length} bytes at ${previous.offset}: ${causes}`);
     }
   }
+
   const lines = new Set(rows.flatMap(({ line, endsRepeat }) => (endsRepeat ? [line - 1, line] : line))).size;
   return { form: 'a hex dump', pieces: pieces.map((parts) => Buffer.concat(parts)), lines };
 }
@@ -115,24 +126,29 @@ function isFollowedBy({ offset, bytes }: Row, next: Row | undefined): boolean {
 function rowOf(text: string, line: number, endsRepeat: boolean): Row | null {
   const [, indent = '', offset, mark, columns = ''] = ROW.exec(text) ?? [];
   if (offset === undefined) return null;
+
   const rest = columns.replace(/^(?=\S)/, ' ').replace(MIDDLE, ' ');
   const groups = rest.match(GROUP) ?? [];
+  const isProse = groups.length === 0 && rest !== '' && !offset.startsWith('0');
+  if (isProse) return null;
+
+  const confirmedBytes = beforeAscii(groups, rest);
+  const endsAfterHex = /^(?:$| {2}| ?\|| >)/.test(rest.slice(groups.join('').length));
+  const bytes = confirmedBytes ?? (endsAfterHex ? bytesOf(groups) : null);
+
   const isOd = /^0[\da-f]{6}$/.test(offset) && mark === '';
-  // Prose that begins with a number.
-  if (groups.length === 0 && rest !== '' && !offset.startsWith('0')) return null;
-  const checked = beforeAscii(groups, rest);
-  const isClean = /^(?:$| {2}| ?\|| >)/.test(rest.slice(groups.join('').length));
-  const bytes = checked ?? (isClean ? bytesOf(groups) : null);
-  if (isOd && groups.every((group) => group.trim().length === 4)) bytes?.swap16();
-  const isFirst = /^0+$/.test(offset) && rest !== '' && (isOd || /^ (?: [\da-f]{2}){2}/i.test(rest));
+  const hasLittleEndianWords = isOd && groups.every((group) => group.trim().length === 4);
+  if (hasLittleEndianWords) bytes?.swap16();
+
+  const isFirstRow = /^0+$/.test(offset) && rest !== '' && (isOd || /^ (?: [\da-f]{2}){2}/i.test(rest));
   return {
     line,
     indent: indent.length,
     offset,
     bytes,
     endsRepeat,
-    matchesAscii: checked !== null,
-    hasCertainOffset: checked !== null || isFirst || (mark !== '' && groups.length > 0),
+    matchesAscii: confirmedBytes !== null,
+    hasCertainOffset: confirmedBytes !== null || isFirstRow || (mark !== '' && groups.length > 0),
   };
 }
 

@@ -117,13 +117,18 @@ function bytesOf(text: string, [start, end]: Span): { readonly form: string; rea
 function hexDigitsOf(token: string, { isHex, isPadded, isStream }: Notation, errorOf: (problem: string, at?: number) => Error): string {
   const character = byteOfPlaceholder(token);
   if (character !== null) return hexOf(character);
+
   const [valid = '', sign, prefix, number = ''] = /^(-?)(0x)?([\da-f]*)/i.exec(token) ?? [];
   if (valid !== token || number === '') throw errorOf(`"${token[valid.length] ?? token}" is not a digit`, valid.length);
+
   const radix = prefix || isHex ? 16 : 10;
   const isWholeBytes = radix === 16 && !sign && number.length % 2 === 0;
   if (isStream || isWholeBytes) return number;
-  if (!prefix && isHex && (sign || isPadded || number.length > 1))
+
+  const isSingleUnpaddedDigit = !sign && !isPadded && number.length === 1;
+  if (isHex && !prefix && !isSingleUnpaddedDigit)
     throw errorOf('this is not a whole number of hex bytes: a digit is missing, or decimal and hex are mixed');
+
   const value = Number.parseInt(sign + number, radix);
   // Java's bytes are signed.
   if (value < -128 || value > 255) throw errorOf('this number is not a byte, from -128 to 255');

@@ -121,16 +121,20 @@ function aclText(
   const typeName = codeName(aclResourceTypes, type);
   const permission = codeName(aclPermissionTypes, permissionType);
   const isPrefixed = patternTypes.get(pattern ?? 0) === 'PREFIXED';
+
   // In a filter, a wildcard matches only the ACLs that have that wildcard, so it is shown as it is.
+  const isAnyResource = !isFilter && name === WILDCARD && !isPrefixed;
+  const isAnyPrincipal = !isFilter && principal === ANY_PRINCIPAL;
   const access = accessMessage({
     resourceTypeName: typeName,
-    resourceName: !isFilter && name === WILDCARD && !isPrefixed ? null : name,
+    resourceName: isAnyResource ? null : name,
     patternTypeName: isPrefixed ? 'PREFIXED' : 'LITERAL',
-    principal: !isFilter && principal === ANY_PRINCIPAL ? null : principal,
+    principal: isAnyPrincipal ? null : principal,
     address: host && host !== WILDCARD ? host : null,
     operationName: codeName(aclOperations, operation),
     permissionTypeName: permission,
   });
+
   const text = messageText(access, ({ kind, value }) =>
     kind === 'resource' ? say.name({ typeName, name: value }) : say.value(kind, value),
   );

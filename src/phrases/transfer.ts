@@ -262,22 +262,24 @@ function fetched({ exchange, request, response }: DecodedExchange, asked: Outlin
   eachPartition(asked, partitions, say, (entry, { offset }) => {
     entry.offset = offset;
   });
+
+  const isScanned = Boolean(exchange.response?.omittedBytes);
   const batching = new Batching();
   let bytes = 0;
   eachPartition(answered, partitions, say, (entry, outlined) => {
     const { records } = outlined;
-    const batches = batchesAt(response, records, Boolean(exchange.response?.omittedBytes));
+    const batches = batchesAt(response, records, isScanned);
+
     // A broker sends whole batches, and the client skips the records before its fetch offset. If compaction left gaps in the offsets, the
     // number of skipped records is unknown.
     const isDense = batches.nextOffset - batches.firstOffset === batches.records;
     const skipped = isDense && entry.offset < batches.nextOffset ? Math.max(0, entry.offset - batches.firstOffset) : 0;
     entry.records = batches.records - skipped;
     entry.skippedRecords = skipped;
-    if (response !== null && outlined.abortedTransactions !== NO_ENTRY && entry.records > 0)
-      entry.abortedRecords = Math.min(
-        entry.records,
-        skippedBatchesOf(response, outlined, Boolean(exchange.response?.omittedBytes)).abortedRecords,
-      );
+
+    const mayHaveAborted = response !== null && outlined.abortedTransactions !== NO_ENTRY && entry.records > 0;
+    if (mayHaveAborted) entry.abortedRecords = Math.min(entry.records, skippedBatchesOf(response, outlined, isScanned).abortedRecords);
+
     entry.isUncounted = batches.problem !== null || records === NO_ENTRY;
     entry.bytes = batches.bytes;
     entry.first = batches.firstOffset + skipped;
@@ -285,11 +287,13 @@ function fetched({ exchange, request, response }: DecodedExchange, asked: Outlin
     batching.count(batches, batches.count);
     bytes += batches.bytes;
   });
+
   const { maxBytes, maxWaitMs } = asked;
   // A response can exceed `maxBytes`, because the first batch is sent even if it is larger (KIP-74).
   const size = exchange.response?.size ?? 0;
   const recordBytes = response?.error ? size : bytes;
   const mark = maxBytes !== null && recordBytes > maxBytes ? `${size} bytes, above the ${maxBytes} asked for` : '';
+
   const settings = request?.error === null ? fetchSettings(asked) : '';
   const throttleMillis = answered?.throttleTimeMs ?? 0;
   const newSessions = asked.sessionEpoch === 0 ? 1 : 0;

@@ -27,30 +27,37 @@ const REGEX = /^[^/,]*:?\/.*\/[a-z]*$/s;
 /** Parses a command line. Options may appear anywhere, even before the command. Throws a {@link UsageError} that suggests a correction. */
 export function readCommandLine(args: readonly string[]): CommandLine {
   const words = normalizeOptions(args);
-  const given = words.flatMap((word) => /^--([^=]+)/.exec(word)?.[1] ?? []).filter((name) => OPTIONS.has(name));
+  const givenOptions = words.flatMap((word) => /^--([^=]+)/.exec(word)?.[1] ?? []).filter((name) => OPTIONS.has(name));
+
   // The allowed options depend on the command, so a first parse only looks for the command.
-  const narg = Object.fromEntries(given.map((name) => [name, 1]));
+  const narg = Object.fromEntries(givenOptions.map((name) => [name, 1]));
   const { _, help, version } = Parser(words, { narg, configuration });
   const positionals = _.map(String);
   const hasHelpWord = positionals[0] === 'help';
   if (hasHelpWord) positionals.shift();
+
   // A command name that follows a capture still counts as the command, unless a file of that name exists.
-  const at = positionals.findIndex((word, index) => commandNamed(word) && (index === 0 || !existsSync(word)));
-  const command = commandNamed(positionals[at] ?? '') ?? DEFAULT_COMMAND;
-  if (at < 0) throwIfProblem(misspeltCommand(positionals[0]));
-  if (help || hasHelpWord) return { command, asksFor: hasHelpWord || args.includes('--help') ? 'whole help' : 'short help' };
+  const commandIndex = positionals.findIndex((word, index) => commandNamed(word) && (index === 0 || !existsSync(word)));
+  const command = commandNamed(positionals[commandIndex] ?? '') ?? DEFAULT_COMMAND;
+  if (commandIndex < 0) throwIfProblem(misspeltCommand(positionals[0]));
+
+  if (hasHelpWord) return { command, asksFor: 'whole help' };
+  if (help) return { command, asksFor: args.includes('--help') ? 'whole help' : 'short help' };
   if (version) return { command, asksFor: 'version' };
 
   // Declare only the options that were given: declaring all of them would make a short run 10% slower.
-  const options = Object.fromEntries(Object.entries(command.options).filter(([name]) => given.includes(name)));
+  const options = Object.fromEntries(Object.entries(command.options).filter(([name]) => givenOptions.includes(name)));
   const parser = parserOf(options, command).fail((message) => throwIfProblem(rewordYargsError(message, command, words)));
   const { _: __, read = [], '--': rest = [], ...values } = parser.parseSync(words);
-  const [, operand = ''] = at < 0 ? [] : positionals.splice(at, command.operand ? 2 : 1);
+
+  const [, operand = ''] = commandIndex < 0 ? [] : positionals.splice(commandIndex, command.operand ? 2 : 1);
   throwIfProblem(operandProblem(command, operand));
+
   const afterRedact = args.find((_, index) => args[index - 1] === '--redact');
   const { subject, listedKind } = command.subjectKinds ? takeSubject(positionals, afterRedact) : {};
   const inputs = [...inTypedOrder(positionals, read as string[], words), ...(rest as string[])];
   throwIfProblem(misplacedFilter(subject?.kind === null ? [subject.name, ...inputs] : inputs, command));
+
   return { command, asksFor: 'run', parsed: { ...values, operand, subject, listedKind, inputs, afterRedact } };
 }
 

@@ -23,28 +23,42 @@ const PATH = /[/\\*?]/;
 
 /** Removes the words that name a subject from `words`. `possibleKey` may be the secret key of `--redact`, so it is never a name alone. */
 export function takeSubject(words: string[], possibleKey: string | undefined): DescribeWords {
-  const at = words.findIndex((word) => KIND.test(word) && !isMeantAsFile(word));
-  if (at < 0) {
-    const [name = ''] = words;
-    if (name === '' || name === possibleKey || PATH.test(name) || isFile(name)) return {};
-    words.shift();
-    return { subject: { kind: null, name } };
+  const kindIndex = words.findIndex((word) => KIND.test(word) && !isMeantAsFile(word));
+  if (kindIndex < 0) return takeBareName(words, possibleKey);
+
+  const [kindWord, kindText, joinedName] = KIND.exec(words[kindIndex] as string) as RegExpExecArray;
+  const kind = kindText as SubjectKind;
+  if (joinedName === '') throw missingNameError(kind, '');
+  if (joinedName !== undefined) {
+    words.splice(kindIndex, 1);
+    return { subject: { kind, name: joinedName } };
   }
 
-  const [, kind, joined] = KIND.exec(words[at] as string) as RegExpExecArray;
-  const name = joined ?? words[at + 1] ?? '';
-  if (name !== '' && (joined !== undefined || !isMeantAsFile(name, words.length > 2))) {
-    words.splice(at, joined === undefined ? 2 : 1);
-    return { subject: { kind: kind as SubjectKind, name } };
-  }
-  if (words[at] === `${kind}s`) {
-    words.splice(at, 1);
-    return { listedKind: kind as SubjectKind };
+  const nextWord = words[kindIndex + 1] ?? '';
+  if (nextWord !== '' && !isMeantAsFile(nextWord, words.length > 2)) {
+    words.splice(kindIndex, 2);
+    return { subject: { kind, name: nextWord } };
   }
 
-  const hint =
-    existsSync(name) && !hasCaptureName(name) ? `: ${name} is a file, so write ${kind}/${name}` : `; describe ${kind}s lists them`;
-  throw new UsageError(`describe ${kind} needs ${kind === 'broker' ? 'an id' : 'a name'}${hint}`);
+  if (kindWord !== `${kind}s`) throw missingNameError(kind, nextWord);
+  words.splice(kindIndex, 1);
+  return { listedKind: kind };
+}
+
+/** `describe orders` */
+function takeBareName(words: string[], possibleKey: string | undefined): DescribeWords {
+  const [name = ''] = words;
+  if (name === '' || name === possibleKey || PATH.test(name) || isFile(name)) return {};
+
+  words.shift();
+  return { subject: { kind: null, name } };
+}
+
+function missingNameError(kind: SubjectKind, nextWord: string): UsageError {
+  const problem = `describe ${kind} needs ${kind === 'broker' ? 'an id' : 'a name'}`;
+  if (existsSync(nextWord) && !hasCaptureName(nextWord))
+    return new UsageError(`${problem}: ${nextWord} is a file, so write ${kind}/${nextWord}`);
+  return new UsageError(`${problem}; describe ${kind}s lists them`);
 }
 
 /** With a kind, a word that only looks like a file can be a name, such as `market.cap`. `flows.pcap` is one only if a capture is given too. */

@@ -33,6 +33,14 @@ const DESCRIPTOR = /^\/(dev\/(stdout|stderr|fd\/\d+)|proc\/\w+\/fd\/\d+)$/;
  */
 const CAPTURE_OR_KEY_LOG = /\0|^[A-Z_\d]+ [\da-fA-F]{64} [\da-fA-F]{64}/m;
 
+/** The name of the input that is the same file or pipe as `output`, if there is one. */
+function overwrittenInput(output: BigIntStats | null, inputs: readonly string[]): string | null {
+  if (!output?.isFile() && !output?.isFIFO()) return null;
+
+  const input = inputs.find((path) => isSameFile(output, statOf(path, STDIN)));
+  return input === '-' ? 'standard input' : (input ?? null);
+}
+
 /**
  * The file that `-w` or `-o` names; `-` is standard output. A regular file is written under a temporary name in the same folder and renamed
  * when complete, so that a failed run keeps the old file. Pipes and devices are written directly. Methods throw an {@link OutputError} that
@@ -56,19 +64,22 @@ export class OutputFile {
     this.#streams = streams;
     this.#isStdout = path === '-';
     this.name = this.#isStdout ? 'stdout' : path;
+
     const option = `${content === 'page' ? '-o' : '-w'} ${path}`;
     if (path === '') throw new UsageError(`${option}needs the name of a file`);
     if (this.#isStdout && streams.terminal !== null)
       throw new UsageError(`${option} would write a ${content} to the terminal: name a file, or pipe it on`);
+
     const old = statOf(path, STDOUT);
-    const input = old?.isFile() || old?.isFIFO() ? inputs.find((each) => isSameFile(old, statOf(each, STDIN))) : undefined;
-    if (input !== undefined)
-      throw new UsageError(`${option} would write over ${input === '-' ? 'standard input' : input}, which is read: name another file`);
+    const input = overwrittenInput(old, inputs);
+    if (input !== null) throw new UsageError(`${option} would write over ${input}, which is read: name another file`);
+
     const isRegular = !this.#isStdout && device === null && !DESCRIPTOR.test(path) && (old === null || old.isFile());
     this.#old = old;
     this.#target = isRegular ? this.#wrapErrors(() => writableTarget(path)) : null;
     // Opening a directory throws. Fail now rather than after reading the captures.
     if (old?.isDirectory()) this.open();
+
     const isCaptureOrKeyLog = () => CAPTURE_OR_KEY_LOG.test(beginningOf(path, 2 * MAX_LEADING_TEXT_BYTES).toString('latin1'));
     if (content === 'page' && isRegular && old !== null && this.#wrapErrors(isCaptureOrKeyLog)) {
       throw new UsageError(

@@ -18,47 +18,89 @@ import { filterHints, filterText, shownOptions, undecryptedNote } from './filter
 /** Limits the search for matches in other APIs to about a second of decoding: it only produces a hint. */
 const SEARCHED_PACKETS = 200_000;
 
+const LIST_ALL_APIS = ['--api', 'all', '-f', 'line'];
+
+interface EmptyResult {
+  /** `DescribeConfigs`, `Produce or Fetch`, or `exchange` for all APIs. */
+  readonly requestedApis: string;
+  /** The keys of the capture's other APIs. */
+  readonly otherApis: readonly number[];
+  readonly hasKafka: boolean;
+  /** Sentences about connections that were captured in one direction only, and about undecrypted ones. */
+  readonly oneWayNotes: readonly string[];
+  readonly undecryptedNotes: readonly string[];
+}
+
+interface Explanation {
+  readonly result: string;
+  readonly hints?: readonly string[];
+  /** The arguments of each command to try. */
+  readonly commands?: readonly (readonly string[])[];
+}
+
 /** Says why the default command printed no exchange, and what to try instead. */
 export async function explainEmptyResult(run: Run, filter: Filter | null, apis: RunPass['apis']): Promise<void> {
   const { totals } = run;
   if (totals === undefined || totals.packets === 0) return;
-  const asked = apis ?? new Set([DESCRIBE_CONFIGS]);
-  const what = asked === 'all' ? 'exchange' : alternativesText(Array.from(asked, apiName));
-  const others = [...totals.apis].filter((key) => asked !== 'all' && !asked.has(key) && apiNames.has(key));
-  const otherNames = others.map(apiName).sort().join(', ');
-  const oneWay = oneWayNote(run);
-  const undecrypted = undecryptedNote(run.unread, run);
-  const note = (result: string, sentences: readonly string[], ...commands: readonly string[][]) => {
-    const columns = run.streams.errorTerminal?.columns || Number.POSITIVE_INFINITY;
-    const wrapped = undecrypted.flatMap((text) => wrapText(text, columns - NOTE_PREFIX.length));
-    const [headline = '', ...rest] = [...oneWay, ...wrapped, result, ...sentences];
-    const lines = rest.flatMap((sentence) => wrapText(sentence, columns - 2)).map((line) => `  ${line}`);
-    run.note([headline, ...lines, ...commands.map((words) => `    ${commandOf(words, filter, run)}`)]);
+
+  const requestedKeys = apis ?? new Set([DESCRIBE_CONFIGS]);
+  const empty: EmptyResult = {
+    requestedApis: requestedKeys === 'all' ? 'exchange' : alternativesText(Array.from(requestedKeys, apiName)),
+    otherApis: requestedKeys === 'all' ? [] : [...totals.apis].filter((key) => !requestedKeys.has(key) && apiNames.has(key)),
+    hasKafka: totals.connections.kafka > 0,
+    oneWayNotes: oneWayNote(run),
+    undecryptedNotes: undecryptedNote(run.unread, run),
   };
-  const everyApi = ['--api', 'all', '-f', 'line'];
-  if (oneWay.length > 0 && totals.connections.kafka === 0) return note(`No ${what} could be read.`, []);
-  if (undecrypted.length > 0 && totals.connections.kafka === 0)
-    return note(
-      `No ${what} could be read.`,
-      ['Without secrets, summary still diagnoses the network and the handshakes. Try:'],
-      ['summary'],
-    );
-  const where = inReadPart(oneWay.length + unreadConnections(run.unread).length > 0);
-  if (filter === null) {
-    const result = `No ${what}${where || ' in this capture'}.`;
-    if (others.length > 0) note(result, [`It has ${otherNames}. Try:`], ['summary'], everyApi);
-    else if (oneWay.length + undecrypted.length > 0) note(result, []);
-    return;
+  const explanation = await explanationOf(empty, filter, run);
+  if (explanation === null) return;
+
+  const { result, hints = [], commands = [] } = explanation;
+  const columns = run.streams.errorTerminal?.columns || Number.POSITIVE_INFINITY;
+  const undecryptedLines = empty.undecryptedNotes.flatMap((text) => wrapText(text, columns - NOTE_PREFIX.length));
+  const [headline = '', ...sentences] = [...empty.oneWayNotes, ...undecryptedLines, result, ...hints];
+  const lines = sentences.flatMap((sentence) => wrapText(sentence, columns - 2)).map((line) => `  ${line}`);
+  run.note([headline, ...lines, ...commands.map((words) => `    ${commandOf(words, filter, run)}`)]);
+}
+
+async function explanationOf(empty: EmptyResult, filter: Filter | null, run: Run): Promise<Explanation | null> {
+  const { requestedApis, otherApis, hasKafka, oneWayNotes, undecryptedNotes } = empty;
+  if (!hasKafka && oneWayNotes.length > 0) return { result: `No ${requestedApis} could be read.` };
+  if (!hasKafka && undecryptedNotes.length > 0) {
+    return {
+      result: `No ${requestedApis} could be read.`,
+      hints: ['Without secrets, summary still diagnoses the network and the handshakes. Try:'],
+      commands: [['summary']],
+    };
   }
-  const isOutside = totals.window?.packets === 0;
-  const { counts, isWhole } = others.length === 0 || isOutside ? { counts: [], isWhole: true } : await search(run, filter, others);
+
+  const where = inReadPart(oneWayNotes.length + unreadConnections(run.unread).length > 0);
+  if (filter !== null) return noMatchExplanation(empty, where, filter, run);
+
+  const result = `No ${requestedApis}${where || ' in this capture'}.`;
+  if (otherApis.length > 0) return { result, hints: [`It has ${apiList(otherApis)}. Try:`], commands: [['summary'], LIST_ALL_APIS] };
+  return oneWayNotes.length + undecryptedNotes.length > 0 ? { result } : null;
+}
+
+async function noMatchExplanation(
+  { requestedApis, otherApis }: EmptyResult,
+  where: string,
+  filter: Filter,
+  run: Run,
+): Promise<Explanation> {
+  const mayOtherApisMatch = otherApis.length > 0 && run.totals?.window?.packets !== 0;
+  const { counts, isWhole } = mayOtherApisMatch ? await search(run, filter, otherApis) : { counts: [], isWhole: true };
+
+  const matchesFilter = `matches ${filterText(filter, run)}${where}.`;
+  const result = `No ${requestedApis} ${matchesFilter}`;
+  if (counts.length > 0) {
+    const otherMatches = counts.map(([key, count]) => `${countText(count)} ${apiName(key)}`).join(', ');
+    return { result, hints: [`Other APIs do: ${isWhole ? '' : 'at least '}${otherMatches}. Try:`], commands: [LIST_ALL_APIS] };
+  }
+
   const { first = null, last = null } = filter.window?.seen ?? {};
   const hints = filterHints(filter, { firstTime: first && isoTime(first), lastTime: last && isoTime(last) }, run);
-  const matches = `matches ${filterText(filter, run)}${where}.`;
-  const found = counts.map(([key, count]) => `${countText(count)} ${apiName(key)}`).join(', ');
-  if (found !== '') note(`No ${what} ${matches}`, [`Other APIs do: ${isWhole ? '' : 'at least '}${found}. Try:`], everyApi);
-  else if (isWhole) note(`No exchange ${matches}`, hints);
-  else note(`No ${what} ${matches}`, [...hints, `The capture also has ${otherNames}. Try:`], everyApi);
+  if (isWhole) return { result: `No exchange ${matchesFilter}`, hints };
+  return { result, hints: [...hints, `The capture also has ${apiList(otherApis)}. Try:`], commands: [LIST_ALL_APIS] };
 }
 
 /** The lines about the connections that were captured in one direction only. The closing note then doesn't repeat them. */
@@ -86,6 +128,10 @@ function commandOf(words: readonly string[], filter: Filter | null, run: Run): s
   const isShown = inputs.isInterface || (inputs.captureWords.length <= 2 && !inputs.isLive);
   const input = inputWords(inputs, { isNamed: isShown, isRedacted: redactor !== null });
   return unwrapped(commandText(['kafka-dissect', ...withOptions(words, shownOptions(filter, run)), ...input]));
+}
+
+function apiList(apiKeys: readonly number[]): string {
+  return apiKeys.map(apiName).sort().join(', ');
 }
 
 function apiName(apiKey: number): string {

@@ -44,25 +44,29 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
     },
     readAgain: inputs.canReadAgain ? readAgain : null,
   };
+
   const { record, contents } = await readReport(source, sample);
   const refusal = file.reasonNotToWrite(record);
   if (refusal !== null) return run.conclude(refusal);
 
-  const caveats = [
-    // Interrupting is the normal way to end a live capture, so that needs no caveat.
-    isAnalysisInterrupted &&
-      !inputs.isInterface &&
-      `Reading was interrupted: this page covers only the first ${pluralize(record.packets, 'packet')}.`,
-    !isAnalysisInterrupted &&
-      run.isInterrupted &&
-      'Reading was interrupted: findings and charts are complete, but later exchanges are missing.',
-    filter && heading,
-  ].filter((caveat) => typeof caveat === 'string');
+  const caveats = interruptionCaveats(run, record, isAnalysisInterrupted);
+  if (filter !== null) caveats.push(heading);
+
   const inputArguments = inputs.canReadAgain && redactor === null ? inputs.words : null;
   const checksums = run.isInterrupted ? [] : await checksumsOf(record, run);
   const facts = { record, checksums, caveats, inputArguments, isRedacted: redactor !== null, isFiltered: filter !== null };
   file.write(fittedReport((pages) => reportData(facts, { ...contents, pages }, sample), contents.pages, sample));
+
   if (!run.isQuiet && run.streams.errorTerminal !== null) run.conclude(`wrote ${file.name}: ${findingsText(contents.findings)}`);
+}
+
+function interruptionCaveats(run: Run, { packets }: SummaryRecord, isAnalysisInterrupted: boolean): string[] {
+  if (!run.isInterrupted) return [];
+  if (!isAnalysisInterrupted) return ['Reading was interrupted: findings and charts are complete, but later exchanges are missing.'];
+
+  // Interrupting is the normal way to end a live capture, so that needs no caveat.
+  if (run.inputs.isInterface) return [];
+  return [`Reading was interrupted: this page covers only the first ${pluralize(packets, 'packet')}.`];
 }
 
 /** A signal skips the remaining files, and the report is written without their checksums. */

@@ -153,11 +153,13 @@ export class Run {
     const { display, observer, printsAtEnd = observer !== undefined, showsSummary = false } = pass;
     const { names, keyLogs } = inputs;
     this.#failedChecks = pass.failedChecks ?? this.#failedChecks;
+
     // The reporter outlives the pass, and a closure made here would keep the pass's model alive.
     const write = pass.isRepeat ? discard : this.#writeStderr.bind(this);
     const isLive = inputs.isLive && !printsAtEnd;
     const reporter = new Reporter({ captures: names, quiet, verbose, isLive, showsSummary, write });
     if (!pass.isRepeat) this.#reporters.push(reporter);
+
     const report = (diagnostic: Diagnostic) => {
       pass.diagnostics?.report(diagnostic);
       reporter.report(diagnostic);
@@ -171,10 +173,12 @@ export class Run {
       this.writer.flush();
       this.#searchStatus?.update(progress);
     };
+
     const live = await startCapture(this.#parsed);
     const wired = { ...pass, onWait, onSecretSearch, diagnostics: { report }, redactor: this.redactor, countsAll: false };
     const selection = { filter: filterOptionsOf(this.#parsed), apis: this.#parsed.api, count: this.#parsed.count };
     const reading = new Reading(live ? [live.input] : names, { keyLogs, showSecrets, maxFrameBytes, ...selection }, wired);
+
     const stop = () => {
       display?.stop();
       live?.stop();
@@ -191,10 +195,13 @@ export class Run {
       }, FLUSH_WAIT_MILLIS);
     };
     this.#current = { reading, names, stop };
-    this.#progress = quiet || display ? null : Progress.of(inputs, this.streams, printsAtEnd, () => reading.totals);
-    this.#searchStatus = quiet || display ? null : new SearchStatus(this.streams, this.#progress);
-    if (live && !quiet && !display && this.#progress === null) this.#announceCapture(printsAtEnd);
+
+    const showsStatus = !quiet && !display;
+    this.#progress = showsStatus ? Progress.of(inputs, this.streams, printsAtEnd, () => reading.totals) : null;
+    this.#searchStatus = showsStatus ? new SearchStatus(this.streams, this.#progress) : null;
+    if (live && showsStatus && this.#progress === null) this.#announceCapture(printsAtEnd);
     display?.start(() => reading.record);
+
     await this.interruptible(inputs.isLive ? stopAfterFlush : stop, async () => {
       await reading.run().finally(() => {
         clearTimeout(flushTimer);
@@ -212,22 +219,35 @@ export class Run {
 
     const { record, log } = reading;
     if (pass.isRepeat) return record;
-    // An analysis reads many APIs, but counts the exchanges of one.
-    const countedApi = observer !== undefined && pass.apis === undefined ? 'DescribeConfigs' : undefined;
-    const isTerminal = this.streams.errorTerminal !== null;
+
     // If no capture could be opened, print only the errors and no closing summary.
-    if (record.packets > 0 || !log.hasErrors) reporter.closingLines = summaryLines(record, { countedApi, isTerminal });
-    const advice = oneWayAdvice(record);
-    const hasOneWay = advice.length > 0;
-    if (hasOneWay && !showsSummary) this.#filterAdvice = advice;
-    // If no Kafka traffic was read, the warnings explain why. TLS without a key log, or a missing direction, needs no such explanation.
-    const hasUndecrypted = undecryptedConnections(record.unread).length > 0;
-    if (hasUndecrypted) this.#keyAdvice = undecryptedLines(record.unread);
-    if (hasUndecrypted && keyLogs.length === 0) this.#keyLogHint = inputs.keyLogBeside;
-    reporter.explainsResult = record.connections.kafka === 0 && !hasOneWay && (!hasUndecrypted || keyLogs.length > 0);
+    if (record.packets > 0 || !log.hasErrors) reporter.closingLines = this.#closingLines(record, pass);
+    this.#prepareAdvice(record, pass, inputs, reporter);
+
     if (log.hasErrors) this.#exitCode ||= ExitCode.unreadable;
     if (log.hasLosses && this.#parsed.strict) this.#exitCode ||= ExitCode.lossy;
     return record;
+  }
+
+  #closingLines(record: SummaryRecord, { observer, apis }: RunPass): string[] {
+    // An analysis reads many APIs, but counts the exchanges of one.
+    const countedApi = observer !== undefined && apis === undefined ? 'DescribeConfigs' : undefined;
+    return summaryLines(record, { countedApi, isTerminal: this.streams.errorTerminal !== null });
+  }
+
+  /** Stores what the end of the run says about connections that could not be read. */
+  #prepareAdvice(record: SummaryRecord, { showsSummary }: RunPass, inputs: Inputs, reporter: Reporter): void {
+    const filterAdvice = oneWayAdvice(record);
+    const hasOneWay = filterAdvice.length > 0;
+    if (hasOneWay && !showsSummary) this.#filterAdvice = filterAdvice;
+
+    const hasUndecrypted = undecryptedConnections(record.unread).length > 0;
+    const needsKeyLog = hasUndecrypted && inputs.keyLogs.length === 0;
+    if (hasUndecrypted) this.#keyAdvice = undecryptedLines(record.unread);
+    if (needsKeyLog) this.#keyLogHint = inputs.keyLogBeside;
+
+    // If no Kafka traffic was read, the warnings explain why. TLS without a key log, or a missing direction, needs no such explanation.
+    reporter.explainsResult = record.connections.kafka === 0 && !hasOneWay && !needsKeyLog;
   }
 
   /** Ends the pass that is being read, as if its captures ended here. */
