@@ -6,9 +6,23 @@ import { argumentsOf, type CommandLine, type Line, outcomeOf, parseLines } from 
 
 // Records what a release does with command lines: see test/data/released/README.md.
 
-/** Sentences, suggested commands and what counts as unusual are for people and may change. A finding's id is valid only within one run. */
+/**
+ * Sentences, suggested commands and what counts as unusual are for people and may change. A finding's id is valid only within one run, and
+ * each release has its own version.
+ */
 const WITHOUT_PROSE: Readonly<Record<string, Line>> = {
-  finding: { text: null, title: undefined, see: null, id: undefined, causedBy: undefined },
+  finding: {
+    text: null,
+    title: undefined,
+    see: null,
+    id: undefined,
+    causedBy: undefined,
+    cause: undefined,
+    probableCause: undefined,
+    advice: undefined,
+  },
+  capture: { version: undefined },
+  summary: { version: undefined },
   step: { text: null },
   profile: { text: null, lines: null, unusual: null },
 };
