@@ -30,21 +30,29 @@ export const descriptions = memoized(
 /** The latest description of a group, unless the capture shows a rebalance after it. */
 export function currentDescription(model: Model, group: Group): GroupDescription | undefined {
   const description = descriptions(model).get(group);
+  if (description === undefined) return undefined;
+
   const rebalancedAt = memberships(model).get(group)?.rebalancedAt.at(-1);
-  return description && rebalancedAt && isAfter(rebalancedAt, description.confirmed) ? undefined : description;
+  const isOutdated = rebalancedAt !== undefined && isAfter(rebalancedAt, description.confirmed);
+  return isOutdated ? undefined : description;
 }
 
-const membersById = memoized(() => new Map<GroupDescription, Map<string, GroupDescription['members']>>());
+/** Caches the members of each description by their member id. */
+const memberIndexes = memoized(() => new Map<GroupDescription, Map<string, GroupDescription['members']>>());
 
 /** What the latest description of its group says of a member, unless the member was given other partitions afterwards. */
 export function describedTopicsOf(model: Model, member: Member): MemberTopics | undefined {
   const description = descriptions(model).get(groupOfMember(model, member));
   if (description === undefined) return undefined;
-  const { members, request, confirmed } = description;
-  const changes = [member.assignment?.since, model.groups.participants.of(member)?.request.answeredAt];
-  if (changes.some((at) => at && isAfter(at, confirmed))) return undefined;
-  const [described] = getOrCreate(membersById(model), description, () => groupBy(members, ({ memberId }) => memberId)).get(member.id) ?? [];
-  return described && { ...described, request };
+
+  const assignedAt = member.assignment?.since;
+  const rebalancedAt = model.groups.participants.of(member)?.request.answeredAt;
+  const isOutdated = [assignedAt, rebalancedAt].some((at) => at !== undefined && isAfter(at, description.confirmed));
+  if (isOutdated) return undefined;
+
+  const membersById = getOrCreate(memberIndexes(model), description, () => groupBy(description.members, ({ memberId }) => memberId));
+  const describedMember = membersById.get(member.id)?.[0];
+  return describedMember && { ...describedMember, request: description.request };
 }
 
 /**
@@ -55,19 +63,31 @@ export function topicsOfMember(model: Model, member: Member): MemberTopics | und
   return filledIn(model.groups.participants.of(member), describedTopicsOf(model, member));
 }
 
-export function filledIn(own: MemberTopics | undefined, described: MemberTopics | undefined): MemberTopics | undefined {
-  if (own === undefined || described === undefined) return own ?? described;
-  const { topics = described.topics, pattern = described.pattern, assignment = described.assignment } = own;
-  return { ...own, topics, pattern, assignment };
+/** Takes each field from the member's rebalance, or from the group's description if the rebalance doesn't show it. */
+export function filledIn(fromRebalance: MemberTopics | undefined, fromDescription: MemberTopics | undefined): MemberTopics | undefined {
+  if (fromRebalance === undefined) return fromDescription;
+  if (fromDescription === undefined) return fromRebalance;
+
+  return {
+    ...fromRebalance,
+    topics: fromRebalance.topics ?? fromDescription.topics,
+    pattern: fromRebalance.pattern ?? fromDescription.pattern,
+    assignment: fromRebalance.assignment ?? fromDescription.assignment,
+  };
 }
 
 /** The topics that any member of a group subscribed to. */
 export const topicsByGroup = memoized((model) => {
   const topics = new Map<Group, Set<Topic>>();
-  for (const { groupId, topic, server } of model.groups.subscriptions())
-    if (groupId !== null) getOrCreate(topics, groupAt(model, groupId, server), () => new Set()).add(topicAt(model, topic, server));
-  for (const [group, { members, request }] of descriptions(model))
-    for (const topic of new Set(members.flatMap((member) => member.topics ?? [])))
-      getOrCreate(topics, group, () => new Set()).add(topicAt(model, topic, request.server));
+  const addTopic = (group: Group, topic: Topic) => getOrCreate(topics, group, () => new Set()).add(topic);
+
+  for (const { groupId, topic, server } of model.groups.subscriptions()) {
+    if (groupId !== null) addTopic(groupAt(model, groupId, server), topicAt(model, topic, server));
+  }
+
+  for (const [group, { members, request }] of descriptions(model)) {
+    const describedTopics = new Set(members.flatMap((member) => member.topics ?? []));
+    for (const topic of describedTopics) addTopic(group, topicAt(model, topic, request.server));
+  }
   return topics;
 });

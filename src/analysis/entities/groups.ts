@@ -4,7 +4,7 @@ import { type Model, memoized } from '../model/model.ts';
 import type { PartitionEvent } from '../model/traffic-events.ts';
 import { clusterIdOf } from './brokers.ts';
 
-/** A consumer, share or Streams group of one cluster. One object for each. */
+/** A consumer, share or Streams group of one cluster. There is one object for each group, so groups can be compared with `===`. */
 export class Group {
   /** Unique in a query, for keys of maps. */
   readonly serial: number;
@@ -19,14 +19,14 @@ export class Group {
   }
 }
 
-const groups = memoized(() => ({ count: 0, byCluster: new Map<string | null, Map<string, Group>>() }));
+const groupRegistry = memoized(() => ({ count: 0, byCluster: new Map<string | null, Map<string, Group>>() }));
 
 /** The group that a message to or from a server named. */
 export function groupAt(model: Model, id: string, server: Server): Group {
   const clusterId = clusterIdOf(model, server);
-  const all = groups(model);
-  const byId = getOrCreate(all.byCluster, clusterId, () => new Map<string, Group>());
-  return getOrCreate(byId, id, () => new Group(all.count++, id, clusterId));
+  const registry = groupRegistry(model);
+  const byId = getOrCreate(registry.byCluster, clusterId, () => new Map<string, Group>());
+  return getOrCreate(byId, id, () => new Group(registry.count++, id, clusterId));
 }
 
 /** The group in which the sender of a request reads its topic; null where the capture shows none or several. */

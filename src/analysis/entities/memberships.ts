@@ -4,7 +4,7 @@ import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../request
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Member } from '../model/members.ts';
 import { type Model, memoized } from '../model/model.ts';
-import { type Participant, PENDING } from '../model/participants.ts';
+import { type Assignment, type Participant, PENDING } from '../model/participants.ts';
 import { type Group, groupAt } from './groups.ts';
 
 export interface CountedSpan extends Span {
@@ -29,17 +29,18 @@ export interface Membership {
 /** The membership of each group of which the capture shows a member. */
 export const memberships = memoized((model): ReadonlyMap<Group, Membership> => {
   const inRebalances = [...model.groups.participants.all()].filter((each) => !each.isWithoutRebalance && !each.isDeferred);
-  const byGroup = groupBy(inRebalances, ({ groupId, request }) => groupAt(model, groupId, request.server));
-  const all = new Map<Group, Membership>();
+  const participantsByGroup = groupBy(inRebalances, ({ groupId, request }) => groupAt(model, groupId, request.server));
+
+  const membershipByGroup = new Map<Group, Membership>();
   for (const [group, members] of groupBy(model.groups.members(), (member) => groupOfMember(model, member))) {
     const { lastRequest } = members.reduce((one, other) =>
       isAfter(other.lastRequest.answeredAt, one.lastRequest.answeredAt) ? other : one,
     );
-    const participants = byGroup.get(group) ?? [];
+    const participants = participantsByGroup.get(group) ?? [];
     const rebalancedAt = completedRebalances(participants);
-    all.set(group, { group, members, lastRequest, participants, rebalancedAt, rebalances: countedSpan(rebalancedAt) });
+    membershipByGroup.set(group, { group, members, lastRequest, participants, rebalancedAt, rebalances: countedSpan(rebalancedAt) });
   }
-  return all;
+  return membershipByGroup;
 });
 
 export function groupOfMember(model: Model, { groupId, lastRequest }: Member): Group {
@@ -67,8 +68,10 @@ export function isMemberOf(model: Model, client: Client, group: Group): boolean 
 
 /** Whether a member left, was removed, or was silent for longer than its session timeout while the group went on. */
 export function isGone(model: Model, member: Member): boolean {
-  const { lastRequest = member.lastRequest } = memberships(model).get(groupOfMember(model, member)) ?? {};
-  return member.end !== null || elapsed(member.lastRequest.answeredAt, lastRequest.answeredAt) > member.sessionTimeoutMillis;
+  const membership = memberships(model).get(groupOfMember(model, member));
+  const lastRequestOfGroup = membership?.lastRequest ?? member.lastRequest;
+  const silentMillis = elapsed(member.lastRequest.answeredAt, lastRequestOfGroup.answeredAt);
+  return member.end !== null || silentMillis > member.sessionTimeoutMillis;
 }
 
 /**
@@ -76,24 +79,31 @@ export function isGone(model: Model, member: Member): boolean {
  * partitions or racks change (KIP-848, KIP-1101). If nobody joins and no assignment changes, the members go on without a pause.
  */
 export function effectiveRebalances({ participants }: Membership): PacketPosition[] {
-  const assignments = new Map<string, string>();
-  const effective = new Set<number>();
+  const assignmentByMember = new Map<string, string>();
+  const effectiveGenerations = new Set<number>();
+
   for (const { generation, memberId, member, isNew, revocationMillis, assignment } of participants) {
-    const given = assignment
-      ?.flatMap(({ topic, partitions }) => partitions.map((index) => `${topic} ${index}`))
-      .sort()
-      .join();
-    const isReassigned = revocationMillis !== undefined || (given !== undefined && given !== assignments.get(memberId));
-    if (isNew || isReassigned || (member?.protocol ?? 'classic') === 'classic') effective.add(generation);
-    if (given !== undefined) assignments.set(memberId, given);
+    const previousAssignment = assignmentByMember.get(memberId);
+    if (assignment !== undefined) assignmentByMember.set(memberId, comparableText(assignment));
+
+    const isReassigned = revocationMillis !== undefined || assignmentByMember.get(memberId) !== previousAssignment;
+    const mayBeClassic = (member?.protocol ?? 'classic') === 'classic';
+    if (isNew || isReassigned || mayBeClassic) effectiveGenerations.add(generation);
   }
-  return completedRebalances(participants.filter(({ generation }) => effective.has(generation)));
+  return completedRebalances(participants.filter(({ generation }) => effectiveGenerations.has(generation)));
+}
+
+/** Assignments with the same partitions have the same text, in whatever order they list them. */
+function comparableText(assignment: Assignment): string {
+  const partitionNames = assignment.flatMap(({ topic, partitions }) => partitions.map((index) => `${topic} ${index}`));
+  return partitionNames.sort().join();
 }
 
 /** A rebalance is complete with the first response that has its generation. */
 function completedRebalances(participants: readonly Participant[]): PacketPosition[] {
-  const joined = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING);
-  return Array.from(groupBy(joined, ({ generation }) => generation).values(), ([{ request }]) => request.answeredAt).sort(compareTimes);
+  const joiners = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING);
+  const joinersByGeneration = groupBy(joiners, ({ generation }) => generation);
+  return Array.from(joinersByGeneration.values(), ([firstJoiner]) => firstJoiner.request.answeredAt).sort(compareTimes);
 }
 
 export function countedSpan(times: readonly PacketPosition[]): CountedSpan | null {

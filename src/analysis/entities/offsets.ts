@@ -1,3 +1,5 @@
+// The committed offsets of groups, and the lag that follows from them. All times that are numbers are in seconds since 1970.
+
 import { getOrCreate, groupBy } from '../../base/collections.ts';
 import type { Server } from '../../request/server.ts';
 import { type Model, memoized } from '../model/model.ts';
@@ -22,26 +24,37 @@ type OffsetStores = Pick<Model, 'offsets' | 'traffic'>;
 /** The committed offsets, one for each group and partition. `counts` may be the stores as they were at an earlier time. */
 export function committedOffsetsOf(model: Model, counts: OffsetStores = model): readonly CommittedOffset[] {
   if (counts.offsets === model.offsets) return allOffsets(model);
+
   const atEnd = new Map(allOffsets(model).map((offset) => [keyOf(offset), offset]));
   return resolvedOffsets(model, counts).map((offset) => Object.assign(offset, { atEnd: atEnd.get(keyOf(offset)) }));
 }
 
 const allOffsets = memoized((model) => resolvedOffsets(model, model));
 export const offsetsByGroup = memoized((model) => groupBy(allOffsets(model), ({ group }) => group));
+
 /** By the client that committed last. */
 export const offsetsByCommitter = memoized((model) => groupBy(allOffsets(model), ({ committer }) => committer?.client));
 
 function resolvedOffsets(model: Model, { offsets, traffic }: OffsetStores): CommittedOffset[] {
   const logs = logsOf(model, traffic);
-  const resolved = Array.from(offsets.all(), (stored): CommittedOffset => {
+  const entries = Array.from(offsets.all(), (stored): CommittedOffset => {
     const offset = withPartition(model, stored, stored.server);
     return Object.assign(offset, { group: groupAt(model, offset.groupId, offset.server), log: logs.get(offset.partition) });
   });
-  const coordinators = new Map<Group, Server>();
-  const mayRepeat = resolved.some(
-    ({ group, topic, nameOrId, server }) => topic.name !== nameOrId || getOrCreate(coordinators, group, () => server) !== server,
-  );
-  return mayRepeat ? [...merged(resolved, keyOf, joinCommittedOffsets).values()] : resolved;
+
+  if (!mayHaveDuplicates(entries)) return entries;
+  return [...merged(entries, keyOf, joinCommittedOffsets).values()];
+}
+
+/** The model has several entries for one offset if messages gave its topic by both id and name, or if its group changed coordinators. */
+function mayHaveDuplicates(entries: readonly CommittedOffset[]): boolean {
+  const firstCoordinators = new Map<Group, Server>();
+  for (const { group, topic, nameOrId, server } of entries) {
+    const isStoredById = topic.name !== nameOrId;
+    const firstCoordinator = getOrCreate(firstCoordinators, group, () => server);
+    if (isStoredById || server !== firstCoordinator) return true;
+  }
+  return false;
 }
 
 function keyOf({ group, topic, partition }: CommittedOffset): string {
@@ -49,27 +62,32 @@ function keyOf({ group, topic, partition }: CommittedOffset): string {
 }
 
 /** The offset of the oldest record that the group has not committed. */
-export function firstUncommittedOffset(lag: CommittedOffset): number {
-  return nextRecord(lag.log?.skipped, lag.committed.value ?? 0);
+export function firstUncommittedOffset(offset: CommittedOffset): number {
+  return nextRecord(offset.log?.skipped, offset.committed.value ?? 0);
 }
 
 /** The time from which both the committed offset and the high watermark are known; null if one of them never is. */
-export function knownSince(lag: CommittedOffset): number | null {
-  const commit = lag.committed.first;
-  const watermark = lag.log?.highWatermark.first;
-  return commit && watermark && !isInDoubt(lag) ? Math.max(commit.time, watermark.time) : null;
+export function knownSince(offset: CommittedOffset): number | null {
+  const commit = offset.committed.first;
+  const watermark = offset.log?.highWatermark.first;
+  if (!commit || !watermark || isInDoubt(offset)) return null;
+
+  return Math.max(commit.time, watermark.time);
 }
 
 /** The times at which the committed offset changed, estimated where points were dropped, and that of its last commit. */
 export function commitTimes({ committed, committer }: CommittedOffset): number[] {
   const times = committed.samples().map(({ time }) => time);
-  const last = committer ? secondsOf(committer.answeredAt) : 0;
-  return last > (times.at(-1) ?? 0) ? [...times, last] : times;
+  if (committer === null) return times;
+
+  const lastCommitTime = secondsOf(committer.answeredAt);
+  const lastChangeTime = times.at(-1) ?? 0;
+  return lastCommitTime > lastChangeTime ? [...times, lastCommitTime] : times;
 }
 
 /** The lag at a time. Before {@link knownSince} it returns the first known lag, so that a sum doesn't grow as partitions become known. */
-export function lagAt(lag: CommittedOffset, time: number): number {
-  return knownLagAt(lag, Math.max(time, knownSince(lag) ?? time));
+export function lagAt(offset: CommittedOffset, time: number): number {
+  return knownLagAt(offset, Math.max(time, knownSince(offset) ?? time));
 }
 
 function knownLagAt({ committed, log }: CommittedOffset, time: number): number {
@@ -77,48 +95,68 @@ function knownLagAt({ committed, log }: CommittedOffset, time: number): number {
 }
 
 /** The total lag of the given partitions at each of the given times; null for times before any lag is known. */
-export function lagSums(lags: readonly CommittedOffset[], times: readonly number[]): (number | null)[] {
+export function lagSums(offsets: readonly CommittedOffset[], times: readonly number[]): (number | null)[] {
   const sums = new Float64Array(times.length);
-  let earliest = Number.POSITIVE_INFINITY;
-  for (const lag of lags) {
-    const since = knownSince(lag);
+  let firstKnownTime = Number.POSITIVE_INFINITY;
+
+  for (const offset of offsets) {
+    const since = knownSince(offset);
     if (since === null) continue;
-    const { log } = lag;
-    earliest = Math.min(earliest, since);
-    const lastChange = Math.max(lag.committed.last?.time ?? since, log?.highWatermark.last?.time ?? since);
-    const first = knownLagAt(lag, since);
-    const last = knownLagAt(lag, lastChange);
-    for (let at = 0; at < times.length; at++) {
-      const time = times[at] as number;
-      if (time <= since) (sums[at] as number) += first;
-      else if (time >= lastChange) (sums[at] as number) += last;
-      else (sums[at] as number) += knownLagAt(lag, time);
+    firstKnownTime = Math.min(firstKnownTime, since);
+
+    // The lag is constant before `since` and after its last change, which saves looking it up for those times.
+    const lastChangeTime = Math.max(offset.committed.last?.time ?? since, offset.log?.highWatermark.last?.time ?? since);
+    const firstLag = knownLagAt(offset, since);
+    const lastLag = knownLagAt(offset, lastChangeTime);
+    for (let i = 0; i < times.length; i++) {
+      const time = times[i] as number;
+      if (time <= since) (sums[i] as number) += firstLag;
+      else if (time >= lastChangeTime) (sums[i] as number) += lastLag;
+      else (sums[i] as number) += knownLagAt(offset, time);
     }
   }
-  return times.map((time, at) => (time < earliest ? null : (sums[at] as number)));
+
+  return times.map((time, i) => (time < firstKnownTime ? null : (sums[i] as number)));
 }
 
-/** The total lag of the given partitions, with a point at each change. */
-export function lagOverTime(lags: readonly CommittedOffset[]): Point[] {
-  const changes: Point[] = [];
-  let sum = 0;
-  for (const lag of lags) {
-    const since = knownSince(lag);
+/** The total lag of the given partitions, with a point at each change. As in {@link lagAt}, each first lag counts from the start. */
+export function lagOverTime(offsets: readonly CommittedOffset[]): Point[] {
+  const deltas: Point[] = [];
+  let initialLag = 0;
+
+  for (const offset of offsets) {
+    const since = knownSince(offset);
     if (since === null) continue;
-    const { log } = lag;
-    let before = knownLagAt(lag, since);
-    sum += before;
-    for (const { time } of [...lag.committed.points(), ...(log?.highWatermark.points() ?? [])].sort(byTime)) {
-      const now = knownLagAt(lag, Math.max(time, since));
-      if (time === since || now !== before) changes.push({ time, value: now - before });
-      before = now;
-    }
+
+    initialLag += knownLagAt(offset, since);
+    for (const delta of lagDeltas(offset, since)) deltas.push(delta);
   }
+  return runningTotals(initialLag, deltas.sort(byTime));
+}
+
+/** By how much the lag of one partition changed at each time. There is a delta of 0 at `since`, when the lag became known. */
+function lagDeltas(offset: CommittedOffset, since: number): Point[] {
+  const watermarkPoints = offset.log?.highWatermark.points() ?? [];
+  const points = [...offset.committed.points(), ...watermarkPoints].sort(byTime);
+
+  const deltas: Point[] = [];
+  let previousLag = knownLagAt(offset, since);
+  for (const { time } of points) {
+    const lag = knownLagAt(offset, Math.max(time, since));
+    if (time === since || lag !== previousLag) deltas.push({ time, value: lag - previousLag });
+    previousLag = lag;
+  }
+  return deltas;
+}
+
+/** Adds up deltas that are sorted by time. Deltas with the same time become one point. */
+function runningTotals(initialValue: number, deltas: readonly Point[]): Point[] {
   const points: Point[] = [];
-  for (const { time, value } of changes.sort(byTime)) {
-    sum += value;
+  let total = initialValue;
+  for (const { time, value } of deltas) {
+    total += value;
     if (points.at(-1)?.time === time) points.pop();
-    points.push({ time, value: sum });
+    points.push({ time, value: total });
   }
   return points;
 }

@@ -1,7 +1,7 @@
 import { groupBy } from '../../base/collections.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import type { FetchPosition as StoredPosition } from '../model/fetch-position.ts';
-import type { GroupStart as StoredStart } from '../model/group-starts.ts';
+import type { StoredFetchPosition } from '../model/fetch-position.ts';
+import type { StoredGroupStart } from '../model/group-starts.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { brokerAt } from './brokers.ts';
 import { type Group, groupOfConsumer } from './groups.ts';
@@ -16,16 +16,19 @@ export interface Reading {
   readonly group: Group | null;
 }
 
+/** Queries only read a position, so they don't get the methods that update it. */
+type WritingMethod = 'recordFetchOffset' | 'leaveRun' | 'recordResponse';
+
 /** Where a consumer is in a partition, on one connection. */
-export type FetchPosition = InPartition<Omit<StoredPosition, 'group' | 'requested' | 'forgotten' | 'fetched'>> & Reading;
+export type FetchPosition = InPartition<Omit<StoredFetchPosition, 'group' | WritingMethod>> & Reading;
 
 /** A member learned that its group has no committed offset in a partition. */
-export type GroupStart = InPartition<StoredStart> & Reading;
+export type GroupStart = InPartition<StoredGroupStart> & Reading;
 
 /** The fetch positions of all consumers, in the order of their connections. */
 export const positionsOf = memoized((model): FetchPosition[] => {
-  const stored = model.fetchers.all().flatMap((fetcher) => fetcher.allPositions());
-  return stored.map((position) => {
+  const storedPositions = model.fetchers.all().flatMap((fetcher) => fetcher.allPositions());
+  return storedPositions.map((position) => {
     const { request, nameOrId: topic } = position;
     return Object.assign(withPartition(model, position, request.server), { group: groupOfConsumer(model, { request, topic }) });
   });

@@ -1,10 +1,11 @@
-import { groupBy, groupByFields, sumOf } from '../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, sumOf } from '../../base/collections.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { type Model, memoized } from '../model/model.ts';
+import type { Produced } from '../model/traffic-events.ts';
 import type { Transaction } from '../model/transaction.ts';
 import type { TransactionalWriter } from '../model/transactions.ts';
-import { isRemoved, mayBeRemoved } from './losses.ts';
 import type { FetchPosition } from './positions.ts';
+import { isRemoved, mayBeRemoved } from './removed-batches.ts';
 import { type InPartition, inPartition, type Topic, topicAt } from './topics.ts';
 
 /** A transactional producer in one partition. */
@@ -17,7 +18,7 @@ export function topicsWrittenBy(model: Model, { writes }: Transaction): Topic[] 
   return Array.from(writes.keys(), ({ nameOrId, server }) => topicAt(model, nameOrId, server));
 }
 
-const abortedWritesIn = memoized((model) =>
+const abortedWritesByPartition = memoized((model) =>
   groupBy(model.transactions.abortedWrites(), ({ log }) => topicAt(model, log.nameOrId, log.server).partition(log.index)),
 );
 
@@ -25,12 +26,16 @@ const abortedWritesIn = memoized((model) =>
  * How many records of aborted transactions a connection fetched, at least. Brokers list aborted transactions only for read_committed
  * (`LocalLog.read`), so this uses the aborts that the capture shows at the producers.
  */
-export function abortedRecordsRead(model: Model, { request, partition, since, firstOffset, furthest }: FetchPosition): number {
-  // The offsets that a consumer has skipped are not known.
-  if (firstOffset < 0 || since !== request.sentAt) return 0;
-  return sumOf(abortedWritesIn(model).get(partition) ?? [], (write) => {
-    const unread = Math.max(0, firstOffset - write.firstOffset) + Math.max(0, write.nextOffset - furthest);
-    return Math.max(0, write.records - unread);
+export function abortedRecordsRead(model: Model, position: FetchPosition): number {
+  // `since` moves on from the first request when the consumer skips offsets. It isn't known which ones it skipped.
+  const hasSkippedOffsets = position.since !== position.request.sentAt;
+  if (position.firstOffset < 0 || hasSkippedOffsets) return 0;
+
+  const abortedWrites = abortedWritesByPartition(model).get(position.partition) ?? [];
+  return sumOf(abortedWrites, (write) => {
+    const unreadBefore = Math.max(0, position.firstOffset - write.firstOffset);
+    const unreadAfter = Math.max(0, write.nextOffset - position.furthest);
+    return Math.max(0, write.records - (unreadBefore + unreadAfter));
   });
 }
 
@@ -39,32 +44,58 @@ export function skewedRecordsOf(model: Model) {
   return Array.from(model.producers.skewed.values(), (each) => inPartition(model, each));
 }
 
-/**
- * The batches that were sent again and of which no copy is known to have left the log, by client, topic and certainty. `original` and
- * `retry` are the copies of the first batch. `records` counts the extra copies, and `distinctRecords` counts each record once.
- */
-export const duplicatesOf = memoized((model) => {
+/** Two copies of one batch, neither of which is known to have left the log. */
+interface DuplicatedBatch {
+  readonly original: Produced;
+  readonly retry: InPartition<Produced>;
+  /** The broker acknowledged both copies, and no leader change may have removed one. */
+  readonly isProven: boolean;
+}
+
+/** The first of several duplicated batches, with the totals of them all. */
+interface Duplicates extends DuplicatedBatch {
+  readonly batches: number;
+  /** The number of extra copies. A record that was written three times counts twice here, and once in `distinctRecords`. */
+  readonly records: number;
+  readonly distinctRecords: number;
+  readonly lastRequest: RequestInfo;
+}
+
+/** The duplicates of each client in each topic. The proven ones are counted separately from the possible ones. */
+export const duplicatesOf = memoized((model): Duplicates[] => {
+  const groups = groupByFields(duplicatedBatches(model), ({ retry, isProven }) => [retry.request.client.serial, retry.topic, isProven]);
+  return groups.map(totalOf);
+});
+
+function duplicatedBatches(model: Model): DuplicatedBatch[] {
   // A broker doesn't process a request that arrives after the SASL session has expired (KIP-368).
-  const ignored = new Set(model.connections.unanswered.all().flatMap(({ login, request }) => (login === 'expired' ? request.sentAt : [])));
-  const repeats = model.producers.repeats
+  const unprocessedRequests = model.connections.unanswered.all().filter(({ login }) => login === 'expired');
+  const unprocessedPackets = new Set(unprocessedRequests.map(({ request }) => request.sentAt));
+
+  return model.producers.repeats
     .all()
-    .filter(({ original }) => !ignored.has(original.request.sentAt))
+    .filter(({ original }) => !unprocessedPackets.has(original.request.sentAt))
     .filter(({ original, retry }) => !isRemoved(model, original) && !isRemoved(model, retry))
-    .map(({ original, retry, isProven: areAcknowledged }) => {
-      const isProven = areAcknowledged && !mayBeRemoved(model, original, retry);
+    .map(({ original, retry, isProven: areBothAcknowledged }) => {
+      const isProven = areBothAcknowledged && !mayBeRemoved(model, original, retry);
       return { original, retry: inPartition(model, retry), isProven };
     });
-  return groupByFields(repeats, ({ retry, isProven }) => [retry.request.client.serial, retry.topic, isProven]).map((group) => {
-    const batches = groupByFields(group, ({ retry: { partition, batches } }) => [partition.index, batches.checksum, batches.maxTimestamp]);
-    return {
-      ...group[0],
-      batches: batches.length,
-      records: sumOf(group, ({ retry }) => retry.batches.records),
-      distinctRecords: sumOf(batches, ([{ retry }]) => retry.batches.records),
-      lastRequest: (group.at(-1) ?? group[0]).retry.request,
-    };
-  });
-});
+}
+
+function totalOf(duplicates: NonEmpty<DuplicatedBatch>): Duplicates {
+  const [first] = duplicates;
+  const last = duplicates.at(-1) ?? first;
+  const retries = duplicates.map(({ retry }) => retry);
+  const retriesByBatch = groupByFields(retries, ({ partition, batches }) => [partition.index, batches.checksum, batches.maxTimestamp]);
+
+  return {
+    ...first,
+    batches: retriesByBatch.length,
+    records: sumOf(retries, ({ batches }) => batches.records),
+    distinctRecords: sumOf(retriesByBatch, ([firstRetry]) => firstRetry.batches.records),
+    lastRequest: last.retry.request,
+  };
+}
 
 /** The Produce requests with acks=0 that were the last request of their connection. */
 export function unacknowledgedWrites(model: Model): { readonly request: RequestInfo; readonly topics: readonly Topic[] }[] {

@@ -1,5 +1,6 @@
-import { groupBy, type NonEmpty } from '../../base/collections.ts';
+import { groupBy } from '../../base/collections.ts';
 import { compareTimes } from '../../request/instants.ts';
+import type { LeaderSign } from '../model/leader-signs.ts';
 import { type Model, memoized } from '../model/model.ts';
 import type { ListedState } from '../model/topics.ts';
 import { brokerWithId } from './brokers.ts';
@@ -11,7 +12,7 @@ interface PartitionHistory {
   readonly partition: Partition;
   /** The states that messages listed with their ISR. */
   readonly states: readonly ListedState[];
-  /** Those states merged with all other signs of the leader. */
+  /** Those states merged with the other evidence of the leader: see {@link leaderSignsOf}. */
   readonly leaders: readonly LeaderState[];
 }
 
@@ -24,35 +25,55 @@ const serversByTopic = memoized(
   (model) => new Map(Array.from(model.topics.partitions('signs'), ({ topic, server }) => [topicAt(model, topic, server), server])),
 );
 
-export function leaderSignsOf(model: Model, { topic, index }: Partition) {
-  const server = topic.clusterId === null ? undefined : serversByTopic(model).get(topic);
-  return topic.clusterId !== null && server === undefined ? [] : model.topics.signsOf(topic.name, index, server);
+/** The evidence of a partition's leader besides its listed states: messages that named it, and requests that only a leader serves. */
+export function leaderSignsOf(model: Model, { topic, index }: Partition): LeaderSign[] {
+  if (topic.clusterId === null) return model.topics.signsOf(topic.name, index);
+
+  // The capture has several clusters, and the store needs a server to select one.
+  const server = serversByTopic(model).get(topic);
+  return server === undefined ? [] : model.topics.signsOf(topic.name, index, server);
 }
 
 /** One history for each time that the partition's topic was created, in order of time. */
 export function historiesOf(model: Model, partition: Partition): PartitionHistory[] {
-  const changed = changesByPartition(model).get(partition) ?? [];
-  const latest = partition.topic.stateOf(partition.index);
-  const lives: NonEmpty<ListedState[]> = [[]];
-  let states = lives[0];
-  for (const state of changed.flatMap(({ from, to }) => [from, to]).concat(latest ?? [])) {
-    // A state that is seen again is replaced by a copy, which shares its lists.
-    if (states.at(-1)?.isr === state.isr) states.pop();
-    else if (states.length > 0 && state.replaced.length === 0) {
+  const histories: PartitionHistory[] = [];
+  let states: ListedState[] = [];
+
+  for (const state of listedStatesOf(model, partition)) {
+    const isFirstOfTopic = state.replaced.length === 0;
+    if (isFirstOfTopic && states.length > 0) {
+      histories.push({ partition, states, leaders: states });
       states = [];
-      lives.push(states);
     }
     states.push(state);
   }
-  const leaders = leaderStates(model, states, leaderSignsOf(model, partition));
-  return lives.map((each) => ({ partition, states: each, leaders: each === states ? leaders : each }));
+
+  // The signs of a deleted topic aren't kept, so only the last history has any.
+  histories.push({ partition, states, leaders: leaderStates(model, states, leaderSignsOf(model, partition)) });
+  return histories;
 }
 
-/** The partitions with a listed state or a sign of their leader. */
+/** Each listed state of a partition once, in order of time. */
+function listedStatesOf(model: Model, partition: Partition): ListedState[] {
+  const changes = changesByPartition(model).get(partition) ?? [];
+  const states = changes.flatMap(({ from, to }) => [from, to]);
+  const latestState = partition.topic.stateOf(partition.index);
+  if (latestState !== undefined) states.push(latestState);
+
+  // The state after one change appears again before the next, possibly as an updated copy. Copies of a state share one `isr` array.
+  const isLastCopy = (state: ListedState, index: number) => state.isr !== states[index + 1]?.isr;
+  return states.filter(isLastCopy);
+}
+
+/**
+ * The partitions with a listed state or a sign of their leader. `eventful` selects those that may have changed, or are offline or
+ * under-replicated.
+ */
 export function knownPartitions(model: Model, which: 'all' | 'eventful'): Set<Partition> {
-  const all = new Set(changesByPartition(model).keys());
-  for (const { topic, partition, server } of model.topics.partitions(which)) all.add(topicAt(model, topic, server).partition(partition));
-  return all;
+  const partitions = new Set(changesByPartition(model).keys());
+  for (const { topic, partition, server } of model.topics.partitions(which))
+    partitions.add(topicAt(model, topic, server).partition(partition));
+  return partitions;
 }
 
 /** The histories of the partitions that may have changed, or are offline or under-replicated. */
@@ -61,13 +82,14 @@ export const partitionHistories = memoized((model) =>
 );
 
 /** The changes of each partition's listed state, in order of time. `leader` is the leader after the change. */
-export const partitionChanges = memoized((model) =>
-  partitionHistories(model)
-    .flatMap(({ partition: { topic }, states }) =>
-      states.slice(1).map((to, index) => {
-        const leader = to.leader < 0 ? null : brokerWithId(model, to.leader, to.server);
-        return { topic, leader, from: states[index] as ListedState, to };
-      }),
-    )
-    .sort((one, other) => compareTimes(one.to.since, other.to.since)),
-);
+export const partitionChanges = memoized((model) => {
+  const changes = partitionHistories(model).flatMap((history) => changesIn(model, history));
+  return changes.sort((one, other) => compareTimes(one.to.since, other.to.since));
+});
+
+function changesIn(model: Model, { partition, states }: PartitionHistory) {
+  return states.slice(1).map((to, previousIndex) => {
+    const leader = to.leader < 0 ? null : brokerWithId(model, to.leader, to.server);
+    return { topic: partition.topic, leader, from: states[previousIndex] as ListedState, to };
+  });
+}

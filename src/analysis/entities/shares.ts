@@ -1,8 +1,8 @@
 import { maxOf, sumOf } from '../../base/collections.ts';
 import type { Client } from '../../request/request-info.ts';
 import { type Model, memoized } from '../model/model.ts';
-import type { SharePartition as StoredPartition } from '../model/share-partitions.ts';
-import type { DeliveryCounts, ShareEvent, ShareDelivery as StoredDelivery, ShareOffset as StoredOffset } from '../model/shares.ts';
+import type { StoredSharePartition } from '../model/share-partitions.ts';
+import type { DeliveryCounts, ShareEvent, StoredShareDelivery, StoredShareOffset } from '../model/shares.ts';
 import { type Group, groupAt } from './groups.ts';
 import { type InPartition, inPartition } from './topics.ts';
 
@@ -10,12 +10,12 @@ import { type InPartition, inPartition } from './topics.ts';
 export type InShareGroup<Fact> = Omit<InPartition<Fact>, 'group'> & { readonly group: Group };
 
 /** What one client acquired and acknowledged in one partition of a share group. */
-export type ShareDelivery = InShareGroup<StoredDelivery> & { readonly client: Client };
+export type ShareDelivery = InShareGroup<StoredShareDelivery> & { readonly client: Client };
 
 /** The start offset and the lag of a share group in one partition, as the broker first and last reported them. */
-export type ShareOffset = InShareGroup<StoredOffset>;
+export type ShareOffset = InShareGroup<StoredShareOffset>;
 
-export type SharePartition = InShareGroup<StoredPartition>;
+export type SharePartition = InShareGroup<StoredSharePartition>;
 
 function inShareGroup<Event extends ShareEvent>(model: Model, event: Event): InShareGroup<Event> {
   return { ...inPartition(model, event), group: groupAt(model, event.group, event.request.server) };
@@ -34,8 +34,8 @@ export function shareOffsetsIn(model: Model, shares = model.shares): ShareOffset
   return Array.from(shares.offsets.values(), (offset) => inShareGroup(model, offset));
 }
 
-export function totalDeliveries(all: readonly DeliveryCounts[]): DeliveryCounts {
-  const sum = (member: keyof DeliveryCounts) => sumOf(all, (each) => each[member]);
+export function totalDeliveries(deliveries: readonly DeliveryCounts[]): DeliveryCounts {
+  const sum = (counter: keyof DeliveryCounts) => sumOf(deliveries, (each) => each[counter]);
   return {
     acquired: sum('acquired'),
     deliveredAgain: sum('deliveredAgain'),
@@ -44,7 +44,7 @@ export function totalDeliveries(all: readonly DeliveryCounts[]): DeliveryCounts 
     rejected: sum('rejected'),
     renewed: sum('renewed'),
     refused: sum('refused'),
-    highestDeliveryCount: maxOf(all, (each) => each.highestDeliveryCount),
+    highestDeliveryCount: maxOf(deliveries, (each) => each.highestDeliveryCount),
   };
 }
 

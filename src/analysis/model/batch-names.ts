@@ -4,22 +4,24 @@ import { type Limits, Store, textLength } from './bounded.ts';
 import type { PartitionEvent } from './traffic-events.ts';
 
 /**
- * Must be a power of two. One matching batch is enough to name a topic, so it does no harm if a slot is overwritten before its batch is
- * fetched.
+ * The size of the hash table of recent batches, which must be a power of two. One matching batch is enough to name a topic, so it does no
+ * harm if a slot is overwritten before its batch is fetched.
  */
 const SLOTS = 4096;
 /** `Topic.MAX_NAME_LENGTH` */
 const LONGEST_NAME = 249;
+const ALWAYS_SAMPLED_BATCHES = 256;
 
 /**
- * Samples the first 256 batches that a client writes to or reads from a topic, and after that one in sixteen. The checksum decides, so that
+ * Samples the first batches that a client writes to or reads from a topic, and after that one in sixteen. The checksum decides, so that
  * the same batches are sampled for the producer and for the consumer.
  */
 export function isSampled(batchesOfFlow: number, checksum: number): boolean {
-  return checksum >>> 28 === 0 || batchesOfFlow < 256;
+  const topFourBits = checksum >>> 28;
+  return topFourBits === 0 || batchesOfFlow < ALWAYS_SAMPLED_BATCHES;
 }
 
-/** The latest batch whose checksum fell into a slot. */
+/** The latest batch whose checksum fell into a slot, with the topic name and the topic id under which it has appeared. */
 interface Slot {
   checksum: number;
   offset: number;
@@ -35,9 +37,9 @@ interface Slot {
  */
 export class BatchNames extends Store {
   readonly #slots: (Slot | undefined)[] = new Array(SLOTS);
-  /** Names by id, and ids by name; null where the batches contradict each other. */
-  readonly #names = this.map<string, string | null>('topic names', MAX_TOPIC_NAMES, textLength);
-  readonly #ids = this.map<string, string | null>('topic ids', MAX_TOPIC_NAMES);
+  /** In both maps, a value is null where the batches contradict each other. */
+  readonly #namesById = this.map<string, string | null>('topic names', MAX_TOPIC_NAMES, textLength);
+  readonly #idsByName = this.map<string, string | null>('topic ids', MAX_TOPIC_NAMES);
   readonly #isKnown: (id: string, name: string) => boolean;
 
   /** `isKnown` returns whether a message has already given the name of that id, or the id of that name. */
@@ -47,46 +49,61 @@ export class BatchNames extends Store {
   }
 
   /** Records a batch that a broker appended (Produce) or returned (Fetch). */
-  seen({ topic, partition, request: { server } }: PartitionEvent, isId: boolean, offset: number, checksum: number): void {
+  recordBatch({ topic, partition, request: { server } }: PartitionEvent, isId: boolean, offset: number, checksum: number): void {
     if (topic.length > LONGEST_NAME) return;
+
+    const slot = this.#claimSlot(checksum, offset, partition, server);
+    const previousTopic = isId ? slot.id : slot.name;
+    if (previousTopic === topic) return;
+
+    // A producer that writes each record to two topics sends identical batches to both, so neither topic can be matched.
+    if (previousTopic !== null) {
+      const matches = isId ? this.#namesById : this.#idsByName;
+      matches.set(previousTopic, null);
+      matches.set(topic, null);
+    }
+
+    if (isId) slot.id = topic;
+    else slot.name = topic;
+
+    if (slot.id !== null && slot.name !== null && !this.#isKnown(slot.id, slot.name)) {
+      recordMatch(this.#namesById, slot.id, slot.name);
+      recordMatch(this.#idsByName, slot.name, slot.id);
+    }
+  }
+
+  /** Returns the slot of a batch. If it holds another batch, it is overwritten in place, which saves an allocation. */
+  #claimSlot(checksum: number, offset: number, partition: number, server: Server): Slot {
     const index = checksum & (SLOTS - 1);
     const slot = this.#slots[index] ?? { checksum, offset, partition, server, name: null, id: null };
     this.#slots[index] = slot;
-    if (slot.checksum !== checksum || slot.offset !== offset || slot.partition !== partition || !isSameHost(slot.server, server)) {
-      slot.checksum = checksum;
-      slot.offset = offset;
-      slot.partition = partition;
-      slot.server = server;
-      slot.name = slot.id = null;
-    }
-    const earlier = isId ? slot.id : slot.name;
-    if (earlier === topic) return;
-    // The match is ambiguous: a producer that writes each record to two topics sends identical batches to both.
-    if (earlier !== null) (isId ? this.#names : this.#ids).set(earlier, null).set(topic, null);
-    if (isId) slot.id = topic;
-    else slot.name = topic;
-    if (slot.id !== null && slot.name !== null && !this.#isKnown(slot.id, slot.name)) {
-      assign(this.#names, slot.id, slot.name);
-      assign(this.#ids, slot.name, slot.id);
-    }
+
+    const isSameBatch = slot.checksum === checksum && slot.offset === offset && slot.partition === partition;
+    if (isSameBatch && slot.server.host === server.host) return slot;
+
+    slot.checksum = checksum;
+    slot.offset = offset;
+    slot.partition = partition;
+    slot.server = server;
+    slot.name = null;
+    slot.id = null;
+    return slot;
   }
 
   nameOf(id: string): string | null {
-    const name = this.#names.get(id);
-    return name && this.#ids.get(name) === id ? name : null;
+    const name = this.#namesById.get(id);
+    return name && this.#idsByName.get(name) === id ? name : null;
   }
 
   idOf(name: string): string | null {
-    const id = this.#ids.get(name);
-    return id && this.#names.get(id) === name ? id : null;
+    const id = this.#idsByName.get(name);
+    return id && this.#namesById.get(id) === name ? id : null;
   }
 }
 
-function isSameHost(one: Server, other: Server): boolean {
-  return one.host === other.host;
-}
-
-function assign(map: Map<string, string | null>, key: string, value: string): void {
-  const known = map.get(key);
-  if (known !== value && known !== null) map.set(key, known === undefined ? value : null);
+/** A key that gets two different values is ambiguous, and stays null from then on. */
+function recordMatch(matches: Map<string, string | null>, key: string, value: string): void {
+  const previousValue = matches.get(key);
+  if (previousValue === undefined) matches.set(key, value);
+  else if (previousValue !== null && previousValue !== value) matches.set(key, null);
 }

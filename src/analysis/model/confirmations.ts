@@ -32,6 +32,7 @@ export interface ReplicationLink {
   /** Its first Fetch that returned uncommitted records. */
   readonly request: RequestInfo;
   readonly delays: CoarseLatency;
+  /** The slow period that the follower is in; null while it is prompt. */
   current: SlowPeriod | null;
 }
 
@@ -44,7 +45,7 @@ export class Confirmations extends Store {
     senderTextLength(link.request),
   );
 
-  linkOf(nodeId: number, request: RequestInfo): ReplicationLink {
+  ensureLink(nodeId: number, request: RequestInfo): ReplicationLink {
     return this.links.ensure(keyOf(nodeId, request), () => ({ nodeId, request, delays: new CoarseLatency(), current: null }));
   }
 
@@ -53,17 +54,25 @@ export class Confirmations extends Store {
     return this.links.get(keyOf(nodeId, fetch))?.delays.percentiles()?.p50 ?? null;
   }
 
-  confirmed(link: ReplicationLink, sent: PacketPosition, at: PacketPosition, millis: number): void {
-    const isSlow = millis >= SLOW_FOLLOWER_MILLIS;
-    link.delays.add(millis * 1e6);
-    if (isSlow) link.current ??= { link, first: sent, last: at, delays: new CoarseLatency(), slowCount: 0, promptInRow: 0 };
+  /** Records that a follower confirmed the response at `respondedAt` with its Fetch at `confirmedAt`. */
+  recordConfirmation(link: ReplicationLink, respondedAt: PacketPosition, confirmedAt: PacketPosition, delayMillis: number): void {
+    const delayNanos = delayMillis * 1e6;
+    link.delays.add(delayNanos);
+
+    const isSlow = delayMillis >= SLOW_FOLLOWER_MILLIS;
+    if (isSlow) link.current ??= { link, first: respondedAt, last: confirmedAt, delays: new CoarseLatency(), slowCount: 0, promptInRow: 0 };
     const period = link.current;
     if (period === null) return;
-    period.delays.add(millis * 1e6);
+
+    period.delays.add(delayNanos);
     if (isSlow) {
-      period.last = at;
+      period.last = confirmedAt;
       period.promptInRow = 0;
-      if (++period.slowCount === MIN_SLOW) this.slowPeriods.push(period);
-    } else if (++period.promptInRow === PROMPT_TO_END) link.current = null;
+      period.slowCount++;
+      if (period.slowCount === MIN_SLOW) this.slowPeriods.push(period);
+    } else {
+      period.promptInRow++;
+      if (period.promptInRow === PROMPT_TO_END) link.current = null;
+    }
   }
 }

@@ -44,24 +44,34 @@ export class ExclusiveIds extends PerClusterStore {
   readonly #holders = this.perCluster<string, Holding>('transactional and instance ids', MAX_GROUP_MEMBERS);
 
   /** Records that the coordinator accepted a request with this id. */
-  held(holder: RequestInfo, used: ExclusiveId): void {
-    const key = keyOf(used);
-    const known = this.#holders.get(holder.server, key);
-    if (known?.holder.endpoint === holder.endpoint) return;
-    const since = known?.holder.client === holder.client ? known.since : holder.sentAt;
-    this.#holders.set(holder.server, key, { holder, previous: known?.holder, since });
+  recordHolder(holder: RequestInfo, exclusiveId: ExclusiveId): void {
+    const key = keyOf(exclusiveId);
+    const holding = this.#holders.get(holder.server, key);
+    if (holding?.holder.endpoint === holder.endpoint) return;
+
+    const since = holding?.holder.client === holder.client ? holding.since : holder.sentAt;
+    this.#holders.set(holder.server, key, { holder, previous: holding?.holder, since });
   }
 
   /** Records a fencing error, unless the sender is the last known holder of the id. */
-  fenced(request: RequestInfo, { group, id }: ExclusiveId, errorCode: number): void {
+  recordFencing(request: RequestInfo, { group, id }: ExclusiveId, errorCode: number): void {
     const key = keyOf({ group, id });
-    const { holder: rival = null, previous, since = null } = this.#holders.get(request.server, key) ?? {};
+    const holding = this.#holders.get(request.server, key);
+    const rival = holding?.holder ?? null;
     const { client, answeredAt } = request;
-    // Two processes with the same client id on one host can be distinguished only by their connections to the coordinator.
-    if (rival?.client === client && previous?.endpoint !== request.endpoint) return;
-    const takenAt = rival?.client === client ? rival.sentAt : since;
+
+    let takenAt = holding?.since ?? null;
+    if (rival?.client === client) {
+      // Two processes with the same client id on one host can be distinguished only by their connections to the coordinator.
+      const isFromPreviousProcess = holding?.previous?.endpoint === request.endpoint;
+      if (!isFromPreviousProcess) return;
+      takenAt = rival.sentAt;
+    }
+
+    // A client's fencings by a known rival are counted separately from those without one.
+    const fencingKey = `${client.serial} ${rival === null} ${key}`;
     const create = () => ({ group, id, request, rival, takenAt, errorCode, count: 0, last: answeredAt });
-    const fencing = this.fencings.ensure(request.server, `${client.serial} ${rival === null} ${key}`, create);
+    const fencing = this.fencings.ensure(request.server, fencingKey, create);
     fencing.count++;
     fencing.last = answeredAt;
   }

@@ -8,7 +8,10 @@ import type { Fetched } from './traffic-events.ts';
 
 // Methods use `private` here, because a #method adds a word of memory to each of many instances.
 
-/** The last two responses of an unbroken series of incremental fetches, in which a partition that a response omits is unchanged. */
+/**
+ * A "run" is an unbroken series of incremental fetches (KIP-227), in which a partition that a response omits is unchanged. This object has
+ * the times of its last two responses. All partitions of the fetch session share it, so one update extends what is known of them all.
+ */
 export interface SessionRun {
   previous: PacketPosition;
   last: PacketPosition;
@@ -52,22 +55,24 @@ export interface OffsetReset {
 }
 
 /** Where a consumer is in a partition, on one connection. Offsets that the capture doesn't show are -1. */
-export class FetchPosition {
+export class StoredFetchPosition {
   /** The first Fetch of this partition on the connection. */
   readonly request: RequestInfo;
   /** The topic, as the messages give it. */
   readonly nameOrId: string;
   readonly index: number;
-  /** entities/ sets these for each query. A copy of each position would nearly double their memory. */
+  /** Placeholders for the resolved objects, which entities/ sets for each query. Copies would nearly double the memory of the positions. */
   topic: unknown = null;
   partition: unknown = null;
   group: unknown = null;
+  /** The offset that the consumer asked for first. */
   firstOffset = -1;
   /** The high watermark minus the fetch offset, at each response with records; null if the consumer never got records. */
   behind: Gauge | null = null;
   /** The latest reread, and the most often repeated one before it. */
   reread: Reread | null = null;
   longestReread: Reread | null = null;
+  /** The current wait at the last stable offset, and the longest one that is over. */
   wait: StableOffsetWait | null = null;
   longestWait: StableOffsetWait | null = null;
   /** The number and the total length of the waits that are over. */
@@ -94,7 +99,7 @@ export class FetchPosition {
   pausedMillis = 0;
   /** The error code in the latest response. */
   errorCode = 0;
-  /** The responses that would name the partition if its high watermark had moved; null once it has left the fetch session. */
+  /** The run of fetches that includes the partition; null after an error, and once it has left the fetch session. */
   run: SessionRun | null = null;
   readonly #resolution: Resolution;
 
@@ -106,90 +111,113 @@ export class FetchPosition {
     this.#resolution = resolution;
   }
 
-  requested(offset: number): void {
-    if (this.offset < 0 && this.behind === null) this.firstOffset = offset;
+  recordFetchOffset(offset: number): void {
+    const isFirstFetch = this.offset < 0 && this.behind === null;
+    if (isFirstFetch) this.firstOffset = offset;
     this.offset = offset;
     if (this.reset?.isOpen && offset !== this.reset.from) this.reset.to = offset;
   }
 
-  /** Called when the latest response of `run` says nothing about the partition, because it failed or has left the fetch session. */
-  forgotten(run: SessionRun): void {
+  /** Stops following `run`, as when the partition has failed or left the fetch session. A wait then ends at the previous response. */
+  leaveRun(run: SessionRun): void {
     this.run = null;
     if (this.wait?.until === run) this.wait.until = { last: run.previous };
   }
 
-  fetched(event: Fetched, isReadCommitted: boolean, run: SessionRun): void {
+  recordResponse(event: Fetched, isReadCommitted: boolean, run: SessionRun): void {
     this.errorCode = event.errorCode;
     if (event.errorCode !== 0) {
-      this.forgotten(run);
-      if (event.errorCode === OFFSET_OUT_OF_RANGE) this.outOfRange(event.request);
+      this.leaveRun(run);
+      if (event.errorCode === OFFSET_OUT_OF_RANGE) this.recordOutOfRange(event.request);
       return;
     }
+
     if (this.reset?.isOpen) {
       this.reset.isOpen = false;
       this.reset.to = this.offset;
       this.reset.logStart = event.logStartOffset;
     }
-    if (event.batches.records > 0) this.delivered(event);
+
+    if (event.batches.records > 0) this.recordDelivery(event);
     else if (event.batches.bytes > 0) this.deliveredTo = event.batches.nextOffset;
-    if (isReadCommitted) this.stableAt(event, run);
+
+    if (isReadCommitted) this.recordStableOffset(event, run);
     this.run = run;
   }
 
-  private outOfRange(request: RequestInfo): void {
+  private recordOutOfRange(request: RequestInfo): void {
     const { reset } = this;
-    if (reset?.isOpen) reset.last = request.answeredAt;
-    else {
-      const skippedBefore = reset === null || reset.from < 0 ? 0 : reset.skippedBefore + Math.max(0, reset.to - reset.from);
-      this.reset = { request, from: this.offset, to: -1, logStart: -1, last: request.answeredAt, skippedBefore, isOpen: true };
+    if (reset?.isOpen) {
+      reset.last = request.answeredAt;
+      return;
     }
+
+    const skippedBefore = totalSkippedOffsets(reset);
+    this.reset = { request, from: this.offset, to: -1, logStart: -1, last: request.answeredAt, skippedBefore, isOpen: true };
   }
 
-  /**
-   * Handles a response with records. Clients prefetch, so a stuck consumer may fetch later offsets between two rereads of the same offset.
-   */
-  private delivered({ request: { answeredAt }, batches, highWatermark }: Fetched): void {
-    const offset = Math.max(this.offset, batches.firstOffset);
-    if (offset === this.reread?.offset) {
-      this.reread.count++;
-      this.reread.last = answeredAt;
-    } else if (offset < this.deliveredTo) {
-      if ((this.reread?.count ?? 0) > (this.longestReread?.count ?? 0)) this.longestReread = this.reread;
-      this.reread = { offset, first: this.behind?.seen ?? answeredAt, last: answeredAt, count: 2 };
-    }
-    if (this.deliveredTo >= 0 && this.offset > this.deliveredTo) this.since = answeredAt;
-    else this.notePause(elapsed(this.behind?.seen ?? answeredAt, answeredAt) | 0);
-    if (this.deliveredFrom < 0) this.deliveredFrom = offset;
-    this.offsetsAgain += Math.max(0, Math.min(this.furthest, batches.nextOffset) - Math.max(offset, this.deliveredFrom));
-    if (this.firstOffsetAgain < 0 && this.offsetsAgain > 0) this.firstOffsetAgain = Math.max(offset, this.deliveredFrom);
-    this.furthest = Math.max(this.furthest, batches.nextOffset);
-    if (batches.nextOffset >= highWatermark) this.catchUps++;
-    this.deliveredTo = batches.nextOffset;
+  /** Handles a response with records. */
+  private recordDelivery({ request: { answeredAt }, batches, highWatermark }: Fetched): void {
+    // A broker sends whole batches, so the first one may begin below the fetch offset.
+    const from = Math.max(this.offset, batches.firstOffset);
+    const to = batches.nextOffset;
+    const previousDeliveryAt = this.behind?.seen ?? answeredAt;
+    this.recordReread(from, previousDeliveryAt, answeredAt);
+
+    const hasSkippedOffsets = this.deliveredTo >= 0 && this.offset > this.deliveredTo;
+    if (hasSkippedOffsets) this.since = answeredAt;
+    else this.recordPause(wholeMillis(elapsed(previousDeliveryAt, answeredAt)));
+
+    this.recordDeliveredOffsets(from, to);
+    if (to >= highWatermark) this.catchUps++;
     this.behind ??= new Gauge(this.#resolution);
-    this.behind.set(answeredAt, Math.max(0, highWatermark - offset));
+    this.behind.set(answeredAt, Math.max(0, highWatermark - from));
   }
 
-  private notePause(millis: number): void {
+  /** Clients prefetch, so a stuck consumer may fetch later offsets between two rereads of the same offset. */
+  private recordReread(offset: number, previousDeliveryAt: PacketPosition, deliveredAt: PacketPosition): void {
+    const { reread } = this;
+    if (offset === reread?.offset) {
+      reread.count++;
+      reread.last = deliveredAt;
+    } else if (offset < this.deliveredTo) {
+      const highestCount = this.longestReread?.count ?? 0;
+      if (reread !== null && reread.count > highestCount) this.longestReread = reread;
+      // The count includes the first delivery.
+      this.reread = { offset, first: previousDeliveryAt, last: deliveredAt, count: 2 };
+    }
+  }
+
+  private recordPause(millis: number): void {
     this.longestPauseMillis = Math.max(this.longestPauseMillis, millis);
     if (millis >= MIN_PAUSE_SECONDS * 1000) this.pausedMillis += millis;
   }
 
-  private stableAt({ request, batches, highWatermark, lastStableOffset: offset }: Fetched, run: SessionRun): void {
-    if (this.wait !== null && this.wait.offset !== offset) {
-      // A consumer that paused between two fetches didn't wait for the transaction.
-      this.forgotten(run);
-      this.wait.isOver = true;
-      this.pastWaits++;
-      this.waitedMillis += waitMillis(this.wait) | 0;
-      const { longestWait: longest } = this;
-      if (longest === null || waitMillis(this.wait) > waitMillis(longest)) this.longestWait = this.wait;
-      else longest.otherMillis = Math.max(longest.otherMillis, waitMillis(this.wait));
-      this.wait = null;
-    }
-    const hasReached = Math.max(this.offset, batches.nextOffset) >= offset || (this.offset < 0 && batches.bytes === 0);
-    if (offset < 0 || offset >= highWatermark || !hasReached) return;
+  private recordDeliveredOffsets(from: number, to: number): void {
+    if (this.deliveredFrom < 0) this.deliveredFrom = from;
+
+    // The overlap with the earlier deliveries is what the consumer got again.
+    const overlapFrom = Math.max(from, this.deliveredFrom);
+    const overlapTo = Math.min(to, this.furthest);
+    this.offsetsAgain += Math.max(0, overlapTo - overlapFrom);
+    if (this.firstOffsetAgain < 0 && this.offsetsAgain > 0) this.firstOffsetAgain = overlapFrom;
+
+    this.furthest = Math.max(this.furthest, to);
+    this.deliveredTo = to;
+  }
+
+  /** Begins, extends or ends the wait of a read_committed consumer at the last stable offset. */
+  private recordStableOffset({ request, batches, highWatermark, lastStableOffset }: Fetched, run: SessionRun): void {
+    if (this.wait !== null && this.wait.offset !== lastStableOffset) this.endWait(this.wait, run);
+
+    const hasOpenTransaction = lastStableOffset >= 0 && lastStableOffset < highWatermark;
+    // If the fetch offset is unknown, an empty response shows that the consumer has read all that it may.
+    const isEmptyAtUnknownOffset = this.offset < 0 && batches.bytes === 0;
+    const isAtStableOffset = Math.max(this.offset, batches.nextOffset) >= lastStableOffset || isEmptyAtUnknownOffset;
+    if (!hasOpenTransaction || !isAtStableOffset) return;
+
     this.wait ??= {
-      offset,
+      offset: lastStableOffset,
       first: request.answeredAt,
       until: run,
       highWatermark,
@@ -199,6 +227,32 @@ export class FetchPosition {
     this.wait.until = run;
     this.wait.highWatermark = highWatermark;
   }
+
+  private endWait(wait: StableOffsetWait, run: SessionRun): void {
+    // The wait counts only until the previous response: a consumer that paused between two fetches didn't wait for the transaction.
+    this.leaveRun(run);
+    wait.isOver = true;
+    this.wait = null;
+
+    const millis = waitMillis(wait);
+    this.pastWaits++;
+    this.waitedMillis += wholeMillis(millis);
+
+    const { longestWait } = this;
+    if (longestWait === null || millis > waitMillis(longestWait)) this.longestWait = wait;
+    else longestWait.otherMillis = Math.max(longestWait.otherMillis, millis);
+  }
+}
+
+/** The offsets that a consumer skipped in a reset and in those before it. */
+function totalSkippedOffsets(reset: OffsetReset | null): number {
+  if (reset === null || reset.from < 0) return 0;
+  return reset.skippedBefore + Math.max(0, reset.to - reset.from);
+}
+
+/** Drops the fraction, and turns NaN, from packets without a time, into 0. */
+function wholeMillis(millis: number): number {
+  return millis | 0;
 }
 
 export function waitMillis(wait: StableOffsetWait | null): number {

@@ -3,7 +3,7 @@ import { MAX_TOPIC_NAMES } from '../../limits.ts';
 import type { Flow } from './traffic.ts';
 import type { Fetched } from './traffic-events.ts';
 
-/** One partition is enough to name a topic, so a few of each flow are kept. */
+/** One partition is enough to name a topic, so only this many are kept for each flow, which is one client's reads of one topic. */
 const SAMPLED_PARTITIONS = 8;
 
 /** The first offset that a consumer got from a partition, and the offset after the last one. */
@@ -15,12 +15,13 @@ interface FetchedRange {
   to: number;
 }
 
-/** A sample of the offsets that consumers got from topics whose names aren't known. */
+/** A sample of the offsets that consumers got from topics without a known name. offset-names.ts matches them with commits to infer it. */
 export class FetchedRanges {
   readonly #byFlow = new Map<Flow, FetchedRange[]>();
-  #count = 0;
+  #rangeCount = 0;
 
-  fetched(flow: Flow, { request, partition, batches: { firstOffset: from, nextOffset: to } }: Fetched): void {
+  /** Extends the range of the partition, or adds one if there is room. */
+  recordFetch(flow: Flow, { request, partition, batches: { firstOffset: from, nextOffset: to } }: Fetched): void {
     const ranges = this.of(flow);
     for (let i = 0; i < ranges.length; i++) {
       const range = ranges[i] as FetchedRange;
@@ -29,9 +30,10 @@ export class FetchedRanges {
       range.to = Math.max(range.to, to);
       return;
     }
-    if (ranges.length === SAMPLED_PARTITIONS || this.#count === MAX_TOPIC_NAMES) return;
+
+    if (ranges.length === SAMPLED_PARTITIONS || this.#rangeCount === MAX_TOPIC_NAMES) return;
     this.#byFlow.set(flow, [...ranges, { partition, since: request.answeredAt, from, to }]);
-    this.#count++;
+    this.#rangeCount++;
   }
 
   of(flow: Flow): readonly FetchedRange[] {

@@ -5,7 +5,7 @@ import { elapsed } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { type Limits, Store } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
-import { FetchPosition, type SessionRun } from './fetch-position.ts';
+import { type SessionRun, StoredFetchPosition } from './fetch-position.ts';
 import { type OccurrenceCount, withOccurrence } from './occurrences.ts';
 import { takeReplaced } from './replaced.ts';
 import type { Resolution } from './series.ts';
@@ -22,7 +22,7 @@ const POSITION_TEXT = 256;
 const FETCHER_BYTES = 1500;
 const POSITION_BYTES = 900;
 
-/** A Fetch exchange, apart from its partitions. */
+/** A "round" is one Fetch request with its response. These are its fields that don't belong to a partition. */
 export interface FetchRound {
   readonly request: RequestInfo;
   readonly minBytes: number;
@@ -39,11 +39,11 @@ export interface FetchRound {
 /** The Fetch requests of one connection, and so of one process, whatever client id it shares with others. */
 export class Fetcher {
   latest: FetchRound;
-  /** By ApiVersions on the connection; null without one. */
+  /** From the software name in the connection's ApiVersions request; null without one. */
   isLibrdkafka: boolean | null = null;
   isClosed = false;
-  /** What its positions take of their budget. */
-  cost = 0;
+  /** How much of the budget for all positions is taken by those of this connection. */
+  positionsCost = 0;
   rounds = 0;
   /** The latest response had neither records nor errors. */
   isEmpty = false;
@@ -56,26 +56,27 @@ export class Fetcher {
   wrongEpochs: OccurrenceCount | null = null;
   /** Empty responses that came within {@link BUSY_LOOP_MILLIS} of the previous empty one. */
   busyLoopResponses: OccurrenceCount | null = null;
+  /** The times of the last two responses in the current unbroken series of incremental fetches. The positions share this object. */
   run: SessionRun;
   /** By name or id of the topic, and partition. Followers have none. */
-  readonly positions = new Map<string, SmallIndex<FetchPosition>>();
+  readonly positions = new Map<string, SmallIndex<StoredFetchPosition>>();
   /** The number of characters from the capture that this object keeps in memory. */
-  readonly text: number;
-  #emptyAt: PacketPosition | null = null;
-  #finalPositions: readonly FetchPosition[] | null = null;
+  readonly textLength: number;
+  #lastEmptyAt: PacketPosition | null = null;
+  #finalPositions: readonly StoredFetchPosition[] | null = null;
 
   constructor(round: FetchRound) {
     this.latest = round;
     this.run = { previous: round.request.answeredAt, last: round.request.answeredAt };
-    this.text = senderTextLength(round.request);
+    this.textLength = senderTextLength(round.request);
   }
 
-  position(topic: string, partition: number): FetchPosition | undefined {
+  position(topic: string, partition: number): StoredFetchPosition | undefined {
     for (const each of candidates(this.positions.get(topic), partition)) if (each.index === partition) return each;
     return undefined;
   }
 
-  allPositions(): readonly FetchPosition[] {
+  allPositions(): readonly StoredFetchPosition[] {
     return this.#finalPositions ?? [...this.positions.values()].flatMap(itemsOf);
   }
 
@@ -85,16 +86,26 @@ export class Fetcher {
     this.positions.clear();
   }
 
-  began(round: FetchRound): void {
+  beginRound(round: FetchRound): void {
     const { request, sessionEpoch, errorCode } = round;
-    const continues = errorCode === 0 && sessionEpoch > 0 && sessionEpoch === this.latest.sessionEpoch + 1;
-    if (!continues) this.run = { previous: this.run.previous, last: this.run.last };
-    this.run.previous = this.run.last;
-    this.run.last = request.answeredAt;
-    this.isEmpty = errorCode === 0;
-    this.hasRecords = this.hasBacklog = false;
+
+    // Positions that refer to the old run must not be extended by responses after a break, so a break gets a new object.
+    const continuesRun = errorCode === 0 && sessionEpoch > 0 && sessionEpoch === this.latest.sessionEpoch + 1;
+    if (continuesRun) {
+      this.run.previous = this.run.last;
+      this.run.last = request.answeredAt;
+    } else {
+      this.run = { previous: this.run.last, last: request.answeredAt };
+    }
+
     this.latest = round;
     this.rounds++;
+
+    // `Fetchers.recordPartition` updates these for each partition of the response.
+    this.isEmpty = errorCode === 0;
+    this.hasRecords = false;
+    this.hasBacklog = false;
+
     if (sessionEpoch > 0) this.reusesSessions = true;
     if (round.addsSession) this.sessionsAdded++;
     if (errorCode === FETCH_SESSION_ID_NOT_FOUND) this.sessionsEvicted = withOccurrence(this.sessionsEvicted, request.answeredAt);
@@ -102,28 +113,31 @@ export class Fetcher {
   }
 
   /** Called after all partitions of a response to a consumer have been read. */
-  ended(): void {
+  endRound(): void {
     if (!this.isEmpty) return;
+
     const { answeredAt } = this.latest.request;
-    if (elapsed(this.#emptyAt, answeredAt) < BUSY_LOOP_MILLIS) this.busyLoopResponses = withOccurrence(this.busyLoopResponses, answeredAt);
-    this.#emptyAt = answeredAt;
+    if (elapsed(this.#lastEmptyAt, answeredAt) < BUSY_LOOP_MILLIS)
+      this.busyLoopResponses = withOccurrence(this.busyLoopResponses, answeredAt);
+    this.#lastEmptyAt = answeredAt;
   }
 }
 
 /** How consumers fetch, and where they are in each partition. */
 export class Fetchers extends Store {
-  readonly #fetchers = this.map<number, Fetcher>(STORE_NAMES.fetchers, MAX_FETCH_POSITIONS, ({ text }) => text)
+  /** By `stream`, the number of the connection. */
+  readonly #fetchers = this.map<number, Fetcher>(STORE_NAMES.fetchers, MAX_FETCH_POSITIONS, ({ textLength: text }) => text)
     .withEntryBytes(FETCHER_BYTES)
     .keeping(({ isClosed }) => !isClosed)
-    .onEviction((fetcher) => this.#positions.release(fetcher.cost));
+    .onEviction((fetcher) => this.#positionBudget.release(fetcher.positionsCost));
   /** The clients that have fetched, each with its latest response that had records. */
-  readonly #clients = new WeakMap<Client, PacketPosition | null>();
+  readonly #lastRecordsByClient = new WeakMap<Client, PacketPosition | null>();
   /**
    * How often ListOffsets returned a log start offset, by client, partition and offset. The key omits the topic, because ListOffsets gives
    * its name and Fetch may give its id.
    */
   readonly #listedStarts = this.map<string, number>('log start offsets that consumers listed', MAX_FETCH_POSITIONS);
-  readonly #positions = this.budget(STORE_NAMES.fetchOffsets, MAX_FETCH_POSITIONS, POSITION_BYTES, () => this.#dropClosed());
+  readonly #positionBudget = this.budget(STORE_NAMES.fetchOffsets, MAX_FETCH_POSITIONS, POSITION_BYTES, () => this.#dropClosed());
   readonly #resolution: Resolution;
 
   constructor(limits: Limits, resolution: Resolution) {
@@ -139,41 +153,50 @@ export class Fetchers extends Store {
     return this.#fetchers.get(stream);
   }
 
+  /** Drops the connections that have long been idle while their client fetched from the same server on another one. */
   forgetReplaced(): void {
-    for (const { cost } of takeReplaced(this.#fetchers, ({ latest }) => latest.request)) this.#positions.release(cost);
+    const replacedFetchers = takeReplaced(this.#fetchers, ({ latest }) => latest.request);
+    for (const { positionsCost } of replacedFetchers) this.#positionBudget.release(positionsCost);
   }
 
-  closed(stream: number): void {
+  recordClose(stream: number): void {
     const fetcher = this.of(stream);
     if (fetcher !== undefined) fetcher.isClosed = true;
   }
 
-  /** Those with the most partitions go first, so that few consumers are affected. */
+  /**
+   * Drops a quarter of the closed connections to make room. Those with the most partitions go first, so that few consumers are affected,
+   * and those that match the user's filter go last.
+   */
   #dropClosed(): void {
-    const closed = [...this.#fetchers].filter(([, { isClosed, cost }]) => isClosed && cost > 0);
-    const [, dropped] = withoutQuarter(closed, ([, { cost, latest }]) => (this.limits.priorityOf(latest) === 'chosen' ? 0 : -cost));
+    const worthOf = ({ positionsCost, latest }: Fetcher) => (this.limits.priorityOf(latest) === 'chosen' ? 0 : -positionsCost);
+    const closedEntries = [...this.#fetchers].filter(([, fetcher]) => fetcher.isClosed && fetcher.positionsCost > 0);
+    const [, dropped] = withoutQuarter(closedEntries, ([, fetcher]) => worthOf(fetcher));
+
     for (const [stream, fetcher] of dropped) {
       this.#fetchers.delete(stream);
-      this.#positions.dropped(fetcher.cost, fetcher.allPositions().length);
+      this.#positionBudget.dropped(fetcher.positionsCost, fetcher.allPositions().length);
     }
   }
 
-  /** `stream` is the number of the connection. */
+  /** Records a Fetch, before its partitions are read, and returns the fetcher of its connection. */
   began(stream: number, round: FetchRound): Fetcher {
     const fetcher = this.#fetchers.ensure(stream, () => new Fetcher(round));
-    if (fetcher.rounds === 0) this.#clients.set(round.request.client, this.lastRecordsAt(round.request.client));
-    fetcher.began(round);
+    const { client } = round.request;
+    if (fetcher.rounds === 0 && !this.#lastRecordsByClient.has(client)) this.#lastRecordsByClient.set(client, null);
+
+    fetcher.beginRound(round);
     return fetcher;
   }
 
   /** The latest Fetch response so far that gave a client records. */
   lastRecordsAt(client: Client): PacketPosition | null {
-    return this.#clients.get(client) ?? null;
+    return this.#lastRecordsByClient.get(client) ?? null;
   }
 
   /** Records that a client asked for the log start offset, as `seekToBeginning` does each time. Ignored until the client has fetched. */
-  listedStart(client: Client, partition: number, offset: number): void {
-    if (!this.#clients.has(client)) return;
+  recordListedStart(client: Client, partition: number, offset: number): void {
+    if (!this.#lastRecordsByClient.has(client)) return;
     this.#listedStarts.set(`${client.serial} ${partition} ${offset}`, this.timesListed(client, partition, offset) + 1);
   }
 
@@ -181,23 +204,31 @@ export class Fetchers extends Store {
     return this.#listedStarts.get(`${client.serial} ${partition} ${offset}`) ?? 0;
   }
 
-  fetched(fetcher: Fetcher, position: FetchPosition | null, event: Fetched): void {
-    if (event.errorCode !== 0 || event.batches.bytes > 0) fetcher.isEmpty = false;
-    if (event.batches.records > 0) {
-      if (!fetcher.hasRecords) this.#clients.set(event.request.client, event.request.answeredAt);
+  /** Records one partition of a Fetch response. */
+  recordPartition(fetcher: Fetcher, position: StoredFetchPosition | null, event: Fetched): void {
+    const { request, batches } = event;
+    const { isReadCommitted } = fetcher.latest;
+    if (event.errorCode !== 0 || batches.bytes > 0) fetcher.isEmpty = false;
+
+    if (batches.records > 0) {
+      if (!fetcher.hasRecords) this.#lastRecordsByClient.set(request.client, request.answeredAt);
       fetcher.hasRecords = true;
-      fetcher.hasBacklog ||= event.batches.nextOffset < (fetcher.latest.isReadCommitted ? event.lastStableOffset : event.highWatermark);
+      const readableEnd = isReadCommitted ? event.lastStableOffset : event.highWatermark;
+      if (batches.nextOffset < readableEnd) fetcher.hasBacklog = true;
     }
-    position?.fetched(event, fetcher.latest.isReadCommitted, fetcher.run);
+
+    position?.recordResponse(event, isReadCommitted, fetcher.run);
   }
 
   /** Finds or creates the position in a partition; null if the limit on positions has been reached. */
-  position(fetcher: Fetcher, topic: string, partition: number): FetchPosition | null {
-    const known = fetcher.position(topic, partition);
-    if (known !== undefined) return known;
-    if (!this.#positions.take(costOf(topic))) return null;
-    fetcher.cost += costOf(topic);
-    const position = new FetchPosition(fetcher.latest.request, topic, partition, this.#resolution);
+  position(fetcher: Fetcher, topic: string, partition: number): StoredFetchPosition | null {
+    const existingPosition = fetcher.position(topic, partition);
+    if (existingPosition !== undefined) return existingPosition;
+
+    if (!this.#positionBudget.take(costOf(topic))) return null;
+    fetcher.positionsCost += costOf(topic);
+
+    const position = new StoredFetchPosition(fetcher.latest.request, topic, partition, this.#resolution);
     fetcher.positions.set(
       topic,
       withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, ({ index }) => index),

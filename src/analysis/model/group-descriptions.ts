@@ -31,7 +31,7 @@ export interface GroupDescription {
   readonly request: RequestInfo;
   /** The latest response that did. */
   confirmed: PacketPosition;
-  /** Of the group's bytes in the response. */
+  /** The checksum of the group's bytes in the response, which shows whether a later description is the same. */
   readonly checksum: number;
 }
 
@@ -47,11 +47,12 @@ export class GroupDescriptions extends PerClusterStore {
     return this.#latest.values();
   }
 
-  described(description: GroupDescription): void {
+  record(description: GroupDescription): void {
     this.#latest.set(description.request.server, description.groupId, description);
   }
 }
 
+/** The memory that a description takes, in characters. */
 function textOf({ state, members, request }: GroupDescription): number {
   const memberText = ({ memberId, instanceId, clientId, host, pattern, topics = [], assignment = [] }: DescribedMember) =>
     MEMBER_TEXT + textLength(memberId, instanceId, clientId, host, pattern) + namesText(topics) + assignmentText(assignment);

@@ -3,24 +3,24 @@ import { PerClusterStore } from './per-cluster.ts';
 import type { PartitionEvent } from './traffic-events.ts';
 
 /** A member learned that its group has no committed offset in a partition. */
-export interface GroupStart extends PartitionEvent {
+export interface StoredGroupStart extends PartitionEvent {
   /** The end offset of the log, if the member then asked for it with ListOffsets. */
   end: number | null;
 }
 
 /** The partitions in which `auto.offset.reset` decides where a group begins. Topics are given by name. */
 export class GroupStarts extends PerClusterStore {
-  readonly #starts = this.perCluster<string, GroupStart>('partitions without a committed offset', MAX_FETCH_POSITIONS);
+  readonly #starts = this.perCluster<string, StoredGroupStart>('partitions without a committed offset', MAX_FETCH_POSITIONS);
 
-  all(): GroupStart[] {
+  all(): StoredGroupStart[] {
     return [...this.#starts.values()];
   }
 
-  uncommitted(event: PartitionEvent): void {
+  recordMissingOffset(event: PartitionEvent): void {
     this.#starts.ensure(event.request.server, keyOf(event), () => ({ ...event, end: null }));
   }
 
-  listedEnd(event: PartitionEvent, offset: number): void {
+  recordLogEnd(event: PartitionEvent, offset: number): void {
     const start = this.#starts.get(event.request.server, keyOf(event));
     if (start !== undefined) start.end ??= offset;
   }

@@ -8,7 +8,7 @@ import { isConnected, type Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { senderTextLength } from './clients.ts';
 import type { Fetchers } from './fetchers.ts';
-import { AUTO_COMMIT_MILLIS, type Ending, isActive, Member, type Status } from './members.ts';
+import { AUTO_COMMIT_MILLIS, type Ending, isActive, Member, NO_GENERATION, type Status } from './members.ts';
 import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { STORE_NAMES } from './store-names.ts';
@@ -74,7 +74,8 @@ export class Groups extends PerClusterStore {
   readonly #generations = this.map<string, Generation>('groups', MAX_GROUP_MEMBERS);
   /** By coordinator, group and `group.instance.id`. */
   readonly #staticMembers = this.map<string, Member>('static members', MAX_GROUP_MEMBERS);
-  readonly #memberships = this.perCluster<string, Client>(STORE_NAMES.groupClients, MAX_GROUP_MEMBERS).keeping(isConnected);
+  /** Has an entry for each client and each group of which it was a member. */
+  readonly #groupClients = this.perCluster<string, Client>(STORE_NAMES.groupClients, MAX_GROUP_MEMBERS).keeping(isConnected);
   /** By client and topic. */
   readonly #subscriptions = this.perCluster<string, Subscription>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS).keeping(({ client }) =>
     isConnected(client),
@@ -90,52 +91,68 @@ export class Groups extends PerClusterStore {
     this.#topics = topics;
   }
 
-  /** Records a request of a member, and returns that member. `isNew`: the member joins the group with this request. */
+  /**
+   * Records a request of a member, and returns that member. `generation` is {@link NO_GENERATION} if the exchange shows none. `isNew` says
+   * that the member joins the group with this request.
+   */
   seen(request: RequestInfo, groupId: string, memberId: string, generation: number, isNew = false): Member {
-    const known = isNew ? undefined : this.member(groupId, memberId, request.server);
-    const member = known ?? this.#add(request, groupId, memberId, isNew);
-    // A request without a response is reported late.
+    const existingMember = isNew ? undefined : this.member(groupId, memberId, request.server);
+    const member = existingMember ?? this.#add(request, groupId, memberId, isNew);
+
+    // A request without a response is reported late, and must not replace a newer one.
     if (isAfter(member.lastRequest.answeredAt, request.answeredAt)) return member;
-    const hasMoved = member.hasLostCoordinator || request.endpoint !== member.lastRequest.endpoint;
-    if (hasMoved || generation > member.generation) {
+
+    const hasReconnected = member.hasLostCoordinator || request.endpoint !== member.lastRequest.endpoint;
+    if (hasReconnected || generation > member.generation) {
       member.steadySince = request.answeredAt;
-      this.#noteGeneration(request, groupId, generation, isNew);
+      this.#recordGeneration(request, groupId, generation, isNew);
     }
-    if (hasMoved) {
-      member.connectedSince = request.answeredAt;
-      this.#byEndpoint.delete(member.lastRequest.endpoint);
-    }
-    if (hasMoved || known === undefined) this.#byEndpoint.set(request.endpoint, member);
-    if (member.hasLostCoordinator) noteCoordinatorGap(member, request);
-    member.hasLostCoordinator = false;
+
+    if (existingMember === undefined) this.#byEndpoint.set(request.endpoint, member);
+    if (hasReconnected) this.#recordReconnection(member, request);
+
+    recordSilence(member, request);
     member.generation = Math.max(member.generation, generation);
-    noteSilence(member, request);
     member.lastRequest = request;
     return member;
   }
 
+  #recordReconnection(member: Member, request: RequestInfo): void {
+    member.connectedSince = request.answeredAt;
+    this.#byEndpoint.delete(member.lastRequest.endpoint);
+    this.#byEndpoint.set(request.endpoint, member);
+
+    if (member.hasLostCoordinator) recordCoordinatorGap(member, request);
+    member.hasLostCoordinator = false;
+  }
+
   /** Records that a connection, which may be a member's, was closed. */
-  closed(endpoint: string, server: Server, { by, at }: Closing): void {
+  recordClose(endpoint: string, server: Server, { by, at }: Closing): void {
     const member = this.#byEndpoint.get(endpoint);
     if (member?.lastRequest.server !== server) return;
+
     this.#byEndpoint.delete(endpoint);
     if (by === 'server') member.disconnectedAt = at;
   }
 
   /** Whether the group had this generation before a request was sent; null if its coordinator showed no generation so far. */
   hadGeneration({ server, sentAt }: RequestInfo, groupId: string, generation: number): boolean | null {
-    const known = this.#generations.get(`${server} ${groupId}`);
-    return known ? known.generation === generation && isAfter(sentAt, known.since) : null;
+    const highest = this.#generations.get(`${server} ${groupId}`);
+    if (highest === undefined) return null;
+    return highest.generation === generation && isAfter(sentAt, highest.since);
   }
 
-  /** Whether something else than this join began the epoch that the join got. Each join raises the epoch, so two can't begin the same one. */
-  isEarlierEpoch(join: RequestInfo, groupId: string, epoch: number): boolean {
-    const known = this.#generations.get(`${join.server} ${groupId}`);
-    return known?.generation === epoch && (known.isByJoin || isAfter(join.sentAt, known.since));
+  /** Whether a join got an epoch that the group already had, instead of beginning a new one. */
+  isExistingEpoch(join: RequestInfo, groupId: string, epoch: number): boolean {
+    const highest = this.#generations.get(`${join.server} ${groupId}`);
+    if (highest?.generation !== epoch) return false;
+
+    // Each join raises the epoch, so if another join began this epoch, this one did not.
+    return highest.isByJoin || isAfter(join.sentAt, highest.since);
   }
 
   /** Records that a member sent its `group.instance.id` and was not fenced. */
-  identified(member: Member, instanceId: string): void {
+  recordInstanceId(member: Member, instanceId: string): void {
     const key = `${member.lastRequest.server} ${memberKey(member.groupId, instanceId)}`;
     // A new member takes over the instance id. A known member may have been replaced since, so it is added only at a coordinator that has
     // no entry for the id.
@@ -149,40 +166,44 @@ export class Groups extends PerClusterStore {
   }
 
   /** Records that a new process replaced a static member, under a new member id. */
-  replaced(member: Member, request: RequestInfo, memberId: string): void {
+  recordRestart(member: Member, request: RequestInfo, memberId: string): void {
     const { groupId } = member;
     const { server } = request;
+
     // The former process may go on sending requests, which are fenced. They update a copy that no query sees.
     this.#byMemberId.set(server, memberKey(groupId, member.id), { ...member });
     this.#byMemberId.set(server, memberKey(groupId, memberId), member);
     this.#addClient(request, groupId);
+
     member.id = memberId;
     member.end = null;
     member.fencedAt = null;
   }
 
   /** For a Streams group `partitions` counts the tasks, whose topics may be unknown. */
-  assigned(member: Member, assignment: Assignment, partitions = countPartitions(assignment)): void {
-    for (const { topic } of assignment) this.consumes(member, topic);
+  recordAssignment(member: Member, assignment: Assignment, partitions = countPartitions(assignment)): void {
+    for (const { topic } of assignment) this.recordSubscription(member, topic);
     if (member.assignment?.partitions !== partitions) member.assignment = { partitions, since: member.lastRequest.answeredAt };
     member.hadPartitions ||= partitions > 0;
   }
 
-  reported(member: Member, statuses: readonly Omit<Status, 'since'>[]): void {
+  /** Records the statuses in a Streams heartbeat response. One that the previous response had too keeps its `since`. */
+  recordStatuses(member: Member, statuses: readonly Omit<Status, 'since'>[]): void {
     member.statuses = statuses.slice(0, KEPT_STATUSES).map(({ name, detail }) => {
-      return { name, detail: shortened(detail), since: member.statuses.find((each) => each.name === name)?.since ?? member.lastRequest };
+      const previousStatus = member.statuses.find((each) => each.name === name);
+      return { name, detail: shortened(detail), since: previousStatus?.since ?? member.lastRequest };
     });
   }
 
   /** Records that the coordinator accepted the latest request of a member. */
-  accepted(member: Member): void {
+  recordAcceptedRequest(member: Member): void {
     if (member.end !== null) return;
     member.silence = null;
     member.fetchedAt = this.#fetchers.lastRecordsAt(member.lastRequest.client);
   }
 
-  ended(member: Member, how: Ending, reason?: string | null): void {
-    if (how === 'left') this.accepted(member);
+  endMembership(member: Member, how: Ending, reason?: string | null): void {
+    if (how === 'left') this.recordAcceptedRequest(member);
     member.end ??= { how, request: member.lastRequest, reason: reason ? shortened(reason) : null };
   }
 
@@ -190,9 +211,11 @@ export class Groups extends PerClusterStore {
    * Records that a member subscribes to a topic, is assigned partitions of it or commits offsets for it. `topic` is null if the group isn't
    * a consumer group.
    */
-  consumes({ groupId, lastRequest: { client, server } }: Member, topic: string | null): void {
+  recordSubscription({ groupId, lastRequest: { client, server } }: Member, topic: string | null): void {
+    // From now on the client's subscriptions say in which group it reads a topic.
     if (this.#onlyGroup.get(server, client) !== null) this.#onlyGroup.set(server, client, null);
     if (topic === null) return;
+
     const subscription = this.#subscriptions.ensure(server, `${client.serial} ${topic}`, () => ({ client, topic, groupId, server }));
     if (subscription.groupId !== groupId) subscription.groupId = null;
   }
@@ -204,7 +227,8 @@ export class Groups extends PerClusterStore {
   /** The member of a generation whose latest request was on the same connection as this one. */
   memberOn({ endpoint, server }: RequestInfo, groupId: string, generation: number): Member | undefined {
     const member = this.#byEndpoint.get(endpoint);
-    return member?.lastRequest.server === server && member.groupId === groupId && member.generation === generation ? member : undefined;
+    if (member?.lastRequest.server !== server) return undefined;
+    return member.groupId === groupId && member.generation === generation ? member : undefined;
   }
 
   /** The past and present members of all groups, in the order in which they appeared. */
@@ -219,16 +243,18 @@ export class Groups extends PerClusterStore {
   /** The id of the group in which a client reads a topic, given by name or id; null where none or several are seen. */
   groupOf(client: Client, topic: string, server: Server): string | null {
     const name = this.#topics.name(topic);
-    const [byName, byId] = [name, this.#topics.id(name, server) ?? topic].map((key) =>
-      this.#subscriptions.get(server, `${client.serial} ${key}`),
-    );
+    const id = this.#topics.id(name, server) ?? topic;
+    const byName = this.#subscriptions.get(server, `${client.serial} ${name}`);
+    const byId = this.#subscriptions.get(server, `${client.serial} ${id}`);
     if (byName && byId && byName.groupId !== byId.groupId) return null;
-    return (byName ?? byId)?.groupId ?? this.#onlyGroup.get(server, client) ?? null;
+
+    const subscription = byName ?? byId;
+    return subscription?.groupId ?? this.#onlyGroup.get(server, client) ?? null;
   }
 
   /** Whether the client was a member of the group so far. After reading, `isMemberOf` in entities/memberships.ts answers that. */
   isMember(client: Client, groupId: string, server: Server): boolean {
-    return this.#memberships.get(server, `${client.serial} ${groupId}`) !== undefined;
+    return this.#groupClients.get(server, `${client.serial} ${groupId}`) !== undefined;
   }
 
   #add(request: RequestInfo, groupId: string, memberId: string, isNew: boolean): Member {
@@ -240,27 +266,35 @@ export class Groups extends PerClusterStore {
   }
 
   #addClient({ client, server }: RequestInfo, groupId: string): void {
-    if (this.#onlyGroup.ensure(server, client, () => groupId) !== groupId) this.#onlyGroup.set(server, client, null);
-    this.#memberships.set(server, `${client.serial} ${groupId}`, client);
+    const onlyGroupId = this.#onlyGroup.ensure(server, client, () => groupId);
+    if (onlyGroupId !== groupId) this.#onlyGroup.set(server, client, null);
+    this.#groupClients.set(server, `${client.serial} ${groupId}`, client);
   }
 
-  #noteGeneration({ server, answeredAt }: RequestInfo, groupId: string, generation: number, isByJoin: boolean): void {
+  #recordGeneration({ server, answeredAt }: RequestInfo, groupId: string, generation: number, isByJoin: boolean): void {
     const key = `${server} ${groupId}`;
-    if (generation > (this.#generations.get(key)?.generation ?? 0)) this.#generations.set(key, { generation, since: answeredAt, isByJoin });
+    const highestGeneration = this.#generations.get(key)?.generation ?? NO_GENERATION;
+    if (generation > highestGeneration) this.#generations.set(key, { generation, since: answeredAt, isByJoin });
   }
 }
 
-function noteSilence(member: Member, { sentAt: last }: RequestInfo): void {
+/** Keeps the time between the member's previous request and this one, if it is the longest so far. */
+function recordSilence(member: Member, { sentAt }: RequestInfo): void {
   const { end, silence, lastRequest } = member;
-  // If the first request in the capture was already refused, only later ones can show how far apart the member's requests are.
+  // Requests after the end of a membership don't count, unless its first request in the capture was already refused. Then only later
+  // ones can show how far apart the member's requests are.
   if (end !== null && end.request !== member.request) return;
-  if (elapsed(lastRequest.answeredAt, last) > (silence === null ? 0 : elapsed(silence.first, silence.last)))
-    member.silence = { first: lastRequest.answeredAt, last };
+
+  const longestMillis = silence === null ? 0 : elapsed(silence.first, silence.last);
+  if (elapsed(lastRequest.answeredAt, sentAt) > longestMillis) member.silence = { first: lastRequest.answeredAt, last: sentAt };
 }
 
-function noteCoordinatorGap(member: Member, { sentAt: last }: RequestInfo): void {
+/** Keeps the time from the loss of the coordinator to this request, if the member may have committed elsewhere in it. */
+function recordCoordinatorGap(member: Member, { sentAt: last }: RequestInfo): void {
   const first = member.lastRequest.answeredAt;
-  if (!(elapsed(first, last) > AUTO_COMMIT_MILLIS)) return;
+  const hadTimeToCommit = elapsed(first, last) > AUTO_COMMIT_MILLIS;
+  if (!hadTimeToCommit) return;
+
   const gaps = [...member.coordinatorGaps, { first, last }];
   const [oldest, next] = gaps;
   if (oldest && next && gaps.length > KEPT_GAPS) gaps.splice(0, 2, { first: oldest.first, last: next.last });

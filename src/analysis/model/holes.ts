@@ -5,7 +5,7 @@ import type { Server } from '../../request/server.ts';
 import { Store } from './bounded.ts';
 import { MIN_PAUSE_SECONDS } from './thinning.ts';
 
-/** Of this many latest holes of a connection, the two closest are merged, unless a stall would fit between them. */
+/** Once a connection has this many holes, two of its latest ones are merged for each new one. */
 const KEPT_HOLES = 8;
 
 /**
@@ -23,12 +23,14 @@ export class Holes extends Store {
     'connections with missing bytes',
     MAX_CONNECTION_EVENTS,
   );
-  readonly #furtherHoles = this.budget('times of missing bytes', MAX_CONNECTION_EVENTS / KEPT_HOLES);
+  /** Limits the holes that all connections keep beyond {@link KEPT_HOLES} each. */
+  readonly #extraHoleBudget = this.budget('times of missing bytes', MAX_CONNECTION_EVENTS / KEPT_HOLES);
 
   /** The caller sets the end of the hole. */
   open(client: string, server: Server, from: PacketPosition | null): Hole {
     const { holes } = this.#byConnection.ensure(`${client} ${server}`, () => ({ server, holes: [] }));
     if (holes.length >= KEPT_HOLES) this.#joinClosest(holes);
+
     const hole = { from, to: null };
     holes.push(hole);
     return hole;
@@ -42,13 +44,21 @@ export class Holes extends Store {
     return this.#byConnection.values();
   }
 
+  /** Merges the two neighbours among the latest holes that have the least time between them. */
   #joinClosest(holes: Hole[]): void {
-    const start = holes.length - KEPT_HOLES;
-    const distances = holes.slice(start + 1).map(({ from }, index) => elapsed(holes[start + index]?.to ?? null, from) || 0);
-    const closest = Math.min(...distances);
-    if (closest >= MIN_PAUSE_SECONDS * 1000 && this.#furtherHoles.take()) return;
-    const index = start + distances.indexOf(closest);
-    const [earlier] = holes.splice(index, 1);
-    (holes[index] as Hole).from = earlier?.from ?? null;
+    const latestHoles = holes.slice(-KEPT_HOLES);
+    const neighbours = latestHoles.slice(1).map((later, index) => {
+      const earlier = latestHoles[index] as Hole;
+      // An unknown distance is NaN, and counts as 0.
+      return { earlier, later, distanceMillis: elapsed(earlier.to, later.from) || 0 };
+    });
+    const closest = neighbours.reduce((one, other) => (other.distanceMillis < one.distanceMillis ? other : one));
+
+    // Merging would hide a stall between the two holes, so they stay apart as long as the budget lasts.
+    const hasRoomForStall = closest.distanceMillis >= MIN_PAUSE_SECONDS * 1000;
+    if (hasRoomForStall && this.#extraHoleBudget.take()) return;
+
+    closest.later.from = closest.earlier.from;
+    holes.splice(holes.lastIndexOf(closest.earlier), 1);
   }
 }

@@ -1,3 +1,6 @@
+// A "sign" is evidence of a partition's leader other than a listing of its whole state, as in Metadata. Either a message
+// named the leader, or a server handled requests that only a leader handles.
+
 import { MAX_TRAFFIC_PARTITIONS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
@@ -12,14 +15,20 @@ import { PerClusterStore } from './per-cluster.ts';
 export const STALE_MILLIS = 2000;
 /** How many of a partition's latest signs are searched for one that a message repeats. */
 const SEARCHED_SIGNS = 64;
-/** Beyond this, a first sign that only confirms the listed leader isn't kept. That saves memory, but costs a lookup for each request. */
+/**
+ * Once this many partitions have signs, a first sign that only confirms the listed leader isn't kept. That saves memory, but costs a lookup
+ * for each request.
+ */
 const MANY_PARTITIONS = 4096;
 
 export type PartitionKey = number | string;
 
+/** The leader in each partition's latest listed state, and when that state was first seen. */
+type ListedLeaders = ReadonlyMap<PartitionKey, { leader: number; since: PacketPosition }>;
+
 /** A period in which a server handled requests that only a partition's leader handles. */
-export interface Service {
-  /** The strongest evidence in the period, from weak to strong. */
+export interface ServingPeriod {
+  /** The strongest evidence in the period. From weak to strong: a Produce with acks=1, one with acks=all, and a follower's Fetch. */
   kind: 'acks=1' | 'acks=all' | 'follower';
   readonly firstRequest: RequestInfo;
   /** When the latest request was sent. */
@@ -36,46 +45,44 @@ interface NamedLeader {
   readonly previous: LeaderSign | undefined;
 }
 
-export type LeaderSign = Service | NamedLeader;
+export type LeaderSign = ServingPeriod | NamedLeader;
 
 const SIGN_BYTES = 150;
 
-/** What shows a partition's leader besides its listed states. Node ids may appear later, so entities/leaders.ts judges these signs. */
+/** Collects the signs of each partition. The node id of a server may appear later, so entities/leaders.ts judges them after reading. */
 export class LeaderSigns extends PerClusterStore {
   /** Linked lists, newest first: most partitions have one sign, and an array would double its memory. */
   readonly latest = new Map<PartitionKey, LeaderSign>();
   readonly #budget = this.budget('further observations of partition leaders', MAX_TRAFFIC_PARTITIONS, SIGN_BYTES);
-  /** The partitions that one request is the first to show share a sign. Idle partitions appear only in a follower's first Fetch. */
-  #shared: Service | undefined;
+  /**
+   * All partitions that get their first sign from the same request share this object, until one needs to change it. That saves memory for
+   * idle partitions, which appear only in a follower's first Fetch.
+   */
+  #sharedPeriod: ServingPeriod | undefined;
 
-  /** A new period begins after a pause in which the partition's state changed, or another broker may have begun to lead. */
-  served(
-    key: PartitionKey,
-    request: RequestInfo,
-    kind: Service['kind'],
-    states: ReadonlyMap<PartitionKey, { leader: number; since: PacketPosition }>,
-  ): void {
-    const previous = this.#unshared(key);
-    for (let sign = previous, i = 0; sign !== undefined && i < SEARCHED_SIGNS; sign = sign.previous, i++) {
-      if (sign.kind === 'named' || sign.firstRequest.server !== request.server) continue;
-      const pause = elapsed(sign.last, request.sentAt);
-      if (pause >= STALE_MILLIS && (elapsed(sign.last, states.get(key)?.since ?? null) > 0 || this.#isInterrupted(sign, previous))) break;
-      if (!(pause < 0)) sign.last = request.sentAt;
-      if (sign.kind === 'acks=1' || kind === 'follower') sign.kind = kind;
+  /** Records that a server handled a request as the leader. That extends the server's current period, or begins a new one. */
+  recordServedRequest(key: PartitionKey, request: RequestInfo, kind: ServingPeriod['kind'], states: ListedLeaders): void {
+    const latestSign = this.#unshareLatest(key);
+    const period = latestPeriodOf(request.server, latestSign);
+    if (period !== undefined && !this.#hasEnded(key, period, request, states)) {
+      extendPeriod(period, request, kind);
       return;
     }
-    const isOnlyConfirmation = previous === undefined && states.get(key)?.leader === this.brokers.nodeAt(request.server);
-    if ((isOnlyConfirmation && this.latest.size >= MANY_PARTITIONS) || !this.#budget.take()) return;
-    if (this.#shared?.firstRequest !== request) this.#shared = { kind, firstRequest: request, last: request.sentAt, previous: undefined };
-    this.latest.set(key, previous === undefined ? this.#shared : { kind, firstRequest: request, last: request.sentAt, previous });
+
+    const isOnlyConfirmation = latestSign === undefined && states.get(key)?.leader === this.brokers.nodeAt(request.server);
+    if (isOnlyConfirmation && this.latest.size >= MANY_PARTITIONS) return;
+    if (!this.#budget.take()) return;
+
+    if (this.#sharedPeriod?.firstRequest !== request) this.#sharedPeriod = newPeriod(kind, request);
+    this.latest.set(key, latestSign === undefined ? this.#sharedPeriod : newPeriod(kind, request, latestSign));
   }
 
   /** `leaderEpoch` is -1 if the message has none. */
-  named(key: PartitionKey, firstRequest: RequestInfo, leader: number, leaderEpoch: number): void {
-    const previous = this.#unshared(key);
-    for (let sign = previous, i = 0; sign !== undefined && i < SEARCHED_SIGNS; sign = sign.previous, i++)
-      if (sign.kind === 'named' && leaderEpoch >= 0 && sign.leaderEpoch >= leaderEpoch) return;
-    if (this.#budget.take()) this.latest.set(key, { kind: 'named', firstRequest, leader, leaderEpoch, previous });
+  recordNamedLeader(key: PartitionKey, firstRequest: RequestInfo, leader: number, leaderEpoch: number): void {
+    const latestSign = this.#unshareLatest(key);
+    if (leaderEpoch >= 0 && hasNamedEpoch(leaderEpoch, latestSign)) return;
+
+    if (this.#budget.take()) this.latest.set(key, { kind: 'named', firstRequest, leader, leaderEpoch, previous: latestSign });
   }
 
   delete(key: PartitionKey): boolean {
@@ -83,22 +90,68 @@ export class LeaderSigns extends PerClusterStore {
     return this.latest.delete(key);
   }
 
-  /** The latest sign of a partition, copied if other partitions may share it. */
-  #unshared(key: PartitionKey): LeaderSign | undefined {
+  /** Returns the latest sign of a partition. If other partitions may share it, it is first replaced by a copy. */
+  #unshareLatest(key: PartitionKey): LeaderSign | undefined {
     const sign = this.latest.get(key);
-    if (sign === undefined || sign.previous !== undefined || sign.kind === 'named' || sign.last !== sign.firstRequest.sentAt) return sign;
-    const copy = { kind: sign.kind, firstRequest: sign.firstRequest, last: sign.last, previous: undefined };
+    if (sign === undefined || sign.kind === 'named') return sign;
+
+    // Only a first sign that has never been extended can be shared.
+    const mayBeShared = sign.previous === undefined && sign.last === sign.firstRequest.sentAt;
+    if (!mayBeShared) return sign;
+
+    const copy = newPeriod(sign.kind, sign.firstRequest);
     this.latest.set(key, copy);
     return copy;
   }
 
-  #isInterrupted(service: Service, latest: LeaderSign | undefined): boolean {
-    const nodeOf = (server: Server) => this.brokers.nodeAt(server) ?? server.host;
-    const { server } = service.firstRequest;
-    for (let sign = latest; sign !== undefined && sign !== service; sign = sign.previous) {
-      const isOther = sign.kind === 'named' || nodeOf(sign.firstRequest.server) !== nodeOf(server);
-      if (isOther && isAfter(sign.firstRequest.answeredAt, service.last)) return true;
+  /** A period ends with a pause in which the partition's state changed, or in which another broker may have begun to lead. */
+  #hasEnded(key: PartitionKey, period: ServingPeriod, nextRequest: RequestInfo, states: ListedLeaders): boolean {
+    const hasPaused = elapsed(period.last, nextRequest.sentAt) >= STALE_MILLIS;
+    if (!hasPaused) return false;
+
+    const state = states.get(key);
+    const hasStateChanged = state !== undefined && elapsed(period.last, state.since) > 0;
+    return hasStateChanged || this.#mayHaveOtherLeaderAfter(key, period);
+  }
+
+  #mayHaveOtherLeaderAfter(key: PartitionKey, period: ServingPeriod): boolean {
+    const brokerOf = ({ firstRequest: { server } }: ServingPeriod) => this.brokers.nodeAt(server) ?? server.host;
+
+    for (let sign = this.latest.get(key); sign !== undefined && sign !== period; sign = sign.previous) {
+      const mayBeOtherLeader = sign.kind === 'named' || brokerOf(sign) !== brokerOf(period);
+      if (mayBeOtherLeader && isAfter(sign.firstRequest.answeredAt, period.last)) return true;
     }
     return false;
   }
+}
+
+function latestPeriodOf(server: Server, latestSign: LeaderSign | undefined): ServingPeriod | undefined {
+  let sign = latestSign;
+  for (let i = 0; sign !== undefined && i < SEARCHED_SIGNS; i++) {
+    if (sign.kind !== 'named' && sign.firstRequest.server === server) return sign;
+    sign = sign.previous;
+  }
+  return undefined;
+}
+
+function extendPeriod(period: ServingPeriod, { sentAt }: RequestInfo, kind: ServingPeriod['kind']): void {
+  const isOutOfOrder = elapsed(period.last, sentAt) < 0;
+  if (!isOutOfOrder) period.last = sentAt;
+
+  const isAtLeastAsStrong = period.kind === 'acks=1' || kind === 'follower';
+  if (isAtLeastAsStrong) period.kind = kind;
+}
+
+function newPeriod(kind: ServingPeriod['kind'], firstRequest: RequestInfo, previous?: LeaderSign): ServingPeriod {
+  return { kind, firstRequest, last: firstRequest.sentAt, previous };
+}
+
+/** Whether a recent message already named the leader of this epoch or of a later one. */
+function hasNamedEpoch(leaderEpoch: number, latestSign: LeaderSign | undefined): boolean {
+  let sign = latestSign;
+  for (let i = 0; sign !== undefined && i < SEARCHED_SIGNS; i++) {
+    if (sign.kind === 'named' && sign.leaderEpoch >= leaderEpoch) return true;
+    sign = sign.previous;
+  }
+  return false;
 }

@@ -1,15 +1,29 @@
 import { elapsed, isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import { follows, isMergeable, isResentWithin, merge, type OffsetRange, type ProducerConnection, shareOffset } from './offset-ranges.ts';
+import {
+  type BatchRange,
+  isMergeable,
+  isResentWithin,
+  isSentAfterResponse,
+  merge,
+  mustShareOffset,
+  type ProducerConnection,
+} from './offset-ranges.ts';
 import type { Batches, PartitionEvent } from './traffic-events.ts';
 
 /** Batches that follow each other within this time are merged at once, which saves garbage collection (`npm run bench -- --only chatty`). */
 const BURST_MILLIS = 500;
-/** A producer retries the batches that were in flight. So the first ranges of a leadership, and the last few of a burst, are not merged. */
+/**
+ * After a leader change, a producer retries the batches that were in flight. Retries are recognised by their checksums, which merging
+ * loses. So this many first ranges of a leadership, and this many last ones, are not merged in a burst.
+ */
 const FIRST_KEPT_APART = 64;
 const LAST_KEPT_APART = 5;
 /** No broker restarts faster than this. */
 const RESTART_MILLIS = 1000;
+/** See {@link Leadership.compact}. Each pass allows merged ranges that are larger by the factor `SIZE_RATIO_GROWTH`. */
+const FIRST_SIZE_RATIO = 1 / 16;
+const SIZE_RATIO_GROWTH = 4;
 
 /** A leader said where an earlier epoch ends in its log: by `divergingEpoch` (KIP-595), or by OffsetForLeaderEpoch (KIP-101, KIP-320). */
 export interface EpochEnd extends PartitionEvent {
@@ -37,37 +51,38 @@ export interface LogHistory {
  * epoch that a Fetch returned.
  */
 export class Leadership {
-  /** In the order of the responses, which is nearly that of the offsets. */
-  ranges: OffsetRange[];
+  /** Each range is one batch, or several that were merged. They are in the order of the responses, which is nearly that of the offsets. */
+  ranges: BatchRange[];
   batchCount = 1;
   readonly isKnownFromFetches: boolean;
   /** The first exchange, the one whose request was sent last, and the one with the highest offset. */
   readonly firstRequest: RequestInfo;
   lastRequest: RequestInfo;
-  highest: RequestInfo;
+  highestOffsetRequest: RequestInfo;
+  /** Its records are at the offsets `[from, to)`. */
   from: number;
   to: number;
-  /** Of all its records, by the producers' clocks; NaN if one has none. */
+  /** The range of its records' timestamps, by the producers' clocks; NaN if a record has none. */
   minTimestamp: number;
   maxTimestamp: number;
   topicId: string | null;
   /** -1 if it isn't known: a Produce response has no epoch. It may be too low, because the epoch can rise while the leader stays. */
   epoch: number;
-  /** The partition's listed epoch when the leadership began, whoever led in it; -1 if none was listed. */
+  /** The epoch that Metadata last listed for the partition when the leadership began, even with another leader; -1 if none was listed. */
   readonly listedEpoch: number;
   /** The offsets below this one are known to be of `epoch` or an earlier one. */
   fetchedTo = 0;
-  /** The exchange after which the server's acknowledgements belong to another leadership, and the error code that it gave the producer. */
+  /** The exchange that showed that the leadership was over. `errorCode` is what the producer got, or 0 if something else showed it. */
   end: { readonly request: RequestInfo; readonly errorCode: number } | null = null;
   /** The lowest end of its epoch that a later leader reported below `to`. */
   truncation: EpochEnd | null = null;
 
-  constructor(range: OffsetRange, topicId: string | null, epoch: number, listedEpoch: number) {
+  constructor(range: BatchRange, topicId: string | null, epoch: number, listedEpoch: number) {
     this.ranges = [range];
     this.isKnownFromFetches = range.connection === null;
     this.firstRequest = range.request;
     this.lastRequest = range.request;
-    this.highest = range.request;
+    this.highestOffsetRequest = range.request;
     this.from = range.from;
     this.to = range.to;
     this.minTimestamp = range.minTimestamp;
@@ -77,28 +92,35 @@ export class Leadership {
     this.listedEpoch = listedEpoch;
   }
 
-  add(range: OffsetRange): void {
+  add(range: BatchRange): void {
     this.ranges.push(range);
     this.batchCount++;
+
     if (range.from < this.from) this.from = range.from;
     if (range.to > this.to) {
       this.to = range.to;
-      this.highest = range.request;
+      this.highestOffsetRequest = range.request;
     }
     this.minTimestamp = Math.min(this.minTimestamp, range.minTimestamp);
     this.maxTimestamp = Math.max(this.maxTimestamp, range.maxTimestamp);
     if (!isAfter(this.lastRequest.sentAt, range.request.sentAt)) this.lastRequest = range.request;
+
     this.#mergeBurst(range);
   }
 
-  #mergeBurst(latest: OffsetRange): void {
+  /** Merges the newest range that need no longer be kept apart into the one before it, if the producer is sending quickly. */
+  #mergeBurst(latest: BatchRange): void {
     const { ranges } = this;
     const index = ranges.length - LAST_KEPT_APART - 1;
     if (index <= FIRST_KEPT_APART) return;
-    const older = ranges[index - 1] as OffsetRange;
-    const newer = ranges[index] as OffsetRange;
-    if (older.to !== newer.from || !isMergeable(older, newer) || !(elapsed(newer.request.sentAt, latest.request.sentAt) < BURST_MILLIS))
-      return;
+
+    const older = ranges[index - 1] as BatchRange;
+    const newer = ranges[index] as BatchRange;
+    if (older.to !== newer.from || !isMergeable(older, newer)) return;
+
+    const isBurst = elapsed(newer.request.sentAt, latest.request.sentAt) < BURST_MILLIS;
+    if (!isBurst) return;
+
     merge(older, newer);
     ranges.splice(index, 1);
   }
@@ -107,8 +129,11 @@ export class Leadership {
    * Takes the epoch from batches that the same server returned. A former leader may serve consumers as a follower (KIP-392), so only the
    * offsets that it has just acknowledged count.
    */
-  served({ firstOffset, nextOffset, leaderEpoch }: Batches): void {
-    if (firstOffset > this.to || nextOffset <= this.from || nextOffset <= this.fetchedTo || leaderEpoch < this.epoch) return;
+  updateEpochFromFetch({ firstOffset, nextOffset, leaderEpoch }: Batches): void {
+    const isOutsideLeadership = firstOffset > this.to || nextOffset <= this.from;
+    const isOutdated = nextOffset <= this.fetchedTo || leaderEpoch < this.epoch;
+    if (isOutsideLeadership || isOutdated) return;
+
     this.epoch = leaderEpoch;
     this.fetchedTo = nextOffset;
   }
@@ -120,45 +145,71 @@ export class Leadership {
   }
 
   /** The latest range that shares an offset with the given one for certain, or that has the same batch. */
-  rangeAt(range: OffsetRange): OffsetRange | undefined {
+  rangeAt(range: BatchRange): BatchRange | undefined {
     for (let i = this.ranges.length - 1; i >= 0; i--) {
-      const known = this.ranges[i] as OffsetRange;
-      if (known.to <= range.from) return undefined;
-      if (shareOffset(known, range) || (known.from <= range.from && isResentWithin(range, known))) return known;
+      const candidate = this.ranges[i] as BatchRange;
+      if (candidate.to <= range.from) return undefined;
+      if (mustShareOffset(candidate, range)) return candidate;
+      if (candidate.from <= range.from && isResentWithin(range, candidate)) return candidate;
     }
     return undefined;
   }
 
   /**
-   * Reduces the number of ranges to `most`. Losses begin near the end of a leadership and show near the start of the next, so the ranges
-   * in the middle are merged most. If there are too many connections for that, the oldest ranges are dropped.
+   * Reduces the number of ranges to `maxRanges`. Losses begin near the end of a leadership and show near the start of the next, so the
+   * ranges in the middle are merged most.
    */
-  compact(most: number): void {
-    for (let ratio = 1 / 16; this.ranges.length > most && ratio < this.to - this.from; ratio *= 4) {
-      const latest = new Map<ProducerConnection | null, OffsetRange>();
-      this.ranges = this.ranges.filter((range) => {
-        const older = latest.get(range.connection);
-        const isMerged =
-          older !== undefined &&
-          isMergeable(older, range) &&
-          range.to - older.from <= ratio * Math.min(older.from - this.from, this.to - range.to);
-        if (isMerged) merge(older, range);
-        else latest.set(range.connection, range);
-        return !isMerged;
-      });
+  compact(maxRanges: number): void {
+    const offsetCount = this.to - this.from;
+    let sizeRatio = FIRST_SIZE_RATIO;
+    while (this.ranges.length > maxRanges && sizeRatio < offsetCount) {
+      this.#mergeRanges(sizeRatio);
+      sizeRatio *= SIZE_RATIO_GROWTH;
     }
-    this.ranges.splice(1, this.ranges.length - most);
+
+    // Ranges of different connections can't be merged. If too many are left, the oldest are dropped, except for the very first.
+    const excess = this.ranges.length - maxRanges;
+    if (excess > 0) this.ranges.splice(1, excess);
+  }
+
+  /**
+   * Merges successive ranges of each connection. A merged range may span `sizeRatio` times its distance from the nearer end of the
+   * leadership: with 1/16, one that is 1,600 offsets away may span 100 offsets.
+   */
+  #mergeRanges(sizeRatio: number): void {
+    const isSmallEnough = (from: number, to: number) => to - from <= sizeRatio * Math.min(from - this.from, this.to - to);
+    const latestByConnection = new Map<ProducerConnection | null, BatchRange>();
+    const keptRanges: BatchRange[] = [];
+
+    for (const range of this.ranges) {
+      const older = latestByConnection.get(range.connection);
+      if (older !== undefined && isMergeable(older, range) && isSmallEnough(older.from, range.to)) {
+        merge(older, range);
+      } else {
+        latestByConnection.set(range.connection, range);
+        keptRanges.push(range);
+      }
+    }
+    this.ranges = keptRanges;
   }
 }
 
 /**
- * Whether a batch was appended after all those of a leadership, and yet below its end. The producers' timestamps must agree, because one
- * file may be merged from captures with different clocks. An idempotent batch may be a retry, unless its producer has written an older one
- * at a higher offset.
+ * Whether a batch was appended after all those of a leadership, and yet below its end. The producers' timestamps must confirm that order,
+ * because one file may be merged from captures with different clocks.
  */
-export function goesBack(range: OffsetRange, { to, highest, ranges }: Leadership): boolean {
-  if (range.connection === null || range.from >= to || !follows(range.request, highest)) return false;
-  if (range.producerId < 0) return !(range.maxTimestamp < (ranges.at(-1) as OffsetRange).minTimestamp);
-  const own = ranges.findLast(({ producerId }) => producerId === range.producerId);
-  return own !== undefined && range.from < own.to && range.minTimestamp > own.maxTimestamp;
+export function showsTruncation(range: BatchRange, { to, highestOffsetRequest, ranges }: Leadership): boolean {
+  const isFromFetch = range.connection === null;
+  if (isFromFetch || range.from >= to || !isSentAfterResponse(range.request, highestOffsetRequest)) return false;
+
+  const isIdempotent = range.producerId >= 0;
+  if (!isIdempotent) {
+    const lastRange = ranges.at(-1) as BatchRange;
+    const hasOlderRecords = range.maxTimestamp < lastRange.minTimestamp;
+    return !hasOlderRecords;
+  }
+
+  // An idempotent retry gets the offset of its original. The batch is no retry if its producer wrote older records at a higher offset.
+  const lastOfProducer = ranges.findLast(({ producerId }) => producerId === range.producerId);
+  return lastOfProducer !== undefined && range.from < lastOfProducer.to && range.minTimestamp > lastOfProducer.maxTimestamp;
 }

@@ -11,6 +11,8 @@ export const POLL_INTERVAL_MILLIS = 300_000;
 export const AUTO_COMMIT_MILLIS = 5000;
 /** `heartbeat.interval.ms` should be at most a third of the session timeout (`ConsumerConfig`). */
 export const HEARTBEATS_PER_SESSION = 3;
+/** The generations and member epochs that a coordinator hands out begin at 1, so this is lower than all of them. */
+export const NO_GENERATION = 0;
 const NONE: readonly never[] = [];
 
 /** What the coordinator of a Streams group reports in place of an error (KIP-1071). */
@@ -46,10 +48,11 @@ export class Member {
   protocol: 'classic' | 'consumer' | 'share' | 'streams' | null = null;
   /** From the protocol type in its JoinGroup. Kafka Connect and others, such as Schema Registry, use groups too. */
   kind: 'consumer' | 'connect' | 'other' = 'consumer';
-  /** 0 until it has been part of a generation. */
-  generation = 0;
+  /** The highest generation or member epoch that it has been part of. */
+  generation = NO_GENERATION;
+  /** The session timeout in its JoinGroup. Without a captured JoinGroup, Kafka's default is assumed. */
   sessionTimeoutMillis = SESSION_TIMEOUT_MILLIS;
-  /** Its rebalance timeout, which consumers set to `max.poll.interval.ms`. */
+  /** Its rebalance timeout, which consumers set to `max.poll.interval.ms`. Without a captured join, Kafka's default is assumed. */
   pollIntervalMillis = POLL_INTERVAL_MILLIS;
   /** The capture has a join of this member. Otherwise the two timeouts are only Kafka's defaults. */
   hasStatedTimeouts = false;
@@ -79,7 +82,7 @@ export class Member {
   statuses: readonly Status[] = NONE;
   /** Null while the membership lasts. */
   end: { readonly how: Ending; readonly request: RequestInfo; readonly reason: string | null } | null = null;
-  /** The latest Fetch response with records that its client had got when the coordinator last accepted a request of the member. */
+  /** When its client last got records, as of the member's latest request that the coordinator accepted. */
   fetchedAt: PacketPosition | null = null;
   /** Its last two commits that advanced an offset. The last one may be the commit with which it gave up its partitions. */
   advancedAt: PacketPosition | null = null;

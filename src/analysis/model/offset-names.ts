@@ -3,7 +3,8 @@
 
 import { getOrCreate, groupBy, maxOf } from '../../base/collections.ts';
 import { elapsed } from '../../request/instants.ts';
-import type { Client } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
+import type { Member } from './members.ts';
 import type { Model } from './model.ts';
 import type { GroupOffset } from './offsets.ts';
 import { secondsOf } from './series.ts';
@@ -18,84 +19,122 @@ interface Pair {
 
 /** What one client did with the topics that lack a name or an id. */
 interface Consumer {
+  /** Its reads of the topics whose names are unknown, one flow for each topic id. */
   readonly flows: readonly Flow[];
+  /** Its commits and subscriptions under names whose ids are unknown. */
   readonly commits: readonly GroupOffset[];
-  readonly subscribed: readonly string[];
+  readonly subscribedNames: readonly string[];
 }
 
 /** Each of a client's unnamed topics is compared with each of its commits. A client that would take more comparisons is skipped. */
 const MAX_COMPARISONS = 10_000;
 
 /**
- * Infers the names of topic ids, and replaces those that were inferred earlier. An id has a name if a client committed, under that name, an
- * offset that it had fetched under that id. Failing that, a client's only unnamed id has its only name without an id, if it subscribed to
- * that name or committed under it after it got records. Either match must be the only one for both the id and the name.
+ * Infers the names of topic ids, and replaces those that were inferred earlier. There are two ways to pair an id with a name:
+ *
+ * 1. By offset: a client committed, under the name, an offset that it had fetched under the id.
+ * 2. Failing that, by elimination: a client has only one id without a name, and only one name without an id.
+ *
+ * A pair counts only if no commit refutes it, and if neither its id nor its name is in another pair.
  */
 export function inferTopicNames(model: Model): void {
   for (const { topic, isId } of model.traffic.topics()) if (isId) model.topics.forgetInferredName(topic);
+
   const consumers = consumersOfUnnamedTopics(model);
-  const refuted = new Set(consumers.flatMap((consumer) => refutedPairs(model, consumer)).map(keyOf));
-  const isPossible = (pair: Pair) => !refuted.has(keyOf(pair));
-  const matches = consumers.flatMap((consumer) => matchingPairs(model, consumer)).filter(isPossible);
-  const matched = new Set(matches.flatMap(({ id, name }) => [id, name]));
-  const isUnmatched = ({ id, name }: Pair) => !matched.has(id) && !matched.has(name);
-  const onlyChoices = consumers.flatMap((consumer) => onlyPair(model, consumer)).filter((pair) => isPossible(pair) && isUnmatched(pair));
-  for (const { id, name } of unambiguous([...matches, ...onlyChoices])) model.topics.inferred(id, name, 'offsets');
+  const refutedKeys = new Set(consumers.flatMap((consumer) => refutedPairs(model, consumer)).map(keyOf));
+  const isPossible = (pair: Pair) => !refutedKeys.has(keyOf(pair));
+
+  const offsetPairs = consumers.flatMap((consumer) => pairsByOffset(model, consumer)).filter(isPossible);
+  const pairedTopics = new Set(offsetPairs.flatMap(({ id, name }) => [id, name]));
+
+  const eliminationPairs = consumers
+    .map((consumer) => pairByElimination(model, consumer))
+    .filter((pair) => pair !== null)
+    .filter((pair) => isPossible(pair) && !pairedTopics.has(pair.id) && !pairedTopics.has(pair.name));
+
+  for (const { id, name } of unambiguous([...offsetPairs, ...eliminationPairs])) model.topics.inferred(id, name, 'offsets');
 }
 
-function consumersOfUnnamedTopics({ traffic, topics, offsets, groups }: Model): Consumer[] {
-  const unnamed = [...traffic.topics()].filter(({ topic, isId }) => isId && topics.name(topic) === topic);
-  const flows = unnamed.flatMap((each) => itemsOf(each.flows)).filter(({ role }) => role === 'consumer');
-  if (flows.length === 0) return [];
-  const lacksId = ({ nameOrId, server }: Pick<GroupOffset, 'nameOrId' | 'server'>) =>
-    !offsets.isId(nameOrId) && topics.id(nameOrId, server) === null;
+function consumersOfUnnamedTopics(model: Model): Consumer[] {
+  const { traffic, topics, offsets, groups } = model;
+  const unnamedTopics = [...traffic.topics()].filter(({ topic, isId }) => isId && topics.name(topic) === topic);
+  const consumerFlows = unnamedTopics.flatMap(({ flows }) => itemsOf(flows)).filter(({ role }) => role === 'consumer');
+  if (consumerFlows.length === 0) return [];
+
   // In a transaction, a producer commits for the member.
-  const commits = groupBy(offsets.all(), ({ member, committer }) => (member?.lastRequest ?? committer)?.client);
-  const members = groupBy(groups.members(), ({ lastRequest }) => lastRequest.client);
-  const subscribedBy = (client: Client) =>
-    (members.get(client) ?? []).flatMap((member) =>
-      (groups.participants.of(member)?.topics ?? []).filter((nameOrId) => lacksId({ nameOrId, server: member.lastRequest.server })),
-    );
-  return Array.from(
-    groupBy(flows, ({ request }) => request.client),
-    ([client, own]) => ({ flows: own, commits: (commits.get(client) ?? []).filter(lacksId), subscribed: subscribedBy(client) }),
-  ).filter((each) => each.flows.length * each.commits.length <= MAX_COMPARISONS);
+  const commitsByClient = groupBy(offsets.all(), ({ member, committer }) => (member?.lastRequest ?? committer)?.client);
+  const membersByClient = groupBy(groups.members(), ({ lastRequest }) => lastRequest.client);
+
+  const consumers: Consumer[] = [];
+  for (const [client, flows] of groupBy(consumerFlows, ({ request }) => request.client)) {
+    const commits = (commitsByClient.get(client) ?? []).filter(({ nameOrId, server }) => isNameWithoutId(model, nameOrId, server));
+    const subscribedNames = (membersByClient.get(client) ?? []).flatMap((member) => subscribedNamesWithoutId(model, member));
+    if (flows.length * commits.length <= MAX_COMPARISONS) consumers.push({ flows, commits, subscribedNames });
+  }
+  return consumers;
 }
 
-function pairsWhere({ flows, commits }: Consumer, holds: (flow: Flow, commit: GroupOffset) => boolean): Pair[] {
-  return flows.flatMap((flow) => commits.flatMap((commit) => (holds(flow, commit) ? { id: flow.nameOrId, name: commit.nameOrId } : [])));
+function subscribedNamesWithoutId(model: Model, member: Member): string[] {
+  const topics = model.groups.participants.of(member)?.topics ?? [];
+  return topics.filter((topic) => isNameWithoutId(model, topic, member.lastRequest.server));
 }
 
-function matchingPairs({ fetchedRanges }: Model, consumer: Consumer): Pair[] {
-  return pairsWhere(consumer, (flow, { index, committed }) => {
-    const range = fetchedRanges.of(flow).find(({ partition }) => partition === index);
-    // Offset 0 is the start of any topic.
-    return range !== undefined && committed.points().some(({ value }) => value > 0 && value >= range.from && value <= range.to);
-  });
+function isNameWithoutId({ offsets, topics }: Model, nameOrId: string, server: Server): boolean {
+  return !offsets.isId(nameOrId) && topics.id(nameOrId, server) === null;
 }
 
 /** The pairs in which an offset that was committed under the name is beyond the end of the id's log. */
 function refutedPairs({ traffic }: Model, consumer: Consumer): Pair[] {
-  return pairsWhere(consumer, ({ nameOrId }, { index, committed }) => {
-    const ends = traffic.logsOf(nameOrId, index).flatMap(({ highWatermark: { value, seen } }) => (seen ? { value, seen } : []));
-    if (ends.length === 0) return false;
-    const time = maxOf(ends, ({ seen }) => secondsOf(seen));
-    const atThatTime = committed.at(time) ?? committed.first?.value ?? 0;
-    return atThatTime - committed.error(time) > maxOf(ends, ({ value }) => value ?? 0);
+  return pairsWhere(consumer, (flow, { index, committed }) => {
+    const watermarks = traffic.logsOf(flow.nameOrId, index).map(({ highWatermark }) => highWatermark);
+    const logEnds = watermarks.flatMap(({ value, seen }) => (seen ? [{ offset: value ?? 0, time: secondsOf(seen) }] : []));
+    if (logEnds.length === 0) return false;
+
+    // The log may have grown since its end was last seen, so the committed offset is taken from that time.
+    const lastSeenTime = maxOf(logEnds, ({ time }) => time);
+    const estimatedCommit = committed.at(lastSeenTime) ?? committed.first?.value ?? 0;
+    const lowestPossibleCommit = estimatedCommit - committed.error(lastSeenTime);
+    return lowestPossibleCommit > maxOf(logEnds, ({ offset }) => offset);
   });
 }
 
-function onlyPair({ fetchedRanges }: Model, { flows, commits, subscribed }: Consumer): Pair[] {
-  const [flow, ...otherFlows] = flows;
-  const [name, ...otherNames] = new Set([...commits.map(({ nameOrId }) => nameOrId), ...subscribed]);
-  if (flow === undefined || name === undefined || otherFlows.length + otherNames.length > 0) return [];
-  // librdkafka commits only the offsets that have advanced. So its commits may all be of another topic, which it reads from another broker.
-  const hasCommitAfterRecords = fetchedRanges
-    .of(flow)
-    .some(({ partition, since }) =>
-      commits.some(({ index, committer }) => index === partition && elapsed(since, committer?.sentAt ?? null) > 0),
-    );
-  return subscribed.length > 0 || hasCommitAfterRecords ? [{ id: flow.nameOrId, name }] : [];
+function pairsByOffset({ fetchedRanges }: Model, consumer: Consumer): Pair[] {
+  return pairsWhere(consumer, (flow, { index, committed }) => {
+    const range = fetchedRanges.of(flow).find(({ partition }) => partition === index);
+    if (range === undefined) return false;
+
+    // Offset 0 proves nothing, since every topic starts there.
+    return committed.points().some(({ value }) => value > 0 && value >= range.from && value <= range.to);
+  });
+}
+
+/** Tests each of a consumer's flows against each of its commits. */
+function pairsWhere({ flows, commits }: Consumer, test: (flow: Flow, commit: GroupOffset) => boolean): Pair[] {
+  const pairs: Pair[] = [];
+  for (const flow of flows) {
+    for (const commit of commits) if (test(flow, commit)) pairs.push({ id: flow.nameOrId, name: commit.nameOrId });
+  }
+  return pairs;
+}
+
+function pairByElimination({ fetchedRanges }: Model, { flows, commits, subscribedNames }: Consumer): Pair | null {
+  const names = new Set([...commits.map(({ nameOrId }) => nameOrId), ...subscribedNames]);
+  if (flows.length > 1 || names.size > 1) return null;
+
+  const [flow] = flows;
+  const [name] = names;
+  if (flow === undefined || name === undefined) return null;
+
+  const pair = { id: flow.nameOrId, name };
+  if (subscribedNames.length > 0) return pair;
+
+  // librdkafka commits only the offsets that have advanced, so its commits may all be of another topic, which it reads from another broker.
+  // Without a subscription, the client must therefore have committed in a partition after it got records from it.
+  for (const { partition, since } of fetchedRanges.of(flow)) {
+    const partitionCommits = commits.filter(({ index }) => index === partition);
+    if (partitionCommits.some(({ committer }) => committer !== null && elapsed(since, committer.sentAt) > 0)) return pair;
+  }
+  return null;
 }
 
 /** The pairs whose id and name occur in no different pair. */

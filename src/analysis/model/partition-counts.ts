@@ -6,7 +6,7 @@ export interface ListedCount {
   readonly count: number;
   /** Null before Metadata version 10 (KIP-516). */
   readonly topicId: string | null;
-  /** Of partition 0; -1 before Metadata version 7. */
+  /** The leader epoch of partition 0; -1 before Metadata version 7. */
   readonly leaderEpoch: number;
   readonly request: Sighting;
 }
@@ -23,20 +23,33 @@ export function hasSameId(one: ListedCount, other: ListedCount): boolean {
   return one.topicId !== null && one.topicId === other.topicId;
 }
 
+type CountVerdict =
+  /** Partitions were added to the topic. */
+  | 'increased'
+  /** The count is valid, but shows no added partitions. For example, it is unchanged, or it is that of a new topic. */
+  | 'current'
+  /** The count is from a broker whose metadata lags. */
+  | 'stale'
+  | 'maybe-stale';
+
 /**
  * How a response relates to the highest count known so far. A topic never loses partitions, so a lower count is from a broker whose
  * metadata lags, or of a new topic with the same name. Without topic ids, the capture may not show which.
  */
-export function compareCounts(known: ListedCount, listed: ListedCount): 'increased' | 'current' | 'stale' | 'maybe-stale' {
-  const isSameTopic = hasSameId(known, listed);
-  if (listed.count === known.count || (!isSameTopic && known.topicId !== null && listed.topicId !== null)) return 'current';
-  if (listed.count < known.count) {
+export function compareCounts(highest: ListedCount, listed: ListedCount): CountVerdict {
+  const isSameTopic = hasSameId(highest, listed);
+  const isNewTopic = !isSameTopic && highest.topicId !== null && listed.topicId !== null;
+  if (listed.count === highest.count || isNewTopic) return 'current';
+
+  if (listed.count < highest.count) {
     if (isSameTopic) return 'stale';
-    // One broker's metadata never goes back.
-    return listed.request.server === known.request.server ? 'current' : 'maybe-stale';
+    // One broker's metadata never goes back, so its lower count must be that of a new topic.
+    return listed.request.server === highest.request.server ? 'current' : 'maybe-stale';
   }
-  const hasEpochStartedOver = listed.leaderEpoch >= 0 && listed.leaderEpoch < known.leaderEpoch;
+
+  // A lower leader epoch suggests a new topic, which was created with more partitions.
+  const hasEpochStartedOver = listed.leaderEpoch >= 0 && listed.leaderEpoch < highest.leaderEpoch;
   // An exchange that follows a gap in the TCP stream is reported late.
-  const isLate = isAfter(known.request.answeredAt, listed.request.answeredAt);
+  const isLate = isAfter(highest.request.answeredAt, listed.request.answeredAt);
   return hasEpochStartedOver || isLate ? 'current' : 'increased';
 }

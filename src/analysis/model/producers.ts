@@ -22,7 +22,7 @@ const MAX_BEHIND_MILLIS = 86_400_000;
 /** The accepted Produce requests of one connection. */
 export interface Sender {
   readonly request: RequestInfo;
-  /** Of the first record of each request: see {@link ageWhenSentMillis}. */
+  /** The age of the first record of each request over time, in milliseconds: see {@link ageWhenSentMillis}. */
   readonly age: Gauge;
   /** The sum of response and throttle times. */
   waitedMillis: number;
@@ -64,7 +64,7 @@ export function isSkewed(request: RequestInfo, timestamp: number): boolean {
   return age < -MAX_AHEAD_MILLIS || age > MAX_BEHIND_MILLIS;
 }
 
-/** What rules need of producers besides their volume. */
+/** What rules need to know of producers besides their volume: their backlog, skewed timestamps and duplicated batches. */
 export class Producers extends PerClusterStore {
   readonly senders = this.map<number, Sender>('producing connections', MAX_PRODUCERS, ({ request }) => senderTextLength(request));
   readonly skewed = this.perCluster<string, SkewedRecords>('topics with skewed timestamps', MAX_PRODUCERS, ({ request }) =>
@@ -73,7 +73,7 @@ export class Producers extends PerClusterStore {
   readonly repeats = this.list<Repeat>('duplicated batches', MAX_ACKNOWLEDGED_BATCHES, ({ retry }) => senderTextLength(retry.request));
   readonly #resends = new Resends<Attempt & { readonly event: Produced }>();
   readonly #topics: Topics;
-  /** A budget of its own, because a broker has far more partitions than producers. */
+  /** The time series of producers have their own budget of points, because a broker has far more partitions than producers. */
   readonly #resolution = new Resolution();
 
   constructor(limits: Limits, brokers: Brokers, topics: Topics) {
@@ -81,13 +81,16 @@ export class Producers extends PerClusterStore {
     this.#topics = topics;
   }
 
-  /** `stream` is the number of the connection. */
+  /** Records one partition of a Produce request. `stream` is the number of the connection. */
   sent(stream: number, event: Produced, throttleMillis = 0): void {
     const { request, acks, errorCode } = event;
     const { maxTimestamp } = event.batches;
-    this.#checkResend(stream, event);
-    if ((errorCode === 0 || acks === 0) && maxTimestamp > 0 && isSkewed(request, maxTimestamp)) this.#wroteSkewed(event);
+    this.#recordIfResent(stream, event);
+
+    const isWritten = errorCode === 0 || acks === 0;
+    if (isWritten && maxTimestamp > 0 && isSkewed(request, maxTimestamp)) this.#recordSkewedBatch(event);
     if (errorCode !== 0) return;
+
     const sender = this.senders.ensure(stream, () => ({
       request,
       age: new Gauge(this.#resolution),
@@ -96,22 +99,45 @@ export class Producers extends PerClusterStore {
       newestTimestamp: 0,
       lastRequest: null,
     }));
+
+    // Only the first accepted partition of each request counts.
     if (sender.lastRequest === request) return;
     sender.lastRequest = request;
-    sender.waitedMillis += elapsed(request.sentAt, request.answeredAt) + throttleMillis;
-    if (sender.waitedMillis >= (sender.waited?.value ?? 0) + WAITED_STEP_MILLIS) {
-      sender.waited ??= new Gauge(this.#resolution);
-      sender.waited.set(request.answeredAt, sender.waitedMillis);
-    }
-    if (maxTimestamp <= sender.newestTimestamp) return;
-    sender.newestTimestamp = maxTimestamp;
-    const age = Math.round(ageWhenSentMillis(request, event.batches.baseTimestamp) / AGE_STEP_MILLIS) * AGE_STEP_MILLIS;
-    // After a throttle, a producer sends its waiting batches at once, the oldest first. The younger ones don't show a smaller backlog.
-    const isOfBurst = elapsed(sender.age.seen, request.sentAt) < AGE_STEP_MILLIS && age < (sender.age.value ?? 0);
-    if (!isOfBurst) sender.age.set(request.sentAt, age);
+    this.#recordWait(sender, request, throttleMillis);
+    this.#recordAge(sender, event);
   }
 
-  #wroteSkewed({ request, topic, partition, baseOffset, logStartOffset, batches: { maxTimestamp: timestamp, records } }: Produced): void {
+  #recordWait(sender: Sender, { sentAt, answeredAt }: RequestInfo, throttleMillis: number): void {
+    sender.waitedMillis += elapsed(sentAt, answeredAt) + throttleMillis;
+
+    const nextStepMillis = (sender.waited?.value ?? 0) + WAITED_STEP_MILLIS;
+    if (sender.waitedMillis >= nextStepMillis) {
+      sender.waited ??= new Gauge(this.#resolution);
+      sender.waited.set(answeredAt, sender.waitedMillis);
+    }
+  }
+
+  #recordAge(sender: Sender, { request, batches }: Produced): void {
+    if (batches.maxTimestamp <= sender.newestTimestamp) return;
+    sender.newestTimestamp = batches.maxTimestamp;
+
+    const ageMillis = Math.round(ageWhenSentMillis(request, batches.baseTimestamp) / AGE_STEP_MILLIS) * AGE_STEP_MILLIS;
+    // After a throttle, a producer sends its waiting batches at once, the oldest first. The younger ones don't show a smaller backlog.
+    const isInBurst = elapsed(sender.age.seen, request.sentAt) < AGE_STEP_MILLIS;
+    const isYounger = ageMillis < (sender.age.value ?? 0);
+    if (isInBurst && isYounger) return;
+
+    sender.age.set(request.sentAt, ageMillis);
+  }
+
+  #recordSkewedBatch({
+    request,
+    topic,
+    partition,
+    baseOffset,
+    logStartOffset,
+    batches: { maxTimestamp: timestamp, records },
+  }: Produced): void {
     const create = () => ({ request, topic, partition, baseOffset, timestamp, records: 0, lastRequest: request, isDeleted: false });
     const skewed = this.skewed.ensure(request.server, `${request.client.serial} ${topic}`, create);
     skewed.records += records;
@@ -120,17 +146,18 @@ export class Producers extends PerClusterStore {
   }
 
   /** Records the batches that a non-idempotent producer wrote twice, or may have written twice. */
-  #checkResend(stream: number, event: Produced): void {
+  #recordIfResent(stream: number, event: Produced): void {
     const { request, topic, partition, acks, errorCode, baseOffset } = event;
     const { checksum, maxTimestamp, producerId } = event.batches;
     // Without timestamps, identical batches may simply hold identical values and be no retry.
     if (producerId >= 0 || maxTimestamp <= 0 || acks === 0) return;
+
     const resend = this.#resends.check({
       client: request.client,
       stream,
       topic,
       partition,
-      // The same batch in another topic or cluster is no retry, and must not displace this one.
+      // The topic is mixed into the checksum: the same batch in another topic or cluster is no retry, and must not displace this one.
       checksum: checksum ^ this.#topics.serialOf(topic, request.server),
       maxTimestamp,
       errorCode,
@@ -139,6 +166,8 @@ export class Producers extends PerClusterStore {
       answeredAt: secondsOf(request.answeredAt) * 1000,
       event,
     });
+
+    // The kind `retry` means that nothing points to a second copy in the log.
     if (resend === null || resend.kind === 'retry') return;
     this.repeats.push({ original: resend.original.event, retry: resend.retry.event, isProven: resend.kind === 'duplicate' });
   }

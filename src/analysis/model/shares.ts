@@ -26,7 +26,7 @@ export interface DeliveryCounts {
 }
 
 /** What one client acquired and acknowledged in one partition of a share group. `request` is its first exchange about that partition. */
-export interface ShareDelivery extends ShareEvent, DeliveryCounts {
+export interface StoredShareDelivery extends ShareEvent, DeliveryCounts {
   lastRequest: RequestInfo;
   /** The first exchange in which it acquired records. */
   firstAcquired: RequestInfo | null;
@@ -45,24 +45,32 @@ export interface ShareReport {
 }
 
 /** The first and the latest report about one partition of a share group. */
-export interface ShareOffset extends ShareEvent {
+export interface StoredShareOffset extends ShareEvent {
   readonly first: ShareReport;
   latest: ShareReport;
 }
 
 /** The deliveries of share groups (KIP-932), and their progress as brokers report it. */
 export class Shares extends PerClusterStore {
-  readonly deliveries = this.perCluster<string, ShareDelivery>('deliveries of share groups', MAX_SHARE_ENTRIES);
-  readonly offsets = this.perCluster<string, ShareOffset>('offsets of share groups', MAX_SHARE_ENTRIES);
+  readonly deliveries = this.perCluster<string, StoredShareDelivery>('deliveries of share groups', MAX_SHARE_ENTRIES);
+  readonly offsets = this.perCluster<string, StoredShareOffset>('offsets of share groups', MAX_SHARE_ENTRIES);
 
-  transferred(event: ShareEvent, { acknowledged, acknowledgeError, acquired }: ShareTransfer): void {
+  /** Counts what a ShareFetch or ShareAcknowledge acknowledged and acquired in one partition. */
+  recordTransfer(event: ShareEvent, { acknowledged, acknowledgeError, acquired }: ShareTransfer): void {
     const { request } = event;
     const delivery = this.deliveries.ensure(request.server, `${request.client.serial} ${shareKey(event)}`, () => newDelivery(event));
     delivery.lastRequest = request;
-    for (const range of acknowledgeError === null ? [] : acknowledged) {
-      if (range.type === 'gap') delivery.acquired = Math.max(0, delivery.acquired - sizeOf(range));
-      else delivery[acknowledgeError === 0 ? range.type : 'refused'] += sizeOf(range);
+
+    const hasAcknowledgeResult = acknowledgeError !== null;
+    if (hasAcknowledgeResult) {
+      for (const range of acknowledged) {
+        // A gap says that acquired offsets had no records, so they were no deliveries.
+        if (range.type === 'gap') delivery.acquired = Math.max(0, delivery.acquired - sizeOf(range));
+        else if (acknowledgeError === 0) delivery[range.type] += sizeOf(range);
+        else delivery.refused += sizeOf(range);
+      }
     }
+
     for (const range of acquired ?? []) {
       delivery.acquired += sizeOf(range);
       if (range.deliveryCount > 1) delivery.deliveredAgain += sizeOf(range);
@@ -73,9 +81,10 @@ export class Shares extends PerClusterStore {
     }
   }
 
-  reported(event: ShareEvent, startOffset: number, lag: number | null): void {
+  recordReport(event: ShareEvent, startOffset: number, lag: number | null): void {
     const report = { request: event.request, startOffset, lag };
-    this.offsets.ensure(event.request.server, shareKey(event), () => ({ ...event, first: report, latest: report })).latest = report;
+    const offset = this.offsets.ensure(event.request.server, shareKey(event), () => ({ ...event, first: report, latest: report }));
+    offset.latest = report;
   }
 }
 
@@ -83,7 +92,7 @@ export function shareKey({ group, topic, partition }: ShareEvent): string {
   return `${partition} ${topic} ${group}`;
 }
 
-function newDelivery({ request, group, topic, partition }: ShareEvent): ShareDelivery {
+function newDelivery({ request, group, topic, partition }: ShareEvent): StoredShareDelivery {
   return {
     request,
     group,

@@ -5,24 +5,32 @@ const KEPT_MARKERS = 256;
 /** The latest half-open offset ranges of a log that hold only transaction markers and aborted records. Sorted, and not overlapping. */
 export type SkippedOffsets = { from: number; to: number }[];
 
+/** Adds a range at the end, and merges it with those that it touches. A range that lies entirely before the last one is ignored. */
 export function addSkipped(ranges: SkippedOffsets, from: number, to: number): void {
   const last = ranges.at(-1);
   if (last === undefined || from > last.to) {
-    if (ranges.push({ from, to }) > KEPT_RANGES) ranges.shift();
+    ranges.push({ from, to });
+    if (ranges.length > KEPT_RANGES) ranges.shift();
   } else if (to >= last.from) {
+    // The merged range may in turn touch the one before it.
     ranges.pop();
     addSkipped(ranges, Math.min(from, last.from), Math.max(to, last.to));
   }
 }
 
-/** Adds an offset to a sorted list of the latest markers. Returns whether the list grew. */
+/**
+ * Adds an offset to a sorted list of the latest transaction markers. Returns whether the list grew. If it is full or may not grow, its
+ * lowest offset is dropped, but it always keeps one.
+ */
 export function addMarker(markers: number[], offset: number, mayGrow: boolean): boolean {
-  const at = markers.findLastIndex((each) => each <= offset) + 1;
-  if (at > 0 && markers[at - 1] === offset) return false;
-  markers.splice(at, 0, offset);
-  const grows = markers.length === 1 || (mayGrow && markers.length <= KEPT_MARKERS);
-  if (!grows) markers.shift();
-  return grows;
+  const previousIndex = markers.findLastIndex((each) => each <= offset);
+  const isDuplicate = previousIndex >= 0 && markers[previousIndex] === offset;
+  if (isDuplicate) return false;
+
+  const hasRoom = markers.length === 0 || (mayGrow && markers.length < KEPT_MARKERS);
+  markers.splice(previousIndex + 1, 0, offset);
+  if (!hasRoom) markers.shift();
+  return hasRoom;
 }
 
 /** The first offset from `offset` on that may hold a record for an application. */

@@ -4,10 +4,12 @@ import type { Produced } from './traffic-events.ts';
 
 export const MESSAGE_TOO_LARGE = 10;
 
+/** A batch that was refused as too large, and whose records the producer may send again in smaller parts. */
 interface Split {
   readonly refused: Produced;
-  /** Records that were not sent again yet. */
-  left: number;
+  /** How many of its records have not been sent again yet. */
+  remainingRecords: number;
+  /** The first part has been sent. */
   hasBegun: boolean;
 }
 
@@ -18,35 +20,47 @@ const MOST_IN_FLIGHT = 5;
  * Tracks batches that were rejected as too large. The Java producer splits them and sends the parts (KIP-126); other clients may drop them.
  */
 export class Splits {
-  readonly #open = new Recent<string, Split[]>();
+  /** By connection and partition. */
+  readonly #openSplits = new Recent<string, Split[]>();
 
-  /** Whether a batch holds records of one that was refused as too large. */
+  /** Records a produced batch. Returns whether it is a part of an earlier batch that was refused as too large. */
   isPart(event: Produced): boolean {
     const { records } = event.batches;
-    const maySplit = event.errorCode === MESSAGE_TOO_LARGE && records > 1;
-    if (this.#open.isEmpty && !maySplit) return false;
+    const needsSplit = event.errorCode === MESSAGE_TOO_LARGE && records > 1;
+    if (this.#openSplits.isEmpty && !needsSplit) return false;
+
     const key = `${event.request.endpoint} ${event.partition} ${event.topic}`;
-    const open = this.#open.get(key) ?? [];
-    const split = open.find((each) => belongsTo(event, each));
-    if (split === undefined) {
-      if (maySplit) this.#open.set(key, [...open, { refused: event, left: records, hasBegun: false }].slice(-MOST_IN_FLIGHT));
-      return false;
+    const splits = this.#openSplits.get(key) ?? [];
+    const split = splits.find((each) => isPartOf(event, each));
+    if (split !== undefined) {
+      split.hasBegun = true;
+      // A part that is still too large is split again, so its records remain to be sent.
+      if (!needsSplit) split.remainingRecords -= records;
+      if (splits.every(({ remainingRecords }) => remainingRecords === 0)) this.#openSplits.delete(key);
+      return true;
     }
-    split.hasBegun = true;
-    if (!maySplit) split.left -= records;
-    if (open.every(({ left }) => left === 0)) this.#open.delete(key);
-    return true;
+
+    if (needsSplit) {
+      const newSplit = { refused: event, remainingRecords: records, hasBegun: false };
+      this.#openSplits.set(key, [...splits, newSplit].slice(-MOST_IN_FLIGHT));
+    }
+    return false;
   }
 }
 
 /** Parts keep the sequence numbers and the timestamps of their records (`ProducerBatch.split`). */
-function belongsTo({ request, batches: part }: Produced, { refused, left, hasBegun }: Split): boolean {
+function isPartOf({ request, batches: part }: Produced, { refused, remainingRecords, hasBegun }: Split): boolean {
   const whole = refused.batches;
-  if (part.records > left || part.maxTimestamp > whole.maxTimestamp || isAfter(refused.request.answeredAt, request.sentAt)) return false;
+  const isSentBeforeRefusal = isAfter(refused.request.answeredAt, request.sentAt);
+  if (isSentBeforeRefusal || part.records > remainingRecords || part.maxTimestamp > whole.maxTimestamp) return false;
+
+  // The first part begins with the first record of the whole batch.
   if (!hasBegun && part.baseTimestamp !== whole.baseTimestamp) return false;
+
   // Without sequence numbers, a batch whose records all have the same millisecond can't be distinguished from the batches after it.
   if (whole.producerId < 0) return whole.baseTimestamp < whole.maxTimestamp;
-  const skipped = part.baseSequence - whole.baseSequence;
+
   const isSameProducer = part.producerId === whole.producerId && part.producerEpoch === whole.producerEpoch;
-  return isSameProducer && skipped >= 0 && skipped + part.records <= whole.records;
+  const indexInWhole = part.baseSequence - whole.baseSequence;
+  return isSameProducer && indexInWhole >= 0 && indexInWhole + part.records <= whole.records;
 }

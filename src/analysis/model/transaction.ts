@@ -5,7 +5,7 @@ import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Flow, PartitionLog } from './traffic.ts';
 import type { Produced } from './traffic-events.ts';
 
-export type Outcome = 'committed' | 'aborted';
+export type TransactionOutcome = 'committed' | 'aborted';
 
 /** The fields that identify a transaction in a request. In transactions v2 each has an epoch of its own (KIP-890); in v1 many share one. */
 export interface ProducerOfId {
@@ -16,6 +16,7 @@ export interface ProducerOfId {
 
 /** The accepted records of a transaction in one partition. */
 export interface Write {
+  /** The counters of the client's writes to the topic, and those of the partition. */
   readonly flow: Flow;
   readonly log: PartitionLog;
   readonly firstOffset: number;
@@ -41,7 +42,8 @@ export class Transaction {
   /** Null where the capture lacks the producer's InitProducerId. */
   readonly timeoutMillis: number | null;
   /**
-   * The key is the partition in the full model. The first write is that of the full model, and any others are those of the filtered counts.
+   * Traffic is counted once in the full model, and again for each filter that it matches. So each partition has one write for each of
+   * these counts, that of the full model first. The key is the partition in the full model.
    */
   readonly writes = new Map<PartitionLog, Write[]>();
   /** Its latest accepted request. */
@@ -50,7 +52,7 @@ export class Transaction {
   ended: PacketPosition | null = null;
   /** That evidence is a transaction marker. */
   hasMarker = false;
-  outcome: Outcome | null = null;
+  outcome: TransactionOutcome | null = null;
   /**
    * `client`: by EndTxn. `new-instance`: by InitProducerId. `coordinator`: by neither, in a capture that would show both. Null if it isn't
    * known.
@@ -58,11 +60,11 @@ export class Transaction {
   endedBy: 'client' | 'new-instance' | 'coordinator' | null = null;
   /** The capture may lack an EndTxn, so in transactions v1 this object may cover several transactions. */
   hasGap = false;
-  /** The capture would have shown the end of an earlier transaction when this one began. */
-  isWatched = false;
+  /** The capture has its coordinator or its markers, and so would have shown the end of an earlier transaction when this one began. */
+  areEndsCaptured = false;
   refusals: Refusals | null = null;
   /** The flows whose transaction counts already include this transaction. */
-  readonly #flows = new Set<Flow>();
+  readonly #countedFlows = new Set<Flow>();
   #isSettled = false;
 
   constructor(producer: ProducerOfId, client: Client, request: RequestInfo, timeoutMillis: number | null) {
@@ -78,7 +80,8 @@ export class Transaction {
 
   /** The writes that are known to be aborted. */
   get abortedWrites(): Write[] {
-    return this.outcome === 'aborted' ? [...this.writes.values()].flatMap(([write]) => (write?.isSettled ? write : [])) : [];
+    if (this.outcome !== 'aborted') return [];
+    return [...this.writes.values()].flatMap(([fullModelWrite]) => (fullModelWrite?.isSettled ? [fullModelWrite] : []));
   }
 
   get abortedRecords(): number {
@@ -97,17 +100,21 @@ export class Transaction {
 
   /** Whether a batch certainly belongs to this transaction: a marker takes an offset, so none can lie between adjacent batches. */
   isContinuedBy(partition: PartitionLog, { request, baseOffset }: Produced): boolean {
-    return request === this.request || baseOffset <= (this.writes.get(partition)?.[0]?.nextOffset ?? -1);
+    if (request === this.request) return true;
+
+    const nextOffset = this.writes.get(partition)?.[0]?.nextOffset ?? -1;
+    return baseOffset <= nextOffset;
   }
 
   /** `partition` is the entry in the full model. `log` is the same entry, or its counterpart in a filtered count. */
-  wrote(partition: PartitionLog, flow: Flow, log: PartitionLog, { baseOffset, batches }: Produced): void {
+  recordWrite(partition: PartitionLog, flow: Flow, log: PartitionLog, { baseOffset, batches }: Produced): void {
     const writes = this.writes.get(partition) ?? [];
     let write = writes.find((each) => each.log === log);
     if (write === undefined) {
       write = { flow, log, firstOffset: baseOffset, nextOffset: 0, records: 0, isSettled: false };
       this.writes.set(partition, [...writes, write]);
     }
+
     // A batch that is sent again gets the offset of its first copy.
     if (baseOffset < write.nextOffset) return;
     write.nextOffset = baseOffset + batches.records;
@@ -118,25 +125,34 @@ export class Transaction {
    * Records the outcome, and counts it in the transaction's flows and partitions. An abort after a gap isn't counted, because some of the
    * records may have been committed during the gap.
    */
-  settle(outcome: Outcome): void {
+  settle(outcome: TransactionOutcome): void {
     this.outcome ??= outcome;
     if (this.#isSettled || (this.hasGap && outcome === 'aborted')) return;
+
     this.#isSettled = true;
-    for (const writes of this.writes.values()) this.settleIn(writes, outcome);
+    for (const writes of this.writes.values()) this.settleWrites(writes, outcome);
   }
 
   /** Records the outcome, and counts it for the writes to one partition. */
-  settleIn(writes: readonly Write[], outcome: Outcome): void {
+  settleWrites(writes: readonly Write[], outcome: TransactionOutcome): void {
     this.outcome ??= outcome;
+    // Evidence that contradicts the outcome that was recorded first is ignored.
+    if (this.outcome !== outcome) return;
+
     for (const write of writes) {
-      if (write.isSettled || this.outcome !== outcome) continue;
-      const { flow, log } = write;
-      const records = outcome === 'aborted' ? write.records : 0;
+      if (write.isSettled) continue;
       write.isSettled = true;
-      flow.recordsAborted = (flow.recordsAborted ?? 0) + records;
-      log.recordsAborted = (log.recordsAborted ?? 0) + records;
-      if (!this.#flows.has(flow)) flow[outcome === 'aborted' ? 'transactionsAborted' : 'transactionsCommitted']++;
-      this.#flows.add(flow);
+
+      // A commit adds 0, which turns an unknown count (null) into a known one.
+      const { flow, log } = write;
+      const abortedRecords = outcome === 'aborted' ? write.records : 0;
+      flow.recordsAborted = (flow.recordsAborted ?? 0) + abortedRecords;
+      log.recordsAborted = (log.recordsAborted ?? 0) + abortedRecords;
+
+      if (this.#countedFlows.has(flow)) continue;
+      this.#countedFlows.add(flow);
+      if (outcome === 'aborted') flow.transactionsAborted++;
+      else flow.transactionsCommitted++;
     }
   }
 }

@@ -1,3 +1,7 @@
+// Follows transactions from the requests of their producers, and from the markers that end them. In transactions v2 (KIP-890), each
+// transaction has its own producer epoch. In v1, many share one, so a missed EndTxn makes two of them look like one; a transaction for
+// which that is possible has `hasGap` set.
+
 import { MAX_PRODUCERS, MAX_TRANSACTION_WRITES } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Marker } from '../../protocol/decode/records/skipped-batches.ts';
@@ -9,10 +13,11 @@ import type { Brokers } from './brokers.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { Flow, Traffic } from './traffic.ts';
 import type { Fetched, PartitionEvent, Produced } from './traffic-events.ts';
-import { type Outcome, type ProducerOfId, Transaction, type Write } from './transaction.ts';
+import { type ProducerOfId, Transaction, type TransactionOutcome, type Write } from './transaction.ts';
 
 /** How many transactions are kept for each transactional id. A marker may appear in a Fetch a few transactions later. */
 const KEPT_TRANSACTIONS = 4;
+/** See {@link TransactionalWriter.starts}. */
 const KEPT_STARTS = 64;
 const fencingErrors = errorCodesOf('INVALID_PRODUCER_EPOCH', 'PRODUCER_FENCED');
 /**
@@ -41,6 +46,7 @@ export interface TransactionalWriter extends PartitionEvent {
    * batches of two transactions.
    */
   readonly starts: number[];
+  /** When the batch at the latest start was sent. */
   startedAt: PacketPosition;
   /** Of all starts, the one with the longest time until the next, and that time. */
   longestStart: number;
@@ -62,7 +68,8 @@ interface IdState {
 }
 
 interface ClientState {
-  readonly earlier: TransactionCounts;
+  /** The counts of its transactions that are no longer kept. */
+  readonly retiredCounts: TransactionCounts;
   readonly kept: Map<Transaction, IdState>;
 }
 
@@ -74,8 +81,8 @@ export class Transactions extends PerClusterStore {
   /** By the number of a connection to a coordinator. */
   readonly #byStream = this.map<number, IdState>('connections of transactional producers', MAX_PRODUCERS);
   readonly #clients = this.map<Client, ClientState>('clients with transactions', MAX_PRODUCERS);
-  readonly #earlierTimeouts: Transaction[] = [];
-  readonly #earlierAborts = this.list<Write>('writes of aborted transactions', MAX_PRODUCERS);
+  readonly #retiredTimeouts: Transaction[] = [];
+  readonly #retiredAborts = this.list<Write>('writes of aborted transactions', MAX_PRODUCERS);
   /** Counts one for each transaction that is kept, and one for each partition that it wrote to. */
   readonly #budget = this.budget('transactions and their partitions', MAX_TRANSACTION_WRITES);
   /** The latest request that ended a transaction, or was the first to be rejected because that transaction had ended. */
@@ -90,27 +97,30 @@ export class Transactions extends PerClusterStore {
 
   /** Null for a client without a transaction. */
   countsOf(client: Client): TransactionCounts | null {
-    const known = this.#clients.get(client);
-    if (known === undefined) return null;
-    const counts = { ...known.earlier };
-    for (const transaction of known.kept.keys()) count(transaction, counts);
+    const state = this.#clients.get(client);
+    if (state === undefined) return null;
+
+    const counts = { ...state.retiredCounts };
+    for (const transaction of state.kept.keys()) addToCounts(transaction, counts);
     counts.open += this.openOf(client).length;
     return counts;
   }
 
   /** The transactions of a client that are known not to have ended. */
   openOf(client: Client): Transaction[] {
-    return [...(this.#clients.get(client)?.kept ?? [])].flatMap(([each, { hasCoordinator }]) =>
-      each.ended === null && hasCoordinator ? each : [],
-    );
+    const openTransactions: Transaction[] = [];
+    for (const [transaction, { hasCoordinator }] of this.#clients.get(client)?.kept ?? []) {
+      if (transaction.ended === null && hasCoordinator) openTransactions.push(transaction);
+    }
+    return openTransactions;
   }
 
   timedOut(): Transaction[] {
-    return [...this.#earlierTimeouts, ...this.#kept().filter(({ isTimedOut }) => isTimedOut)];
+    return [...this.#retiredTimeouts, ...this.#keptTransactions().filter(({ isTimedOut }) => isTimedOut)];
   }
 
   abortedWrites(): Write[] {
-    return [...this.#earlierAborts.values(), ...this.#kept().flatMap(({ abortedWrites }) => abortedWrites)];
+    return [...this.#retiredAborts.values(), ...this.#keptTransactions().flatMap(({ abortedWrites }) => abortedWrites)];
   }
 
   /** Whether a request was refused because its transaction had timed out. */
@@ -122,7 +132,7 @@ export class Transactions extends PerClusterStore {
   /** The transaction that a request names by its producer id and epoch, if it is still kept. */
   namedBy(request: RequestInfo, producer: ProducerOfId): Transaction | undefined {
     const state = this.#ids.get(request.server, producer.transactionalId);
-    return state && sentIn(state, request, producer);
+    return state && transactionOf(state, request, producer);
   }
 
   /** If the request that was just read aborted a transaction, or was the first to find it aborted, returns that transaction. */
@@ -140,16 +150,17 @@ export class Transactions extends PerClusterStore {
    * Records that a broker responded as the coordinator of an id, or responded that it isn't the coordinator. `stream` is the number of the
    * connection.
    */
-  coordinated(request: RequestInfo, transactionalId: string, stream: number, isCoordinator: boolean): void {
-    const state = this.#stateOf(request, transactionalId);
+  recordCoordinator(request: RequestInfo, transactionalId: string, stream: number, isCoordinator: boolean): void {
+    const state = this.#ensureState(request, transactionalId);
     const latest = state.transactions.at(-1);
     state.hasCoordinator = isCoordinator;
-    if (!isCoordinator && latest?.outcome === null) latest.isWatched = state.hasMarkers;
+    // Once the coordinator has moved away, only markers can show the end of the open transaction.
+    if (!isCoordinator && latest?.outcome === null) latest.areEndsCaptured = state.hasMarkers;
     this.#byStream.set(stream, state);
   }
 
-  /** Bytes of a connection are missing. */
-  gap(stream: number): void {
+  /** Records that bytes of a connection to a coordinator are missing. They may have held an EndTxn. */
+  recordGap(stream: number): void {
     const latest = this.#byStream.get(stream)?.transactions.at(-1);
     if (latest?.outcome === null) latest.hasGap = true;
   }
@@ -159,129 +170,178 @@ export class Transactions extends PerClusterStore {
    * CONCURRENT_TRANSACTIONS (`TransactionCoordinator.prepareInitProducerIdTransit`); `timeoutMillis` is null for that response. So by the
    * time of a successful response, the previous transaction has already ended.
    */
-  initialized(request: RequestInfo, transactionalId: string, timeoutMillis: number | null): void {
-    const state = this.#stateOf(request, transactionalId);
+  recordInitProducerId(request: RequestInfo, transactionalId: string, timeoutMillis: number | null): void {
+    const state = this.#ensureState(request, transactionalId);
+    const isSuccess = timeoutMillis !== null;
+    if (isSuccess) state.init = { client: request.client, timeoutMillis };
+
     const latest = state.transactions.at(-1);
-    if (timeoutMillis !== null) state.init = { client: request.client, timeoutMillis };
     if (latest === undefined || latest.endedBy === 'client' || !latest.mayBeEndedBy(request)) return;
     latest.ended ??= request.sentAt;
+
     // Without CONCURRENT_TRANSACTIONS, the transaction may have committed at a coordinator outside the capture.
-    if (latest.hasGap || (timeoutMillis !== null && !latest.isWatched)) return;
-    latest.endedBy = timeoutMillis !== null && latest.isOverdueAt(request.sentAt) ? 'coordinator' : 'new-instance';
+    const mayHaveCommitted = latest.hasGap || (isSuccess && !latest.areEndsCaptured);
+    if (mayHaveCommitted) return;
+
+    const hadTimedOut = isSuccess && latest.isOverdueAt(request.sentAt);
+    latest.endedBy = hadTimedOut ? 'coordinator' : 'new-instance';
     latest.settle('aborted');
     this.#lastEnd = { request, transaction: latest };
   }
 
-  /** A partition or a group was added to a transaction. In v2 a broker does that for the producer (KIP-890). */
-  added(request: RequestInfo, producer: ProducerOfId, isByBroker = false): Transaction | undefined {
-    const state = this.#stateOf(request, producer.transactionalId);
-    const client = isByBroker ? state.init?.client : request.client;
+  /**
+   * Records an accepted request within a transaction, and returns that transaction. In v2 a broker adds partitions on behalf of the
+   * producer (KIP-890). Returns undefined if the producer's client is unknown, if its epoch is outdated, or if there is no room.
+   */
+  beginOrContinue(request: RequestInfo, producer: ProducerOfId, sender: 'producer' | 'broker' = 'producer'): Transaction | undefined {
+    const state = this.#ensureState(request, producer.transactionalId);
+    const client = sender === 'broker' ? state.init?.client : request.client;
+    if (client === undefined) return undefined;
+
     const latest = state.transactions.at(-1);
-    const laterBy = latest?.producer.producerId === producer.producerId ? producer.producerEpoch - latest.producer.producerEpoch : 1;
-    if (client === undefined || laterBy < 0) return undefined;
-    if (laterBy > 0 || latest?.ended !== null) return this.#begin(state, request, producer, client);
-    latest.lastRequest = request;
-    return latest;
+    if (latest?.producer.producerId === producer.producerId) {
+      const latestEpoch = latest.producer.producerEpoch;
+      if (producer.producerEpoch < latestEpoch) return undefined;
+      if (producer.producerEpoch === latestEpoch && latest.ended === null) {
+        latest.lastRequest = request;
+        return latest;
+      }
+    }
+    return this.#begin(state, request, producer, client);
   }
 
   /**
-   * `traffic` is the store that holds `flow`: the model's own, or that of a filter's counts, which gets the same event afterwards.
-   * `hasOwnEpoch`: the producer uses transactions v2.
+   * Records one partition of a transactional Produce. It is called first with the model's own `traffic`, and then again with that of each
+   * filter that matches the request. `flow` belongs to that store.
    */
-  produced(traffic: Traffic, flow: Flow, event: Produced, transactionalId: string, hasOwnEpoch: boolean): void {
+  recordProduce(traffic: Traffic, flow: Flow, event: Produced, transactionalId: string, isV2: boolean): void {
     const { request, errorCode, batches } = event;
     const producer = { transactionalId, producerId: batches.producerId, producerEpoch: batches.producerEpoch };
     this.#lastProduce = request;
-    if (errorCode) this.refused(request, producer, errorCode);
+    if (errorCode) this.recordRefusal(request, producer, errorCode);
     if (errorCode !== 0) return;
-    if (traffic === this.#traffic) this.#noteWriter(transactionalId, event);
-    const transaction = batches.producerId < 0 ? undefined : this.added(request, producer);
-    const whole = this.#traffic.logOf(event);
-    const log = traffic.logOf(event);
-    if (!transaction || !whole || !log) return;
-    if (!transaction.isWatched && !hasOwnEpoch && !transaction.isContinuedBy(whole, event)) transaction.hasGap = true;
-    if (transaction.writes.has(whole) || this.#budget.take()) transaction.wrote(whole, flow, log, event);
+
+    if (traffic === this.#traffic) this.#recordWriter(transactionalId, event);
+    if (batches.producerId < 0) return;
+
+    const transaction = this.beginOrContinue(request, producer);
+    const partition = this.#traffic.logOf(event);
+    const countedLog = traffic.logOf(event);
+    if (!transaction || !partition || !countedLog) return;
+
+    const wouldNoticeEnd = transaction.areEndsCaptured || isV2;
+    if (!wouldNoticeEnd && !transaction.isContinuedBy(partition, event)) transaction.hasGap = true;
+
+    const hasRoom = transaction.writes.has(partition) || this.#budget.take();
+    if (hasRoom) transaction.recordWrite(partition, flow, countedLog, event);
   }
 
   /** Records an EndTxn that was accepted. `outcome` is null if it has no response. */
-  ended(request: RequestInfo, producer: ProducerOfId, outcome: Outcome | null): void {
-    const state = this.#stateOf(request, producer.transactionalId);
-    const transaction = sentIn(state, request, producer) ?? (outcome && this.added(request, producer));
-    if (!transaction) return;
-    const isFirstEnd = transaction.outcome === null || (transaction.endedBy !== 'client' && transaction.refusals === null);
-    // In v2 the coordinator also accepts the abort of a transaction that it has aborted itself.
+  recordEndTxn(request: RequestInfo, producer: ProducerOfId, outcome: TransactionOutcome | null): void {
+    const state = this.#ensureState(request, producer.transactionalId);
+    let transaction = transactionOf(state, request, producer);
+    // The EndTxn may be the only request of its transaction in the capture.
+    if (outcome !== null) transaction ??= this.beginOrContinue(request, producer);
+    if (transaction === undefined) return;
+
+    const isEndKnownToClient = transaction.endedBy === 'client' || transaction.refusals !== null;
+    const isFirstEnd = transaction.outcome === null || !isEndKnownToClient;
+
+    // An accepted abort need not be what ended the transaction: in v2 the coordinator also accepts it for one that it has aborted itself.
     if (transaction.mayBeEndedBy(request) || outcome === 'committed') transaction.endedBy = 'client';
     transaction.ended ??= request.sentAt;
     if (outcome === null) return;
+
     if (isFirstEnd) this.#lastEnd = { request, transaction };
     transaction.settle(outcome);
   }
 
-  /** `isCommit`: the request is an EndTxn that commits, for which INVALID_TXN_STATE means that the transaction was aborted. */
-  refused(request: RequestInfo, producer: ProducerOfId, errorCode: number, isCommit = false): void {
+  /**
+   * Records an error that may show that a transaction was aborted. `isCommit` says that the request is an EndTxn that commits, for which
+   * INVALID_TXN_STATE has no other meaning.
+   */
+  recordRefusal(request: RequestInfo, producer: ProducerOfId, errorCode: number, isCommit = false): void {
     if (!abortedErrors.has(errorCode)) return;
-    const state = this.#stateOf(request, producer.transactionalId);
-    const transaction = sentIn(state, request, producer);
+
+    const state = this.#ensureState(request, producer.transactionalId);
+    const transaction = transactionOf(state, request, producer);
     if (transaction === undefined || transaction.endedBy === 'client') return;
-    if (!fencingErrors.has(errorCode) && !isCommit && !transaction.isOverdueAt(request.answeredAt)) return;
+
+    const provesAbort = fencingErrors.has(errorCode) || isCommit || transaction.isOverdueAt(request.answeredAt);
+    if (!provesAbort) return;
+
     if (transaction.refusals === null) this.#lastEnd = { request, transaction };
     transaction.refusals ??= { firstRequest: request, lastRequest: request, errorCode };
     transaction.refusals.lastRequest = request;
+
     transaction.ended ??= request.answeredAt;
-    if (state.hasCoordinator && !transaction.hasGap) abortByCoordinator(transaction);
+    if (wouldShowEndTxn(state, transaction)) abortByCoordinator(transaction);
   }
 
-  /** A marker of a WriteTxnMarkers request. */
-  markerWritten(request: RequestInfo, producerId: number, producerEpoch: number, outcome: Outcome): void {
+  /** Records a marker of a WriteTxnMarkers request. */
+  recordWrittenMarker(request: RequestInfo, producerId: number, producerEpoch: number, outcome: TransactionOutcome): void {
     const state = this.#byProducerId.get(request.server, producerId);
-    const transaction = state?.transactions.findLast(
+    if (state === undefined) return;
+
+    const transaction = state.transactions.findLast(
       (each) => each.producer.producerId === producerId && isAfter(request.sentAt, each.request.answeredAt),
     );
-    const laterBy = producerEpoch - (transaction?.producer.producerEpoch ?? Number.NaN);
-    if (!state || !transaction || (laterBy !== 0 && laterBy !== 1)) return;
+    if (transaction === undefined || !mayBeMarkerOf(transaction, producerId, producerEpoch)) return;
+
     state.hasMarkers = true;
-    markEnd(transaction, request.sentAt);
-    if (outcome === 'aborted' && laterBy === 1 && state.hasCoordinator && !transaction.hasGap) abortByCoordinator(transaction);
+    recordMarker(transaction, request.sentAt);
+    if (outcome === 'aborted' && mayBeAbortByCoordinator(state, transaction, producerEpoch)) abortByCoordinator(transaction);
     else transaction.settle(outcome);
   }
 
   /**
    * Records a marker in a Fetch response. Its record isn't decoded, so only the response's list of aborted transactions shows whether it is
-   * an abort.
+   * an abort. If so, `abortedFrom` is the first offset of the aborted transaction.
    */
-  markerFetched({ request, topic, partition }: Fetched, { producerId, producerEpoch, offset, abortedFrom }: Marker): void {
+  recordFetchedMarker({ request, topic, partition }: Fetched, { producerId, producerEpoch, offset, abortedFrom }: Marker): void {
     const state = this.#byProducerId.get(request.server, producerId);
     if (state === undefined) return;
+
     const logs = this.#traffic.logsOf(topic, partition);
     for (const transaction of state.transactions) {
-      const laterBy = producerEpoch - transaction.producer.producerEpoch;
-      if (transaction.producer.producerId !== producerId || (laterBy !== 0 && laterBy !== 1)) continue;
+      if (!mayBeMarkerOf(transaction, producerId, producerEpoch)) continue;
+
       const writes = logs.flatMap((log) => transaction.writes.get(log) ?? []);
       const [write] = writes;
       if (write === undefined || offset < write.firstOffset) continue;
-      markEnd(transaction, request.answeredAt);
-      if (abortedFrom === null || abortedFrom > write.firstOffset || offset < write.nextOffset) continue;
-      if (state.hasCoordinator && !transaction.hasGap && laterBy === 1) abortByCoordinator(transaction);
-      // The writes to other partitions may belong to other transactions, whose EndTxn the capture lacks.
-      else transaction.settleIn(writes, 'aborted');
+      recordMarker(transaction, request.answeredAt);
+
+      const isWholeWriteAborted = abortedFrom !== null && abortedFrom <= write.firstOffset && offset >= write.nextOffset;
+      if (!isWholeWriteAborted) continue;
+
+      if (mayBeAbortByCoordinator(state, transaction, producerEpoch)) {
+        abortByCoordinator(transaction);
+      } else {
+        // The writes to other partitions may belong to other transactions, whose EndTxn the capture lacks.
+        transaction.settleWrites(writes, 'aborted');
+      }
     }
   }
 
-  #kept(): Transaction[] {
+  #keptTransactions(): Transaction[] {
     return [...this.#ids.values()].flatMap(({ transactions }) => transactions);
   }
 
   #begin(state: IdState, request: RequestInfo, { producerId, producerEpoch }: ProducerOfId, client: Client) {
     const { transactionalId, init, transactions } = state;
-    const timeoutMillis = init?.client === client ? init.timeoutMillis : null;
     const previous = transactions.at(-1);
-    if (previous !== undefined) previous.ended ??= request.sentAt;
-    if (transactions.length === KEPT_TRANSACTIONS || (previous && this.#budget.isUsedUp)) this.#retire(transactions);
+    if (previous !== undefined) {
+      previous.ended ??= request.sentAt;
+      if (transactions.length === KEPT_TRANSACTIONS || this.#budget.isUsedUp) this.#retire(transactions);
+    }
     if (!this.#budget.take()) return undefined;
+
+    const timeoutMillis = init?.client === client ? init.timeoutMillis : null;
     const transaction = new Transaction({ transactionalId, producerId, producerEpoch }, client, request, timeoutMillis);
-    transaction.isWatched = state.hasCoordinator || state.hasMarkers;
+    transaction.areEndsCaptured = state.hasCoordinator || state.hasMarkers;
     transactions.push(transaction);
-    const create = () => ({ earlier: { committed: 0, aborted: 0, timedOut: 0, open: 0 }, kept: new Map() });
+
+    const create = () => ({ retiredCounts: { committed: 0, aborted: 0, timedOut: 0, open: 0 }, kept: new Map() });
     this.#clients.ensure(client, create).kept.set(transaction, state);
     this.#byProducerId.set(request.server, producerId, state);
     return transaction;
@@ -290,14 +350,15 @@ export class Transactions extends PerClusterStore {
   /** Removes the oldest transaction from the list, and adds it to its client's counts. */
   #retire(transactions: Transaction[]): void {
     const transaction = transactions.shift() as Transaction;
-    const known = this.#clients.get(transaction.client);
-    if (known?.kept.delete(transaction)) count(transaction, known.earlier);
-    for (const write of transaction.abortedWrites) this.#earlierAborts.push(write);
-    if (transaction.isTimedOut) this.#earlierTimeouts.push(transaction);
+    const clientState = this.#clients.get(transaction.client);
+    if (clientState?.kept.delete(transaction)) addToCounts(transaction, clientState.retiredCounts);
+
+    for (const write of transaction.abortedWrites) this.#retiredAborts.push(write);
+    if (transaction.isTimedOut) this.#retiredTimeouts.push(transaction);
     else this.#budget.release(1 + transaction.writes.size);
   }
 
-  #noteWriter(transactionalId: string, { request, topic, partition, baseOffset, batches }: Produced): void {
+  #recordWriter(transactionalId: string, { request, topic, partition, baseOffset, batches }: Produced): void {
     const create = () => ({
       transactionalId,
       request,
@@ -310,12 +371,13 @@ export class Transactions extends PerClusterStore {
       nextOffset: -1,
     });
     const writer = this.writers.ensure(request.server, `${request.client.serial} ${partition} ${topic} ${transactionalId}`, create);
-    if (baseOffset !== writer.nextOffset) noteStart(writer, baseOffset, request.sentAt);
+
+    if (baseOffset !== writer.nextOffset) recordStart(writer, baseOffset, request.sentAt);
     writer.nextOffset = baseOffset + batches.records;
     writer.request = request;
   }
 
-  #stateOf(request: RequestInfo, transactionalId: string): IdState {
+  #ensureState(request: RequestInfo, transactionalId: string): IdState {
     return this.#ids.ensure(request.server, transactionalId, () => ({
       transactionalId,
       init: null,
@@ -327,34 +389,59 @@ export class Transactions extends PerClusterStore {
 }
 
 /** The transaction that a request belongs to. This may not be the latest one, because a request without a response is reported late. */
-function sentIn({ transactions }: IdState, { sentAt }: RequestInfo, { producerId, producerEpoch }: ProducerOfId): Transaction | undefined {
+function transactionOf(
+  { transactions }: IdState,
+  { sentAt }: RequestInfo,
+  { producerId, producerEpoch }: ProducerOfId,
+): Transaction | undefined {
   return transactions.findLast(
     ({ producer, request }) =>
       producer.producerId === producerId && producer.producerEpoch === producerEpoch && !isAfter(request.sentAt, sentAt),
   );
 }
 
-function markEnd(transaction: Transaction, at: PacketPosition): void {
-  transaction.hasMarker ||= transaction.ended === null;
-  transaction.ended ??= at;
+/** A marker has the epoch of its transaction, or the next one if the coordinator bumped the epoch when the transaction ended. */
+function mayBeMarkerOf({ producer }: Transaction, producerId: number, markerEpoch: number): boolean {
+  if (producer.producerId !== producerId) return false;
+  return markerEpoch === producer.producerEpoch || markerEpoch === producer.producerEpoch + 1;
 }
 
+/** A coordinator that aborts a transaction on its own bumps the epoch, to fence the producer. */
+function mayBeAbortByCoordinator(state: IdState, transaction: Transaction, markerEpoch: number): boolean {
+  return markerEpoch === transaction.producer.producerEpoch + 1 && wouldShowEndTxn(state, transaction);
+}
+
+/** Whether the capture would have the producer's EndTxn, if it had sent one. */
+function wouldShowEndTxn({ hasCoordinator }: IdState, { hasGap }: Transaction): boolean {
+  return hasCoordinator && !hasGap;
+}
+
+function recordMarker(transaction: Transaction, at: PacketPosition): void {
+  if (transaction.ended !== null) return;
+  transaction.ended = at;
+  transaction.hasMarker = true;
+}
+
+/** Records an abort, and attributes it to the coordinator unless a captured request has ended the transaction. */
 function abortByCoordinator(transaction: Transaction): void {
   transaction.endedBy ??= 'coordinator';
   transaction.settle('aborted');
 }
 
-function count({ outcome, isTimedOut }: Transaction, counts: TransactionCounts): void {
+function addToCounts({ outcome, isTimedOut }: Transaction, counts: TransactionCounts): void {
   if (outcome !== null) counts[outcome]++;
   if (isTimedOut) counts.timedOut++;
 }
 
-function noteStart(writer: TransactionalWriter, offset: number, at: PacketPosition): void {
+function recordStart(writer: TransactionalWriter, offset: number, at: PacketPosition): void {
   const millis = elapsed(writer.startedAt, at);
   if (millis > writer.longestMillis) {
     writer.longestMillis = millis;
     writer.longestStart = writer.starts.at(-1) ?? -1;
   }
+
   writer.startedAt = at;
-  if (writer.starts.push(offset) > KEPT_STARTS) writer.starts.splice(1, 1);
+  writer.starts.push(offset);
+  // The very first start is always kept.
+  if (writer.starts.length > KEPT_STARTS) writer.starts.splice(1, 1);
 }

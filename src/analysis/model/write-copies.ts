@@ -8,12 +8,13 @@ import type { Brokers } from './brokers.ts';
 /** Whether `copy` is the same request as `write`. Both have the same API and correlation id. */
 type CopyTest = (write: ConfigWrite, copy: ConfigWrite, brokers: Brokers) => boolean;
 
-/** The most certain first. */
+/** The most certain test comes first. */
 export const COPY_TESTS: readonly CopyTest[] = [isForwarded, isForwardedBehindNat, isCapturedTwice, isForwardedOnOtherClock];
 
 /** If `copy` passes the test, completes `write` from it and returns true. */
 export function mergeIfCopy(write: ConfigWrite, copy: ConfigWrite, isCopy: CopyTest, brokers: Brokers): boolean {
   if (write.apiKey !== copy.apiKey || write.correlationId !== copy.correlationId || !isCopy(write, copy, brokers)) return false;
+
   if (!isEnvelope(write)) write.forwardedIn = copy.forwardedIn ?? write.forwardedIn;
   write.principal ??= copy.principal;
   write.errorCode ??= copy.errorCode;
@@ -26,8 +27,8 @@ function isForwarded(write: ConfigWrite, copy: ConfigWrite): boolean {
 }
 
 /**
- * An Envelope has the client's address as the broker saw it, which behind a NAT is not the captured one. It is still the request's own if
- * the request has no other, and the broker that received the request forwarded the same edits under the same client id.
+ * An Envelope has the client's address as the broker saw it, which behind a NAT is not the captured one. It still belongs to the request if
+ * that has no other Envelope, and the broker that received the request forwarded the same edits under the same client id.
  */
 function isForwardedBehindNat(write: ConfigWrite, copy: ConfigWrite, brokers: Brokers): boolean {
   return (
@@ -42,34 +43,33 @@ function isForwardedBehindNat(write: ConfigWrite, copy: ConfigWrite, brokers: Br
 
 /** A connection that was captured at both ends appears twice, with the same addresses and ports. */
 function isCapturedTwice(write: ConfigWrite, copy: ConfigWrite): boolean {
-  return (
-    (write.stream !== copy.stream || write.sentAt.capture !== copy.sentAt.capture) &&
-    !isEnvelope(write) &&
-    write.endpoint === copy.endpoint &&
-    write.server === copy.server &&
-    isEqualAndNear(write, copy)
-  );
+  const isOtherStream = write.stream !== copy.stream || write.sentAt.capture !== copy.sentAt.capture;
+  const hasSameAddresses = write.endpoint === copy.endpoint && write.server === copy.server;
+  return isOtherStream && hasSameAddresses && !isEnvelope(write) && isEqualAndNear(write, copy);
 }
 
-/** An Envelope from another capture point need not lie between its request and the response. */
+/** Another capture point has its own clock, so the time of its Envelope need not lie between the request and the response. */
 function isForwardedOnOtherClock(write: ConfigWrite, copy: ConfigWrite, brokers: Brokers): boolean {
-  return (
-    isEnvelope(copy) &&
-    write.forwardedIn?.capture !== copy.sentAt.capture &&
-    write.client === copy.client &&
-    copy.forwarder === (write.forwarder ?? brokers.nodeAt(write.server)?.toString() ?? copy.forwarder) &&
-    brokers.mayBeOneCluster(write.server, copy.server) &&
-    isEqualAndNear(write, copy)
-  );
+  const hasEnvelopeInThatCapture = write.forwardedIn?.capture === copy.sentAt.capture;
+  if (!isEnvelope(copy) || hasEnvelopeInThatCapture || write.client !== copy.client) return false;
+
+  const expectedForwarder = write.forwarder ?? brokers.nodeAt(write.server)?.toString();
+  if (expectedForwarder !== undefined && copy.forwarder !== expectedForwarder) return false;
+
+  return brokers.mayBeOneCluster(write.server, copy.server) && isEqualAndNear(write, copy);
 }
 
+/** `forwardedIn` is the packet of a write's Envelope. If that is also the write's own packet, the write was read from the Envelope. */
 function isEnvelope({ forwardedIn, sentAt }: ConfigWrite): boolean {
   return forwardedIn === sentAt;
 }
 
+/** Whether `copy` is an Envelope that was sent while the client's request `write` awaited its response. */
 function isEnvelopeDuring(write: ConfigWrite, copy: ConfigWrite): boolean {
   if (!isEnvelope(copy) || isEnvelope(write)) return false;
-  return !isAfter(write.sentAt, copy.sentAt) && (write.errorCode === null || !isAfter(copy.sentAt, write.answeredAt));
+
+  const isAlreadyAnswered = write.errorCode !== null && isAfter(copy.sentAt, write.answeredAt);
+  return !isAfter(write.sentAt, copy.sentAt) && !isAlreadyAnswered;
 }
 
 function hasSameEdits(write: ConfigWrite, copy: ConfigWrite): boolean {
@@ -77,7 +77,9 @@ function hasSameEdits(write: ConfigWrite, copy: ConfigWrite): boolean {
 }
 
 function isEqualAndNear(write: ConfigWrite, copy: ConfigWrite): boolean {
-  const hasSameOutcome =
-    write.validateOnly === copy.validateOnly && (write.errorCode ?? copy.errorCode) === (copy.errorCode ?? write.errorCode);
-  return hasSameOutcome && Math.abs(elapsed(write.sentAt, copy.sentAt)) <= MAX_LAG_MILLIS && hasSameEdits(write, copy);
+  const areBothAnswered = write.errorCode !== null && copy.errorCode !== null;
+  if (areBothAnswered && write.errorCode !== copy.errorCode) return false;
+
+  const isNearInTime = Math.abs(elapsed(write.sentAt, copy.sentAt)) <= MAX_LAG_MILLIS;
+  return isNearInTime && write.validateOnly === copy.validateOnly && hasSameEdits(write, copy);
 }

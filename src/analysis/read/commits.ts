@@ -1,70 +1,99 @@
-import type { Member } from '../model/members.ts';
+import { type Member, NO_GENERATION } from '../model/members.ts';
 import type { Commit } from '../model/offsets.ts';
+import type { Committed } from '../model/traffic-events.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 import { ByPartition } from './partitions.ts';
 
-/** The committed offsets of groups. */
+/**
+ * Reads the committed offsets of groups. An exchange that matches the user's filter is read a second time, with the filter's own stores as
+ * the third argument. Otherwise the hooks write to the model.
+ */
 export const commits: Handler = {
   OffsetCommit(exchange, model, counts = model) {
     const { request, requestBody } = exchange;
     const { offsets } = counts;
     if (requestBody === null) return;
-    const { groupId, memberId, generationIdOrMemberEpoch: generation = 0 } = requestBody;
+
+    const { groupId, memberId } = requestBody;
+    const generation = requestBody.generationIdOrMemberEpoch ?? NO_GENERATION;
     if (memberId && counts === model) model.groups.seen(request, groupId, memberId, generation);
-    const events = accepted(exchange, memberId ? (model.groups.member(groupId, memberId, request.server) ?? null) : null);
-    if (generation < 0 && events.length > 0) offsets.committedByNonMember(request, groupId, events);
+
+    const member = memberId ? model.groups.member(groupId, memberId, request.server) : undefined;
+    const events = acceptedCommits(exchange, member ?? null);
+    const isFromNonMember = generation < 0;
+    if (isFromNonMember && events.length > 0) offsets.recordNonMemberCommit(request, groupId, events);
     for (const event of events) offsets.committed(event);
   },
+
   TxnOffsetCommit(exchange, model, { offsets } = model) {
     const { requestBody } = exchange;
     if (requestBody === null) return;
+
     const member = model.groups.member(requestBody.groupId, requestBody.memberId ?? '', exchange.request.server) ?? null;
-    for (const event of accepted(exchange, member)) offsets.committedInTransaction(requestBody, event);
+    for (const event of acceptedCommits(exchange, member)) offsets.committedInTransaction(requestBody, event);
   },
+
   DescribeGroups({ request, requestBody }, model, { offsets } = model) {
-    for (const group of requestBody?.groups ?? []) offsets.described(request, group);
+    for (const group of requestBody?.groups ?? []) offsets.recordDescribe(request, group);
   },
+
   ConsumerGroupDescribe({ request, requestBody }, model, { offsets } = model) {
-    for (const group of requestBody?.groupIds ?? []) offsets.described(request, group);
+    for (const group of requestBody?.groupIds ?? []) offsets.recordDescribe(request, group);
   },
+
   EndTxn({ request, requestBody, responseBody }, model, { offsets } = model) {
     if (requestBody !== null && responseBody?.errorCode === 0)
-      offsets.transactionEnded(requestBody.producerId, requestBody.committed, request);
+      offsets.recordTransactionEnd(requestBody.producerId, requestBody.committed, request);
   },
+
   // In a capture at the group coordinator, this is the only evidence that a transaction has ended.
   WriteTxnMarkers({ request, requestBody, responseBody }, model, { offsets } = model) {
     if (requestBody === null || responseBody === null) return;
-    for (const { producerId, transactionResult } of requestBody.markers) offsets.transactionEnded(producerId, transactionResult, request);
+    for (const { producerId, transactionResult } of requestBody.markers)
+      offsets.recordTransactionEnd(producerId, transactionResult, request);
   },
+
   OffsetFetch(exchange, model, { offsets } = model) {
-    for (const fetched of fetchedOffsets(exchange)) if (fetched.offset >= 0) offsets.listed(fetched);
+    for (const fetched of fetchedOffsets(exchange)) if (fetched.offset >= 0) offsets.recordFetchedOffset(fetched);
   },
 };
 
-/** The offset is -1 where the group has committed none. Before version 8 a request is for one group. */
-export function* fetchedOffsets({ request, requestBody, responseBody }: ReadExchange<'OffsetFetch'>) {
-  for (const { groupId: group, topics = [] } of responseBody?.groups ?? [{ groupId: requestBody?.groupId, topics: responseBody?.topics }])
-    for (const each of topics)
-      for (const { partitionIndex: partition, committedOffset: offset, errorCode } of each.partitions)
-        if (group !== undefined && errorCode === 0)
-          yield { request, group, topic: topicOf(each), isId: each.name === undefined, partition, offset };
+/** The offsets in an OffsetFetch response. An offset is -1 where the group has committed none. */
+export function* fetchedOffsets({ request, requestBody, responseBody }: ReadExchange<'OffsetFetch'>): Generator<Committed> {
+  if (responseBody === null) return;
+
+  // Before version 8, a request is for one group, which the response doesn't name.
+  const groups = responseBody.groups ?? [{ groupId: requestBody?.groupId, topics: responseBody.topics }];
+  for (const { groupId: group, topics } of groups) {
+    if (group === undefined || topics === undefined) continue;
+
+    for (const fetchedTopic of topics) {
+      const topic = topicOf(fetchedTopic);
+      const isId = fetchedTopic.name === undefined;
+      for (const { partitionIndex: partition, committedOffset: offset, errorCode } of fetchedTopic.partitions) {
+        if (errorCode === 0) yield { request, group, topic, isId, partition, offset };
+      }
+    }
+  }
 }
 
-function accepted(
+function acceptedCommits(
   { request, requestBody, responseBody }: ReadExchange<'OffsetCommit' | 'TxnOffsetCommit'>,
   member: Member | null,
 ): Commit[] {
   if (requestBody === null || responseBody === null) return [];
-  const errors = new ByPartition<number>();
-  for (const each of responseBody.topics)
-    for (const { partitionIndex, errorCode } of each.partitions) errors.set(topicOf(each), partitionIndex, errorCode);
+
+  const errorCodes = new ByPartition<number>();
+  for (const responseTopic of responseBody.topics)
+    for (const { partitionIndex, errorCode } of responseTopic.partitions) errorCodes.set(topicOf(responseTopic), partitionIndex, errorCode);
+
   const group = requestBody.groupId;
   const events: Commit[] = [];
-  for (const each of requestBody.topics) {
-    const topic = topicOf(each);
-    const isId = each.name === undefined;
-    for (const { partitionIndex: partition, committedOffset: offset } of each.partitions)
-      if (errors.get(topic, partition) === 0 && offset >= 0) events.push({ request, group, member, topic, isId, partition, offset });
+  for (const requestTopic of requestBody.topics) {
+    const topic = topicOf(requestTopic);
+    const isId = requestTopic.name === undefined;
+    for (const { partitionIndex: partition, committedOffset: offset } of requestTopic.partitions)
+      if (errorCodes.get(topic, partition) === 0 && offset >= 0) events.push({ request, group, member, topic, isId, partition, offset });
   }
   return events;
 }

@@ -1,59 +1,84 @@
-import { firstError } from '../../protocol/decode/first-error.ts';
-import type { Bodies } from '../../protocol/decode/views.ts';
-import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
+import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
+import type { ExclusiveId } from '../model/exclusive-ids.ts';
 import type { Model } from '../model/model.ts';
-import type { Api, ExchangeHook, Handler, ReadExchange } from './handler.ts';
+import { firstErrorCode } from './first-error-code.ts';
+import type { Api, Handler, ReadExchange } from './handler.ts';
 
-/** INVALID_PRODUCER_EPOCH and PRODUCER_FENCED. */
-const fencesProducer = (code: number) => code === 47 || code === 90;
-/** FENCED_INSTANCE_ID and UNRELEASED_INSTANCE_ID. */
-const fencesMember = (code: number) => code === 82 || code === 111;
+const producerFencingErrors = errorCodesOf('INVALID_PRODUCER_EPOCH', 'PRODUCER_FENCED');
+const memberFencingErrors = errorCodesOf('FENCED_INSTANCE_ID', 'UNRELEASED_INSTANCE_ID');
+const fencesProducer = (errorCode: number) => producerFencingErrors.has(errorCode);
+const fencesMember = (errorCode: number) => memberFencingErrors.has(errorCode);
 
-const byProducer = (requestBody: { transactionalId?: string | null }) => requestBody.transactionalId;
-const byMember = (requestBody: { groupInstanceId?: string | null }) => requestBody.groupInstanceId;
-const inGroup = (requestBody: { groupId: string }) => requestBody.groupId;
-const inTransaction = uses<'Produce'>(byProducer);
-const endsTransaction = uses<'EndTxn'>(byProducer);
+type TransactionApi = 'InitProducerId' | 'AddOffsetsToTxn' | 'TxnOffsetCommit' | 'EndTxn' | 'Produce';
+type ClassicGroupApi = 'JoinGroup' | 'SyncGroup' | 'Heartbeat' | 'OffsetCommit';
 
-/** Who uses which `transactional.id` or `group.instance.id`, and who is fenced. */
+/** Reads which client uses each `transactional.id` or `group.instance.id`, and which clients are fenced because another one took it. */
 export const exclusiveIds: Handler = {
-  InitProducerId: uses<'InitProducerId'>(byProducer),
-  AddPartitionsToTxn: uses<'AddPartitionsToTxn'>((requestBody) => requestBody.v3AndBelowTransactionalId),
-  AddOffsetsToTxn: uses<'AddOffsetsToTxn'>(byProducer),
-  TxnOffsetCommit: uses<'TxnOffsetCommit'>(byProducer),
+  InitProducerId: readTransactionalId,
+  AddPartitionsToTxn(exchange, model) {
+    const id = exchange.requestBody?.v3AndBelowTransactionalId;
+    if (id) recordUse(exchange, model, { id, group: null });
+  },
+  AddOffsetsToTxn: readTransactionalId,
+  TxnOffsetCommit: readTransactionalId,
   EndTxn: readEndTxn,
-  Produce: (exchange, model) => exchange.requestOutline?.transactionalId && inTransaction(exchange, model),
-  JoinGroup: uses<'JoinGroup'>(byMember, inGroup),
-  SyncGroup: uses<'SyncGroup'>(byMember, inGroup),
-  Heartbeat: uses<'Heartbeat'>(byMember, inGroup),
-  OffsetCommit: uses<'OffsetCommit'>(byMember, inGroup),
-  ConsumerGroupHeartbeat: uses<'ConsumerGroupHeartbeat'>((requestBody) => requestBody.instanceId, inGroup),
+  Produce(exchange, model) {
+    // The outline is cheaper to read than the body.
+    if (exchange.requestOutline?.transactionalId) readTransactionalId(exchange, model);
+  },
+
+  JoinGroup: readInstanceId,
+  SyncGroup: readInstanceId,
+  Heartbeat: readInstanceId,
+  OffsetCommit: readInstanceId,
+  ConsumerGroupHeartbeat(exchange, model) {
+    const { requestBody } = exchange;
+    if (requestBody?.instanceId) recordUse(exchange, model, { id: requestBody.instanceId, group: requestBody.groupId });
+  },
 };
+
+function readTransactionalId(exchange: ReadExchange<TransactionApi>, model: Model): void {
+  const id = exchange.requestBody?.transactionalId;
+  if (id) recordUse(exchange, model, { id, group: null });
+}
 
 /**
  * A job that is restored from a checkpoint commits the transactions of its previous run, with that run's producer id and epoch. If the
- * coordinator refuses that, the two runs are not rivals.
+ * coordinator refuses that, it is not recorded as a fencing, because the two runs don't compete for the id.
  */
 function readEndTxn(exchange: ReadExchange<'EndTxn'>, model: Model): void {
   const { request, requestBody, responseBody } = exchange;
-  const errorCode = responseBody?.errorCode ?? 0;
-  const transaction = requestBody && fencesProducer(errorCode) ? model.transactions.namedBy(request, requestBody) : undefined;
-  if (requestBody?.committed && transaction?.outcome === 'committed')
-    model.exclusiveIds.repeatedCommits.set(request, { request, errorCode, transaction });
-  else if (transaction === undefined || transaction.client === request.client) endsTransaction(exchange, model);
+  if (requestBody === null || responseBody === null) return;
+
+  const { errorCode } = responseBody;
+  const refusedTransaction = fencesProducer(errorCode) ? model.transactions.namedBy(request, requestBody) : undefined;
+  if (requestBody.committed && refusedTransaction?.outcome === 'committed') {
+    model.exclusiveIds.repeatedCommits.set(request, { request, errorCode, transaction: refusedTransaction });
+    return;
+  }
+
+  const isOfOtherClient = refusedTransaction !== undefined && refusedTransaction.client !== request.client;
+  if (!isOfOtherClient) readTransactionalId(exchange, model);
 }
 
-function uses<Name extends Api>(
-  idOf: (requestBody: Bodies[`${Name}Request`]) => string | null | undefined,
-  groupOf?: (requestBody: Bodies[`${Name}Request`]) => string,
-): ExchangeHook<Name> {
-  return ({ request, requestBody, responseBody, decoded }, model) => {
-    const id = requestBody && idOf(requestBody);
-    if (!id || responseBody === null || decoded.response === null) return;
-    const used = { id, group: groupOf?.(requestBody) ?? null };
-    const error = firstError(decoded.response, groupOf ? fencesMember : fencesProducer);
-    if (error !== NO_ENTRY && !groupOf && model.transactions.isRefusedAfterTimeout(request, id)) return;
-    if (error !== NO_ENTRY) model.exclusiveIds.fenced(request, used, auxAt(decoded.response, error));
-    else if ('errorCode' in responseBody && responseBody.errorCode === 0) model.exclusiveIds.held(request, used);
-  };
+function readInstanceId(exchange: ReadExchange<ClassicGroupApi>, model: Model): void {
+  const { requestBody } = exchange;
+  if (requestBody?.groupInstanceId) recordUse(exchange, model, { id: requestBody.groupInstanceId, group: requestBody.groupId });
+}
+
+/** Records the sender of a request as the holder of an id, or as fenced, depending on the response. */
+function recordUse<Name extends Api>({ request, responseBody, decoded }: ReadExchange<Name>, model: Model, exclusiveId: ExclusiveId): void {
+  if (responseBody === null || decoded.response === null) return;
+
+  const isProducer = exclusiveId.group === null;
+  const fencingError = firstErrorCode(decoded.response, isProducer ? fencesProducer : fencesMember);
+  if (fencingError === null) {
+    const isAccepted = 'errorCode' in responseBody && responseBody.errorCode === 0;
+    if (isAccepted) model.exclusiveIds.recordHolder(request, exclusiveId);
+    return;
+  }
+
+  // A producer gets the same errors after its transaction has timed out.
+  if (isProducer && model.transactions.isRefusedAfterTimeout(request, exclusiveId.id)) return;
+  model.exclusiveIds.recordFencing(request, exclusiveId, fencingError);
 }

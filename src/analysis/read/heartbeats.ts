@@ -1,187 +1,225 @@
 import { sumOf } from '../../base/collections.ts';
-import type { Bodies } from '../../protocol/decode/views.ts';
 import { codeName, streamsStatuses } from '../../protocol/schema/enums.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Groups, Subtopology } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
+import type { Participant } from '../model/participants.ts';
 import { type Assignment, countPartitions, type Subscribed } from '../model/participants.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 import { readResult } from './members.ts';
+import { partitionsOfTasks, subtopologyOf } from './streams-tasks.ts';
+
+/** A member joins with this epoch. It leaves with a negative one: -1, or -2 if it is static. */
+const JOIN_EPOCH = 0;
 
 /**
- * A few bytes of tasks can stand for many partitions. Beyond these sizes of a topology or of an assignment, the assignment is unknown,
- * which bounds the work for each heartbeat.
+ * Reads the members of consumer, share and Streams groups, whose coordinator computes the assignment (KIP-848, KIP-932, KIP-1071).
+ * A "participant" is one member in one epoch. The model calls a member's epoch its `generation`.
  */
-const EXPANDED_SUBTOPOLOGIES = 1000;
-const EXPANDED_PARTITIONS = 10_000;
-
-/** The members of consumer, share and Streams groups, whose coordinator computes the assignment (KIP-848, KIP-932, KIP-1071). */
 export const heartbeats: Handler = {
-  ConsumerGroupHeartbeat: (exchange, { groups }) => consumerHeartbeat(exchange, groups, 'consumer'),
-  ShareGroupHeartbeat: (exchange, { groups }) => consumerHeartbeat(exchange, groups, 'share'),
-  StreamsGroupHeartbeat: streamsHeartbeat,
+  ConsumerGroupHeartbeat: (exchange, { groups }) => readConsumerHeartbeat(exchange, groups, 'consumer'),
+  ShareGroupHeartbeat: (exchange, { groups }) => readConsumerHeartbeat(exchange, groups, 'share'),
+  StreamsGroupHeartbeat: readStreamsHeartbeat,
 };
 
-type Heartbeat = ReadExchange<`${'Consumer' | 'Share' | 'Streams'}GroupHeartbeat`>;
+type HeartbeatExchange = ReadExchange<'ConsumerGroupHeartbeat' | 'ShareGroupHeartbeat' | 'StreamsGroupHeartbeat'>;
 
 /** What a heartbeat and its response say. Either side sends only the fields that changed (KIP-848). */
 interface Changes {
   readonly subscribed: Subscribed;
   /** The partitions that the member says it has, and those that the coordinator gives it. */
   readonly owned?: Assignment | undefined;
-  readonly given: Assignment | undefined;
-  /** The number of partitions or tasks given. It is known even if the topics of the tasks are not. */
-  readonly givenCount: number | undefined;
+  readonly assigned: Assignment | undefined;
+  /** The number of assigned partitions or tasks, even if the topics of the tasks are unknown. Undefined if the assignment is unchanged. */
+  readonly assignedCount: number | undefined;
 }
 
-/** A member joins with epoch 0, and leaves with -1, or with -2 if it is static. Returns null unless it is in the group afterwards. */
-function readHeartbeat(exchange: Heartbeat, groups: Groups, protocol: Member['protocol'], changes: Changes): Member | null {
-  const { request, requestBody, responseBody } = exchange;
-  const memberId = requestBody?.memberId || responseBody?.memberId;
-  if (requestBody === null || !memberId) return null;
-  const { groupId, memberEpoch } = requestBody;
-  const nextEpoch = responseBody?.errorCode === 0 ? responseBody.memberEpoch : memberEpoch;
-  if (nextEpoch === 0 && memberEpoch === 0) return null;
-  const { instanceId = null, rebalanceTimeoutMs = -1 } = 'instanceId' in requestBody ? requestBody : {};
-  const previous = memberEpoch === 0 && instanceId ? groups.staticMember(request, groupId, instanceId) : undefined;
-  // A new member raises the group's epoch; a static member that rejoins doesn't.
-  const isWithoutRebalance = memberEpoch === 0 && Boolean(instanceId) && groups.hadGeneration(request, groupId, nextEpoch) === true;
-  if (isWithoutRebalance && previous !== undefined) groups.replaced(previous, request, memberId);
-  // Since Kafka 4.3 a coordinator computes at most one assignment per second. Until then a new member gets the previous epoch, and no
-  // partitions (`GroupMetadataManager.canComputeNextTargetAssignment`).
-  const isDeferred = memberEpoch === 0 && !isWithoutRebalance && !changes.givenCount && groups.isEarlierEpoch(request, groupId, nextEpoch);
-  const member = groups.seen(request, groupId, memberId, nextEpoch, memberEpoch === 0 && !isWithoutRebalance);
-  member.protocol = protocol;
-  readResult(groups, member, responseBody?.errorCode, instanceId);
-  if (memberEpoch < 0 && !responseBody?.errorCode) groups.ended(member, 'left');
-  if (member.end !== null || memberEpoch < 0) return null;
-  if (rebalanceTimeoutMs > 0) {
-    member.pollIntervalMillis = rebalanceTimeoutMs;
-    member.hasStatedTimeouts = true;
-  }
-  if (responseBody?.errorCode === 0) member.heartbeatIntervalMillis = responseBody.heartbeatIntervalMs;
-  readChanges(groups, member, { request, memberEpoch, isWithoutRebalance, isDeferred }, changes);
-  return member;
+/** The fields that the heartbeats of all three protocols have in common. */
+interface Heartbeat {
+  readonly request: RequestInfo;
+  readonly groupId: string;
+  readonly instanceId: string | null;
+  /** The member's epoch in the request, and after the response. */
+  readonly sentEpoch: number;
+  readonly nextEpoch: number;
+  readonly changes: Changes;
 }
 
-function readChanges(
-  groups: Groups,
-  member: Member,
-  { request, memberEpoch, ...joining }: { request: RequestInfo; memberEpoch: number; isWithoutRebalance: boolean; isDeferred: boolean },
-  { subscribed, owned, given, givenCount }: Changes,
-): void {
-  const { participants, resubscriptions } = groups;
-  const { revocation } = member;
-  for (const topic of subscribed.topics ?? []) groups.consumes(member, topic);
-  if (Object.keys(subscribed).length > 0) resubscriptions.set(member, { ...resubscriptions.get(member), ...subscribed });
-  const isNextEpoch = member.generation > memberEpoch;
-  if (givenCount === undefined && !isNextEpoch) return;
-  const before = participants.of({ ...member, generation: memberEpoch });
-  const learned = participants.learned.bind(participants, request, member.groupId, member.generation, member.id);
-  if (isNextEpoch) {
-    const { topics, pattern, assignors } = { ...before, ...resubscriptions.get(member) };
-    learned({
-      member,
-      isNew: memberEpoch === 0 || before?.isDeferred === true,
-      ...joining,
-      join: { ...request, sentAt: (before?.isDeferred ? member.request : (revocation ?? request)).sentAt },
-      revocationMillis: revocation ? elapsed(revocation.answeredAt, request.sentAt) : undefined,
-      // With a pattern, an empty list of names doesn't mean that the member subscribes to nothing.
-      topics: pattern && topics?.length === 0 ? undefined : topics,
-      pattern: pattern || undefined,
-      assignors,
-      assignment: givenCount === undefined ? (owned ?? before?.assignment) : given,
-    });
-    resubscriptions.delete(member);
-    member.revocation = null;
-  } else if (givenCount !== undefined && givenCount < (member.assignment?.partitions ?? 0)) member.revocation = request;
-  // Partitions that other members have released are assigned without a new epoch.
-  else if (before !== undefined && revocation === null) learned({ assignment: given });
-  if (givenCount !== undefined) groups.assigned(member, given ?? [], givenCount);
-}
+type JoinKind =
+  /** A new member, which raises the group's epoch. */
+  | 'new'
+  /** A new member whose first assignment the coordinator has yet to compute. */
+  | 'deferred'
+  /** A static member that returns, without a rebalance. */
+  | 'static-rejoin';
 
-function consumerHeartbeat(
+function readConsumerHeartbeat(
   exchange: ReadExchange<'ConsumerGroupHeartbeat' | 'ShareGroupHeartbeat'>,
   groups: Groups,
   protocol: 'consumer' | 'share',
 ): void {
   const { requestBody, responseBody } = exchange;
   if (requestBody === null) return;
-  const { subscribedTopicNames: topics } = requestBody;
-  const { subscribedTopicRegex: pattern = null, serverAssignor, topicPartitions } = 'serverAssignor' in requestBody ? requestBody : {};
-  const given = assignmentById(responseBody?.assignment?.topicPartitions);
-  readHeartbeat(exchange, groups, protocol, {
-    // An empty pattern removes the pattern.
-    subscribed: { ...(topics && { topics }), ...(pattern !== null && { pattern }), ...(serverAssignor && { assignors: [serverAssignor] }) },
-    owned: assignmentById(topicPartitions),
-    given,
-    givenCount: given && countPartitions(given),
-  });
-}
 
-function streamsHeartbeat(exchange: ReadExchange<'StreamsGroupHeartbeat'>, model: Model): void {
-  const { request, requestBody, responseBody } = exchange;
-  const { groups } = model;
-  if (requestBody === null) return;
-  const isAccepted = responseBody?.errorCode === 0;
-  const sent = isAccepted ? requestBody.topology?.subtopologies.map(subtopologyOf) : undefined;
-  if (sent) groups.topologies.set(request.server, requestBody.groupId, sent);
-  const pattern = sent?.flatMap(({ patterns }) => patterns).join('|');
-  const tasks = isAccepted ? responseBody.activeTasks : null;
-  const member = readHeartbeat(exchange, groups, 'streams', {
-    subscribed: sent ? { topics: sent.flatMap(({ sources }) => sources), pattern } : {},
-    given: tasks ? partitionsOfTasks(model, request, requestBody.groupId, tasks) : undefined,
-    givenCount: tasks ? sumOf(tasks, ({ partitions }) => partitions.length) : undefined,
-  });
-  // The coordinator repeats a status in each response for as long as it holds.
-  const statuses = responseBody?.status?.map((each) => ({ name: codeName(streamsStatuses, each.statusCode), detail: each.statusDetail }));
-  if (member !== null && isAccepted) groups.reported(member, statuses ?? []);
-}
+  // The heartbeats of share groups have no pattern, assignor or owned partitions.
+  const consumerRequest = 'serverAssignor' in requestBody ? requestBody : null;
+  const subscribed: { topics?: string[]; pattern?: string; assignors?: string[] } = {};
+  if (requestBody.subscribedTopicNames) subscribed.topics = requestBody.subscribedTopicNames;
+  // An empty pattern is a change too: it removes the pattern.
+  if (typeof consumerRequest?.subscribedTopicRegex === 'string') subscribed.pattern = consumerRequest.subscribedTopicRegex;
+  if (consumerRequest?.serverAssignor) subscribed.assignors = [consumerRequest.serverAssignor];
 
-type SentSubtopology = NonNullable<Bodies['StreamsGroupHeartbeatRequest']['topology']>['subtopologies'][number];
-
-/** StreamsGroupDescribe has no patterns: it lists the topics that they match among the sources. */
-export function subtopologyOf(
-  sent: Omit<SentSubtopology, 'sourceTopicRegex' | 'copartitionGroups'> & { sourceTopicRegex?: string[] },
-): Subtopology {
-  const repartitioned = sent.repartitionSourceTopics.map(({ name }) => name);
-  return {
-    id: sent.subtopologyId,
-    sources: [...sent.sourceTopics, ...repartitioned],
-    patterns: sent.sourceTopicRegex ?? [],
-    internalTopics: [...repartitioned, ...sent.stateChangelogTopics.map(({ name }) => name)],
-  };
-}
-
-/** The partitions that tasks read; undefined if the capture doesn't show all their topics. */
-export function partitionsOfTasks(
-  { groups, topics }: Model,
-  { server }: RequestInfo,
-  groupId: string,
-  tasks: readonly { subtopologyId: string; partitions: number[] }[],
-): Assignment | undefined {
-  const topology = groups.topologies.get(server, groupId) ?? [];
-  if (topology.length > EXPANDED_SUBTOPOLOGIES) return undefined;
-  const byId = new Map(topology.map((each) => [each.id, each]));
-  const assignment: Assignment[number][] = [];
-  let size = 0;
-  for (const { subtopologyId, partitions } of tasks.filter((each) => each.partitions.length > 0)) {
-    const subtopology = byId.get(subtopologyId);
-    if (subtopology === undefined || subtopology.patterns.length > 0) return undefined;
-    size += subtopology.sources.length * partitions.length;
-    if (size > EXPANDED_PARTITIONS) return undefined;
-    // A subtopology has as many tasks as its largest source has partitions.
-    const isMerged = subtopology.sources.length > 1;
-    for (const topic of subtopology.sources) {
-      const count = (isMerged && topics.partitionCount(topic, server)) || Infinity;
-      assignment.push({ topic, partitions: partitions.filter((index) => index < count) });
-    }
-  }
-  return assignment;
+  const owned = assignmentById(consumerRequest?.topicPartitions);
+  const assigned = assignmentById(responseBody?.assignment?.topicPartitions);
+  const assignedCount = assigned === undefined ? undefined : countPartitions(assigned);
+  readHeartbeat(exchange, groups, protocol, { subscribed, owned, assigned, assignedCount });
 }
 
 function assignmentById(topics: readonly { topicId: string; partitions: number[] }[] | null | undefined): Assignment | undefined {
   return topics?.map(({ topicId, partitions }) => ({ topic: topicId, partitions: partitions.slice() }));
+}
+
+function readStreamsHeartbeat(exchange: ReadExchange<'StreamsGroupHeartbeat'>, model: Model): void {
+  const { request, requestBody, responseBody } = exchange;
+  const { groups } = model;
+  if (requestBody === null) return;
+  if (responseBody?.errorCode !== 0) {
+    readHeartbeat(exchange, groups, 'streams', { subscribed: {}, assigned: undefined, assignedCount: undefined });
+    return;
+  }
+
+  const topology = requestBody.topology?.subtopologies.map(subtopologyOf);
+  if (topology) groups.topologies.set(request.server, requestBody.groupId, topology);
+
+  const tasks = responseBody.activeTasks;
+  const member = readHeartbeat(exchange, groups, 'streams', {
+    subscribed: topology ? subscriptionOf(topology) : {},
+    assigned: tasks ? partitionsOfTasks(model, request, requestBody.groupId, tasks) : undefined,
+    assignedCount: tasks ? sumOf(tasks, ({ partitions }) => partitions.length) : undefined,
+  });
+  if (member === null) return;
+
+  // The coordinator repeats a status in each response for as long as it holds.
+  const statuses = responseBody.status?.map((each) => ({ name: codeName(streamsStatuses, each.statusCode), detail: each.statusDetail }));
+  groups.recordStatuses(member, statuses ?? []);
+}
+
+function subscriptionOf(topology: readonly Subtopology[]): Subscribed {
+  return { topics: topology.flatMap(({ sources }) => sources), pattern: topology.flatMap(({ patterns }) => patterns).join('|') };
+}
+
+/** Records a heartbeat of any protocol. Returns its member, or null unless that is in the group afterwards. */
+function readHeartbeat(exchange: HeartbeatExchange, groups: Groups, protocol: Member['protocol'], changes: Changes): Member | null {
+  const { request, requestBody, responseBody } = exchange;
+  const memberId = requestBody?.memberId || responseBody?.memberId;
+  if (requestBody === null || !memberId) return null;
+
+  const { groupId, memberEpoch: sentEpoch } = requestBody;
+  const isAccepted = responseBody?.errorCode === 0;
+  const nextEpoch = isAccepted ? responseBody.memberEpoch : sentEpoch;
+  const isFailedJoin = sentEpoch === JOIN_EPOCH && nextEpoch === JOIN_EPOCH;
+  if (isFailedJoin) return null;
+
+  const instanceId = 'instanceId' in requestBody ? requestBody.instanceId : null;
+  const heartbeat: Heartbeat = { request, groupId, instanceId, sentEpoch, nextEpoch, changes };
+  const joinKind = joinKindOf(groups, heartbeat);
+  const member = recordMember(groups, memberId, heartbeat, joinKind);
+  member.protocol = protocol;
+  readResult(groups, member, responseBody?.errorCode, instanceId);
+
+  const isLeaving = sentEpoch < 0;
+  if (isLeaving && !responseBody?.errorCode) groups.endMembership(member, 'left');
+  if (isLeaving || member.end !== null) return null;
+
+  if ('rebalanceTimeoutMs' in requestBody && requestBody.rebalanceTimeoutMs > 0) {
+    member.pollIntervalMillis = requestBody.rebalanceTimeoutMs;
+    member.hasStatedTimeouts = true;
+  }
+  if (isAccepted) member.heartbeatIntervalMillis = responseBody.heartbeatIntervalMs;
+
+  recordChanges(groups, member, heartbeat, joinKind);
+  return member;
+}
+
+/** Null if the heartbeat is no join. This compares with the group's earlier epoch, so it must be called before the request is recorded. */
+function joinKindOf(groups: Groups, { request, groupId, instanceId, sentEpoch, nextEpoch, changes }: Heartbeat): JoinKind | null {
+  if (sentEpoch !== JOIN_EPOCH) return null;
+  if (instanceId && groups.hadGeneration(request, groupId, nextEpoch)) return 'static-rejoin';
+
+  // Since Kafka 4.3 a coordinator computes at most one assignment per second. Until then a new member gets the previous epoch, and no
+  // partitions (`GroupMetadataManager.canComputeNextTargetAssignment`).
+  if (!changes.assignedCount && groups.isExistingEpoch(request, groupId, nextEpoch)) return 'deferred';
+  return 'new';
+}
+
+function recordMember(groups: Groups, memberId: string, heartbeat: Heartbeat, joinKind: JoinKind | null): Member {
+  const { request, groupId, instanceId, nextEpoch } = heartbeat;
+  if (joinKind === 'static-rejoin' && instanceId) {
+    const restartedMember = groups.staticMember(request, groupId, instanceId);
+    if (restartedMember !== undefined) groups.recordRestart(restartedMember, request, memberId);
+  }
+
+  const isNew = joinKind === 'new' || joinKind === 'deferred';
+  return groups.seen(request, groupId, memberId, nextEpoch, isNew);
+}
+
+function recordChanges(groups: Groups, member: Member, heartbeat: Heartbeat, joinKind: JoinKind | null): void {
+  const { subscribed, assigned, assignedCount } = heartbeat.changes;
+  for (const topic of subscribed.topics ?? []) groups.recordSubscription(member, topic);
+
+  // Changes of the subscription are collected until the member's next epoch, in which they take effect.
+  const { resubscriptions } = groups;
+  if (Object.keys(subscribed).length > 0) resubscriptions.set(member, { ...resubscriptions.get(member), ...subscribed });
+
+  if (member.generation > heartbeat.sentEpoch) recordNewEpoch(groups, member, heartbeat, joinKind);
+  else recordChangeWithinEpoch(groups, member, heartbeat);
+
+  if (assignedCount !== undefined) groups.recordAssignment(member, assigned ?? [], assignedCount);
+}
+
+/** Records the member as a participant of the epoch that it has just got. What is unchanged is taken from its previous epoch. */
+function recordNewEpoch(groups: Groups, member: Member, { request, sentEpoch, changes }: Heartbeat, joinKind: JoinKind | null): void {
+  const { revocation } = member;
+  const previous = participantIn(groups, member, sentEpoch);
+  const { topics, pattern, assignors } = { ...previous, ...groups.resubscriptions.get(member) };
+  const previousAssignment = changes.owned ?? previous?.assignment;
+
+  // For this member, the rebalance began with its deferred join, with the revocation of its partitions, or else with this heartbeat.
+  const wasDeferred = previous?.isDeferred === true;
+  const firstRequest = wasDeferred ? member.request : (revocation ?? request);
+
+  groups.participants.learned(request, member.groupId, member.generation, member.id, {
+    member,
+    isNew: joinKind !== null || wasDeferred,
+    isWithoutRebalance: joinKind === 'static-rejoin',
+    isDeferred: joinKind === 'deferred',
+    join: { ...request, sentAt: firstRequest.sentAt },
+    revocationMillis: revocation ? elapsed(revocation.answeredAt, request.sentAt) : undefined,
+    // With a pattern, an empty list of names doesn't mean that the member subscribes to nothing.
+    topics: pattern && topics?.length === 0 ? undefined : topics,
+    pattern: pattern || undefined,
+    assignors,
+    assignment: changes.assignedCount === undefined ? previousAssignment : changes.assigned,
+  });
+
+  groups.resubscriptions.delete(member);
+  member.revocation = null;
+}
+
+/** Without a new epoch, the coordinator either revokes partitions, or adds those that other members have released. */
+function recordChangeWithinEpoch(groups: Groups, member: Member, { request, sentEpoch, changes }: Heartbeat): void {
+  if (changes.assignedCount === undefined) return;
+
+  const previousCount = member.assignment?.partitions ?? 0;
+  if (changes.assignedCount < previousCount) {
+    member.revocation = request;
+  } else if (member.revocation === null && participantIn(groups, member, sentEpoch) !== undefined) {
+    groups.participants.learned(request, member.groupId, member.generation, member.id, { assignment: changes.assigned });
+  }
+}
+
+function participantIn({ participants }: Groups, member: Member, epoch: number): Participant | undefined {
+  return participants.of({ ...member, generation: epoch });
 }

@@ -16,6 +16,7 @@ import type { PartitionState } from '../model/topics.ts';
 const [LISTENER_NOT_FOUND, REPLICA_NOT_AVAILABLE] = errorCodesOf('LISTENER_NOT_FOUND', 'REPLICA_NOT_AVAILABLE');
 /** The first version of Metadata with LISTENER_NOT_FOUND (`KafkaApis.handleTopicMetadataRequest`). */
 const LISTENER_ERROR_VERSION = 6;
+const NO_LEADER = -1;
 
 /** A response to Metadata or DescribeTopicPartitions. */
 export interface Listing extends Pick<RequestInfo, 'apiKey' | 'server' | 'answeredAt'> {
@@ -26,56 +27,85 @@ export interface Listing extends Pick<RequestInfo, 'apiKey' | 'server' | 'answer
 
 type ListedPartition = Bodies['MetadataResponse']['topics'][number]['partitions'][number];
 
-/** The state that a listed partition proves, completed from the one that is `known`. Null if it doesn't show the leader. */
+/**
+ * The state that a listed partition proves, completed from the state that was known before. Null if the response doesn't show whether the
+ * partition has a leader, or which one.
+ */
 export function provenState(
-  listed: ListedPartition,
+  partition: ListedPartition,
   listing: Listing,
-  known: (partition: number) => PartitionState | undefined,
+  previousStateOf: (partitionIndex: number) => PartitionState | undefined,
 ): PartitionState | null {
-  const { partitionIndex, errorCode, leaderId, leaderEpoch = -1, isrNodes, replicaNodes } = listed;
-  const leader = leaderId >= 0 ? leaderId : actualLeader(listed, listing, known(partitionIndex));
+  const { partitionIndex, leaderId } = partition;
+  const leader = leaderId >= 0 ? leaderId : actualLeader(partition, listing, previousStateOf(partitionIndex));
   if (leader === null) return null;
-  // A broker that is down leaves the ISR of each partition that has a leader.
-  const offlineReplicas =
-    leader >= 0 && listed.offlineReplicas?.length ? without(listed.offlineReplicas, isrNodes) : listed.offlineReplicas;
+
   const state = {
     leader,
-    leaderEpoch,
-    isr: isrNodes,
-    replicas: replicaNodes,
-    offlineReplicas,
+    leaderEpoch: partition.leaderEpoch ?? -1,
+    isr: partition.isrNodes,
+    replicas: partition.replicaNodes,
+    offlineReplicas: actualOfflineReplicas(partition, leader),
     since: listing.answeredAt,
     server: listing.server,
   };
-  const mayOmitReplicas = errorCode === REPLICA_NOT_AVAILABLE || (leaderId < 0 && listing.apiKey === METADATA && listing.apiVersion === 0);
-  return mayOmitReplicas ? withOmittedReplicas(state, listing, known(partitionIndex)) : state;
+  return mayOmitReplicas(partition, listing) ? withOmittedReplicas(state, listing, previousStateOf(partitionIndex)) : state;
 }
 
-/** The leader of a partition that is listed without one: -1 if it is offline, and null if the response doesn't show that. */
-function actualLeader(listed: ListedPartition, listing: Listing, known: PartitionState | undefined): number | null {
-  const { errorCode, leaderEpoch = -1, isrNodes, offlineReplicas } = listed;
-  const isNamedError = errorCode === LISTENER_NOT_FOUND;
-  if (!isNamedError && listing.apiKey === METADATA && listing.apiVersion >= LISTENER_ERROR_VERSION) return -1;
-  // A partition gets a new epoch when it loses its leader.
-  if (known !== undefined && leaderEpoch >= 0 && leaderEpoch === known.leaderEpoch) return known.leader;
-  const offline = new Set(offlineReplicas);
-  const mayLackListener = (id: number) => (listing.withListener ? !listing.withListener.has(id) : offline.has(id));
-  const candidates = isNamedError && offlineReplicas ? isrNodes.filter((id) => offline.has(id)) : isrNodes.filter(mayLackListener);
+/** The leader of a partition that is listed without one: {@link NO_LEADER} if it is really offline, and null if that can't be told. */
+function actualLeader(partition: ListedPartition, listing: Listing, previous: PartitionState | undefined): number | null {
+  const { errorCode, leaderEpoch, isrNodes, offlineReplicas } = partition;
+  const hasListenerError = errorCode === LISTENER_NOT_FOUND;
+  const wouldHaveListenerError = listing.apiKey === METADATA && listing.apiVersion >= LISTENER_ERROR_VERSION;
+  if (wouldHaveListenerError && !hasListenerError) return NO_LEADER;
+
+  // A partition gets a new epoch when it loses its leader, so the same epoch means the same leader.
+  const hasEpoch = leaderEpoch !== undefined && leaderEpoch >= 0;
+  if (hasEpoch && leaderEpoch === previous?.leaderEpoch) return previous.leader;
+
+  // If there is a leader, it is an in-sync replica that lacks the listener.
+  const offlineIds = new Set(offlineReplicas);
+  const mayLackListener = (id: number) => (listing.withListener ? !listing.withListener.has(id) : offlineIds.has(id));
+  if (hasListenerError && offlineReplicas) return onlyNodeOf(isrNodes.filter((id) => offlineIds.has(id)));
+
+  const candidates = isrNodes.filter(mayLackListener);
+  if (hasListenerError) return onlyNodeOf(candidates);
+
   // If the leader had failed, the controller would have elected one of the other in-sync replicas.
-  const hasLeader = isNamedError || (candidates.length > 0 && candidates.length < isrNodes.length);
-  if (hasLeader) return candidates.length === 1 ? (candidates[0] as number) : null;
-  return leaderEpoch < 0 && known !== undefined && known.leader >= 0 && mayLackListener(known.leader) ? null : -1;
+  const hasElectableReplica = candidates.length < isrNodes.length;
+  if (candidates.length > 0 && hasElectableReplica) return onlyNodeOf(candidates);
+
+  // Without an epoch, nothing rules out that the previous leader is still in place, and only lacks the listener.
+  if (hasEpoch || previous === undefined || previous.leader < 0) return NO_LEADER;
+  return mayLackListener(previous.leader) ? null : NO_LEADER;
 }
 
-/** An omitted replica has left the ISR if it is down, unless it was the last member. */
-function withOmittedReplicas(state: PartitionState, { withListener }: Listing, known: PartitionState | undefined): PartitionState {
-  if (known === undefined) return { ...state, replicas: [] };
-  const isStillInSync = (id: number) => state.isr.length === 0 || withListener?.has(id) === false;
-  return {
-    ...state,
-    isr: [...state.isr, ...without(known.isr, state.isr).filter(isStillInSync)],
-    replicas: without(state.replicas, known.replicas).length === 0 ? known.replicas : [],
-  };
+/** Null unless there is exactly one. */
+function onlyNodeOf(nodeIds: readonly number[]): number | null {
+  return nodeIds.length === 1 ? (nodeIds[0] as number) : null;
+}
+
+/** A broker that is down leaves the ISR of each partition with a leader. So an "offline" replica in that ISR only lacks the listener. */
+function actualOfflineReplicas({ offlineReplicas, isrNodes }: ListedPartition, leader: number): readonly number[] | undefined {
+  if (leader < 0 || !offlineReplicas?.length) return offlineReplicas;
+  return without(offlineReplicas, isrNodes);
+}
+
+function mayOmitReplicas({ errorCode, leaderId }: ListedPartition, { apiKey, apiVersion }: Listing): boolean {
+  if (errorCode === REPLICA_NOT_AVAILABLE) return true;
+  return apiKey === METADATA && apiVersion === 0 && leaderId < 0;
+}
+
+/** Restores the omitted replicas from the previous state. An empty list of replicas means that they are unknown. */
+function withOmittedReplicas(state: PartitionState, { withListener }: Listing, previous: PartitionState | undefined): PartitionState {
+  if (previous === undefined) return { ...state, replicas: [] };
+
+  // An omitted replica is still in the ISR if it only lacks the listener. If it is down, it has left, unless it was the last member.
+  const isStillInSync = (id: number) => withListener?.has(id) === false || state.isr.length === 0;
+  const omittedIsr = without(previous.isr, state.isr).filter(isStillInSync);
+
+  const hasNewReplicas = without(state.replicas, previous.replicas).length > 0;
+  return { ...state, isr: [...state.isr, ...omittedIsr], replicas: hasNewReplicas ? [] : previous.replicas };
 }
 
 function without(nodeIds: readonly number[], others: readonly number[]): number[] {

@@ -2,21 +2,24 @@ import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import type { Groups } from '../model/groups.ts';
 import type { Member } from '../model/members.ts';
 
-// What the requests of members say in all group protocols.
-
 const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
 export const [UNKNOWN_MEMBER_ID] = errorCodesOf('UNKNOWN_MEMBER_ID');
 /** Only a member that the coordinator still has gets this (`GroupMetadataManager.throwIfConsumerGroupMemberEpochIsInvalid`). */
 const [FENCED_MEMBER_EPOCH] = errorCodesOf('FENCED_MEMBER_EPOCH');
 const [FENCED_INSTANCE_ID] = errorCodesOf('FENCED_INSTANCE_ID');
 
-/** `errorCode` is undefined without a response. `instanceId` is the `group.instance.id` in the request. */
+/**
+ * Records what the response to a member's request says about its membership, in any group protocol. `errorCode` is undefined without a
+ * response. `instanceId` is the `group.instance.id` in the request.
+ */
 export function readResult(groups: Groups, member: Member, errorCode: number | undefined, instanceId?: string | null): void {
   if (errorCode === undefined) return;
-  if (errorCode === 0) groups.accepted(member);
+  if (errorCode === 0) groups.recordAcceptedRequest(member);
+
   if (errorCode === FENCED_INSTANCE_ID) member.fencedAt ??= member.lastRequest.answeredAt;
-  else if (instanceId) groups.identified(member, instanceId);
+  else if (instanceId) groups.recordInstanceId(member, instanceId);
+
   if (coordinatorErrors.has(errorCode)) member.hasLostCoordinator = true;
-  if (errorCode === UNKNOWN_MEMBER_ID) groups.ended(member, 'removed');
-  if (errorCode === FENCED_MEMBER_EPOCH) groups.ended(member, 'fenced');
+  if (errorCode === UNKNOWN_MEMBER_ID) groups.endMembership(member, 'removed');
+  if (errorCode === FENCED_MEMBER_EPOCH) groups.endMembership(member, 'fenced');
 }

@@ -4,12 +4,16 @@ import type { PartitionOutline, TopicOutline } from '../../protocol/decode/outli
 import { type Batches, batchesAt } from '../../protocol/decode/records/batch-headers.ts';
 import { NO_ENTRY } from '../../protocol/decode/walk.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
-import type { FetchPosition } from '../model/fetch-position.ts';
+import type { StoredFetchPosition } from '../model/fetch-position.ts';
 import type { Fetched, PartitionEvent, Produced } from '../model/traffic-events.ts';
 
+/** The `replicaId` in the requests of a client that is no follower. */
+export const CONSUMER_REPLICA_ID = -1;
+
 export interface ProducedPartition extends Produced {
+  /** Whether `topic` is a topic id, and not a name. */
   readonly isId: boolean;
-  /** The tape entry of its records in the request. */
+  /** Where its records are in the decoder's index of the request's fields. */
   readonly recordsEntry: number;
 }
 
@@ -20,10 +24,10 @@ export interface RequestedPartition extends PartitionEvent {
 
 export interface FetchedPartition extends Fetched {
   readonly isId: boolean;
-  /** The tape entry of its records in the response. */
+  /** Where its records are in the decoder's index of the response's fields. */
   readonly recordsEntry: number;
   /** Null for a follower, and if the request is incomplete. */
-  readonly position: FetchPosition | null;
+  readonly position: StoredFetchPosition | null;
 }
 
 /** The totals of the batches in a partition of a Produce request or a Fetch response. */
@@ -34,13 +38,16 @@ export function batchesOf(decoded: DecodedExchange, side: MessageSide, { records
 
 /** Reports batches that couldn't be counted, unless the frame is damaged, which has already been reported. */
 export function reportProblem(decoded: DecodedExchange, side: MessageSide, partition: number, { problem }: Batches): void {
-  const message = problem === null || decoded.exchange[side]?.damage ? null : decoded[side];
+  if (problem === null || decoded.exchange[side]?.damage) return;
+
+  const message = decoded[side];
   if (message !== null) decoded.context?.report?.(message, `partition ${partition} not fully counted: ${problem}`, null);
 }
 
 /** Whether a message ends before the records of a topic's last partition. */
 export function lacksPartitions({ partitions, partitionCount }: TopicOutline): boolean {
-  return partitions.length !== partitionCount || (partitionCount > 0 && partitions[partitionCount - 1]?.records === NO_ENTRY);
+  if (partitions.length !== partitionCount) return true;
+  return partitionCount > 0 && partitions[partitionCount - 1]?.records === NO_ENTRY;
 }
 
 /** From the request's last byte to the response's; NaN without either. */
@@ -48,7 +55,7 @@ export function latencyNanos({ exchange: { request, response } }: DecodedExchang
   return request.last && response?.last ? nanosBetween(request.last, response.last) : Number.NaN;
 }
 
-/** Finds the result for each partition of a request in its response, which may list them in any order. */
+/** A map by topic and partition, for matching the partitions of a request with those of its response, which may be in another order. */
 export class ByPartition<Value> {
   readonly #topics = new Map<string, Map<number, Value>>();
 

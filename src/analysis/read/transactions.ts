@@ -1,77 +1,98 @@
-import { firstError } from '../../protocol/decode/first-error.ts';
-import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { Model } from '../model/model.ts';
 import type { ProducerOfId } from '../model/transaction.ts';
+import { firstErrorCode } from './first-error-code.ts';
 import type { Api, Handler, ReadExchange } from './handler.ts';
 
 const CONCURRENT_TRANSACTIONS = 51;
-const redirects = errorCodesOf('NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE');
+const notCoordinatorErrors = errorCodesOf('NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE');
 
 /** When transactions begin, and who ends them. The handlers of Produce and Fetch add their batches and markers. */
 export const transactions: Handler = {
   InitProducerId(exchange, model) {
     const { request, requestBody } = exchange;
     if (!requestBody?.transactionalId) return;
-    const error = coordinatorError(exchange, model, requestBody.transactionalId);
-    // With two-phase commit, a transaction has no timeout and may outlive its producer (KIP-939).
-    if (requestBody.keepPreparedTxn || (error !== 0 && error !== CONCURRENT_TRANSACTIONS)) return;
+
+    const errorCode = readCoordinatorResponse(exchange, model, requestBody.transactionalId);
+    const isProcessed = errorCode === 0 || errorCode === CONCURRENT_TRANSACTIONS;
+    if (!isProcessed) return;
+
+    // With two-phase commit, a transaction may outlive its producer, and has no timeout (KIP-939).
+    if (requestBody.keepPreparedTxn) return;
     const timeoutMillis = requestBody.enable2Pc ? Number.POSITIVE_INFINITY : requestBody.transactionTimeoutMs;
-    model.transactions.initialized(request, requestBody.transactionalId, error === 0 ? timeoutMillis : null);
+    model.transactions.recordInitProducerId(request, requestBody.transactionalId, errorCode === 0 ? timeoutMillis : null);
   },
+
   AddPartitionsToTxn(exchange, model) {
     const { request, requestBody } = exchange;
     if (requestBody === null) return;
-    const {
-      v3AndBelowTransactionalId: transactionalId,
-      v3AndBelowProducerId: producerId = -1,
-      v3AndBelowProducerEpoch: producerEpoch = -1,
-    } = requestBody;
-    if (transactionalId) readAdded(exchange, model, { transactionalId, producerId, producerEpoch }, true);
-    // From version 4 only brokers send it.
-    for (const each of errorOf(exchange) === 0 ? (requestBody.transactions ?? []) : [])
-      if (!each.verifyOnly) model.transactions.added(request, each, true);
+
+    const transactionalId = requestBody.v3AndBelowTransactionalId;
+    if (transactionalId) {
+      const producerId = requestBody.v3AndBelowProducerId ?? -1;
+      const producerEpoch = requestBody.v3AndBelowProducerEpoch ?? -1;
+      const errorCode = readCoordinatorResponse(exchange, model, transactionalId);
+      recordResult(model, request, { transactionalId, producerId, producerEpoch }, errorCode);
+    }
+
+    // From version 4 only brokers send this request, on behalf of producers.
+    if (requestBody.transactions === undefined || errorCodeOf(exchange) !== 0) return;
+    for (const transaction of requestBody.transactions) {
+      if (!transaction.verifyOnly) model.transactions.beginOrContinue(request, transaction, 'broker');
+    }
   },
-  AddOffsetsToTxn: (exchange, model) => readAdded(exchange, model, exchange.requestBody, true),
-  TxnOffsetCommit: (exchange, model) => readAdded(exchange, model, exchange.requestBody, false),
+
+  AddOffsetsToTxn(exchange, model) {
+    const { request, requestBody } = exchange;
+    if (requestBody === null) return;
+
+    const errorCode = readCoordinatorResponse(exchange, model, requestBody.transactionalId);
+    recordResult(model, request, requestBody, errorCode);
+  },
+
+  // This request goes to the group coordinator, so it says nothing about the transaction coordinator.
+  TxnOffsetCommit(exchange, model) {
+    const { request, requestBody } = exchange;
+    if (requestBody !== null) recordResult(model, request, requestBody, errorCodeOf(exchange));
+  },
+
   EndTxn(exchange, model) {
     const { request, requestBody } = exchange;
     if (requestBody === null) return;
-    const error = coordinatorError(exchange, model, requestBody.transactionalId);
-    const outcome = requestBody.committed ? 'committed' : 'aborted';
-    if (error) model.transactions.refused(request, requestBody, error, requestBody.committed);
-    else model.transactions.ended(request, requestBody, error === null ? null : outcome);
+
+    const errorCode = readCoordinatorResponse(exchange, model, requestBody.transactionalId);
+    if (errorCode === null) model.transactions.recordEndTxn(request, requestBody, null);
+    else if (errorCode === 0) model.transactions.recordEndTxn(request, requestBody, requestBody.committed ? 'committed' : 'aborted');
+    else model.transactions.recordRefusal(request, requestBody, errorCode, requestBody.committed);
   },
+
   WriteTxnMarkers({ request, requestBody }, model) {
     for (const { producerId, producerEpoch, transactionResult } of requestBody?.markers ?? [])
-      model.transactions.markerWritten(request, producerId, producerEpoch, transactionResult ? 'committed' : 'aborted');
+      model.transactions.recordWrittenMarker(request, producerId, producerEpoch, transactionResult ? 'committed' : 'aborted');
   },
-  gap: (connectionState, model) => model.transactions.gap(connectionState.connection.stream),
+
+  gap: (connectionState, model) => model.transactions.recordGap(connectionState.connection.stream),
 };
 
-function readAdded<Name extends Api>(
-  exchange: ReadExchange<Name>,
-  model: Model,
-  producer: ProducerOfId | null,
-  isToCoordinator: boolean,
-): void {
-  if (producer === null) return;
-  const error = isToCoordinator ? coordinatorError(exchange, model, producer.transactionalId) : errorOf(exchange);
-  if (error === 0) model.transactions.added(exchange.request, producer);
-  else if (error !== null) model.transactions.refused(exchange.request, producer, error);
+/** Records whether a server responded as the transaction coordinator of an id. Returns the error code, like {@link errorCodeOf}. */
+function readCoordinatorResponse<Name extends Api>(exchange: ReadExchange<Name>, model: Model, transactionalId: string): number | null {
+  const errorCode = errorCodeOf(exchange);
+  if (errorCode === null) return null;
+
+  const isCoordinator = !notCoordinatorErrors.has(errorCode);
+  model.transactions.recordCoordinator(exchange.request, transactionalId, exchange.connectionState.connection.stream, isCoordinator);
+  return errorCode;
 }
 
-/** The error of a request to the transaction coordinator. Notes whether the capture has that coordinator. */
-function coordinatorError<Name extends Api>(exchange: ReadExchange<Name>, model: Model, transactionalId: string): number | null {
-  const error = errorOf(exchange);
-  if (error !== null)
-    model.transactions.coordinated(exchange.request, transactionalId, exchange.connectionState.connection.stream, !redirects.has(error));
-  return error;
+/** Records the result of a request that adds partitions or offsets to a transaction. */
+function recordResult(model: Model, request: RequestInfo, producer: ProducerOfId, errorCode: number | null): void {
+  if (errorCode === 0) model.transactions.beginOrContinue(request, producer);
+  else if (errorCode !== null) model.transactions.recordRefusal(request, producer, errorCode);
 }
 
-/** The first error of a response, or 0; null without a response. */
-function errorOf<Name extends Api>({ responseBody, decoded }: ReadExchange<Name>): number | null {
+/** The first error of a response, or 0 if it has none; null without a response. */
+function errorCodeOf<Name extends Api>({ responseBody, decoded }: ReadExchange<Name>): number | null {
   if (responseBody === null || decoded.response === null) return null;
-  const entry = firstError(decoded.response);
-  return entry === NO_ENTRY ? 0 : auxAt(decoded.response, entry);
+  return firstErrorCode(decoded.response) ?? 0;
 }

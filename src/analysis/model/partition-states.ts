@@ -1,0 +1,157 @@
+// The leader, ISR and replicas of a partition, as messages such as Metadata list them. Brokers learn of a change at different times, so a
+// listing may be stale: it may show a state that another message has already replaced.
+
+import { getOrCreate } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { Server } from '../../request/server.ts';
+import type { Brokers } from './brokers.ts';
+import { STALE_MILLIS } from './leader-signs.ts';
+import { NO_ITEMS } from './small-index.ts';
+
+const MAX_POOLED_STATES = 10_000;
+const MAX_REPLACED_STATES = 4;
+const MAX_CONFIRMATIONS = 8;
+
+export interface PartitionState {
+  /** -1 for none. */
+  readonly leader: number;
+  /** -1 where the message has none. */
+  readonly leaderEpoch: number;
+  readonly isr: readonly number[];
+  /** Empty where they aren't known. */
+  readonly replicas: readonly number[];
+  readonly offlineReplicas?: readonly number[] | undefined;
+  /** When it was first seen, and from which server. */
+  readonly since: PacketPosition;
+  readonly server: Server;
+}
+
+/** A state that a message listed with its ISR. */
+export interface ListedState extends PartitionState {
+  /** When it was last seen. */
+  readonly seen: PacketPosition;
+  /** When it was last seen before `--until`, or else `since`. */
+  readonly seenInWindow: PacketPosition;
+  /** The states that this one replaced, which a lagging broker may still list. See {@link leaderAndIsr}. Empty for the first state. */
+  readonly replaced: readonly string[];
+  /** Servers other than `server` that are known not to lag, since they listed this state while it was new. */
+  readonly confirmedBy: readonly Server[];
+}
+
+/** Whether a state is the controller's decision, or comes from a broker's metadata cache. */
+export type StateSource = 'controller' | 'broker';
+
+/** Creates listed states. Most partitions of one response are in one of a few states, so they share these objects to save memory. */
+export class StatePool {
+  /** The key of a new state is the text of its fields, and that of a repeated state is the object that it replaces. */
+  readonly #states = new Map<string | ListedState, ListedState>();
+  #responseAt: PacketPosition | null = null;
+
+  /** The object for a partition's first state, or for one that differs from `previous`. */
+  newState(state: PartitionState, previous: ListedState | undefined): ListedState {
+    const { leader, leaderEpoch, isr, replicas, offlineReplicas, since, server } = state;
+    this.#limitToResponse(since);
+
+    const replaced = previous === undefined ? NO_ITEMS : replacedStates(previous, since);
+    const key = `${leader} ${leaderEpoch} ${isr} ${replicas} ${offlineReplicas} ${replaced.join(';')}`;
+    return getOrCreate(this.#states, key, () => ({
+      leader,
+      leaderEpoch,
+      isr: isr.slice(),
+      replicas: replicas.slice(),
+      offlineReplicas: offlineReplicas?.length === 0 ? NO_ITEMS : offlineReplicas?.slice(),
+      since,
+      seen: since,
+      seenInWindow: since,
+      server,
+      replaced,
+      confirmedBy: NO_ITEMS,
+    }));
+  }
+
+  /** A copy of `previous`, which `state` repeats. It has the new time, and the fields that earlier messages lacked. */
+  repeatedState(state: PartitionState, previous: ListedState, isInWindow: (at: PacketPosition) => boolean): ListedState {
+    const seen = state.since;
+    this.#limitToResponse(seen);
+
+    const pooledCopy = this.#states.get(previous);
+    if (pooledCopy !== undefined && isSameState(pooledCopy, state)) return pooledCopy;
+
+    const isRecentChange = previous.replaced.length > 0 && isPropagating(previous, seen);
+    const isNewConfirmation = isRecentChange && !hasListed(state.server, previous);
+    // The members are in the same order as in `newState`, so that V8 gives all states one hidden class. A spread would not.
+    const copy = {
+      leader: previous.leader,
+      leaderEpoch: Math.max(previous.leaderEpoch, state.leaderEpoch),
+      isr: previous.isr,
+      replicas: previous.replicas,
+      offlineReplicas: previous.offlineReplicas ?? state.offlineReplicas?.slice(),
+      since: previous.since,
+      seen,
+      seenInWindow: isInWindow(seen) ? seen : previous.seenInWindow,
+      server: previous.server,
+      replaced: previous.replaced,
+      confirmedBy: isNewConfirmation ? [...previous.confirmedBy, state.server].slice(-MAX_CONFIRMATIONS) : previous.confirmedBy,
+    };
+    this.#states.set(previous, copy);
+    return copy;
+  }
+
+  /** States contain the time of their response, so the pool is emptied for each new response. */
+  #limitToResponse(at: PacketPosition): void {
+    if (at !== this.#responseAt || this.#states.size > MAX_POOLED_STATES) this.#states.clear();
+    this.#responseAt = at;
+  }
+}
+
+/** Whether a listed state that differs from the current one is older than it. */
+export function isStale(state: PartitionState, current: ListedState, source: StateSource, brokers: Brokers): boolean {
+  const haveEpochs = state.leaderEpoch >= 0 && current.leaderEpoch >= 0;
+  if (haveEpochs && state.leaderEpoch !== current.leaderEpoch) return state.leaderEpoch < current.leaderEpoch;
+
+  const onlyAddsReplicas = current.replicas.length === 0 && leaderAndIsr(state) === leaderAndIsr(current);
+  if (onlyAddsReplicas) return false;
+
+  // Neither the controller's decisions nor one broker's metadata go back.
+  if (source === 'controller') return false;
+  if (hasListed(state.server, current) && brokers.nodeAt(state.server) !== null) return false;
+
+  return isPropagating(current, state.since) && current.replaced.includes(leaderAndIsr(state));
+}
+
+/** A field that only one message has makes no difference. The order of the replicas does, since the first is the preferred leader. */
+export function isSameState(one: PartitionState, other: PartitionState): boolean {
+  if (one.leader !== other.leader) return false;
+  if (one.leaderEpoch >= 0 && other.leaderEpoch >= 0 && one.leaderEpoch !== other.leaderEpoch) return false;
+  if (one.offlineReplicas && other.offlineReplicas && !isSameSet(one.offlineReplicas, other.offlineReplicas)) return false;
+  return isSameSet(one.isr, other.isr) && isSameList(one.replicas, other.replicas);
+}
+
+function isSameSet(one: readonly number[], other: readonly number[]): boolean {
+  return one.length === other.length && one.every((node, index) => node === other[index] || other.includes(node));
+}
+
+function isSameList(one: readonly number[], other: readonly number[]): boolean {
+  return one.length === other.length && one.every((node, index) => node === other[index]);
+}
+
+/** After several changes in quick succession, a lagging broker may list any of the earlier states. */
+function replacedStates(previous: ListedState, now: PacketPosition): string[] {
+  const olderStates = isPropagating(previous, now) ? previous.replaced : [];
+  return [...olderStates, leaderAndIsr(previous)].slice(-MAX_REPLACED_STATES);
+}
+
+function hasListed(server: Server, state: ListedState): boolean {
+  return server === state.server || state.confirmedBy.includes(server);
+}
+
+/** Whether some broker may not have learned of a state yet. */
+function isPropagating({ since }: ListedState, now: PacketPosition): boolean {
+  return elapsed(since, now) < STALE_MILLIS;
+}
+
+/** Identifies a state. All brokers list an ISR in the controller's order, so the same ISR in another order is not a stale listing. */
+function leaderAndIsr({ leader, isr }: PartitionState): string {
+  return `${leader} ${isr}`;
+}
