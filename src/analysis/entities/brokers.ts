@@ -30,7 +30,7 @@ const inferredNodeIds = memoized(() => new Map<Server, number>());
 
 /** Gives servers the node ids that inference has found. This discards all entities and other derived values of the query. */
 export function identifyServers(model: Model, nodeIds: ReadonlyMap<Server, number>): void {
-  // `memoized` caches its values by this object.
+  // `memoized` caches its values by the identity of `model.capture`, so replacing that object with a copy empties all caches.
   model.capture = { ...model.capture };
   for (const [server, nodeId] of nodeIds) inferredNodeIds(model).set(server, nodeId);
 }
@@ -41,14 +41,20 @@ function nodeIdAt(model: Model, server: Server): number | null {
 
 function newBroker(model: Model, nodeId: number | null, clusterId: string | null, servers: readonly Server[]): Broker {
   const hasOnlyControllerListeners = isController(model, { servers });
-  const isBroker = !hasOnlyControllerListeners || (nodeId !== null && brokerIds(model).get(clusterId)?.has(nodeId));
-  return { nodeId, clusterId, servers, isController: hasOnlyControllerListeners, role: isBroker ? 'broker' : 'controller' };
+  const actsAsBroker = !hasOnlyControllerListeners || isKnownBrokerId(model, nodeId, clusterId);
+  return { nodeId, clusterId, servers, isController: hasOnlyControllerListeners, role: actsAsBroker ? 'broker' : 'controller' };
+}
+
+function isKnownBrokerId(model: Model, nodeId: number | null, clusterId: string | null): boolean {
+  if (nodeId === null) return false;
+  return brokerIds(model).get(clusterId)?.has(nodeId) ?? false;
 }
 
 /** By cluster id, the nodes that hold a replica, fetched as a follower, or told the controller that they start or stop. */
 const brokerIds = memoized((model) => {
   const byCluster = new Map<string | null, Set<number>>();
   const idsAt = (server: Server) => getOrCreate(byCluster, clusterIdOf(model, server), () => new Set<number>());
+
   for (const { nodeId, server } of model.servers.announcements.all()) idsAt(server).add(nodeId);
   for (const { nodeId, lastFetch } of model.servers.followerSilences()) idsAt(lastFetch.server).add(nodeId);
   for (const { replicas, isr, server } of model.topics.latestStates())
@@ -56,33 +62,42 @@ const brokerIds = memoized((model) => {
   return byCluster;
 });
 
-/** By cluster id and node id. */
-const nodes = memoized((model) => {
+/** The brokers whose node id is known, by cluster id and then by node id. */
+const brokersByCluster = memoized((model) => {
   const advertised = Array.from(model.brokers.addresses(), (address) => serverAt(model, address));
   const servers = new Set([...advertised, ...model.directory.all(), ...inferredNodeIds(model).keys()]);
-  const all = new Map<string | null, Map<number, Broker>>();
-  for (const [clusterId, ofCluster] of groupBy(servers, (server) => clusterIdOf(model, server)))
-    for (const [nodeId, own] of groupBy(ofCluster, (server) => nodeIdAt(model, server)))
-      if (nodeId !== null) getOrCreate(all, clusterId, () => new Map()).set(nodeId, newBroker(model, nodeId, clusterId, own));
-  return all;
+
+  const byCluster = new Map<string | null, Map<number, Broker>>();
+  for (const [clusterId, clusterServers] of groupBy(servers, (server) => clusterIdOf(model, server))) {
+    for (const [nodeId, nodeServers] of groupBy(clusterServers, (server) => nodeIdAt(model, server))) {
+      if (nodeId === null) continue;
+      const byNodeId = getOrCreate(byCluster, clusterId, () => new Map());
+      byNodeId.set(nodeId, newBroker(model, nodeId, clusterId, nodeServers));
+    }
+  }
+  return byCluster;
 });
 
-const byServer = memoized(() => new Map<Server, Broker>());
+const brokersByServer = memoized(() => new Map<Server, Broker>());
 
 /** The broker behind a server. */
 export function brokerAt(model: Model, server: Server): Broker {
-  return getOrCreate(byServer(model), server, () => {
+  return getOrCreate(brokersByServer(model), server, () => {
     const nodeId = nodeIdAt(model, server);
     if (nodeId !== null) return brokerWithId(model, nodeId, server);
+
+    // The listeners of a local proxy share one Broker with the server that they forward to.
     const addresses = model.brokers.proxies.addressesOf(server);
-    return addresses[0] === server ? newBroker(model, null, clusterIdOf(model, server), addresses) : brokerAt(model, addresses[0]);
+    const [realServer] = addresses;
+    if (realServer !== server) return brokerAt(model, realServer);
+    return newBroker(model, null, clusterIdOf(model, server), addresses);
   });
 }
 
 /** The broker with a node id, in the cluster of the server that mentioned it. */
 export function brokerWithId(model: Model, nodeId: number, seenAt: Server): Broker {
   const clusterId = clusterIdOf(model, seenAt);
-  const byId = getOrCreate(nodes(model), clusterId, () => new Map<number, Broker>());
+  const byId = getOrCreate(brokersByCluster(model), clusterId, () => new Map<number, Broker>());
   return getOrCreate(byId, nodeId, () => newBroker(model, nodeId, clusterId, []));
 }
 
@@ -110,11 +125,11 @@ export function isAdvertised({ brokers }: Model, server: Server): boolean {
 
 /** Whether a broker advertises this server by its IP address, and not by a host name. */
 export function isAdvertisedByAddress({ brokers }: Model, { address, host }: Server): boolean {
-  // The stored addresses include those of `localhost`.
+  // A broker that advertises the name `localhost` is stored under the loopback addresses, so those don't count.
   return !isLoopback(host) && [...brokers.addresses()].includes(address);
 }
 
-/** The address that a broker advertised last in place of a server's, which is usually the same. Null if that was never advertised. */
+/** The latest advertised address of a server's broker, which differs if the broker moved. Null if the server was never advertised. */
 export function latestAdvertisedAddress({ brokers }: Model, server: Server): string | null {
   return brokers.latestAddressOf(server);
 }
@@ -130,8 +145,8 @@ export const brokerCount = memoized(({ brokers }) => brokers.nodeIds().size);
 /** Whether responses listed brokers, but never this one. Metadata leaves out a broker that is down or fenced. */
 export function isNeverListed(model: Model, { nodeId }: Broker): boolean {
   // Of several brokers that advertise one address, only the last is kept.
-  const isKnown = brokerCount(model) > 0 && sharedAddressesOf(model).length === 0;
-  return isKnown && !model.brokers.nodeIds().has(nodeId);
+  const isListComplete = brokerCount(model) > 0 && sharedAddressesOf(model).length === 0;
+  return isListComplete && !model.brokers.nodeIds().has(nodeId);
 }
 
 export function hasSeveralClusters({ brokers }: Model): boolean {

@@ -1,4 +1,4 @@
-import { groupBy } from '../../base/collections.ts';
+import { getOrCreate, groupBy } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
@@ -7,7 +7,9 @@ import type { Listing } from '../model/listings.ts';
 
 /**
  * The operations that differ between ACLs and quotas. A target identifies an ACL or a quota that may or may not exist. An entry is a target
- * that exists, with its value.
+ * that exists, with its value. For example, "the producer_byte_rate of user alice" is a target, and with "1 MB/s" it is an entry.
+ *
+ * Throughout this file, a null entry means that the target did not exist, and undefined means that the capture doesn't show whether it did.
  */
 export interface EntryKind<Target, Entry, Filter> {
   idOf(target: Target): string;
@@ -38,7 +40,10 @@ export interface Moment {
   readonly isBefore?: boolean;
 }
 
-/** What the changes and the listings of one cluster show of its ACLs, or of its quotas, over time. */
+/**
+ * The history of one cluster's ACLs, or of its quotas. It is built from changes (such as CreateAcls) and from listings (the responses to
+ * DescribeAcls or DescribeClientQuotas).
+ */
 export class EntryHistory<Target, Entry extends Target, Filter> {
   /** All targets that a change or a listing names. */
   readonly targets: readonly Target[];
@@ -55,16 +60,19 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
     this.#kind = kind;
     this.#changes = groupBy(changes, ({ target }) => kind.idOf(target));
     this.listings = listings.map((each) => ({ ...each, byId: new Map(each.entries.map((entry) => [kind.idOf(entry), entry])) }));
-    const changed = changes.map(({ target }) => [kind.idOf(target), target] as const);
-    this.targets = [...new Map<string, Target>([...this.listings.flatMap(({ byId }) => [...byId]), ...changed]).values()];
+
+    const targetsById = new Map<string, Target>();
+    for (const { byId } of this.listings) {
+      for (const [id, entry] of byId) targetsById.set(id, entry);
+    }
+    for (const { target } of changes) targetsById.set(kind.idOf(target), target);
+    this.targets = [...targetsById.values()];
   }
 
   /** In order of time. */
   periodsOf(target: Target): readonly Period<Target, Entry>[] {
     const id = this.#kind.idOf(target);
-    const periods = this.#periods.get(id) ?? this.#mergeIntoPeriods(this.#observations(target, id));
-    this.#periods.set(id, periods);
-    return periods;
+    return getOrCreate(this.#periods, id, () => this.#mergeIntoPeriods(this.#observations(target, id)));
   }
 
   /**
@@ -73,38 +81,40 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
    */
   entryAt(target: Target, { at, isBefore = false }: Moment): Entry | null | undefined {
     const periods = this.periodsOf(target);
-    const index = periods.findLastIndex(({ first }) => (isBefore ? isAfter(at, first) : !isAfter(first, at)));
-    const earlier = periods[index];
-    const later = periods[index + 1];
-    if (later === undefined) return earlier?.entry;
-    if (earlier === undefined) return later.isChange ? this.#kind.before(later) : later.entry;
+    const hasBegun = ({ first }: Period<Target, Entry>) => (isBefore ? isAfter(at, first) : !isAfter(first, at));
+    const index = periods.findLastIndex(hasBegun);
+    const currentPeriod = periods[index];
+    const nextPeriod = periods[index + 1];
+
+    if (nextPeriod === undefined) return currentPeriod?.entry;
+    if (currentPeriod === undefined) return nextPeriod.isChange ? this.#kind.before(nextPeriod) : nextPeriod.entry;
+
     // Between two listings that differ, somebody made a change that the capture lacks. The nearer listing is more likely right.
-    const isLaterNearer = !earlier.isChange && !later.isChange && elapsed(at, later.first) < elapsed(earlier.last, at);
-    return (isLaterNearer ? later : earlier).entry;
+    const isBetweenListings = !currentPeriod.isChange && !nextPeriod.isChange;
+    const isNextNearer = elapsed(at, nextPeriod.first) < elapsed(currentPeriod.last, at);
+    return isBetweenListings && isNextNearer ? nextPeriod.entry : currentPeriod.entry;
   }
 
   entriesAt(moment: Moment, targets: readonly Target[] = this.targets): Entry[] {
     return targets.flatMap((target) => this.entryAt(target, moment) ?? []);
   }
 
+  /** Each change and each listing of a target as a period without length, in order of time. */
   #observations(target: Target, id: string): Period<Target, Entry>[] {
-    const changes = (this.#changes.get(id) ?? []).map((change) => {
+    const observations: Period<Target, Entry>[] = [];
+    for (const change of this.#changes.get(id) ?? []) {
       const { sentAt } = change.request;
-      return { ...change, isChange: true, first: sentAt, last: sentAt };
-    });
-    const listed = this.listings
-      .filter(({ filter, byId }) => byId.has(id) || this.#kind.selects(filter, target))
-      .flatMap(({ request, lastRequest, byId }) =>
-        [request, lastRequest].map((each) => ({
-          target,
-          entry: byId.get(id) ?? null,
-          request: each,
-          isChange: false,
-          first: each.answeredAt,
-          last: each.answeredAt,
-        })),
-      );
-    return [...changes, ...listed].sort((one, other) => compareTimes(one.first, other.first));
+      observations.push({ ...change, isChange: true, first: sentAt, last: sentAt });
+    }
+
+    for (const listing of this.listings) {
+      const entry = listing.byId.get(id) ?? null;
+      // A listing proves that the target is absent only if its filter asked for it.
+      if (entry === null && !this.#kind.selects(listing.filter, target)) continue;
+      for (const request of [listing.request, listing.lastRequest])
+        observations.push({ target, entry, request, isChange: false, first: request.answeredAt, last: request.answeredAt });
+    }
+    return observations.sort((one, other) => compareTimes(one.first, other.first));
   }
 
   /**
@@ -115,9 +125,14 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
     const periods: Period<Target, Entry>[] = [];
     for (const observation of observations) {
       const current = periods.at(-1);
-      if (current === undefined || observation.isChange) periods.push(observation);
-      else if (this.#kind.isSame(current.entry, observation.entry)) current.last = observation.last;
-      else if (!(current.isChange && elapsed(current.first, observation.first) < PROPAGATION_MILLIS)) periods.push(observation);
+      if (current === undefined || observation.isChange) {
+        periods.push(observation);
+      } else if (this.#kind.isSame(current.entry, observation.entry)) {
+        current.last = observation.last;
+      } else {
+        const mayBeStale = current.isChange && elapsed(current.first, observation.first) < PROPAGATION_MILLIS;
+        if (!mayBeStale) periods.push(observation);
+      }
     }
     return periods;
   }

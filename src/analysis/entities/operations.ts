@@ -12,20 +12,23 @@ interface Entities {
   topics: readonly Topic[];
 }
 
+/** A stored fact whose members `topic`, `group` and `topics` hold resolved objects instead of names. */
 type WithEntities<Fact> = { readonly [Key in keyof Fact]: Key extends keyof Entities ? Entities[Key] : Fact[Key] };
 
-/** An admin action that a broker accepted, other than a change of configs. */
-export type Operation =
-  | WithEntities<Exclude<StoredOperation, { acl: Acl }>>
-  | (Extract<StoredOperation, { acl: Acl }> & { readonly target: AnyResource });
+/** The creation or deletion of an ACL, with the resource that the ACL applies to. */
+type AclOperation = Extract<StoredOperation, { acl: Acl }> & { readonly target: AnyResource };
 
-/** In order of time. */
+/** An admin action that a broker accepted, other than a change of configs. */
+export type Operation = WithEntities<Exclude<StoredOperation, { acl: Acl }>> | AclOperation;
+
+/** All operations in order of time, with their topics, groups and ACL resources resolved. */
 export function operationsOf(model: Model): Operation[] {
   return model.operations.all().map((operation): Operation => {
     const { server } = operation.request;
     if ('topic' in operation) return { ...operation, topic: topicAt(model, operation.topic, server) };
     if ('acl' in operation) return { ...operation, target: resourceAt(model, operation.acl, server) };
     if (!('group' in operation)) return operation;
+
     const group = groupAt(model, operation.group, server);
     if (operation.kind === 'group-deleted') return { ...operation, group };
     return { ...operation, group, topics: operation.topics.map((topic) => topicAt(model, topic, server)) };

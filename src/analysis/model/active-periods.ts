@@ -1,15 +1,26 @@
-/** The periods in which events kept occurring, in seconds. The longest gaps are kept exactly, and the others have an upper bound. */
+interface Period {
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * The periods in which events kept occurring. Times are in seconds.
+ *
+ * Only the longest gaps between events are stored. For example, with room for one gap, events at 1, 2, 4, 60 and 61 become the periods
+ * 1 to 4 and 60 to 61, and `innerGapSeconds` is 2.
+ */
 export class ActivePeriods {
-  /** No gap within a period is longer. */
+  /** An upper bound on the time between two consecutive events of one period. */
   innerGapSeconds = 0;
-  /** The times of the first and the last event of each period. */
+  /** The start and the end of each period in turn, such as `[1, 4, 60, 61]`. */
   #edges: number[] = [];
 
-  static union(all: readonly ActivePeriods[]): ActivePeriods {
+  static union(parts: readonly ActivePeriods[]): ActivePeriods {
     const union = new ActivePeriods();
-    for (const { innerGapSeconds } of all) union.innerGapSeconds = Math.max(union.innerGapSeconds, innerGapSeconds);
-    for (const [from, to] of all.flatMap((each) => each.pairsFrom(0)).sort(([one], [other]) => one - other))
-      union.add(from, to, Number.POSITIVE_INFINITY);
+    for (const { innerGapSeconds } of parts) union.innerGapSeconds = Math.max(union.innerGapSeconds, innerGapSeconds);
+
+    const periods = parts.flatMap((part) => part.periods()).sort((one, other) => one.from - other.from);
+    for (const { from, to } of periods) union.add(from, to, Number.POSITIVE_INFINITY);
     return union;
   }
 
@@ -20,35 +31,54 @@ export class ActivePeriods {
 
   /** The lengths of the gaps between the periods. */
   gaps(): number[] {
-    return this.pairsFrom(1).map(([from, to]) => to - from);
+    const gaps: number[] = [];
+    for (let end = 1; end + 1 < this.#edges.length; end += 2) gaps.push(this.edge(end + 1) - this.edge(end));
+    return gaps;
   }
 
   /** Adds a period, unless it ends before the latest event. Beyond `maxGaps`, the closest periods are joined. */
   add(from: number, to: number, maxGaps: number): void {
-    const last = this.#edges.at(-1);
-    if (last !== undefined && from - last <= this.innerGapSeconds) this.#edges[this.#edges.length - 1] = Math.max(last, to);
+    const lastEnd = this.#edges.at(-1);
+    const continuesLastPeriod = lastEnd !== undefined && from - lastEnd <= this.innerGapSeconds;
+    if (continuesLastPeriod) this.#edges[this.#edges.length - 1] = Math.max(lastEnd, to);
     else this.#edges = this.#edges.toSpliced(this.#edges.length, 0, from, to);
-    while (this.#edges.length / 2 - 1 > maxGaps) this.joinClosest();
+
+    while (this.gapCount > maxGaps) this.joinClosest();
   }
 
   /** Whether there certainly was an event between two times. */
   hasEventWithin(from: number, to: number): boolean {
     const next = this.#edges.findIndex((time) => time >= from);
     if (next < 0) return false;
+    // Each edge is the time of an event.
+    if (this.edge(next) <= to) return true;
+
+    // Both times lie between the same two edges. An edge with an odd index is the end of a period.
     const isInPeriod = next % 2 === 1;
-    return (this.#edges[next] as number) <= to || (isInPeriod && to - from >= this.innerGapSeconds);
+    return isInPeriod && to - from >= this.innerGapSeconds;
+  }
+
+  private get gapCount(): number {
+    return this.#edges.length / 2 - 1;
   }
 
   private joinClosest(): void {
     const gaps = this.gaps();
     const shortest = Math.min(...gaps);
     this.innerGapSeconds = Math.max(this.innerGapSeconds, shortest);
-    this.#edges = this.#edges.toSpliced(2 * gaps.indexOf(shortest) + 1, 2);
+
+    // Removing the two edges of a gap joins the periods on its sides.
+    const gapStart = 2 * gaps.indexOf(shortest) + 1;
+    this.#edges = this.#edges.toSpliced(gapStart, 2);
   }
 
-  private pairsFrom(start: number): [from: number, to: number][] {
-    const pairs: [number, number][] = [];
-    for (let at = start; at + 1 < this.#edges.length; at += 2) pairs.push([this.#edges[at] as number, this.#edges[at + 1] as number]);
-    return pairs;
+  private periods(): Period[] {
+    const periods: Period[] = [];
+    for (let start = 0; start < this.#edges.length; start += 2) periods.push({ from: this.edge(start), to: this.edge(start + 1) });
+    return periods;
+  }
+
+  private edge(index: number): number {
+    return this.#edges[index] as number;
   }
 }

@@ -4,7 +4,7 @@ import type { Server } from '../../request/server.ts';
 import { CoarseLatency } from './coarse-latency.ts';
 import { Counter, Resolution } from './series.ts';
 
-/** Most intervals of the page's time axis. */
+/** The maximum number of intervals on the time axis of the report. */
 export const AXIS_INTERVALS = 128;
 /** The key of the series that combines all keys beyond the first {@link MAX_CHART_SERIES}. */
 export const OTHERS = Symbol('others');
@@ -13,7 +13,7 @@ export const OTHERS = Symbol('others');
 class LatencySeries {
   /** By the start of the bucket, in seconds. */
   buckets = new Map<number, CoarseLatency>();
-  #seconds = 1 / 256;
+  #bucketSeconds = 1 / 256;
 
   add(time: number, nanos: number): void {
     const start = this.#startOf(time);
@@ -23,15 +23,19 @@ class LatencySeries {
   }
 
   #startOf(time: number): number {
-    return Math.floor(time / this.#seconds) * this.#seconds;
+    return Math.floor(time / this.#bucketSeconds) * this.#bucketSeconds;
   }
 
+  /** Doubles the width of the buckets, and merges those that now have the same start. */
   #widen(): void {
-    const narrow = this.buckets;
-    this.#seconds *= 2;
+    const narrowBuckets = this.buckets;
+    this.#bucketSeconds *= 2;
     this.buckets = new Map();
-    for (const [time, latency] of narrow)
-      this.buckets.set(this.#startOf(time), this.buckets.get(this.#startOf(time))?.joined(latency) ?? latency);
+    for (const [time, latency] of narrowBuckets) {
+      const start = this.#startOf(time);
+      const otherHalf = this.buckets.get(start);
+      this.buckets.set(start, otherHalf === undefined ? latency : otherHalf.joined(latency));
+    }
   }
 }
 
@@ -41,6 +45,7 @@ interface ServerActivity {
   isController: boolean;
 }
 
+/** Creates a series for each key at its first use. Once the map is full, new keys share the series {@link OTHERS}. */
 class SeriesMap<Key, Series> extends Map<Key | typeof OTHERS, Series> {
   readonly #create: () => Series;
 
@@ -49,8 +54,8 @@ class SeriesMap<Key, Series> extends Map<Key | typeof OTHERS, Series> {
     this.#create = create;
   }
 
-  of(wanted: Key): Series {
-    const key = this.size < MAX_CHART_SERIES || this.has(wanted) ? wanted : OTHERS;
+  of(requestedKey: Key): Series {
+    const key = this.size < MAX_CHART_SERIES || this.has(requestedKey) ? requestedKey : OTHERS;
     if (!this.has(key)) this.set(key, this.#create());
     return this.get(key) as Series;
   }

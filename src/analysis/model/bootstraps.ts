@@ -50,16 +50,21 @@ class Identities<Key> extends BoundedMap<Key, SeenIds> {
   }
 
   seen(key: Key, id: string, request: RequestInfo): void {
-    const known = this.get(key) ?? { ids: [], latest: id, alternates: false };
-    if (known.ids.some((each) => each.id === id)) {
-      known.alternates ||= known.latest !== id;
-      known.latest = id;
-    } else if (known.ids.length < MAX_LISTED_PER_CLIENT) this.set(key, { ...known, ids: known.ids.concat({ id, request }), latest: id });
+    const seenIds = this.get(key) ?? { ids: [], latest: id, alternates: false };
+    const wasSeenBefore = seenIds.ids.some((each) => each.id === id);
+    if (wasSeenBefore) {
+      if (seenIds.latest !== id) seenIds.alternates = true;
+      seenIds.latest = id;
+    } else if (seenIds.ids.length < MAX_LISTED_PER_CLIENT) {
+      // The value is replaced instead of changed, so that the map counts the additional text.
+      this.set(key, { ...seenIds, ids: seenIds.ids.concat({ id, request }), latest: id });
+    }
   }
 }
 
 /** How clients find their brokers. */
 export class Bootstraps extends PerClusterStore {
+  /** The clients that have not got past their bootstrap. */
   readonly unfinished = this.map<Client, Bootstrap>(
     'bootstraps',
     MAX_CLIENTS,
@@ -69,7 +74,10 @@ export class Bootstraps extends PerClusterStore {
   readonly reached = this.map<Server, true>('servers', MAX_BROKER_ADDRESSES);
   readonly sharedAddresses = this.perCluster<string, SharedAddress>('listeners', MAX_BROKER_ADDRESSES, ({ nodeIds }) => nodeIds.length);
   readonly lookups = new Lookups(this.limits);
+  /** The brokers whose own configs each server returned. */
   readonly brokersAt = new Identities<Server>(this.limits);
+  /** The cluster ids in the Metadata responses of each server. */
   readonly clustersAt = new Identities<Server>(this.limits);
+  /** The cluster ids in the Metadata responses to each client. */
   readonly clustersOf = new Identities<Client>(this.limits);
 }

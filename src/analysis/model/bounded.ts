@@ -1,13 +1,25 @@
+// The collections with which the model stays within its memory. There are two ways to be full:
+//
+// - A BoundedMap or a BoundedList evicts old entries.
+// - A Budget or a Capacity refuses new entries, for a store that keeps them in a collection of its own.
+//
+// What is lost is counted in Limits, and reported to the user.
+
 import { MAX_STORE_TEXT } from '../../limits.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import type { Client } from '../../request/request-info.ts';
 import { ENTRY_BYTES, HeapBudget, StoreSize } from './heap-budget.ts';
 
-/** Between two searches for ended entries, this part of a budget must be requested. A search reads all entries, and may find none. */
+/**
+ * A search for entries to drop reads all entries, and may find none. So a full budget searches again only after this share of its size has
+ * been requested.
+ */
 const SEARCH_INTERVAL_SHARE = 1 / 64;
-/** The entries of connected clients may take this part of a full map. The rest is for the latest entries. */
+/** Entries that are in use are protected from eviction only up to this share of a full map, so that new entries still have room. */
 const MAX_IN_USE_SHARE = 0.75;
+/** This many characters of text take about as much memory as one entry of a store. */
+export const CHARACTERS_PER_ENTRY = 256;
 
 /** The members of a store's entry that say which request, topic, group or resource it is about. They determine its {@link Priority}. */
 export interface PrioritizedEntry {
@@ -33,7 +45,7 @@ export class Limits {
     this.heap = heap;
   }
 
-  /** For a store that shares the memory, but whose drops are counted apart. */
+  /** Limits that use the same heap budget, but have their own counts of dropped entries. */
   separate(): Limits {
     return new Limits(this.heap);
   }
@@ -48,25 +60,25 @@ export class Limits {
  * have used the whole capacity.
  */
 export class Capacity {
-  readonly #all: StoreSize;
-  readonly #chosen: StoreSize;
+  readonly #allEntries: StoreSize;
+  readonly #chosenEntries: StoreSize;
 
   constructor({ heap }: Limits, size: number, unitBytes: number) {
-    this.#all = new StoreSize(heap, size, unitBytes);
-    this.#chosen = new StoreSize(heap, size, unitBytes);
+    this.#allEntries = new StoreSize(heap, size, unitBytes);
+    this.#chosenEntries = new StoreSize(heap, size, unitBytes);
   }
 
   get used(): number {
-    return this.#all.used;
+    return this.#allEntries.used;
   }
 
   fits(size: number, priority: Priority): boolean {
-    return size <= this.#all.left || (priority === 'chosen' && size <= this.#chosen.left);
+    return size <= this.#allEntries.left || (priority === 'chosen' && size <= this.#chosenEntries.left);
   }
 
   take(size: number, priority: Priority): void {
-    this.#all.take(size);
-    if (priority === 'chosen') this.#chosen.count(size);
+    this.#allEntries.take(size);
+    if (priority === 'chosen') this.#chosenEntries.count(size);
   }
 }
 
@@ -81,7 +93,10 @@ export class Budget {
   readonly #dropEnded: (() => void) | undefined;
   #costUntilSearch = 0;
 
-  /** `dropEnded` makes room before an entry is refused: it drops entries of what has ended, and passes their cost to {@link dropped}. */
+  /**
+   * `what` is the plural noun under which drops are reported. `dropEnded` is called to make room before an entry is refused. It should drop
+   * entries that are no longer active, such as those of disconnected clients, and release their cost.
+   */
   constructor(limits: Limits, what: string, size: number, unitBytes = ENTRY_BYTES, dropEnded?: () => void) {
     this.#limits = limits;
     this.#what = what;
@@ -100,6 +115,7 @@ export class Budget {
       this.#costUntilSearch = SEARCH_INTERVAL_SHARE * this.#capacity.used;
       this.#dropEnded?.();
     }
+
     const fits = this.#capacity.fits(1, priority);
     if (fits) this.#capacity.take(cost, priority);
     else if (priority !== 'unrelated') this.#limits.drop(this.#what);
@@ -125,6 +141,7 @@ function isOfConnectedClient({ request }: PrioritizedEntry): boolean {
   return isConnected(request?.client);
 }
 
+/** A first-in, first-out queue that can also delete any key. */
 class KeyQueue<Key> extends Set<Key> {
   #oldest: Iterator<Key> | null = null;
 
@@ -139,24 +156,27 @@ class KeyQueue<Key> extends Set<Key> {
 
 /**
  * A map that evicts its oldest entries when it exceeds a number of entries or {@link MAX_STORE_TEXT}, and counts them in {@link Limits}.
- * The oldest entries include those of the clients that run all the time, so it passes over entries that are in use.
+ *
+ * The oldest entries include those of the clients that run all the time. So eviction walks through the keys from the oldest on, and skips
+ * the entries that are in use or that match the user's filter. It remembers their keys in two queues, which it falls back on when nothing
+ * else is left.
  */
 export class BoundedMap<Key, Value> extends Map<Key, Value> {
   readonly #limits: Limits;
   readonly #what: string;
-  readonly #entries: StoreSize;
-  readonly #text: StoreSize;
+  readonly #entryCount: StoreSize;
+  readonly #textLength: StoreSize;
   readonly #textOf: (value: Value) => number;
   readonly #entryOf: (value: Value) => unknown;
-  #isInUse: (value: Value, key: Key) => boolean = (value) => isOfConnectedClient(this.#entry(value));
+  #isInUse: (value: Value, key: Key) => boolean = (value) => isOfConnectedClient(this.#prioritizedPartOf(value));
   #onEviction: ((value: Value) => void) | null = null;
   #hasEvicted = false;
   /** Kept between evictions: a new iterator would walk over all deleted entries each time. */
-  #oldest: Iterator<Key> | null = null;
+  #evictionCursor: Iterator<Key> | null = null;
   /** Keys that eviction has skipped because their entries have the priority `chosen`. */
-  readonly #chosen = new KeyQueue<Key>();
+  readonly #skippedChosen = new KeyQueue<Key>();
   /** Keys that it has skipped because their entries were in use. */
-  readonly #inUse = new KeyQueue<Key>();
+  readonly #skippedInUse = new KeyQueue<Key>();
 
   /**
    * `textOf` counts the characters from the capture that a value holds besides its key. The count must not change while the value is
@@ -172,13 +192,13 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     super();
     this.#limits = limits;
     this.#what = what;
-    this.#entries = new StoreSize(limits.heap, maxEntries, ENTRY_BYTES);
-    this.#text = new StoreSize(limits.heap, MAX_STORE_TEXT, 1);
+    this.#entryCount = new StoreSize(limits.heap, maxEntries, ENTRY_BYTES);
+    this.#textLength = new StoreSize(limits.heap, MAX_STORE_TEXT, 1);
     this.#textOf = textOf;
     this.#entryOf = entryOf;
   }
 
-  /** If so, a count of the entries is a lower bound. */
+  /** Whether an entry that may matter to the user was evicted. A count of the entries is then a lower bound. */
   get hasEvicted(): boolean {
     return this.#hasEvicted;
   }
@@ -191,7 +211,7 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
 
   /** For entries that keep much more memory than {@link ENTRY_BYTES} alive. Call this while the map is empty. */
   withEntryBytes(bytes: number): this {
-    this.#entries.unitBytes = bytes;
+    this.#entryCount.unitBytes = bytes;
     return this;
   }
 
@@ -211,44 +231,59 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
   }
 
   override set(key: Key, value: Value): this {
-    this.#text.take(this.#textIn(key, value) - this.#textIn(key, this.get(key)));
+    const addedText = this.#textIn(key, value) - this.#textIn(key, this.get(key));
+    this.#textLength.take(addedText);
     super.set(key, value);
-    this.#entries.take(this.size - this.#entries.used);
-    while (this.#entries.left < 0 || (this.#text.left < 0 && this.size > 1)) this.#evictOrSkip();
+    const addedEntries = this.size - this.#entryCount.used;
+    this.#entryCount.take(addedEntries);
+
+    while (this.#isOverLimit()) this.#evictOrSkip();
     return this;
   }
 
   override delete(key: Key): boolean {
     if (!this.has(key)) return false;
-    this.#text.take(-this.#textIn(key, this.get(key)));
-    this.#entries.take(-1);
-    this.#chosen.delete(key);
-    this.#inUse.delete(key);
+    this.#textLength.take(-this.#textIn(key, this.get(key)));
+    this.#entryCount.take(-1);
+    this.#skippedChosen.delete(key);
+    this.#skippedInUse.delete(key);
     return super.delete(key);
+  }
+
+  /** A single entry is kept however much text it has. */
+  #isOverLimit(): boolean {
+    return this.#entryCount.left < 0 || (this.#textLength.left < 0 && this.size > 1);
   }
 
   /** Looks at the oldest entry that has not been skipped. Once all have been, evicts the oldest of them, the chosen ones last. */
   #evictOrSkip(): void {
-    if (this.#chosen.size + this.#inUse.size === this.size) {
-      this.#evict((this.#inUse.size > 0 ? this.#inUse : this.#chosen).shift());
+    const hasSkippedAll = this.#skippedChosen.size + this.#skippedInUse.size === this.size;
+    if (hasSkippedAll) {
+      const queue = this.#skippedInUse.size > 0 ? this.#skippedInUse : this.#skippedChosen;
+      this.#evict(queue.shift());
       return;
     }
-    this.#oldest ??= this.keys();
-    const key: Key = this.#oldest.next().value;
+
+    this.#evictionCursor ??= this.keys();
+    const key: Key = this.#evictionCursor.next().value;
     const value = this.get(key) as Value;
-    const priority = this.#limits.priorityOf(this.#entry(value));
-    if (priority === 'chosen') this.#chosen.add(key);
-    else if (priority === 'context' && this.#isInUse(value, key)) this.#keep(key);
+    const priority = this.#limits.priorityOf(this.#prioritizedPartOf(value));
+    if (priority === 'chosen') this.#skippedChosen.add(key);
+    else if (priority === 'context' && this.#isInUse(value, key)) this.#skipInUse(key);
     else this.#evict(key, priority);
   }
 
-  /** If too many entries are kept, they are checked in turn, and one that is no longer in use makes room. */
-  #keep(key: Key): void {
-    this.#inUse.add(key);
-    if (this.#inUse.size <= MAX_IN_USE_SHARE * (this.size - this.#chosen.size)) return;
-    const earlier = this.#inUse.shift();
-    this.#inUse.add(earlier);
-    this.#evict(this.#isInUse(this.get(earlier) as Value, earlier) ? key : earlier);
+  /** Protects an entry that is in use from eviction, unless too many are protected already. */
+  #skipInUse(key: Key): void {
+    this.#skippedInUse.add(key);
+    const maxInUse = MAX_IN_USE_SHARE * (this.size - this.#skippedChosen.size);
+    if (this.#skippedInUse.size <= maxInUse) return;
+
+    // The entry at the head of the queue makes room if it is no longer in use. It moves to the tail, so that each is checked in turn.
+    const headKey = this.#skippedInUse.shift();
+    this.#skippedInUse.add(headKey);
+    const isHeadInUse = this.#isInUse(this.get(headKey) as Value, headKey);
+    this.#evict(isHeadInUse ? key : headKey);
   }
 
   #evict(key: Key, priority: Priority = 'context'): void {
@@ -259,13 +294,15 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     this.#limits.drop(this.#what);
   }
 
-  #entry(value: Value): PrioritizedEntry {
+  #prioritizedPartOf(value: Value): PrioritizedEntry {
     const entry = this.#entryOf(value);
     return (Array.isArray(entry) ? entry[0] : entry) ?? {};
   }
 
   #textIn(key: Key, value: Value | undefined): number {
-    return value === undefined ? 0 : this.#textOf(value) + (typeof key === 'string' ? key.length : 0);
+    if (value === undefined) return 0;
+    const keyLength = typeof key === 'string' ? key.length : 0;
+    return this.#textOf(value) + keyLength;
   }
 }
 
@@ -294,7 +331,7 @@ export abstract class Store {
     return new BoundedMap(this.limits, what, maxEntries, textOf);
   }
 
-  /** For events, which are over when they are stored. */
+  /** A list of past events. None counts as in use, so the oldest are evicted even if their clients are still connected. */
   protected list<Item>(what: string, maxEntries: number, textOf?: (item: Item) => number): BoundedList<Item> {
     return new BoundedList(this.limits, what, maxEntries, textOf).keeping(() => false);
   }
@@ -302,6 +339,11 @@ export abstract class Store {
   protected budget(what: string, size: number, unitBytes?: number, dropEnded?: () => void): Budget {
     return new Budget(this.limits, what, size, unitBytes, dropEnded);
   }
+}
+
+/** How many entries of a {@link Budget} an item takes: one for itself, and one more for each full `charactersPerEntry` of its text. */
+export function costInEntries(characters: number, charactersPerEntry = CHARACTERS_PER_ENTRY): number {
+  return 1 + Math.floor(characters / charactersPerEntry);
 }
 
 /** The total number of characters. */

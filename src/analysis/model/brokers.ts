@@ -17,14 +17,28 @@ export interface Listener {
   readonly port: number;
 }
 
-/** Which address belongs to which broker and cluster. Host names are never resolved, except `localhost`. */
+/**
+ * Which address belongs to which broker and cluster. Host names are never resolved, except `localhost`.
+ *
+ * A server is an address that clients connected to, and a node is a broker or controller with an id. The node of a server is either:
+ *
+ * - stated: a message advertises the node at that address or TLS name, or the server described that node's configs; or
+ * - inferred: the server is on the host of a single node, or it served the partitions that the node leads.
+ *
+ * In the maps below, a missing key means that there is no evidence yet, and null usually means that the evidence is ambiguous.
+ */
 export class Brokers extends Store implements Topology {
   /** In the order in which they appeared. */
   readonly clusterIds = this.map<string, true>('clusters', MAX_BROKER_ADDRESSES);
   readonly proxies = new LocalProxies(this.limits);
   /** The cluster id that each server reported. */
   readonly #clusterIdByServer = this.map<Server, string>('listeners', MAX_BROKER_ADDRESSES, textLength);
+  /** By `server clusterId`, a stand-in for a server at the time when it reported another cluster id: see {@link inCluster}. */
   readonly #formerServers = this.map<string, Server>('listeners', MAX_BROKER_ADDRESSES);
+
+  // What messages state.
+
+  /** Listeners that are advertised by IP address, by `address:port`. */
   readonly #byAddress = this.map<string, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES, textOf);
   /** Listeners that are advertised by host name, by `node:port`. */
   readonly #byNodeAndPort = this.map<string, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES, textOf);
@@ -35,19 +49,26 @@ export class Brokers extends Store implements Topology {
   /** Servers that returned the configs of a node in DescribeConfigs, and so are that node. */
   readonly #byDescribedConfigs = this.map<Server, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES);
   /** Hosts of the listeners that are advertised by address, by `node host`. */
-  readonly #hosts = this.map<string, BrokerIdentity>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
+  readonly #byNodeAndHost = this.map<string, BrokerIdentity>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
   /** By host, the only node that is advertised on it; null if there are several. */
-  readonly #soleNodes = this.map<string, BrokerIdentity | null>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
+  readonly #soleNodeByHost = this.map<string, BrokerIdentity | null>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
   /** By a node's identity and a port, the IP address that it advertised last. Evictions are reported by {@link #byAddress}. */
   readonly #latestAddresses = new BoundedMap<string, string>(new Limits(), '', MAX_BROKER_ADDRESSES);
-  /** Servers that accepted or served records, which controllers don't, each with the first node that advertised its address meanwhile. */
+
+  // What Produce and Fetch requests imply.
+
+  /**
+   * The servers that accepted or served records, and so are not controllers. The value is the first node that was advertised at the
+   * server's address while it did so; null if there was none.
+   */
   readonly #recordServers = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES, textOf);
-  /** The leader of the partitions that each server served, whatever that node advertises; null if there were several. */
-  readonly #servedAs = this.map<Server, number | null>('listeners', MAX_BROKER_ADDRESSES);
-  /** Hosts of the servers that were identified as leaders, by `node host`. */
-  readonly #leaderHosts = this.map<string, Server>('hosts of brokers', MAX_BROKER_ADDRESSES);
-  /** The node whose partitions each server served as their leader; null if it served the partitions of several leaders. */
-  readonly #leaders = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES);
+  /** The node id of the leader of the partitions that each server served; null if they had several leaders. */
+  readonly #leaderIdByServer = this.map<Server, number | null>('listeners', MAX_BROKER_ADDRESSES);
+  /** The servers that were identified as leaders, by `node host`. */
+  readonly #leaderServers = this.map<string, Server>('hosts of brokers', MAX_BROKER_ADDRESSES);
+  /** Like `#leaderIdByServer`, but also null if that leader advertises neither the server's port nor its host. */
+  readonly #leaderByServer = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES);
+
   /** By address, the nodes that Metadata responses have listed together with it, and that therefore have a listener of the same name. */
   readonly #listedWith = this.map<string, Set<number>>('listeners', MAX_BROKER_ADDRESSES);
   readonly #listedBudget = this.budget('listeners', MAX_BROKER_ADDRESSES);
@@ -60,46 +81,46 @@ export class Brokers extends Store implements Topology {
   advertised(listeners: readonly Listener[]): void {
     const last = this.#lastAdvertised;
     if (listeners.length === last.length && listeners.every((each, index) => isSameListener(each, last[index] as Listener))) return;
+
     this.#lastAdvertised = listeners;
-    for (const listener of listeners) this.#add(listener);
+    for (const listener of listeners) this.#addListener(listener);
   }
 
-  #add({ clusterId, nodeId, host, port }: Listener): void {
+  #addListener({ clusterId, nodeId, host, port }: Listener): void {
     if (clusterId !== null) this.clusterIds.set(clusterId, true);
     this.#firstNodeId ??= nodeId;
     this.hasSeveralNodes ||= nodeId !== this.#firstNodeId;
-    if (isIP(host) !== 0) this.#latestAddresses.set(`${nodeOf(clusterId, nodeId).id}:${port}`, endpointOf(host, port));
-    const note = (brokers: Map<string, BrokerIdentity>, key: string) => {
-      if (clusterId !== null || !brokers.has(key)) brokers.set(key, nodeOf(clusterId, nodeId));
-    };
-    const noteSole = (brokers: BoundedMap<string, BrokerIdentity | null>, key: string) => {
-      const sole = brokers.ensure(key, () => nodeOf(clusterId, nodeId));
-      if (sole?.nodeId !== nodeId || !mayBeSame(sole.clusterId, clusterId)) brokers.set(key, null);
-    };
-    if (isIP(host) === 0) {
-      note(this.#byNodeAndPort, `${nodeId}:${port}`);
-      noteSole(this.#byName, `${host.toLowerCase()}:${port}`);
+
+    const isHostName = isIP(host) === 0;
+    const node = nodeOf(clusterId, nodeId);
+    if (isHostName) {
+      setNode(this.#byNodeAndPort, `${nodeId}:${port}`, node);
+      setSoleNode(this.#byName, `${host.toLowerCase()}:${port}`, node);
+    } else {
+      this.#latestAddresses.set(`${node.id}:${port}`, endpointOf(host, port));
     }
-    for (const ip of host === 'localhost' ? LOCALHOST : [host]) {
-      if (isIP(ip) === 0) continue;
-      note(this.#byAddress, endpointOf(ip, port));
-      const address = hostOf(endpointOf(ip, port));
-      note(this.#hosts, `${nodeId} ${address}`);
-      noteSole(this.#soleNodes, address);
+
+    for (const ip of ipAddressesOf(host)) {
+      const endpoint = endpointOf(ip, port);
+      const normalizedIp = hostOf(endpoint);
+      setNode(this.#byAddress, endpoint, node);
+      setNode(this.#byNodeAndHost, `${nodeId} ${normalizedIp}`, node);
+      setSoleNode(this.#soleNodeByHost, normalizedIp, node);
     }
   }
 
   /** Records the brokers of a Metadata response, and returns all nodes that are known to have the listener on which it was sent. */
   listedTogether(addresses: readonly string[], nodeIds: readonly number[]): ReadonlySet<number> {
-    const all = addresses.map((address) => this.#listedWith.get(address)).find(Boolean) ?? new Set<number>();
-    for (const address of addresses) if (this.#listedWith.get(address) !== all) this.#listedWith.set(address, all);
-    for (const nodeId of nodeIds) if (!all.has(nodeId) && this.#listedBudget.take()) all.add(nodeId);
-    return all;
+    // Addresses that are listed together share one set.
+    const listedNodeIds = addresses.map((address) => this.#listedWith.get(address)).find(Boolean) ?? new Set<number>();
+    for (const address of addresses) if (this.#listedWith.get(address) !== listedNodeIds) this.#listedWith.set(address, listedNodeIds);
+    for (const nodeId of nodeIds) if (!listedNodeIds.has(nodeId) && this.#listedBudget.take()) listedNodeIds.add(nodeId);
+    return listedNodeIds;
   }
 
   /** Records a controller that DescribeCluster lists (KIP-919). */
   noteController({ clusterId, nodeId, host, port }: Listener): void {
-    const addresses = (host === 'localhost' ? LOCALHOST : [host]).filter((ip) => isIP(ip) !== 0).map((ip) => endpointOf(ip, port));
+    const addresses = ipAddressesOf(host).map((ip) => endpointOf(ip, port));
     for (const key of [...addresses, `${nodeId}:${port}`]) this.#controllers.set(key, nodeOf(clusterId, nodeId));
   }
 
@@ -121,56 +142,62 @@ export class Brokers extends Store implements Topology {
   /** A server as it was while it reported a cluster id. A forwarded port may lead to one cluster, and later to another. */
   inCluster(server: Server, clusterId: string | null): Server {
     if (clusterId === null || clusterId === this.reportedClusterOf(server)) return server;
-    const former = this.#formerServers.ensure(`${server} ${clusterId}`, (key) => new Server(server.address, key));
-    this.#clusterIdByServer.set(former, clusterId);
-    return former;
+
+    const formerServer = this.#formerServers.ensure(`${server} ${clusterId}`, (key) => new Server(server.address, key));
+    this.#clusterIdByServer.set(formerServer, clusterId);
+    return formerServer;
   }
 
   /** The cluster id of a server; null if the capture doesn't show it. */
   clusterOf(server: Server): string | null {
-    const own = this.#ownClusterOf(server);
-    if (own !== null) return own;
-    const clusterIds = this.proxies.addressesOf(server).map((each) => this.#ownClusterOf(each));
+    const directClusterId = this.#clusterWithoutProxy(server);
+    if (directClusterId !== null) return directClusterId;
+
+    const clusterIds = this.proxies.addressesOf(server).map((each) => this.#clusterWithoutProxy(each));
     return clusterIds.find((clusterId) => clusterId !== null) ?? null;
   }
 
-  #ownClusterOf(server: Server): string | null {
-    return this.#clusterIdByServer.get(server) ?? this.#stated(server)?.clusterId ?? this.#inferred(server)?.clusterId ?? null;
+  #clusterWithoutProxy(server: Server): string | null {
+    return this.#clusterIdByServer.get(server) ?? this.#statedNode(server)?.clusterId ?? this.#inferredNode(server)?.clusterId ?? null;
   }
 
   /** Records that a server returned the configs of a broker. A broker describes only its own configs (`ConfigHelper`). */
   noteDescribedConfigs(server: Server, nodeId: string): void {
-    const named = this.#byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#controllers.get(`${nodeId}:${server.port}`);
-    if (named !== undefined && !this.#byDescribedConfigs.has(server)) this.#byDescribedConfigs.set(server, named);
+    const node = this.#byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#controllers.get(`${nodeId}:${server.port}`);
+    if (node !== undefined && !this.#byDescribedConfigs.has(server)) this.#byDescribedConfigs.set(server, node);
   }
 
-  /** The broker at an address. Later messages may change the answer, so call this in queries, not while reading. */
+  /** The stated node of a server. Later messages may change the answer, so call this in queries, not while reading. */
   of(server: Server): BrokerIdentity {
-    const node = this.#stated(server);
+    const node = this.#statedNode(server);
     if (node === undefined) return unidentified(server);
-    // UpdateMetadata has no cluster id, but another listener of the node may.
-    return node.clusterId === null ? (this.#hosts.get(`${node.nodeId} ${server.host}`) ?? node) : node;
+    if (node.clusterId !== null) return node;
+
+    // UpdateMetadata has no cluster id, but another listener of the node may have been advertised with one.
+    return this.#byNodeAndHost.get(`${node.nodeId} ${server.host}`) ?? node;
   }
 
   noteServedRecords(server: Server): void {
-    const known = this.#recordServers.get(server);
-    const node = known ?? this.#byAddress.get(server.address) ?? null;
-    if (node !== known) this.#recordServers.set(server, node);
+    const recordedNode = this.#recordServers.get(server);
+    const node = recordedNode ?? this.#byAddress.get(server.address) ?? null;
+    if (node !== recordedNode) this.#recordServers.set(server, node);
   }
 
   /** The address that has replaced an advertised IP address, or else that address itself. Null if it was never advertised. */
   latestAddressOf({ address, port }: Server): string | null {
     const node = this.#byAddress.get(address);
     if (node === undefined) return null;
-    const latest = this.#latestAddresses.get(`${node.id}:${port}`) ?? address;
+
+    const latestAddress = this.#latestAddresses.get(`${node.id}:${port}`) ?? address;
     // An internal and an external listener may have the same port, but their addresses are never listed with the same other brokers.
-    const listed = this.#listedWith.get(address);
-    return listed !== undefined && listed === this.#listedWith.get(latest) ? latest : address;
+    const listedNodeIds = this.#listedWith.get(address);
+    const isOfSameListener = listedNodeIds !== undefined && listedNodeIds === this.#listedWith.get(latestAddress);
+    return isOfSameListener ? latestAddress : address;
   }
 
   /** Whether a server served records for several nodes, as a proxy does, or an address that passed from one broker to another. */
   isOfSeveralNodes(server: Server): boolean {
-    return this.#servedAs.get(server) === null || this.#wasTakenOver(server);
+    return this.#leaderIdByServer.get(server) === null || this.#wasTakenOver(server);
   }
 
   /**
@@ -179,27 +206,38 @@ export class Brokers extends Store implements Topology {
    * identified as a node.
    */
   noteServedAsLeader(server: Server, nodeId: number): void {
-    const known = this.#leaders.get(server);
-    const node = this.#byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#hosts.get(`${nodeId} ${server.host}`) ?? null;
-    // Several clusters may advertise the same node id and port.
-    const own = node && nodeOf(this.#clusterIdByServer.get(server) ?? node.clusterId, nodeId);
-    this.#leaders.set(server, known === undefined || known?.nodeId === nodeId ? own : null);
-    if (own !== null) this.#leaderHosts.set(`${nodeId} ${server.host}`, server);
-    if (this.#servedAs.ensure(server, () => nodeId) !== nodeId) this.#servedAs.set(server, null);
+    const leader = this.#nodeAdvertisingPortOrHost(server, nodeId);
+    const previousLeader = this.#leaderByServer.get(server);
+    const isConsistent = previousLeader === undefined || previousLeader?.nodeId === nodeId;
+    this.#leaderByServer.set(server, isConsistent ? leader : null);
+    if (leader !== null) this.#leaderServers.set(`${nodeId} ${server.host}`, server);
+
+    const firstLeaderId = this.#leaderIdByServer.ensure(server, () => nodeId);
+    if (firstLeaderId !== nodeId) this.#leaderIdByServer.set(server, null);
+  }
+
+  /** The node with this id, if it advertises the server's port under a host name, or any port on the server's host. */
+  #nodeAdvertisingPortOrHost(server: Server, nodeId: number): BrokerIdentity | null {
+    const node = this.#byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#byNodeAndHost.get(`${nodeId} ${server.host}`);
+    if (node === undefined) return null;
+    // Several clusters may advertise the same node id and port, so the cluster id that the server itself reported takes precedence.
+    return nodeOf(this.#clusterIdByServer.get(server) ?? node.clusterId, nodeId);
   }
 
   /** Like {@link of}, but also infers the broker from the Produce and Fetch requests that the server handled, and through a local proxy. */
   identify(server: Server): BrokerIdentity {
-    const own = this.#identifyAlone(server);
-    if (own.nodeId !== null) return own;
+    const identity = this.#identifyWithoutProxy(server);
+    if (identity.nodeId !== null) return identity;
+
     const addresses = this.proxies.addressesOf(server);
-    if (addresses.length === 1) return own;
-    return addresses.map((each) => this.#identifyAlone(each)).find(({ nodeId }) => nodeId !== null) ?? unidentified(addresses[0]);
+    if (addresses.length === 1) return identity;
+    return addresses.map((each) => this.#identifyWithoutProxy(each)).find(({ nodeId }) => nodeId !== null) ?? unidentified(addresses[0]);
   }
 
-  #identifyAlone(server: Server): BrokerIdentity {
+  #identifyWithoutProxy(server: Server): BrokerIdentity {
     if (this.#wasTakenOver(server)) return unidentified(server);
-    return (this.#stated(server) === undefined && this.#inferred(server)) || this.of(server);
+    if (this.#statedNode(server) !== undefined) return this.of(server);
+    return this.#inferredNode(server) ?? unidentified(server);
   }
 
   nodeAt(server: Server): number | null {
@@ -233,39 +271,84 @@ export class Brokers extends Store implements Topology {
   }
 
   /** The node that is advertised at a server's address or under its TLS name, or whose configs it described. */
-  #stated(server: Server): BrokerIdentity | undefined {
+  #statedNode(server: Server): BrokerIdentity | undefined {
+    return (
+      this.#byAddress.get(server.address) ??
+      this.#nodeByTlsName(server) ??
+      this.#controllers.get(server.address) ??
+      this.#byDescribedConfigs.get(server)
+    );
+  }
+
+  #nodeByTlsName(server: Server): BrokerIdentity | null {
+    if (server.name === null) return null;
+
     // Connections whose handshake the capture lacks may have gone to other brokers behind the same address.
-    const servesOthers = !server.isShared && this.#leaders.get(server) === null;
-    const byName = server.name === null || servesOthers ? undefined : this.#byName.get(`${server.name}:${server.port}`);
-    return this.#byAddress.get(server.address) ?? byName ?? this.#controllers.get(server.address) ?? this.#byDescribedConfigs.get(server);
+    const mayServeOtherBrokers = !server.isShared && this.#leaderByServer.get(server) === null;
+    if (mayServeOtherBrokers) return null;
+    return this.#byName.get(`${server.name}:${server.port}`) ?? null;
   }
 
   /** Whether a server served records for one node, which then moved and left the address to another node of its cluster. */
   #wasTakenOver(server: Server): boolean {
-    const former = this.#recordServers.get(server);
-    const latest = former && this.#byAddress.get(server.address);
-    if (!former || !latest || latest.nodeId === former.nodeId || latest.clusterId !== former.clusterId) return false;
-    const formerAddress = this.#latestAddresses.get(`${former.id}:${server.port}`) ?? server.address;
-    return formerAddress !== server.address;
+    const firstNode = this.#recordServers.get(server);
+    if (!firstNode) return false;
+
+    const latestNode = this.#byAddress.get(server.address);
+    if (latestNode === undefined) return false;
+    if (latestNode.nodeId === firstNode.nodeId || latestNode.clusterId !== firstNode.clusterId) return false;
+
+    const addressOfFirstNode = this.#latestAddresses.get(`${firstNode.id}:${server.port}`);
+    return addressOfFirstNode !== undefined && addressOfFirstNode !== server.address;
   }
 
   /**
    * Infers the node of a server: it is an additional listener of the only broker on its host, or else the leader of the partitions it
    * served.
    */
-  #inferred(server: Server): BrokerIdentity | null | undefined {
-    // A port of localhost may be forwarded to any host.
-    if (!this.#recordServers.has(server) || LOCALHOST.includes(server.host)) return this.#leaders.get(server);
-    const isInCluster = (node: BrokerIdentity) => mayBeSame(node.clusterId, this.#clusterIdByServer.get(server) ?? null);
-    const sole = this.#soleNodes.get(server.host);
-    if (sole && isInCluster(sole)) return sole;
-    const leader = this.#leaders.get(server);
-    if (leader !== null) return leader;
-    // No node advertises the port behind a NodePort, but another listener of the host may have been identified as the same leader.
-    const other = this.#leaderHosts.get(`${this.#servedAs.get(server)} ${server.host}`);
-    const node = other && this.#leaders.get(other);
-    return node && isInCluster(node) ? node : null;
+  #inferredNode(server: Server): BrokerIdentity | null {
+    const leader = this.#leaderByServer.get(server);
+    // A server without records may be a controller beside the broker, and a port of localhost may be forwarded to any host.
+    const canInferFromHost = this.#recordServers.has(server) && !LOCALHOST.includes(server.host);
+    if (!canInferFromHost) return leader ?? null;
+
+    const soleNode = this.#soleNodeByHost.get(server.host);
+    if (soleNode && this.#mayBeInClusterOf(server, soleNode)) return soleNode;
+
+    if (leader === undefined) return null;
+    return leader ?? this.#leaderAtOtherPort(server);
   }
+
+  /** No node advertises the port behind a Kubernetes NodePort, but another port of the host may have been identified as the same leader. */
+  #leaderAtOtherPort(server: Server): BrokerIdentity | null {
+    const otherServer = this.#leaderServers.get(`${this.#leaderIdByServer.get(server)} ${server.host}`);
+    if (otherServer === undefined) return null;
+
+    const node = this.#leaderByServer.get(otherServer);
+    return node && this.#mayBeInClusterOf(server, node) ? node : null;
+  }
+
+  #mayBeInClusterOf(server: Server, node: BrokerIdentity): boolean {
+    return mayBeSame(node.clusterId, this.reportedClusterOf(server));
+  }
+}
+
+/** Stores the node of a key. A node without a cluster id doesn't replace an existing entry, which may have one. */
+function setNode(nodes: Map<string, BrokerIdentity>, key: string, node: BrokerIdentity): void {
+  if (node.clusterId !== null || !nodes.has(key)) nodes.set(key, node);
+}
+
+/** Stores the first node of a key, and replaces it with null once a different node has the same key. */
+function setSoleNode(nodes: BoundedMap<string, BrokerIdentity | null>, key: string, node: BrokerIdentity): void {
+  const firstNode = nodes.ensure(key, () => node);
+  const isSameNode = firstNode !== null && firstNode.nodeId === node.nodeId && mayBeSame(firstNode.clusterId, node.clusterId);
+  if (!isSameNode) nodes.set(key, null);
+}
+
+/** The IP addresses of an advertised host, as far as they are known without DNS. */
+function ipAddressesOf(host: string): readonly string[] {
+  if (host === 'localhost') return LOCALHOST;
+  return isIP(host) === 0 ? [] : [host];
 }
 
 function unidentified(server: Server): BrokerIdentity {
@@ -280,6 +363,7 @@ function isSameListener(one: Listener, other: Listener): boolean {
   return one.nodeId === other.nodeId && one.host === other.host && one.port === other.port && one.clusterId === other.clusterId;
 }
 
+/** False only if both cluster ids are known, and differ. */
 export function mayBeSame(oneId: string | null, otherId: string | null): boolean {
   return oneId === null || otherId === null || oneId === otherId;
 }
@@ -290,5 +374,9 @@ function nodeOf(clusterId: string | null, nodeId: number): BrokerIdentity {
 
 /** A host and port as connections are written: IPv6 in its shortest form, in brackets, without a zone. */
 export function endpointOf(host: string, port: number): string {
-  return `${isIP(host) === 6 ? new URL(`http://[${host.split('%')[0]}]`).hostname : host}:${port}`;
+  if (isIP(host) !== 6) return `${host}:${port}`;
+
+  const withoutZone = host.split('%')[0];
+  const { hostname } = new URL(`http://[${withoutZone}]`);
+  return `${hostname}:${port}`;
 }

@@ -6,7 +6,7 @@ import { foldedId } from '../../wording/variable-parts.ts';
 import { isConnected, type Limits, Store, textLength } from './bounded.ts';
 import { secondsOf } from './series.ts';
 
-/** A short-lived client may disconnect after its bootstrap, so two periods are no sign that it keeps returning. */
+/** A client that has connected this often keeps returning. Twice proves nothing: a short-lived one may disconnect after its bootstrap. */
 const MIN_REGULAR_PERIODS = 4;
 /** This many ended clients of one service on a host show that each run or request gets a new id. */
 const MIN_ENDED_IDS = 25;
@@ -21,40 +21,48 @@ export function isLongLived(client: Client): boolean {
   return isConnected(client) || client.connectedPeriods >= MIN_REGULAR_PERIODS;
 }
 
-/** What a full store drops: of the entries whose clients have disconnected, the quarter that has been unused longest. */
+/**
+ * Chooses what a full store drops: of the items whose clients have disconnected, the quarter that has been unused longest. Items that match
+ * the user's filter are never chosen.
+ */
 export function endedQuarter<Item>(
   limits: Limits,
   items: readonly Item[],
   latestOf: (item: Item) => { readonly request: RequestInfo },
 ): Set<Item> {
   const ended = items.filter((item) => !isConnected(latestOf(item).request.client) && limits.priorityOf(latestOf(item)) !== 'chosen');
-  return withoutQuarter(ended, (item) => secondsOf(latestOf(item).request.answeredAt))[1];
+  const [, oldestQuarter] = withoutQuarter(ended, (item) => secondsOf(latestOf(item).request.answeredAt));
+  return oldestQuarter;
 }
 
 /**
- * Creates exactly one object for each client, so that `===` compares clients. When there is no room for more, the further ids of a service
- * that keeps using new ones are folded into one client for each host, such as `web-<uuid>`. Its totals then stay complete.
+ * Creates exactly one object for each client, so that `===` compares clients.
+ *
+ * Some services use a new client id for each run or request. Once memory is short, their further ids are "folded": the variable part is
+ * replaced, as in `web-<uuid>`, and all such ids of a host count as one client. The totals of the service then stay complete.
  */
 export class Clients extends Store {
   /** Whether the user's filter may select this id. Such an id is never folded. */
   isSelected: (id: string | null) => boolean = () => false;
   readonly #clients = this.map<string, Client>('clients', MAX_CLIENTS).keeping(isLongLived);
-  #serial = 0;
-  /** The identities of the folded clients that may be used. They are determined again when `#serial` reaches `#nextSearch`. */
+  #nextSerial = 0;
+  /** The services whose ids may be folded, each as the `clientIdentity` of its folded id and its host. */
   #foldable = new Set<string>();
-  #nextSearch = 0;
+  /** Updating `#foldable` reads all clients, so it is repeated only after many new ones. */
+  #serialOfNextSearch = 0;
 
   all(): Iterable<Client> {
     return this.#clients.values();
   }
 
+  /** Finds or creates the client with an id on a host. */
   of(id: string | null, host: string): Client {
-    return this.#clients.get(clientIdentity(id, host)) ?? this.#folded(id, host) ?? this.#ensure(id, host);
+    return this.#clients.get(clientIdentity(id, host)) ?? this.#ensureFolded(id, host) ?? this.#ensure(id, host);
   }
 
   #ensure(id: string | null, host: string): Client {
     return this.#clients.ensure(clientIdentity(id, host), () => ({
-      serial: this.#serial++,
+      serial: this.#nextSerial++,
       id,
       host,
       nodeId: null,
@@ -64,24 +72,33 @@ export class Clients extends Store {
     }));
   }
 
-  #folded(id: string | null, host: string): Client | undefined {
+  /** The folded client that stands for a new id; undefined if the id should get a client of its own. */
+  #ensureFolded(id: string | null, host: string): Client | undefined {
     const isFull = this.limits.heap.isUsedUp || this.#clients.hasEvicted;
     if (!isFull || id === null || this.isSelected(id)) return undefined;
-    if (this.#serial >= this.#nextSearch) this.#findFoldable();
+
+    if (this.#nextSerial >= this.#serialOfNextSearch) this.#updateFoldable();
     const folded = foldedId(id);
     if (!this.#foldable.has(clientIdentity(folded, host))) return undefined;
+
     this.limits.drop('client ids of further connections');
-    return Object.assign(this.#ensure(folded, host), { hasUncountedPeers: true });
+    const client = this.#ensure(folded, host);
+    client.hasUncountedPeers = true;
+    return client;
   }
 
-  #findFoldable(): void {
+  #updateFoldable(): void {
     const ended = [...this.all()].filter((client) => !isLongLived(client));
     const services = groupBy(ended, ({ id, host }) => clientIdentity(id && foldedId(id), host));
-    this.#foldable = new Set([...services].flatMap(([identity, { length }]) => (length >= MIN_ENDED_IDS ? identity : [])));
-    this.#nextSearch = this.#serial + this.#clients.size / 2;
+
+    this.#foldable = new Set();
+    for (const [identity, endedClients] of services) {
+      if (endedClients.length >= MIN_ENDED_IDS) this.#foldable.add(identity);
+    }
+    this.#serialOfNextSearch = this.#nextSerial + this.#clients.size / 2;
   }
 
-  /** Call this before a query. Any store may lack some of the short-lived clients once one has dropped an entry. */
+  /** If anything was dropped at a limit, marks the short-lived clients, because their number may be too low. Call this before a query. */
   markUncounted(hasDroppedConnections: boolean): void {
     if (!hasDroppedConnections && this.limits.dropped.size === 0) return;
     for (const client of this.all()) if (!isLongLived(client)) client.hasUncountedPeers = true;

@@ -1,16 +1,17 @@
 import type { Percentiles } from '../../contract/rows.ts';
 
-/** So that a percentile is at most 4.4 % too high. */
+/** Latencies are rounded up to steps on a logarithmic scale. With 16 steps for each doubling, a percentile is at most 4.4 % too high. */
 const STEPS_PER_DOUBLING = 16;
 /** Shorter arrays are copied to grow, because V8 would reserve room that most flows never use. */
-const EXACT_LENGTH = 64;
-/** Shared by all histograms without a value, and by those whose only value is their maximum. In a wide cluster, that is many flows. */
+const MAX_COPIED_LENGTH = 64;
+/** Marks an empty histogram. It is compared by identity, and never written. */
 const NO_VALUE: number[] = [];
+/** Likewise marks a histogram whose only value is `#maxMicros`. In a large cluster, this saves an array for many flows. */
 const ONE_VALUE: number[] = [];
 
 /** A histogram of latencies small enough for each of 100,000 flows: an HdrHistogram takes tens of kilobytes. */
 export class CoarseLatency {
-  /** Pairs of a step and its count, sorted by step. */
+  /** `[step, count, step, count, …]`, sorted by step. */
   #data = NO_VALUE;
   #maxMicros = 0;
 
@@ -20,10 +21,11 @@ export class CoarseLatency {
 
   /** Ignores NaN, and responses recorded before their requests. */
   add(nanos: number): void {
-    if (!(nanos >= 0)) return;
+    if (Number.isNaN(nanos) || nanos < 0) return;
+
     const micros = Math.round(nanos / 1000);
     if (this.#data === NO_VALUE) this.#data = ONE_VALUE;
-    else this.count(stepOf(micros), 1);
+    else this.addToStep(stepOf(micros), 1);
     if (micros > this.#maxMicros) this.#maxMicros = micros;
   }
 
@@ -32,7 +34,7 @@ export class CoarseLatency {
     for (const each of histograms) {
       const data = each.pairs();
       sum.#maxMicros = Math.max(sum.#maxMicros, each.#maxMicros);
-      for (let at = 0; at < data.length; at += 2) sum.count(data[at] as number, data[at + 1] as number);
+      for (let at = 0; at < data.length; at += 2) sum.addToStep(data[at] as number, data[at + 1] as number);
     }
     return sum;
   }
@@ -43,34 +45,60 @@ export class CoarseLatency {
 
   percentiles(): Percentiles | null {
     const data = this.pairs();
-    const total = data.reduce((sum, count, at) => (at % 2 === 1 ? sum + count : sum), 0);
-    const millis = (share: number) => {
-      let at = 0;
-      for (let below = data[1] as number; below < share * total; below += data[at + 1] as number) at += 2;
-      return Math.min(this.#maxMicros, Math.round(2 ** ((data[at] as number) / STEPS_PER_DOUBLING))) / 1000;
+    let total = 0;
+    for (let at = 0; at < data.length; at += 2) total += data[at + 1] as number;
+    if (total === 0) return null;
+
+    const millisAt = (share: number) => {
+      const step = stepAtRank(data, share * total);
+      return Math.min(this.#maxMicros, microsOf(step)) / 1000;
     };
-    return total === 0 ? null : { p50: millis(0.5), p95: millis(0.95), p99: millis(0.99), max: this.#maxMicros / 1000 };
+    return { p50: millisAt(0.5), p95: millisAt(0.95), p99: millisAt(0.99), max: this.#maxMicros / 1000 };
   }
 
   private pairs(): number[] {
     return this.#data === ONE_VALUE ? [stepOf(this.#maxMicros), 1] : this.#data;
   }
 
-  private count(step: number, count: number): void {
+  private addToStep(step: number, count: number): void {
     if (this.#data === ONE_VALUE) this.#data = this.pairs();
     const data = this.#data;
-    let at = 0;
-    for (let end = data.length; at < end; ) {
-      const middle = 2 * ((at + end) >> 2);
-      if ((data[middle] as number) < step) at = middle + 2;
-      else end = middle;
-    }
+    const at = indexOfStep(data, step);
+
     if (at < data.length && data[at] === step) (data[at + 1] as number) += count;
-    else if (data.length < EXACT_LENGTH) this.#data = data.toSpliced(at, 0, step, count);
+    else if (data.length < MAX_COPIED_LENGTH) this.#data = data.toSpliced(at, 0, step, count);
     else data.splice(at, 0, step, count);
   }
 }
 
+/** The step of the value with this rank, counted from the shortest latency. */
+function stepAtRank(pairs: readonly number[], rank: number): number {
+  let at = 0;
+  let valuesSoFar = pairs[1] as number;
+  while (valuesSoFar < rank) {
+    at += 2;
+    valuesSoFar += pairs[at + 1] as number;
+  }
+  return pairs[at] as number;
+}
+
+/** A binary search for the index at which a step is, or would have to be inserted. */
+function indexOfStep(pairs: readonly number[], step: number): number {
+  let low = 0;
+  let high = pairs.length >> 1;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((pairs[2 * middle] as number) < step) low = middle + 1;
+    else high = middle;
+  }
+  return 2 * low;
+}
+
 function stepOf(micros: number): number {
-  return Math.ceil(Math.log2(micros || 1) * STEPS_PER_DOUBLING) | 0;
+  return Math.ceil(Math.log2(Math.max(1, micros)) * STEPS_PER_DOUBLING) | 0;
+}
+
+/** The longest latency of a step. */
+function microsOf(step: number): number {
+  return Math.round(2 ** (step / STEPS_PER_DOUBLING));
 }

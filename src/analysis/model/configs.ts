@@ -25,26 +25,50 @@ import { senderTextLength } from './clients.ts';
 import type { Topics } from './topics.ts';
 import { COPY_TESTS, mergeIfCopy } from './write-copies.ts';
 
-/** Each store has its own limits, so that a UI which describes all topics can't displace a config change. */
-type Store = 'described resources' | 'alterations and metadata records';
+/** Reads and changes have separate limits, so that a UI which describes all topics can't displace a config change. */
+const READS = 'described resources';
+const CHANGES = 'alterations and metadata records';
+type Store = typeof READS | typeof CHANGES;
+
+/** What one DescribeConfigs result says about a resource. */
+type DescribeResult = Pick<ResourceDescription, 'configs' | 'isComplete' | 'absentKeys'>;
+
+interface StoredLog extends MetadataLog {
+  /** The records that were stored: by offset, or by resource and key for those of a snapshot, which have no offset. */
+  readonly recordIds: Set<number | string>;
+}
 
 type FetchedRecord = Pick<LogRecord, 'key' | 'value' | 'isOfCreation' | 'offset' | 'at'>;
 
 /** Heap bytes besides texts, measured on Node 20. */
-const BYTES = { resource: 184, description: 128, key: 32, client: 64, write: 456, edit: 96, change: 280, record: 320 } as const;
+const BYTES = {
+  resource: 184,
+  description: 128,
+  key: 32,
+  client: 64,
+  clientMap: 128,
+  write: 456,
+  edit: 96,
+  change: 280,
+  record: 320,
+} as const;
+/** How many earlier descriptions of a resource are searched for one that a new result repeats. */
+const SEARCHED_DESCRIPTIONS = 4 * LOOK_BACK;
 /** Shared by all lists that are still empty; see {@link appended}. */
 const NONE: never[] = [];
 
 /** Stores what responses, requests and the metadata log say about configs, within the memory limits. configs/ derives the rest. */
 export class Configs {
-  readonly sets = new ConfigSets((bytes, text) => this.#reserve('described resources', bytes, text));
+  readonly sets = new ConfigSets((bytes, text) => this.#reserve(READS, bytes, text));
   readonly #limits: Limits;
   readonly #brokers: Brokers;
   readonly #topics: Topics;
+  /** By resource type and name. */
   readonly #resources = new Map<number, Map<string, ConfigResource>>();
   readonly #writes = new Set<ConfigWrite>();
-  readonly #logs = new Map<string | null, MetadataLog & { readonly known: Set<number | string> }>();
-  /** By cluster id, the newest part of its metadata log. */
+  /** The KRaft metadata logs, by cluster id. */
+  readonly #logs = new Map<string | null, StoredLog>();
+  /** By cluster id, the newest run of its metadata log: a range of offsets that the capture has without a gap. */
   readonly #runs = new Map<string | null, LogRun>();
   readonly #capacities: Record<Store, { bytes: Capacity; text: Capacity }>;
   #priority: Priority = 'context';
@@ -57,7 +81,7 @@ export class Configs {
     this.#brokers = brokers;
     this.#topics = topics;
     const capacity = () => ({ bytes: new Capacity(limits, MAX_CONFIG_BYTES, 1), text: new Capacity(limits, MAX_CONFIG_TEXT, 1) });
-    this.#capacities = { 'described resources': capacity(), 'alterations and metadata records': capacity() };
+    this.#capacities = { [READS]: capacity(), [CHANGES]: capacity() };
   }
 
   /** Sets the resource of the facts and sets that are stored next. A full store still admits those that match the filter. */
@@ -69,113 +93,152 @@ export class Configs {
    * Records a successful DescribeConfigs result. It is merged into an identical earlier one, unless a query must tell the two times apart:
    * `mayExtend` decides that from the last packet of the earlier one.
    */
-  described(
-    named: Resource,
-    { configs, isComplete, absentKeys }: Pick<ResourceDescription, 'configs' | 'isComplete' | 'absentKeys'>,
-    request: RequestInfo,
-    mayExtend: (at: PacketPosition) => boolean,
-  ): void {
-    const resource = this.#ensure(named, 'described resources');
+  described(resourceId: Resource, result: DescribeResult, request: RequestInfo, mayExtend: (at: PacketPosition) => boolean): void {
+    const resource = this.#ensure(resourceId, READS);
     if (resource === null) return;
-    const { server, answeredAt: at, client } = request;
-    const { descriptions, openFrom } = resource;
-    const reportedClusterId = this.#brokers.reportedClusterOf(server);
-    const open = descriptions
-      .slice(Math.max(openFrom, descriptions.length - 4 * LOOK_BACK))
-      .filter((other) => other.server === server && (other.reportedClusterId ?? reportedClusterId) === reportedClusterId);
-    const same = open.find(
-      (other) =>
-        other.configs === configs &&
-        other.isComplete === isComplete &&
-        other.absentKeys.join() === absentKeys.join() &&
-        mayExtend(other.last),
-    );
-    if (same === undefined) {
-      const description = {
-        server,
-        reportedClusterId,
-        configs,
-        isComplete,
-        absentKeys,
-        first: at,
-        last: at,
-        clientId: client.id,
-        count: 1,
-        otherClients: null,
-      };
-      if (open.some((other) => contradicts(description, other))) resource.openFrom = descriptions.length;
-      if (
-        this.#reserve(
-          'described resources',
-          BYTES.description + BYTES.key * absentKeys.length,
-          textLength(client.id) + absentKeys.join('').length,
-        )
-      )
-        resource.descriptions = appended(descriptions, description);
+
+    const candidates = this.#mergeCandidates(resource, request.server);
+    const repeated = candidates.find((description) => isSameResult(description, result) && mayExtend(description.last));
+    if (repeated !== undefined) {
+      this.#countRepetition(repeated, request);
       return;
     }
-    if (isAfter(at, same.last)) same.last = at;
-    else if (isAfter(same.first, at)) same.first = at;
-    const count = same.otherClients?.get(client.id) ?? 0;
-    if (same.clientId === client.id) same.count++;
-    else if (count > 0 || this.#reserve('described resources', BYTES.client * (same.otherClients ? 1 : 3), textLength(client.id)))
-      same.otherClients = (same.otherClients ?? new Map()).set(client.id, count + 1);
+
+    if (candidates.some((description) => contradicts(result, description))) closeDescriptions(resource);
+    this.#addDescription(resource, result, request);
+  }
+
+  /** The recent descriptions that came from the same server and cluster, and after which nothing is known to have changed. */
+  #mergeCandidates({ descriptions, openFrom }: ConfigResource, server: Server): ResourceDescription[] {
+    const clusterId = this.#brokers.reportedClusterOf(server);
+    return descriptions
+      .slice(Math.max(openFrom, descriptions.length - SEARCHED_DESCRIPTIONS))
+      .filter((description) => description.server === server && (description.reportedClusterId ?? clusterId) === clusterId);
+  }
+
+  #countRepetition(description: ResourceDescription, { client, answeredAt }: RequestInfo): void {
+    if (isAfter(answeredAt, description.last)) description.last = answeredAt;
+    else if (isAfter(description.first, answeredAt)) description.first = answeredAt;
+
+    if (description.clientId === client.id) {
+      description.count++;
+      return;
+    }
+
+    const count = description.otherClients?.get(client.id) ?? 0;
+    if (count === 0) {
+      const bytes = description.otherClients ? BYTES.client : BYTES.client + BYTES.clientMap;
+      if (!this.#reserve(READS, bytes, textLength(client.id))) return;
+    }
+    description.otherClients ??= new Map();
+    description.otherClients.set(client.id, count + 1);
+  }
+
+  #addDescription(resource: ConfigResource, result: DescribeResult, { server, client, answeredAt }: RequestInfo): void {
+    const { configs, isComplete, absentKeys } = result;
+    const bytes = BYTES.description + BYTES.key * absentKeys.length;
+    const text = textLength(client.id) + absentKeys.join('').length;
+    if (!this.#reserve(READS, bytes, text)) return;
+
+    resource.descriptions = appended(resource.descriptions, {
+      server,
+      reportedClusterId: this.#brokers.reportedClusterOf(server),
+      configs,
+      isComplete,
+      absentKeys,
+      first: answeredAt,
+      last: answeredAt,
+      clientId: client.id,
+      count: 1,
+      otherClients: null,
+    });
   }
 
   /** Records a write, even a rejected one. Its copies, in Envelopes or from another capture point, are merged into it in any order. */
   written(write: ConfigWrite): void {
-    const resource = this.#ensure(write.resource, 'alterations and metadata records');
+    const resource = this.#ensure(write.resource, CHANGES);
     if (resource === null) return;
-    resource.openFrom = resource.descriptions.length;
-    const list = write.apiKey === DELETE_TOPICS ? 'deletions' : 'writes';
-    for (const isCopy of COPY_TESTS) {
-      for (const other of resource[list].slice(-LOOK_BACK)) {
-        if (mergeIfCopy(other, write, isCopy, this.#brokers)) return;
-        if (!mergeIfCopy(write, other, isCopy, this.#brokers)) continue;
-        resource[list].splice(resource[list].lastIndexOf(other), 1);
-        this.#writes.delete(other);
-        this.#reserve('alterations and metadata records', -bytesOf(other), -textOf(other));
-      }
+    closeDescriptions(resource);
+
+    const isDeletion = write.apiKey === DELETE_TOPICS;
+    const isCopy = this.#mergeCopies(write, isDeletion ? resource.deletions : resource.writes);
+    if (isCopy || !this.#reserve(CHANGES, bytesOf(write), textOf(write))) return;
+
+    if (isDeletion) {
+      resource.deletions = appended(resource.deletions, write);
+    } else {
+      resource.writes = appended(resource.writes, write);
+      this.#writes.add(write);
     }
-    if (!this.#reserve('alterations and metadata records', bytesOf(write), textOf(write))) return;
-    if (list === 'writes') this.#writes.add(write);
-    resource[list] = appended(resource[list], write);
   }
 
-  /** Notes the offsets in a response from the metadata log, before its records are passed to {@link logged}. */
+  /**
+   * Returns true if a new write is the copy of a stored one, and has been merged into it. Conversely, stored writes that are copies of the
+   * new one are merged into it and removed.
+   */
+  #mergeCopies(write: ConfigWrite, storedWrites: ConfigWrite[]): boolean {
+    for (const copyTest of COPY_TESTS) {
+      for (const stored of storedWrites.slice(-LOOK_BACK)) {
+        const isCopyOfStored = mergeIfCopy(stored, write, copyTest, this.#brokers);
+        if (isCopyOfStored) return true;
+
+        const isOriginalOfStored = mergeIfCopy(write, stored, copyTest, this.#brokers);
+        if (isOriginalOfStored) {
+          storedWrites.splice(storedWrites.lastIndexOf(stored), 1);
+          this.#writes.delete(stored);
+          this.#reserve(CHANGES, -bytesOf(stored), -textOf(stored));
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Records the range of offsets in a response from the metadata log. Call this before its records are stored. */
   fetchedLog(
     { firstOffset, nextOffset }: Pick<LogRun, 'firstOffset' | 'nextOffset'>,
     clusterId: string | null,
     { answeredAt }: RequestInfo,
   ): void {
     const run = this.#runs.get(clusterId);
-    if (run === undefined && !this.#reserve('alterations and metadata records', BYTES.record, textLength(clusterId))) return;
-    if (run === undefined || firstOffset > run.nextOffset) this.#runs.set(clusterId, { firstOffset, nextOffset, last: answeredAt });
-    else if (nextOffset > run.nextOffset) {
+    if (run === undefined && !this.#reserve(CHANGES, BYTES.record, textLength(clusterId))) return;
+
+    const beginsNewRun = run === undefined || firstOffset > run.nextOffset;
+    if (beginsNewRun) {
+      this.#runs.set(clusterId, { firstOffset, nextOffset, last: answeredAt });
+    } else if (nextOffset > run.nextOffset) {
       run.nextOffset = nextOffset;
       run.last = answeredAt;
     }
   }
 
   /** Records an entry of the metadata log. Every broker fetches each entry, so repeats are ignored. */
-  logged(named: Resource, record: FetchedRecord, clusterId: string | null, fetch: RequestInfo): void {
+  logged(resourceId: Resource, record: FetchedRecord, clusterId: string | null, fetch: RequestInfo): void {
     const { key, value, isOfCreation, offset, at } = record;
     const { server, answeredAt, client } = fetch;
-    const log = this.#logs.get(clusterId) ?? { clusterId, server, skewMillis: Number.POSITIVE_INFINITY, known: new Set() };
-    const id = offset ?? JSON.stringify([named.type, named.name, key]);
-    const resource = log.known.has(id) ? null : this.#ensure(named, 'alterations and metadata records');
+    const log = this.#logs.get(clusterId) ?? { clusterId, server, skewMillis: Number.POSITIVE_INFINITY, recordIds: new Set() };
+    const recordId = offset ?? JSON.stringify([resourceId.type, resourceId.name, key]);
+    if (log.recordIds.has(recordId)) return;
+
+    const resource = this.#ensure(resourceId, CHANGES);
     const text = textLength(key, value, clusterId, client.id);
-    if (resource === null || !this.#reserve('alterations and metadata records', BYTES.record + BYTES.change, text)) return;
+    if (resource === null || !this.#reserve(CHANGES, BYTES.record + BYTES.change, text)) return;
+
     this.#logs.set(clusterId, log);
-    log.known.add(id);
+    log.recordIds.add(recordId);
     log.skewMillis = Math.min(log.skewMillis, elapsed(at, answeredAt));
-    resource.openFrom = resource.descriptions.length;
-    const newest = this.#runs.get(clusterId);
-    const run = newest && offset !== null && offset >= newest.firstOffset && offset < newest.nextOffset ? newest : null;
+
+    closeDescriptions(resource);
+    const run = this.#runContaining(offset, clusterId);
     resource.records = appended(resource.records, { log, key, value, isOfCreation, offset, at, fetch, run, request: null, edit: null });
   }
 
-  /** With a server, only the facts of its cluster. */
+  #runContaining(offset: number | null, clusterId: string | null): LogRun | null {
+    const run = this.#runs.get(clusterId);
+    if (run === undefined || offset === null) return null;
+    return offset >= run.firstOffset && offset < run.nextOffset ? run : null;
+  }
+
+  /** The facts about a resource. If a server is given, only those of its cluster are included. */
   get(type: number, name: string, server?: Server): ConfigResource | undefined {
     const resource = this.#resources.get(type)?.get(name);
     if (resource === undefined || server === undefined) return resource;
@@ -183,15 +246,15 @@ export class Configs {
     return servers.split(resource).get(servers.clusterOf(server));
   }
 
-  /** Of one type, or of all. */
+  /** The resources of one type, or of all types. */
   *resources(type?: number): Generator<ConfigResource> {
-    for (const [each, resources] of this.#resources) if (type === undefined || each === type) yield* resources.values();
+    for (const [resourceType, resources] of this.#resources) if (type === undefined || resourceType === type) yield* resources.values();
   }
 
   /** The resources of a type, once for each cluster that has one of that name, with a server of that cluster. */
   *inEachCluster(type: number): Generator<{ readonly resource: ConfigResource; readonly server: Server }> {
-    for (const whole of this.resources(type)) {
-      for (const resource of this.history.servers.split(whole).values()) {
+    for (const ofAllClusters of this.resources(type)) {
+      for (const resource of this.history.servers.split(ofAllClusters).values()) {
         const fact = resource.descriptions[0] ?? resource.writes[0] ?? resource.records[0]?.log;
         if (fact !== undefined) yield { resource, server: fact.server };
       }
@@ -216,11 +279,10 @@ export class Configs {
   /** Derived from the facts so far, and cached until the next fact is added. */
   get history(): ConfigHistory {
     if (this.#history !== null && this.#idChangeCount === this.#topics.idChanges.size) return this.#history;
+
     this.#noteRecreations();
     const resources = [...this.resources()];
-    for (const { descriptions, writes, deletions } of this.#brokers.clusterIds.size > 1 ? resources : [])
-      for (const fact of [...descriptions, ...writes, ...deletions])
-        fact.server = this.#brokers.inCluster(fact.server, fact.reportedClusterId ?? null);
+    if (this.#brokers.clusterIds.size > 1) this.#separateClusters(resources);
     this.#history = new ConfigHistory(resources, this.#brokers);
     return this.#history;
   }
@@ -242,30 +304,43 @@ export class Configs {
     return state?.contradictedChange ? null : state;
   }
 
+  /** An address may have led to different clusters over time. This gives each fact a server of the cluster that it came from. */
+  #separateClusters(resources: readonly ConfigResource[]): void {
+    for (const { descriptions, writes, deletions } of resources) {
+      for (const fact of [...descriptions, ...writes, ...deletions])
+        fact.server = this.#brokers.inCluster(fact.server, fact.reportedClusterId ?? null);
+    }
+  }
+
+  /** Records when each topic was deleted and created again, which a change of its id shows. */
   #noteRecreations(): void {
     const { idChanges } = this.#topics;
     this.#idChangeCount = idChanges.size;
     for (const [name, changes] of groupBy(idChanges.values(), ({ topic }) => topic)) {
       const resource = this.get(TOPIC, name);
       if (resource === undefined) continue;
-      // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.
+
       resource.recreations = changes
-        .filter(
-          ({ from, to, isRefuted }) => !isRefuted && from.apiKey !== CREATE_TOPICS && this.#brokers.isOneCluster(from.server, to.server),
-        )
+        // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.
+        .filter(({ from }) => from.apiKey !== CREATE_TOPICS)
+        .filter(({ from, to, isRefuted }) => !isRefuted && this.#brokers.isOneCluster(from.server, to.server))
         .map(({ from, to }) => ({ first: from.answeredAt, last: to.answeredAt, server: to.server }));
     }
   }
 
+  /** Finds or creates the resource for a new fact, and discards the cached history. Null if there is no room. */
   #ensure({ type, name }: Resource, store: Store): ConfigResource | null {
     this.#history = null;
-    const known = this.get(type, name);
-    if (known !== undefined || !this.#reserve(store, BYTES.resource, name.length)) return known ?? null;
+    const existing = this.get(type, name);
+    if (existing !== undefined) return existing;
+    if (!this.#reserve(store, BYTES.resource, name.length)) return null;
+
     const resource = { type, name, descriptions: NONE, openFrom: 0, writes: NONE, deletions: NONE, records: NONE };
     this.#resources.set(type, (this.#resources.get(type) ?? new Map()).set(name, resource));
     return resource;
   }
 
+  /** Takes heap bytes and characters from a store's capacity, and returns whether they fit. Negative amounts are given back. */
   #reserve(store: Store, bytes: number, text: number): boolean {
     const capacity = this.#capacities[store];
     const priority = this.#priority;
@@ -278,11 +353,26 @@ export class Configs {
   }
 }
 
+/** Keeps later results from being merged into the descriptions so far, because the configs may have changed in between. */
+function closeDescriptions(resource: ConfigResource): void {
+  resource.openFrom = resource.descriptions.length;
+}
+
+function isSameResult(one: DescribeResult, other: DescribeResult): boolean {
+  return one.configs === other.configs && one.isComplete === other.isComplete && one.absentKeys.join() === other.absentKeys.join();
+}
+
 /** Whether two results differ in a key that both have, or in whether a key is listed. */
-function contradicts(one: ResourceDescription, other: ResourceDescription): boolean {
-  const lacks = ({ configs, isComplete, absentKeys }: ResourceDescription, { configs: listed }: ResourceDescription) =>
-    absentKeys.some((key) => listed.get(key)) || (isComplete && configs !== listed && listed.entries.some(({ key }) => !configs.get(key)));
-  return Boolean(one.configs.conflicts(other.configs) || lacks(one, other) || lacks(other, one));
+function contradicts(one: DescribeResult, other: DescribeResult): boolean {
+  if (one.configs.conflicts(other.configs)) return true;
+  return lacksKeyOf(one, other) || lacksKeyOf(other, one);
+}
+
+/** Whether a result shows the absence of a key that the other one lists. */
+function lacksKeyOf(result: DescribeResult, other: DescribeResult): boolean {
+  if (result.absentKeys.some((key) => other.configs.get(key))) return true;
+  if (!result.isComplete || result.configs === other.configs) return false;
+  return other.configs.entries.some(({ key }) => !result.configs.get(key));
 }
 
 /** Short lists are copied, because V8 reserves 17 slots at the first `push`. */
@@ -298,6 +388,6 @@ function bytesOf({ edits: { length } }: ConfigWrite): number {
 }
 
 function textOf(write: ConfigWrite): number {
-  const own = senderTextLength(write) + textLength(write.resource.name, write.errorMessage, write.forwarder);
-  return write.edits.reduce((sum, { key, value }) => sum + textLength(key, value), own);
+  const lengthWithoutEdits = senderTextLength(write) + textLength(write.resource.name, write.errorMessage, write.forwarder);
+  return write.edits.reduce((sum, { key, value }) => sum + textLength(key, value), lengthWithoutEdits);
 }

@@ -33,7 +33,7 @@ export interface Unanswered {
   allowedWait: AllowedWait;
   /** How long after the request its response was due: see `OverdueRequests`. */
   dueAfterMillis: number;
-  /** The flag of its exchange. `requestsOverdue` also asks whether the capture was interrupted. */
+  /** The pipeline marked its exchange as overdue. Unlike `requestsOverdue`, this doesn't consider whether the capture was interrupted. */
   isOverdue: boolean;
   /** The oldest request on the connection without a response, if that is another one. */
   readonly behind: Unanswered | null;
@@ -114,6 +114,7 @@ const textOf = ({ request }: { readonly request: RequestInfo }) => senderTextLen
 
 /** What happened on connections, besides the contents of messages. */
 export class Connections extends Store {
+  /** The results of the TCP analysis. This empty stand-in is replaced if the command runs that analysis. */
   watched: WatchedConnections = {
     facts: () => [],
     paths: () => [],
@@ -128,11 +129,13 @@ export class Connections extends Store {
     dropObserver: null,
     dropped: 0,
   };
+
   /** Kafka connections that began before the capture. */
   withoutBeginning = 0;
   readonly holes = new Holes(this.limits);
   /** The first and the latest request in each capture, by its index. */
   readonly captureSpans: { first: PacketPosition; last: PacketPosition }[] = [];
+
   readonly unanswered = this.list<Unanswered>('unanswered requests', MAX_CONNECTION_EVENTS, textOf);
   readonly late = this.list<LateResponse>('late responses', MAX_CONNECTION_EVENTS, textOf);
   /** Maps the first and last packet of a response to the first packet of its request, if it took more than {@link QUICK_MILLIS}. */
@@ -144,17 +147,18 @@ export class Connections extends Store {
     MAX_CONNECTION_EVENTS,
     (each) => textOf(each) + ('topics' in each ? textLength(...each.topics) : 0),
   );
+
   readonly foreign = this.list<ForeignConnection>('connections that are not Kafka', MAX_CONNECTION_EVENTS);
   /** TLS connections, grouped by listener and by the outcome of their handshakes: see {@link tlsKey}. */
   readonly tls = this.map<string, TlsGroup>('TLS listeners', MAX_SUMMARY_ROWS);
   readonly exposures = this.list<Exposure>('exposed secrets', MAX_CONNECTION_EVENTS, ({ key, client }) => textLength(key, client.id));
 
   tlsEnded(facts: TlsFacts): void {
-    const alike = this.tls.ensure(tlsKey(facts), () => ({ facts, connections: 0, decrypted: 0, last: facts.first, hasOtherHosts: false }));
-    alike.connections++;
-    if (isAfter(facts.first, alike.last)) alike.last = facts.first;
-    alike.hasOtherHosts ||= hostOf(facts.client) !== hostOf(alike.facts.client);
-    if (facts.decrypted) alike.decrypted++;
+    const group = this.tls.ensure(tlsKey(facts), () => ({ facts, connections: 0, decrypted: 0, last: facts.first, hasOtherHosts: false }));
+    group.connections++;
+    if (isAfter(facts.first, group.last)) group.last = facts.first;
+    group.hasOtherHosts ||= hostOf(facts.client) !== hostOf(group.facts.client);
+    if (facts.decrypted) group.decrypted++;
   }
 }
 

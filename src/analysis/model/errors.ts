@@ -57,14 +57,17 @@ export interface ErrorDetails {
   readonly unlistedNodeIds: readonly number[];
   /** The request is a final SCRAM message whose nonce is not the one that the broker sent. */
   readonly hasOtherNonce: boolean;
-  /** Of the request and of its connection; null for a throttle. */
+  /** The version of the request, and the client software of its connection; null for a throttle. */
   readonly apiVersion: number | null;
   readonly software: Software | null;
   /** A Metadata request that allows the broker to create the topic. */
   readonly mayCreate: boolean;
 }
 
-/** One episode of an error: the same error code, repeated to one client by one API for one resource of one cluster. */
+/**
+ * One episode of an error: the same error code, repeated to one client by one API for one resource of one cluster. An episode ends with a
+ * pause of {@link PAUSE_MILLIS}. Successes don't end it, but divide it into runs of consecutive errors.
+ */
 export class Failure {
   /** The first request that failed. */
   readonly request: RequestInfo;
@@ -75,7 +78,7 @@ export class Failure {
   readonly details: ErrorDetails;
   /** The number of responses with the error. */
   count = 0;
-  /** How many of these responses had no other failure before this one. A response can fail for several resources. */
+  /** In how many of these responses it was the first failure. Summing this counts a response once, even if it failed for several resources. */
   firstInResponses = 0;
   /**
    * Records in rejected batches. A retried batch counts each time. Of a batch that was split, only the records that were not resent count.
@@ -86,7 +89,7 @@ export class Failure {
   smallestBatchBytes = 0;
   largestBatchBytes = 0;
   longestThrottleMillis = 0;
-  /** The duration and the length of the longest series of errors without a success in between. */
+  /** The longest duration of a run, the most errors in a run, and when the run with that duration began. */
   longestMillis = 0;
   longestCount = 0;
   longestSince: PacketPosition;
@@ -96,13 +99,13 @@ export class Failure {
   comparableSuccess: RequestInfo | null = null;
   /** The longest time between two errors that had a success between them. */
   longestRelapseMillis = 0;
-  /** The length of the latest series of errors without a success in between. */
+  /** The number of errors in the latest run. */
   runCount = 0;
   lastRequest: RequestInfo;
   /** The servers that returned the error too, apart from that of `request`. Null if there are none, which is usual. */
   otherServers: Server[] | null = null;
   #runSince: PacketPosition;
-  #failing: Set<number> | null = null;
+  #failingPartitions: Set<number> | null = null;
 
   constructor(request: RequestInfo, code: number, resource: NamedResource | null, details: ErrorDetails) {
     this.request = this.lastRequest = request;
@@ -121,59 +124,82 @@ export class Failure {
     return this.lastRequest.answeredAt;
   }
 
+  /** Records one more response with this error. */
   failed(request: RequestInfo, partitions: readonly number[]): void {
-    if (this.recovered !== null)
-      this.longestRelapseMillis = Math.max(this.longestRelapseMillis, elapsed(this.last, request.answeredAt) || 0);
+    const previousErrorAt = this.last;
     // An exchange that follows a gap in the TCP stream is reported late, and so out of order.
-    if (!isAfter(this.last, request.answeredAt)) this.lastRequest = request;
-    if (this.recovered !== null) {
-      this.#runSince = this.last;
-      this.runCount = 0;
-      this.recovered = null;
-    }
-    if (request.server !== this.request.server && !this.otherServers?.includes(request.server))
-      this.otherServers = [...(this.otherServers ?? []), request.server];
+    if (!isAfter(previousErrorAt, request.answeredAt)) this.lastRequest = request;
+
+    if (this.recovered !== null) this.beginRun(elapsed(previousErrorAt, request.answeredAt));
+    this.extendRun(request.answeredAt);
+    this.addServer(request.server);
+
+    this.count++;
     this.isResent = false;
     this.comparableSuccess = null;
-    this.count++;
-    this.longestCount = Math.max(this.longestCount, ++this.runCount);
-    const millis = elapsed(this.#runSince, request.answeredAt);
-    if (millis > this.longestMillis) {
-      this.longestMillis = millis;
+    this.#failingPartitions = new Set(partitions);
+  }
+
+  private beginRun(millisSincePreviousError: number): void {
+    if (millisSincePreviousError > this.longestRelapseMillis) this.longestRelapseMillis = millisSincePreviousError;
+    this.#runSince = this.last;
+    this.runCount = 0;
+    this.recovered = null;
+  }
+
+  private extendRun(errorAt: PacketPosition): void {
+    this.runCount++;
+    this.longestCount = Math.max(this.longestCount, this.runCount);
+
+    const runMillis = elapsed(this.#runSince, errorAt);
+    if (runMillis > this.longestMillis) {
+      this.longestMillis = runMillis;
       this.longestSince = this.#runSince;
     }
-    this.#failing = new Set(partitions);
+  }
+
+  private addServer(server: Server): void {
+    if (server === this.request.server || this.otherServers?.includes(server)) return;
+    this.otherServers = [...(this.otherServers ?? []), server];
   }
 
   /** Records a success on a partition. Returns true once all the partitions of the latest error have succeeded. */
   recovers(request: RequestInfo, { partition, group, batchBytes }: Success): boolean {
-    if (this.resource === null && perBrokerApis.has(request.apiKey) && request.server !== this.lastRequest.server) return false;
+    const isAboutBroker = this.resource === null && perBrokerApis.has(request.apiKey);
+    if (isAboutBroker && request.server !== this.lastRequest.server) return false;
     // Consumers of different groups may share a client id.
-    if (group !== null && this.details.group !== null && group !== this.details.group) return false;
+    const isOfOtherGroup = group !== null && this.details.group !== null && group !== this.details.group;
+    if (isOfOtherGroup) return false;
+
     const isSizeError = sizeErrors.has(this.code);
-    if (isSizeError && this.smallestBatchBytes > 0 && batchBytes >= this.smallestBatchBytes) this.comparableSuccess ??= request;
-    if (!this.#failing?.delete(partition) || this.#failing.size > 0) return false;
+    const isAsLargeAsRefused = this.smallestBatchBytes > 0 && batchBytes >= this.smallestBatchBytes;
+    if (isSizeError && isAsLargeAsRefused) this.comparableSuccess ??= request;
+
+    if (!this.#failingPartitions?.has(partition)) return false;
+    this.#failingPartitions.delete(partition);
+    if (this.#failingPartitions.size > 0) return false;
+
     this.recovered = request.answeredAt;
     if (!isSizeError) this.comparableSuccess = request;
-    this.#failing = null;
+    this.#failingPartitions = null;
     return true;
   }
 }
 
 /** The errors and throttles in responses of all APIs, and whether clients recovered from them. */
 export class Errors extends PerClusterStore {
-  /** An episode otherwise goes on when the client gets the same error from another server. */
+  /** If set, each server has its own episodes. By default, an episode goes on when the client gets the same error from another server. */
   separatesServers = false;
   /** The latest episode of each code, by client, API and resource. */
-  readonly #current = this.perCluster<string, Failure[]>('errors', MAX_SUMMARY_ROWS, (all) => sumOf(all, textOf));
+  readonly #current = this.perCluster<string, Failure[]>('errors', MAX_SUMMARY_ROWS, (failures) => sumOf(failures, textOf));
   readonly #past = this.list<Failure>('errors', MAX_SUMMARY_ROWS, textOf);
   /** For each client, the number of failures without a recovery, by API key. */
-  readonly #open = new WeakMap<Client, Record<number, number>>();
+  readonly #unrecoveredCounts = new WeakMap<Client, Record<number, number>>();
 
   /** For each client, the size of the smallest batch that was refused as too large. */
   readonly #tooLargeBytes = new WeakMap<Client, number>();
 
-  /** Counts one response. */
+  /** Records an error in one response, and returns its episode. */
   failed(
     request: RequestInfo,
     code: number,
@@ -181,25 +207,37 @@ export class Errors extends PerClusterStore {
     partitions: readonly number[],
     details: ErrorDetails,
   ): Failure {
-    const key = keyOf(request, resource, details.login);
-    const current = this.#current.get(request.server, key) ?? [];
-    const effectiveCode = effectiveErrorCode(code, details.message);
-    const isSameError = (each: Failure) => each.code === code && each.effectiveCode === effectiveCode;
-    const latest = current.find((each) => isSameError(each) && (!this.separatesServers || each.request.server === request.server));
-    let failure = latest;
-    if (failure === undefined || elapsed(failure.last, request.sentAt) >= PAUSE_MILLIS) {
-      if (latest !== undefined) this.#past.push(latest);
-      failure = new Failure(request, code, resource, details);
-      this.#current.set(request.server, key, current.filter((each) => each !== latest).concat(failure));
-    }
-    if (code !== THROTTLED && (failure.count === 0 || failure.recovered !== null)) this.#countOpen(request, 1);
+    const failure = this.#ensureEpisode(request, code, resource, details);
+    const beginsRun = failure.count === 0 || failure.recovered !== null;
+    if (beginsRun && code !== THROTTLED) this.#countUnrecovered(request, 1);
     failure.failed(request, partitions);
+    return failure;
+  }
+
+  /** The episode that an error continues, or else a new one. */
+  #ensureEpisode(request: RequestInfo, code: number, resource: NamedResource | null, details: ErrorDetails): Failure {
+    const key = keyOf(request, resource, details.login);
+    const episodes = this.#current.get(request.server, key) ?? [];
+    const effectiveCode = effectiveErrorCode(code, details.message);
+    const previous = episodes.find((episode) => {
+      if (this.separatesServers && episode.request.server !== request.server) return false;
+      return episode.code === code && episode.effectiveCode === effectiveCode;
+    });
+
+    if (previous !== undefined) {
+      const hasEnded = elapsed(previous.last, request.sentAt) >= PAUSE_MILLIS;
+      if (!hasEnded) return previous;
+      this.#past.push(previous);
+    }
+
+    const failure = new Failure(request, code, resource, details);
+    this.#current.set(request.server, key, episodes.filter((episode) => episode !== previous).concat(failure));
     return failure;
   }
 
   /** Whether this client has yet to recover from an error of this API. Only then do its successful responses need to be read. */
   isFailing({ client, apiKey }: RequestInfo): boolean {
-    return Boolean(this.#open.get(client)?.[apiKey]);
+    return Boolean(this.#unrecoveredCounts.get(client)?.[apiKey]);
   }
 
   /** Whether a Produce request is large enough to hold a batch like one that was refused as too large. */
@@ -210,16 +248,22 @@ export class Errors extends PerClusterStore {
   refusedBatch(failure: Failure, { records, bytes }: { readonly records: number; readonly bytes: number }): void {
     const { client } = failure.request;
     failure.records += records;
-    failure.smallestBatchBytes = Math.min(failure.smallestBatchBytes || bytes, bytes);
+    if (failure.smallestBatchBytes === 0 || bytes < failure.smallestBatchBytes) failure.smallestBatchBytes = bytes;
     failure.largestBatchBytes = Math.max(failure.largestBatchBytes, bytes);
     if (sizeErrors.has(failure.code)) this.#tooLargeBytes.set(client, Math.min(this.#tooLargeBytes.get(client) ?? bytes, bytes));
   }
 
   succeeded(request: RequestInfo, success: Success): void {
-    // The principal of a connection that began before the capture is unknown, and a retry may use another connection.
-    for (const principal of [request.principal, request.principal === null ? ANONYMOUS : null])
-      for (const failure of this.#current.get(request.server, keyOf({ ...request, principal }, success.resource, null)) ?? [])
-        if (failure.recovers(request, success)) this.#countOpen(request, -1);
+    // The principal of a connection that began before the capture is unknown (null), and a retry may use another connection. So a success
+    // also ends the failures of an unknown principal or, if its own is unknown, those of the anonymous one.
+    const otherPrincipal = request.principal === null ? ANONYMOUS : null;
+    for (const principal of [request.principal, otherPrincipal]) {
+      const key = keyOf({ ...request, principal }, success.resource, null);
+      for (const failure of this.#current.get(request.server, key) ?? []) {
+        const hasRecovered = failure.recovers(request, success);
+        if (hasRecovered) this.#countUnrecovered(request, -1);
+      }
+    }
   }
 
   /** Records that the producer resent, in a smaller batch, some records of a batch that was too large. */
@@ -231,10 +275,10 @@ export class Errors extends PerClusterStore {
     failure.isResent = failure.records === 0;
   }
 
-  #countOpen({ client, apiKey }: RequestInfo, change: number): void {
-    const open = this.#open.get(client) ?? {};
-    open[apiKey] = (open[apiKey] ?? 0) + change;
-    this.#open.set(client, open);
+  #countUnrecovered({ client, apiKey }: RequestInfo, change: number): void {
+    const countsByApi = this.#unrecoveredCounts.get(client) ?? {};
+    countsByApi[apiKey] = (countsByApi[apiKey] ?? 0) + change;
+    this.#unrecoveredCounts.set(client, countsByApi);
   }
 
   all(): Failure[] {
@@ -250,11 +294,7 @@ function textOf({ request, resource, details: { message, group, transactionalId,
 }
 
 function keyOf({ client, apiKey, principal, server }: RequestInfo, resource: NamedResource | null, login: SaslFacts | null): string {
-  return [
-    client.serial,
-    apiKey,
-    principal,
-    login === null ? resource?.typeName : [server, login.mechanism, login.user],
-    resource?.name,
-  ].join(' ');
+  // Failed logins are told apart by their server, mechanism and user.
+  const target = login === null ? resource?.typeName : [server, login.mechanism, login.user];
+  return [client.serial, apiKey, principal, target, resource?.name].join(' ');
 }

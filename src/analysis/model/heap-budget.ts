@@ -4,16 +4,16 @@
 
 import { spareHeapBytes } from '../../base/platform/heap.ts';
 
-/** The TCP analysis, a trace and the stores' allowances need the rest. */
+/** The model's share of the heap. The rest is for the TCP analysis, a trace, and the allowances below. */
 const MODEL_SHARE = 0.55;
 /** Once the budget is used up, each store may still grow by this part of it, so that an empty one has room for a late incident. */
 const ALLOWANCE_SHARE = 1 / 128;
-/** An open connection in the pipeline, with its path. */
+/** The estimated heap size of an open connection in the pipeline, including its network path. */
 const CONNECTION_BYTES = 10_000;
 /** Open connections may take this part of the heap before the model gets less. */
 const CONNECTIONS_SHARE = 0.25;
 
-/** An entry of a map, with its key and a small object. */
+/** The estimated heap size of an entry of a map, with its key and a small object. */
 export const ENTRY_BYTES = 400;
 
 /** The memory that the stores of one model share. */
@@ -22,18 +22,19 @@ export class HeapBudget {
   /** Stays true when entries are dropped. */
   isUsedUp = false;
   #bytesLeft: number;
-  #connectionBytes: number;
+  #reservedConnectionBytes: number;
 
   constructor(heapBytes = spareHeapBytes()) {
     this.#bytesLeft = MODEL_SHARE * heapBytes;
-    this.#connectionBytes = CONNECTIONS_SHARE * heapBytes;
+    this.#reservedConnectionBytes = CONNECTIONS_SHARE * heapBytes;
     this.allowanceBytes = ALLOWANCE_SHARE * this.#bytesLeft;
   }
 
+  /** Takes from the model's budget what this many open connections need beyond the memory that is reserved for them. */
   leaveRoomFor(openConnections: number): void {
-    const missing = Math.max(0, CONNECTION_BYTES * openConnections - this.#connectionBytes);
-    this.#connectionBytes += missing;
-    this.take(missing);
+    const missingBytes = Math.max(0, CONNECTION_BYTES * openConnections - this.#reservedConnectionBytes);
+    this.#reservedConnectionBytes += missingBytes;
+    this.take(missingBytes);
   }
 
   /** A negative number gives memory back. */
@@ -61,7 +62,10 @@ export class StoreSize {
     return this.#used;
   }
 
-  /** Negative if the limit is exceeded. */
+  /**
+   * The units that still fit; negative if the limit is exceeded. The first call after the heap budget is used up lowers the limit to what the
+   * store holds then, plus its allowance.
+   */
   get left(): number {
     if (this.#heap.isUsedUp && !this.#isLowered) {
       this.#limit = Math.min(this.#limit, this.#used + Math.ceil(this.#heap.allowanceBytes / this.unitBytes));
@@ -76,7 +80,7 @@ export class StoreSize {
     this.#heap.take(units * this.unitBytes);
   }
 
-  /** For units whose memory another `StoreSize` has taken. */
+  /** Counts units without charging the heap budget, for those that another `StoreSize` has charged already. */
   count(units: number): void {
     this.#used += units;
   }

@@ -13,9 +13,16 @@ export interface Listing<Filter, Entry> {
   lastRequest: RequestInfo;
 }
 
+/** A listing with its request and its response as JSON, by which repetitions are recognised. */
+interface StoredListing<Filter, Entry> extends Listing<Filter, Entry> {
+  /** The number of changes before the request, its server and its filter. */
+  readonly question: string;
+  readonly answer: string;
+}
+
 /** The listings of ACLs, or of quotas. Identical listings are merged, so a tool that polls uses no more memory while nothing changes. */
 export class Listings<Filter, Entry> {
-  readonly #listings: BoundedList<Listing<Filter, Entry> & { readonly question: string; readonly answer: string }>;
+  readonly #listings: BoundedList<StoredListing<Filter, Entry>>;
   #changes = 0;
 
   constructor(limits: Limits, what: string) {
@@ -30,6 +37,7 @@ export class Listings<Filter, Entry> {
   listed(request: RequestInfo, filter: Filter, entries: readonly Entry[]): void {
     const question = JSON.stringify([this.#changes, `${request.server}`, filter]);
     const answer = JSON.stringify(entries);
+
     const previous = this.#listings.all().findLast((each) => each.question === question);
     if (previous?.answer !== answer) this.#listings.push({ filter, entries, request, lastRequest: request, question, answer });
     else if (isAfter(request.answeredAt, previous.lastRequest.answeredAt)) previous.lastRequest = request;

@@ -6,13 +6,19 @@ import { Store } from './bounded.ts';
 export class LocalProxies extends Store {
   /** By the proxy's listener; null if it forwards to several servers. */
   readonly #targets = this.map<Server, Server | null>('listeners', MAX_BROKER_ADDRESSES);
+  /** By target, the listeners that forwarded to it first. Some may have forwarded to other servers since. */
   readonly #listeners = this.map<Server, Server[]>('listeners', MAX_BROKER_ADDRESSES);
 
   forwarded(listener: Server, target: Server): void {
-    const known = this.#targets.get(listener);
-    if (known === null || known === target || !listener.isLoopback || target.isLoopback) return;
-    this.#targets.set(listener, known === undefined ? target : null);
-    if (known === undefined) this.#listeners.ensure(target, () => []).push(listener);
+    if (!listener.isLoopback || target.isLoopback) return;
+
+    const previousTarget = this.#targets.get(listener);
+    if (previousTarget === undefined) {
+      this.#targets.set(listener, target);
+      this.#listeners.ensure(target, () => []).push(listener);
+    } else if (previousTarget !== null && previousTarget !== target) {
+      this.#targets.set(listener, null);
+    }
   }
 
   /** The addresses that lead to the same server as this one: first the real one, then the proxy's listeners. */

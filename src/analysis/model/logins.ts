@@ -21,7 +21,8 @@ export class Logins extends Store {
 
   accepted(request: RequestInfo, user: string | null, mechanism: string | null, software: Software | null): void {
     const key = JSON.stringify([request.client.serial, request.server, user, mechanism, software]);
-    this.#accepted.ensure(key, () => ({ request, user, mechanism, software, last: request.answeredAt })).last = request.answeredAt;
+    const login = this.#accepted.ensure(key, () => ({ request, user, mechanism, software, last: request.answeredAt }));
+    login.last = request.answeredAt;
   }
 
   all(): Iterable<AcceptedLogin> {

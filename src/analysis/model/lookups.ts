@@ -12,6 +12,7 @@ const RESOLVER_TIMEOUT_MILLIS = 5000;
 
 /** The DNS errors that a host got for an advertised name since it last resolved it. */
 export interface FailedLookup {
+  /** The client host that made the lookup. */
   readonly host: string;
   readonly name: string;
   readonly error: string;
@@ -33,20 +34,28 @@ export class Lookups extends Store {
     if (isIP(host) === 0) this.advertised.ensure(dnsName(host), () => request);
   }
 
-  failed(host: string, asked: string, error: string, at: PacketPosition): void {
-    const name = dnsName(asked);
+  /** Records a DNS error that a client host got. Names that no broker advertised are ignored. */
+  failed(host: string, queriedName: string, error: string, at: PacketPosition): void {
+    const name = dnsName(queriedName);
     const request = this.advertised.get(name);
+    if (request === undefined) return;
+
     const key = `${host} ${name}`;
     // musl asks all name servers at once and takes the first answer (`res_msend.c`), so a slower server's error has no effect.
-    if (request === undefined || elapsed(this.#resolvedAt.get(key) ?? null, at) < RESOLVER_TIMEOUT_MILLIS) return;
+    const wasJustResolved = elapsed(this.#resolvedAt.get(key) ?? null, at) < RESOLVER_TIMEOUT_MILLIS;
+    if (wasJustResolved) return;
+
     const failure = this.failures.ensure(key, () => ({ host, name, error, request, first: at, last: at, count: 0 }));
     failure.last = at;
     failure.count++;
   }
 
-  /** A resolver also tries a name with each search domain behind it (resolv.conf(5)). */
-  resolved(host: string, asked: string, at: PacketPosition): void {
-    for (const labels = dnsName(asked).split('.'); labels.length > 0; labels.pop()) {
+  /**
+   * Records a successful lookup, which ends the failures of that name. A resolver also tries a name with each search domain appended
+   * (resolv.conf(5)), so an answer for `kafka.example.com` counts for `kafka.example` and `kafka` too.
+   */
+  resolved(host: string, queriedName: string, at: PacketPosition): void {
+    for (const labels = dnsName(queriedName).split('.'); labels.length > 0; labels.pop()) {
       const key = `${host} ${labels.join('.')}`;
       this.failures.delete(key);
       this.#resolvedAt.set(key, at);

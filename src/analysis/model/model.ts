@@ -61,7 +61,7 @@ export interface CaptureState {
   readonly offsetChanges: readonly OffsetChange[];
 }
 
-/** How much later than on the aligned clock a packet's time can be in its file. */
+/** The largest amount that was subtracted from the times of any capture to align its clock. */
 export function maxShiftMillis({ shiftsNanos }: CaptureState): number {
   return shiftsNanos.reduce((most, nanos) => Math.max(most, nanos), 0) / 1e6;
 }

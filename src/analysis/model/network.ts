@@ -13,32 +13,38 @@ import { Counter, PRECISION_SECONDS, Resolution, secondsOf } from './series.ts';
  */
 const SLOWEST_KEPT = 8;
 
-/** The bytes of one direction of a path over time. */
+/** The bytes over time in one direction of a network path, which is a pair of a client host and a server. */
 export class PathMeter implements ByteMeter {
   readonly #counter: Counter;
   /** The current time bucket is summed here before it is added to the counter, because most segments fall into it. */
-  #from = 0;
-  #to = 0;
-  #bytes = 0;
+  #bucketStart = 0;
+  #bucketEnd = 0;
+  #pendingBytes = 0;
 
   constructor(resolution: Resolution) {
     this.#counter = new Counter(resolution);
   }
 
   get counter(): Counter {
-    if (this.#bytes > 0) this.#counter.add(this.#from, 0, this.#bytes);
-    this.#bytes = 0;
+    this.flush();
     return this.#counter;
   }
 
   add(at: PacketTime, bytes: number): void {
     const time = secondsOf(at);
-    if (time < this.#from || time >= this.#to) {
-      const seconds = Math.min(this.counter.resolution.seconds, PRECISION_SECONDS);
-      this.#from = Math.floor(time / seconds) * seconds;
-      this.#to = this.#from + seconds;
+    if (time < this.#bucketStart || time >= this.#bucketEnd) {
+      this.flush();
+      const seconds = Math.min(this.#counter.resolution.seconds, PRECISION_SECONDS);
+      this.#bucketStart = Math.floor(time / seconds) * seconds;
+      this.#bucketEnd = this.#bucketStart + seconds;
     }
-    this.#bytes += bytes;
+    this.#pendingBytes += bytes;
+  }
+
+  private flush(): void {
+    const records = 0;
+    if (this.#pendingBytes > 0) this.#counter.add(this.#bucketStart, records, this.#pendingBytes);
+    this.#pendingBytes = 0;
   }
 }
 
@@ -85,7 +91,7 @@ export class Network extends Store {
   readonly #paths = this.map<string, PathUse>('', MAX_PATHS);
   readonly #listedText = this.budget('', MAX_STORE_TEXT, 1);
 
-  /** The TCP analysis has dropped a connection. */
+  /** Removes a connection that the TCP analysis has dropped. */
   forget(stream: number): void {
     const client = this.byStream.get(stream)?.client;
     if (client !== undefined) this.withDroppedConnections.add(client);
@@ -94,8 +100,9 @@ export class Network extends Store {
 
   opened(stream: number, { client, endpoint, server }: RequestInfo): ConnectionUse {
     const path = this.#paths.ensure(`${hostOf(endpoint)} ${server.address}`, () => new PathUse());
-    if (path.clients.length < MAX_LISTED_PER_CLIENT && !path.clients.includes(client) && this.#listedText.take(textLength(client.id)))
-      path.clients = path.clients.concat(client);
+    const shouldList = path.clients.length < MAX_LISTED_PER_CLIENT && !path.clients.includes(client);
+    if (shouldList && this.#listedText.take(textLength(client.id))) path.clients = path.clients.concat(client);
+
     return this.byStream.ensure(stream, () => ({ client, path, produces: 0 }));
   }
 

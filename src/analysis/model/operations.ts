@@ -43,36 +43,42 @@ export class Operations extends PerClusterStore {
   readonly #periodic = this.perCluster<string, true>('admin operations', MAX_SUMMARY_ROWS);
   /** By partition and topic, the replicas that a listed reassignment was adding. */
   readonly #adding = this.perCluster<string, readonly number[]>('reassignments', MAX_SUMMARY_ROWS, ({ length }) => length);
-  #recorded = 0;
+  #recordedCount = 0;
 
   /** False once the oldest operations have been dropped. */
   get hasAllChanges(): boolean {
-    return this.#recorded === this.#operations.size;
+    return this.#recordedCount === this.#operations.size;
   }
 
   done(request: RequestInfo, action: Action): void {
-    if (this.#isRepetition(request, action)) return;
+    const isRepetition = this.#trackRepetition(request, action);
+    if (isRepetition) return;
+
     const key = JSON.stringify([request.client.id, action]);
-    const earlier = this.#latest.get(request.server, key);
-    // A request begins before, and completes after, the copy that a broker or a proxy forwards. That copy may come from another host.
-    if (earlier && elapsed(request.sentAt, earlier.request.sentAt) >= 0) {
-      earlier.request = { ...request, principal: request.principal ?? earlier.request.principal };
+    const previous = this.#latest.get(request.server, key);
+    // A request begins before, and completes after, the copy that a broker or a proxy forwards. So the copy is recorded first, possibly
+    // with another host, and the original replaces it here.
+    const isOriginalOfPrevious = previous !== undefined && elapsed(request.sentAt, previous.request.sentAt) >= 0;
+    if (isOriginalOfPrevious) {
+      previous.request = { ...request, principal: request.principal ?? previous.request.principal };
       return;
     }
+
     const operation = { action, request };
     if ('acl' in action) this.aclListings.changed();
     if (action.kind === 'quota') this.quotaListings.changed();
-    this.#recorded++;
+    this.#recordedCount++;
     this.#operations.push(operation);
     this.#latest.set(request.server, key, operation);
   }
 
   /**
-   * Whether a periodic action was already recorded. Consumers that assign their own partitions commit offsets every few seconds, and Kafka
-   * Streams deletes records as often. Only the first occurrence is recorded.
+   * Remembers a periodic action, and returns whether it has occurred before. Consumers that assign their own partitions commit offsets every
+   * few seconds, and Kafka Streams deletes records as often. Only the first occurrence is recorded.
    */
-  #isRepetition({ client, server }: RequestInfo, action: Action): boolean {
+  #trackRepetition({ client, server }: RequestInfo, action: Action): boolean {
     if (action.kind !== 'offsets-set' && action.kind !== 'records-deleted') return false;
+
     const key = JSON.stringify([client.serial, action]);
     if (this.#periodic.get(server, key)) return true;
     this.#periodic.set(server, key, true);

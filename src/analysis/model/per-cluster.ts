@@ -1,11 +1,8 @@
 import { sumOf } from '../../base/collections.ts';
 import { MAX_CLUSTERS_PER_NAME } from '../../limits.ts';
 import type { Server } from '../../request/server.ts';
-import { BoundedMap, type Limits, Store } from './bounded.ts';
+import { BoundedMap, CHARACTERS_PER_ENTRY, type Limits, Store } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
-
-/** The entry of a further cluster takes as much memory as this many characters. */
-const ENTRY_TEXT = 256;
 
 interface Entry<Value> {
   readonly value: Value;
@@ -22,8 +19,12 @@ type Entries<Value> = Entry<Value> | Entry<Value>[];
  * A bounded map whose keys are unique only within a cluster, as topic names, group ids and producer ids are. A server selects the cluster.
  *
  * The cluster id is not part of the key, because the capture may show it only later, or never. Instead, each value remembers its server,
- * and clusters are compared at each lookup. A server gets the value of its own cluster, and servers of unknown cluster share one. If there
- * is none, it gets the only value that may be of its cluster; if several may be, it gets none. `undefined` is a server of unknown cluster.
+ * and clusters are compared at each lookup:
+ *
+ * 1. A server gets the value of its own cluster. All servers whose cluster is unknown share one value.
+ * 2. Failing that, it gets a value that may be of its cluster, because one of the two clusters is unknown, provided that there is only one.
+ *
+ * Passing `undefined` as the server means that the cluster is unknown.
  */
 export class PerCluster<Key, Value> {
   readonly #entries: BoundedMap<Key, Entries<Value>>;
@@ -32,8 +33,11 @@ export class PerCluster<Key, Value> {
 
   /** The other parameters are those of {@link BoundedMap}. */
   constructor(brokers: Brokers, limits: Limits, what: string, maxKeys: number, textOf: (value: Value) => number = () => 0) {
-    const textOfAll = (entries: Entries<Value>) =>
-      Array.isArray(entries) ? sumOf(entries, ({ value }) => ENTRY_TEXT + textOf(value)) : textOf(entries.value);
+    const textOfAll = (entries: Entries<Value>) => {
+      if (!Array.isArray(entries)) return textOf(entries.value);
+      // The map counts each key only once, so the memory of the entries in an array is counted as text.
+      return sumOf(entries, ({ value }) => CHARACTERS_PER_ENTRY + textOf(value));
+    };
     this.#entries = new BoundedMap(limits, what, maxKeys, textOfAll, (entries) => listOf(entries)[0]?.value);
     this.#brokers = brokers;
     this.#reportDrop = () => limits.drop(what);
@@ -53,13 +57,13 @@ export class PerCluster<Key, Value> {
   ensure(server: Server | undefined, key: Key, create: () => Value): Value {
     const entry = this.#find(server, key);
     if (entry === undefined) return this.#replace(key, undefined, { value: create(), server, assumedClusterId: null });
-    if (entry.server !== server) entry.assumedClusterId ??= this.#clusterOf(server);
+    if (entry.server !== server) entry.assumedClusterId ??= this.#clusterOfServer(server);
     return entry.value;
   }
 
   set(server: Server | undefined, key: Key, value: Value): void {
     const entry = this.#find(server, key);
-    this.#replace(key, entry, { value, server, assumedClusterId: entry ? this.#ownerOf(entry) : null });
+    this.#replace(key, entry, { value, server, assumedClusterId: entry ? this.#clusterOfEntry(entry) : null });
   }
 
   delete(server: Server | undefined, key: Key): void {
@@ -70,9 +74,11 @@ export class PerCluster<Key, Value> {
 
   /** The cluster that a key belongs to for this server: the server's own or, if that is unknown, that of the value which the server gets. */
   clusterOf(server: Server | undefined, key: Key): string | null {
-    const own = this.#clusterOf(server);
-    const entry = own === null ? this.#find(server, key) : undefined;
-    return entry ? this.#ownerOf(entry) : own;
+    const clusterId = this.#clusterOfServer(server);
+    if (clusterId !== null) return clusterId;
+
+    const entry = this.#find(server, key);
+    return entry ? this.#clusterOfEntry(entry) : null;
   }
 
   /** The values of a key in all clusters. */
@@ -87,13 +93,16 @@ export class PerCluster<Key, Value> {
   #find(server: Server | undefined, key: Key): Entry<Value> | undefined {
     const entries = this.#entries.get(key);
     if (entries === undefined) return undefined;
+    // In the usual case there is one entry, and no other cluster that it could belong to.
     if (!Array.isArray(entries) && (entries.server === server || this.#brokers.clusterIds.size < 2)) return entries;
-    const own = this.#clusterOf(server);
-    const all = listOf(entries);
-    const ofOwn = all.findLast((each) => each.server === server || this.#ownerOf(each) === own);
-    if (ofOwn !== undefined) return ofOwn;
-    const possible = own === null ? all : all.filter((each) => this.#ownerOf(each) === null);
-    return possible.length === 1 ? possible[0] : undefined;
+
+    const clusterId = this.#clusterOfServer(server);
+    const candidates = listOf(entries);
+    const exactMatch = candidates.findLast((each) => each.server === server || this.#clusterOfEntry(each) === clusterId);
+    if (exactMatch !== undefined) return exactMatch;
+
+    const possibleMatches = clusterId === null ? candidates : candidates.filter((each) => this.#clusterOfEntry(each) === null);
+    return possibleMatches.length === 1 ? possibleMatches[0] : undefined;
   }
 
   #replace(key: Key, old: Entry<Value> | undefined, entry: Entry<Value>): Value {
@@ -110,11 +119,11 @@ export class PerCluster<Key, Value> {
     return listOf(this.#entries.get(key)).filter((each) => each !== entry);
   }
 
-  #ownerOf({ server, assumedClusterId }: Entry<Value>): string | null {
-    return this.#clusterOf(server) ?? assumedClusterId;
+  #clusterOfEntry({ server, assumedClusterId }: Entry<Value>): string | null {
+    return this.#clusterOfServer(server) ?? assumedClusterId;
   }
 
-  #clusterOf(server: Server | undefined): string | null {
+  #clusterOfServer(server: Server | undefined): string | null {
     return server === undefined ? null : this.#brokers.clusterOf(server);
   }
 }

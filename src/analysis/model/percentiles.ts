@@ -5,7 +5,7 @@ const STEP_BITS = 10;
 const STEPS = 1 << STEP_BITS;
 const FINEST_NANOS = 512;
 const HIGHEST_NANOS = 24 * 3600 * 1e9;
-const WAITING_STEPS = 512;
+const BUFFERED_STEPS = 512;
 /** A list of this many steps takes about as much memory as a histogram's pages. */
 const MAX_SPARSE_VALUES = 4096;
 const NANOS_PER_MICRO = 1e3;
@@ -18,32 +18,37 @@ export class TimeHistogram {
   /** The counts of the steps, in one array for each doubling. Most doublings are never used, and have none. */
   readonly #pages: (Uint32Array | undefined)[] = [];
   /** Steps that are yet to be counted. Counting them together lets the processor overlap their cache misses. */
-  readonly #waiting: number[] = [];
-  #waitingCount = 0;
+  readonly #buffer: number[] = [];
+  #bufferLength = 0;
   #total = 0;
   #max = 0;
 
   /** Ignores NaN (a packet without a time) and negative durations (captures in the wrong order). */
   record(nanos: number, count = 1): void {
-    if (!(nanos >= 0)) return;
-    if (count !== 1 || this.#total < WAITING_STEPS) this.#count(stepOf(nanos), count);
-    else this.#waiting[this.#waitingCount++] = stepOf(nanos);
-    if (this.#waitingCount === WAITING_STEPS) this.#countWaiting();
+    if (Number.isNaN(nanos) || nanos < 0) return;
+
+    const isBuffered = count === 1 && this.#total >= BUFFERED_STEPS;
+    if (isBuffered) this.#buffer[this.#bufferLength++] = stepOf(nanos);
+    else this.#count(stepOf(nanos), count);
+    if (this.#bufferLength === BUFFERED_STEPS) this.#flushBuffer();
+
     this.#total += count;
     if (nanos > this.#max) this.#max = nanos;
   }
 
   include(other: TimeHistogram): void {
-    other.#countWaiting();
-    for (const [index, page] of other.#pages.entries())
-      for (let at = 0; page !== undefined && at < STEPS; at++) this.#count(index * STEPS + at, page[at] as number);
+    other.#flushBuffer();
+    for (const [index, page] of other.#pages.entries()) {
+      if (page === undefined) continue;
+      for (let at = 0; at < STEPS; at++) this.#count(index * STEPS + at, page[at] as number);
+    }
     this.#total += other.#total;
     this.#max = Math.max(this.#max, other.#max);
   }
 
-  #countWaiting(): void {
-    for (let i = 0; i < this.#waitingCount; i++) this.#count(this.#waiting[i] as number, 1);
-    this.#waitingCount = 0;
+  #flushBuffer(): void {
+    for (let i = 0; i < this.#bufferLength; i++) this.#count(this.#buffer[i] as number, 1);
+    this.#bufferLength = 0;
   }
 
   #count(step: number, count: number): void {
@@ -59,18 +64,28 @@ export class TimeHistogram {
   /** Null where nothing was recorded. */
   percentiles(): Percentiles | null {
     if (this.#total === 0) return null;
-    this.#countWaiting();
-    const at = (share: number) => millis(Math.min(startOf(this.#stepAfter(Math.round(share * this.#total))) - 1, this.#max));
+    this.#flushBuffer();
+
+    const at = (share: number) => {
+      const rank = Math.round(share * this.#total);
+      const endOfStepNanos = startOf(this.#stepAfter(rank)) - 1;
+      return millis(Math.min(endOfStepNanos, this.#max));
+    };
     return { p50: at(0.5), p95: at(0.95), p99: at(0.99), max: millis(this.#max) };
   }
 
   /** The step that follows the one with the value of this rank. */
   #stepAfter(rank: number): number {
     let step = 0;
-    for (let below = 0; below < rank; ) {
+    let valuesSoFar = 0;
+    while (valuesSoFar < rank) {
       const page = this.#pages[step >> STEP_BITS];
-      if (page === undefined) step += STEPS;
-      else below += page[step++ % STEPS] as number;
+      if (page === undefined) {
+        step += STEPS;
+      } else {
+        valuesSoFar += page[step % STEPS] as number;
+        step++;
+      }
     }
     return step;
   }
@@ -84,10 +99,15 @@ export class SparseTimeHistogram {
   #max = 0;
 
   record(nanos: number): void {
-    if (!(nanos >= 0)) return;
+    if (Number.isNaN(nanos) || nanos < 0) return;
     if (nanos > this.#max) this.#max = nanos;
-    if (this.#dense !== null) this.#dense.record(nanos);
-    else if (this.#steps.push(stepOf(nanos)) > MAX_SPARSE_VALUES) this.#makeDense();
+
+    if (this.#dense !== null) {
+      this.#dense.record(nanos);
+    } else {
+      this.#steps.push(stepOf(nanos));
+      if (this.#steps.length > MAX_SPARSE_VALUES) this.#makeDense();
+    }
   }
 
   include(other: SparseTimeHistogram): void {
@@ -97,9 +117,9 @@ export class SparseTimeHistogram {
   }
 
   /** The percentiles that one {@link TimeHistogram} of all their values has. */
-  static percentilesOf(all: readonly SparseTimeHistogram[]): Percentiles | null {
+  static percentilesOf(histograms: readonly SparseTimeHistogram[]): Percentiles | null {
     const sum = new TimeHistogram();
-    for (const each of all) each.#addTo(sum);
+    for (const each of histograms) each.#addTo(sum);
     return sum.percentiles();
   }
 
@@ -113,17 +133,20 @@ export class SparseTimeHistogram {
 
   #addTo(sum: TimeHistogram): void {
     for (const step of this.#steps) sum.record(startOf(step));
+    // A count of 0 passes on the exact maximum without adding a value.
     sum.record(this.#max, 0);
     if (this.#dense !== null) sum.include(this.#dense);
   }
 }
 
+/** The step of a duration. The first `2 * STEPS` steps are `FINEST_NANOS` wide. After them, the width doubles every `STEPS` steps. */
 function stepOf(nanos: number): number {
   const units = Math.min(nanos, HIGHEST_NANOS) / FINEST_NANOS;
   const doublings = 32 - Math.clz32(units / (2 * STEPS));
   return doublings * STEPS + ((units / (1 << doublings)) | 0);
 }
 
+/** The shortest duration of a step, in nanoseconds. */
 function startOf(step: number): number {
   const doublings = Math.max(0, (step >> STEP_BITS) - 1);
   return (step - doublings * STEPS) * (1 << doublings) * FINEST_NANOS;

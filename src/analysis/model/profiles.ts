@@ -4,7 +4,7 @@ import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import type { SettingKey } from '../../wording/profile-settings.ts';
-import { Store, textLength } from './bounded.ts';
+import { costInEntries, Store, textLength } from './bounded.ts';
 import { endedQuarter } from './clients.ts';
 import { LifeCycle } from './life-cycle.ts';
 import { SmallMap } from './small-map.ts';
@@ -15,8 +15,9 @@ import { ConnectionTimer, type RequestTimeBreakdown } from './time-breakdown.ts'
  * a client id.
  */
 export const LISTED_VALUES = 4;
-/** This many characters count as one entry, so that all profiles together hold no more text than `MAX_STORE_TEXT`. */
-const ENTRY_TEXT = 16;
+/** This many characters count as one detail, so that all profiles together hold no more text than `MAX_STORE_TEXT`. */
+const CHARACTERS_PER_DETAIL = 16;
+/** The estimated heap sizes of a detail (one value in a list or map of a profile), and of a profile without details. */
 const DETAIL_BYTES = 80;
 const PROFILE_BYTES = 2500;
 
@@ -61,7 +62,7 @@ export class Profile {
   sharesConnections = false;
   /** A limit was reached and details were dropped, so nothing can be concluded from what the profile lacks. */
   isPartial = false;
-  /** What its details take of their budget. */
+  /** How much of the budget for details it has taken, to be released when it is dropped. */
   cost = 0;
 
   constructor(request: RequestInfo) {
@@ -81,6 +82,7 @@ export class ProfiledConnection {
   acks: number | null = null;
   fetchMinBytes: number | null = null;
   fetchMaxWaitMs: number | null = null;
+  /** The settings that only a produced batch, or only a fetched partition, can show have been read. */
   hasShownBatch = false;
   hasShownPartition = false;
   principal: string | null = null;
@@ -98,8 +100,8 @@ export class ProfiledConnection {
 export class Profiles extends Store {
   readonly #profiles = new Map<Client, Profile>();
   readonly #refused = new WeakSet<Client>();
-  readonly #count = this.budget('profiles of further clients', MAX_PROFILES, PROFILE_BYTES, () => this.#dropEnded());
-  readonly #entries = this.budget('details of client profiles', MAX_PROFILE_ENTRIES, DETAIL_BYTES, () => this.#dropEnded());
+  readonly #profileBudget = this.budget('profiles of further clients', MAX_PROFILES, PROFILE_BYTES, () => this.#dropEnded());
+  readonly #detailBudget = this.budget('details of client profiles', MAX_PROFILE_ENTRIES, DETAIL_BYTES, () => this.#dropEnded());
 
   all(): Iterable<Profile> {
     return this.#profiles.values();
@@ -117,25 +119,27 @@ export class Profiles extends Store {
     return new ProfiledConnection(profile);
   }
 
-  /** A request got a response without an error. */
+  /** Records the version of a request that got a response without an error. */
   served(connection: ProfiledConnection, { server, apiKey }: RequestInfo, apiVersion: number): void {
     if (connection.served === null) {
       const { profile } = connection;
       profile.served ??= new Map();
       connection.served = profile.served.get(server) ?? new SmallMap();
-      if (!profile.served.has(server) && this.#reserve(profile, 0)) profile.served.set(server, connection.served);
+      if (!profile.served.has(server) && this.#reserveDetail(profile, 0)) profile.served.set(server, connection.served);
     }
     connection.served.set(apiKey, apiVersion);
   }
 
   identified(profile: Profile, principal: string | null, software: Software | null): void {
-    if (principal !== null) profile.principals = this.#with(profile, profile.principals, principal, principal.length);
-    if (software !== null && !profile.software.some(({ name, version }) => name === software.name && version === software.version))
-      profile.software = this.#with(profile, profile.software, software, textLength(software.name, software.version));
+    if (principal !== null) profile.principals = this.#withValue(profile, profile.principals, principal, principal.length);
+    if (software === null) return;
+
+    const isListed = profile.software.some(({ name, version }) => name === software.name && version === software.version);
+    if (!isListed) profile.software = this.#withValue(profile, profile.software, software, textLength(software.name, software.version));
   }
 
   askedFor(profile: Profile, topic: string): void {
-    profile.askedTopics = this.#with(profile, profile.askedTopics, topic, topic.length);
+    profile.askedTopics = this.#withValue(profile, profile.askedTopics, topic, topic.length);
   }
 
   /**
@@ -145,17 +149,24 @@ export class Profiles extends Store {
   setting(profile: Profile, key: SettingKey, value: string | number): void {
     const values = profile.settings.get(key) ?? [];
     if (values.includes(value)) return;
-    const isOneTooMany = values.length === LISTED_VALUES && typeof value === 'number';
-    const kept = isOneTooMany
-      ? [...values, value].sort((one, other) => Number(one) - Number(other)).toSpliced(1, 1)
-      : this.#with(profile, values, value, String(value).length);
-    if (kept.length > 0) profile.settings.set(key, kept);
+
+    if (values.length === LISTED_VALUES && typeof value === 'number') {
+      const sortedValues = [...values, value].sort((one, other) => Number(one) - Number(other));
+      const withoutSecondLeast = sortedValues.toSpliced(1, 1);
+      profile.settings.set(key, withoutSecondLeast);
+      return;
+    }
+
+    const newValues = this.#withValue(profile, values, value, String(value).length);
+    if (newValues.length > 0) profile.settings.set(key, newValues);
   }
 
   committed(profile: Profile, group: string, topic: string, isRefused: boolean): void {
     profile.commits ??= new Map();
     const commits = profile.commits.get(topic) ?? { group, sent: 0, refused: 0 };
-    if (commits.sent === 0 && !this.#reserve(profile, textLength(group, topic))) return;
+    const isNewTopic = commits.sent === 0;
+    if (isNewTopic && !this.#reserveDetail(profile, textLength(group, topic))) return;
+
     profile.commits.set(topic, commits);
     if (commits.group !== group) commits.group = null;
     commits.sent++;
@@ -164,38 +175,48 @@ export class Profiles extends Store {
 
   #add(request: RequestInfo): Profile | null {
     const { client } = request;
-    if (!this.#refused.has(client) && this.#count.take()) {
-      const profile = new Profile(request);
-      if (this.#reserve(profile, textLength(client.id))) {
-        this.#profiles.set(client, profile);
-        return profile;
-      }
-      this.#count.dropped(1);
+    if (this.#refused.has(client) || !this.#profileBudget.take()) {
+      this.#refused.add(client);
+      return null;
     }
-    this.#refused.add(client);
-    return null;
+
+    const profile = new Profile(request);
+    if (!this.#reserveDetail(profile, textLength(client.id))) {
+      this.#profileBudget.dropped(1);
+      this.#refused.add(client);
+      return null;
+    }
+
+    this.#profiles.set(client, profile);
+    return profile;
   }
 
   #dropEnded(): void {
-    const closed = [...this.all()].filter(({ lifeCycle }) => lifeCycle.end !== null);
-    for (const { client, cost } of endedQuarter(this.limits, closed, ({ lifeCycle }) => ({ request: lifeCycle.lastRequest }))) {
+    const endedProfiles = [...this.all()].filter(({ lifeCycle }) => lifeCycle.end !== null);
+    const oldestProfiles = endedQuarter(this.limits, endedProfiles, ({ lifeCycle }) => ({ request: lifeCycle.lastRequest }));
+    for (const { client, cost } of oldestProfiles) {
       this.#profiles.delete(client);
       this.#refused.add(client);
-      this.#count.dropped(1);
-      this.#entries.release(cost);
+      this.#profileBudget.dropped(1);
+      this.#detailBudget.release(cost);
     }
   }
 
   /** A copy with one more value, if there is room. `push` would reserve 16 more slots in each of these many short arrays. */
-  #with<Value>(profile: Profile, values: readonly Value[], value: Value, text: number): readonly Value[] {
-    const isAdded = values.length < LISTED_VALUES && !values.includes(value) && this.#reserve(profile, text);
-    return isAdded ? values.toSpliced(values.length, 0, value) : values;
+  #withValue<Value>(profile: Profile, values: readonly Value[], value: Value, characters: number): readonly Value[] {
+    if (values.length >= LISTED_VALUES || values.includes(value)) return values;
+    if (!this.#reserveDetail(profile, characters)) return values;
+    return values.toSpliced(values.length, 0, value);
   }
 
-  #reserve(profile: Profile, text: number): boolean {
-    const cost = 1 + Math.floor(text / ENTRY_TEXT);
-    profile.isPartial ||= !this.#entries.take(cost);
-    if (!profile.isPartial) profile.cost += cost;
-    return !profile.isPartial;
+  /** Returns whether a profile may store one more detail. After the first refusal it is partial, and gets no more. */
+  #reserveDetail(profile: Profile, characters: number): boolean {
+    if (profile.isPartial) return false;
+
+    const cost = costInEntries(characters, CHARACTERS_PER_DETAIL);
+    const fits = this.#detailBudget.take(cost);
+    if (fits) profile.cost += cost;
+    else profile.isPartial = true;
+    return fits;
   }
 }

@@ -7,11 +7,19 @@ import { secondsOf } from './series.ts';
  * Removes and returns the connections whose last activity was long before that of another connection between the same client and server.
  */
 export function takeReplaced<Item>(byStream: Map<number, Item>, latestOf: (item: Item) => RequestInfo): Item[] {
-  const all = Array.from(byStream, ([stream, item]) => ({ stream, item, request: latestOf(item) }));
-  const replaced = [...groupBy(all, ({ request }) => `${request.client.serial} ${request.server}`).values()].flatMap((same) => {
-    const now = maxOf(same, ({ request }) => secondsOf(request.answeredAt));
-    return same.filter(({ request }) => now - secondsOf(request.answeredAt) > REPLACED_CONNECTION_SECONDS);
-  });
-  for (const { stream } of replaced) byStream.delete(stream);
-  return replaced.map(({ item }) => item);
+  const connections = Array.from(byStream, ([stream, item]) => ({ stream, item, request: latestOf(item) }));
+  const byClientAndServer = groupBy(connections, ({ request }) => `${request.client.serial} ${request.server}`);
+
+  const replacedItems: Item[] = [];
+  for (const siblings of byClientAndServer.values()) {
+    const latestSeconds = maxOf(siblings, ({ request }) => secondsOf(request.answeredAt));
+    for (const { stream, item, request } of siblings) {
+      const idleSeconds = latestSeconds - secondsOf(request.answeredAt);
+      if (idleSeconds > REPLACED_CONNECTION_SECONDS) {
+        byStream.delete(stream);
+        replacedItems.push(item);
+      }
+    }
+  }
+  return replacedItems;
 }

@@ -71,14 +71,18 @@ export function missingResponses(
   { unanswered, inFlight, notCaptured }: Pick<ResponseCounts, 'unanswered' | 'inFlight' | 'notCaptured'>,
   overdue: number,
 ) {
-  const moved = Math.min(overdue, inFlight);
-  return { unanswered: unanswered + moved, inFlight: inFlight - moved, notCaptured };
+  const overdueInFlight = Math.min(overdue, inFlight);
+  return { unanswered: unanswered + overdueInFlight, inFlight: inFlight - overdueInFlight, notCaptured };
 }
 
 class ApiStatistics extends ResponseCounts {
   errors = 0;
   routineErrors = 0;
   readonly throttled = { responses: 0, maxMs: 0 };
+  /**
+   * Null if the API isn't timed. `latency` runs from the end of the request to the end of the response, and `transfer` from the start of the
+   * response to its end. `broker` is the wait for the response's start, and `atBroker` is that wait without the round trip to the server.
+   */
   times: Record<'latency' | 'broker' | 'atBroker' | 'transfer', TimeHistogram> | null = null;
 }
 
@@ -114,6 +118,7 @@ export class ConfigClient extends RequestCounts {
   /** Requests that were decoded to their end, and the resources in them. */
   decoded = 0;
   resources = 0;
+  /** How many of these resources were asked for all their keys. */
   allKeys = 0;
   readonly versions: Record<string, number> = {};
   /** A default client id can be in use on thousands of hosts. */
@@ -134,11 +139,12 @@ interface RequestOfVersion {
   readonly apiVersion: number;
 }
 
-const LISTED = 'addresses, principals and software of clients';
+/** What the report of a limit calls the values in the lists of a `ConfigClient`. */
+const LISTED_VALUES_NAME = 'addresses, principals and software of clients';
 
 /** Counts of requests: by API, by client, by client id for DescribeConfigs, and for API versions that brokers reject. */
 export class Requests extends PerClusterStore {
-  /** Only `summary` shows the times of each API. */
+  /** Whether to measure the times of each API, which only `summary` shows. */
   timesApis = true;
   readonly apis = new Map<number, ApiStatistics>();
   readonly byClient = this.map<Client, ClientLoad>('request counts of single clients', MAX_PROFILES, ({ client }) =>
@@ -153,14 +159,14 @@ export class Requests extends PerClusterStore {
     MAX_SUMMARY_ROWS,
     ({ request }) => senderTextLength(request),
   );
-  /** By {@link versionKey}. */
+  /** The requests in versions that Kafka 4 no longer supports, by {@link versionKey}. */
   readonly belowKafka4 = this.map<string, RequestOfVersion & { requests: number; answered: number }>(
     'clients of old versions',
     MAX_SUMMARY_ROWS,
   );
   /** By API key: a version that Kafka 4 rejects, and that a client used because its broker offered no higher one. */
   readonly oldBrokerMaximums = new Map<number, number>();
-  readonly #listedText = this.budget(LISTED, MAX_STORE_TEXT, 1);
+  readonly #listedText = this.budget(LISTED_VALUES_NAME, MAX_STORE_TEXT, 1);
 
   ofApi(apiKey: number): ApiStatistics {
     let api = this.apis.get(apiKey);
@@ -195,14 +201,17 @@ export class Requests extends PerClusterStore {
   identify(client: ConfigClient, server: Server, address: string, principal: string | null, software: Software | null): void {
     if (client.servers.length < MAX_LISTED_PER_CLIENT && !client.servers.includes(server)) client.servers = client.servers.concat(server);
     if (!client.addresses.has(address) && this.#listedText.take(address.length)) client.addresses.add(address);
-    if (!client.principals.includes(principal)) client.principals = this.#with(client.principals, principal, textLength(principal));
-    if (software !== null && !client.software.some(({ name, version }) => name === software.name && version === software.version))
-      client.software = this.#with(client.software, software, textLength(software.name, software.version));
+    if (!client.principals.includes(principal)) client.principals = this.#withItem(client.principals, principal, textLength(principal));
+    if (software === null) return;
+
+    const isListed = client.software.some(({ name, version }) => name === software.name && version === software.version);
+    if (!isListed) client.software = this.#withItem(client.software, software, textLength(software.name, software.version));
   }
 
-  #with<Item>(items: readonly Item[], item: Item, text: number): readonly Item[] {
-    if (items.length < MAX_LISTED_PER_CLIENT) return this.#listedText.take(text) ? items.concat([item]) : items;
-    this.limits.drop(LISTED);
+  /** A copy with one more item; the same list if there is no room. */
+  #withItem<Item>(items: readonly Item[], item: Item, characters: number): readonly Item[] {
+    if (items.length < MAX_LISTED_PER_CLIENT) return this.#listedText.take(characters) ? items.concat([item]) : items;
+    this.limits.drop(LISTED_VALUES_NAME);
     return items;
   }
 }

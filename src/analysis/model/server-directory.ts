@@ -8,6 +8,7 @@ import { BoundedMap, Store } from './bounded.ts';
  * server without a name.
  */
 export class ServerDirectory extends Store {
+  /** The first server at an address has that address as its key. Further ones have a {@link sharedKey}. */
   readonly #servers = this.map<string, Server>('servers', MAX_BROKER_ADDRESSES);
   /** Servers with requests of connections that gave no name. */
   readonly #usedWithoutName = new WeakSet<Server>();
@@ -26,19 +27,21 @@ export class ServerDirectory extends Store {
 
   /** Records any connection, and returns its server. */
   seen(address: string, stream: number, name: string | null): Server {
-    const first = this.#servers.ensure(address, () => new Server(address));
-    if (name === null) return this.#withoutName(first);
-    const server = this.#withName(first, name.toLowerCase());
+    const firstServer = this.#servers.ensure(address, () => new Server(address));
+    if (name === null) return this.#serverWithoutName(firstServer);
+
+    const server = this.#ensureServerWithName(firstServer, name.toLowerCase());
     this.#byStream.set(stream, server);
     return server;
   }
 
   /** The server of a connection, or of an address as a whole. Undefined if no handler has seen it. */
   find(address: string, stream?: number): Server | undefined {
-    const named = stream === undefined ? undefined : this.#byStream.get(stream);
-    if (named?.address === address) return named;
-    const first = this.#servers.get(address);
-    return first && this.#withoutName(first);
+    const namedServer = stream === undefined ? undefined : this.#byStream.get(stream);
+    if (namedServer?.address === address) return namedServer;
+
+    const firstServer = this.#servers.get(address);
+    return firstServer && this.#serverWithoutName(firstServer);
   }
 
   /** The server name in a connection's own ClientHello; null if none is known. */
@@ -50,24 +53,33 @@ export class ServerDirectory extends Store {
     return this.#servers.values();
   }
 
-  #withoutName(first: Server): Server {
-    return first.isShared ? (this.#servers.get(`${first.address} `) ?? first) : first;
+  #serverWithoutName(firstServer: Server): Server {
+    if (!firstServer.isShared) return firstServer;
+    return this.#servers.get(sharedKey(firstServer.address, null)) ?? firstServer;
   }
 
-  #withName(first: Server, name: string): Server {
-    if (!first.isShared) first.name ??= name;
-    if (first.name === name) return first;
-    if (!first.isShared) {
-      first.isShared = true;
-      // The earlier requests without a name may have gone to any of the names, so they stay with a server without a name.
-      if (this.#usedWithoutName.has(first)) first.name = null;
-      else this.#sharing(first, null);
-    }
-    return this.#sharing(first, name);
+  #ensureServerWithName(firstServer: Server, name: string): Server {
+    // The first name at an address goes to the server that exists already.
+    if (!firstServer.isShared) firstServer.name ??= name;
+    if (firstServer.name === name) return firstServer;
+
+    if (!firstServer.isShared) this.#markAsShared(firstServer);
+    return this.#ensureFurtherServer(firstServer.address, name);
   }
 
-  /** Finds or creates another server at the same address. */
-  #sharing({ address }: Server, name: string | null): Server {
-    return this.#servers.ensure(`${address} ${name ?? ''}`, (key) => Object.assign(new Server(address, key), { name, isShared: true }));
+  /** Called when an address gets its second name. From then on, it needs a separate server for the connections without a name. */
+  #markAsShared(firstServer: Server): void {
+    firstServer.isShared = true;
+    // Earlier requests without a name may have gone to any of the names. If the first server has such requests, it becomes that server.
+    if (this.#usedWithoutName.has(firstServer)) firstServer.name = null;
+    else this.#ensureFurtherServer(firstServer.address, null);
   }
+
+  #ensureFurtherServer(address: string, name: string | null): Server {
+    return this.#servers.ensure(sharedKey(address, name), (key) => Object.assign(new Server(address, key), { name, isShared: true }));
+  }
+}
+
+function sharedKey(address: string, name: string | null): string {
+  return `${address} ${name ?? ''}`;
 }

@@ -113,12 +113,14 @@ export class Servers extends PerClusterStore {
 
   responded(server: Server, apiKey: number, at: PacketPosition): ServerState {
     const state = this.ensure(server);
-    const pause = state.lastResponse === null ? SILENCE_MILLIS : elapsed(state.lastResponse, at);
-    if (pause >= SILENCE_MILLIS) {
+    // The time before a server's first response counts as a silence.
+    const pauseMillis = state.lastResponse === null ? SILENCE_MILLIS : elapsed(state.lastResponse, at);
+    if (pauseMillis >= SILENCE_MILLIS) {
       this.#silences.push(silenceOf(state, at));
       state.leaderChecksAtSilence = state.leaderChecks;
     }
-    if (pause > 0) state.lastResponse = at;
+
+    if (pauseMillis > 0) state.lastResponse = at;
     if (apiKey === PRODUCE) state.lastProduce = at;
     if (controllerApis.has(apiKey)) state.isController = true;
     state.apis.add(apiKey);
@@ -142,15 +144,15 @@ export class Servers extends PerClusterStore {
   logDirDescribed(request: RequestInfo, path: string, isOffline: boolean): void {
     const key = `${request.server} ${path}`;
     const { answeredAt } = request;
-    const dir = isOffline
-      ? this.offlineLogDirs.ensure(key, () => ({ request, path, count: 0, last: answeredAt, back: null }))
-      : this.offlineLogDirs.get(key);
-    if (dir === undefined) return;
     if (isOffline) {
+      const dir = this.offlineLogDirs.ensure(key, () => ({ request, path, count: 0, last: answeredAt, back: null }));
       dir.count++;
       dir.last = answeredAt;
       dir.back = null;
-    } else dir.back ??= answeredAt;
+    } else {
+      const recoveredDir = this.offlineLogDirs.get(key);
+      if (recoveredDir !== undefined) recoveredDir.back ??= answeredAt;
+    }
   }
 
   followerFetched(nodeId: number, request: RequestInfo): void {
@@ -164,8 +166,8 @@ export class Servers extends PerClusterStore {
    * Periods in which a server sent no response on any connection, whether or not a request was pending. In order of time for each server.
    */
   silences(): Silence[] {
-    const open = Array.from(this.states.values(), (state) => silenceOf(state, null));
-    return [...this.#silences.values(), ...open];
+    const ongoingSilences = Array.from(this.states.values(), (state) => silenceOf(state, null));
+    return [...this.#silences.values(), ...ongoingSilences];
   }
 
   followerSilences(): Readonly<FollowerSilence>[] {

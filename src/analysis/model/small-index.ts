@@ -14,7 +14,8 @@ export const NO_ITEMS: readonly never[] = [];
 /** All items with a key. A small index returns its other items too, so the caller must check the key. */
 export function candidates<Item>(index: SmallIndex<Item> | undefined, key: number): readonly Item[] {
   // Faster than `instanceof`, which walks the prototypes of an array.
-  return Array.isArray(index) ? index : ((index as Map<number, readonly Item[]> | undefined)?.get(key) ?? NO_ITEMS);
+  if (Array.isArray(index)) return index;
+  return (index as Map<number, readonly Item[]> | undefined)?.get(key) ?? NO_ITEMS;
 }
 
 export function itemsOf<Item>(index: SmallIndex<Item>): readonly Item[] {
@@ -27,6 +28,9 @@ export function indexOf<Item>(items: readonly Item[], keyOf: (item: Item) => num
 
 /** Adds an item. The caller must use the result in place of `index`. */
 export function withItem<Item>(index: SmallIndex<Item>, item: Item, keyOf: (item: Item) => number): SmallIndex<Item> {
-  const items = candidates(index, keyOf(item)).concat([item]);
-  return index instanceof Map ? index.set(keyOf(item), items) : indexOf(items, keyOf);
+  if (index instanceof Map) {
+    const key = keyOf(item);
+    return index.set(key, candidates(index, key).concat([item]));
+  }
+  return indexOf(index.concat([item]), keyOf);
 }

@@ -1,4 +1,5 @@
-// Chooses the points that a gauge keeps when it has too many. Of its capacity, it keeps:
+// A gauge (gauge.ts) stores a value over time, such as an offset, as one point for each change. This file chooses the points that it keeps
+// when it has too many. It divides the gauge's capacity like this:
 //
 //   1/4  the latest points, so that the end of a long capture is as exact as a short capture
 //   1/4  the last point in each cell of a time grid that all gauges share, so that two gauges can be subtracted
@@ -37,7 +38,8 @@ export interface Interval {
 /** The value at a time on the straight line between two points, which is level before the first and after the second. */
 export function interpolate(from: Point, to: Point, time: number): number {
   if (time >= to.time) return to.value;
-  return time <= from.time ? from.value : from.value + ((to.value - from.value) * (time - from.time)) / (to.time - from.time);
+  if (time <= from.time) return from.value;
+  return from.value + ((to.value - from.value) * (time - from.time)) / (to.time - from.time);
 }
 
 export function secondsIn({ from, to }: Interval): number {
@@ -51,7 +53,10 @@ export function longestUnchangedSeconds(interval: Interval): number {
 /** How far an interpolated value can be from the true one, which moves in steps. */
 export function errorIn(interval: Interval): number {
   const { from, to, dropped } = interval;
-  return dropped === null ? 0 : dropped.deviation + (Math.abs(to.value - from.value) * dropped.longestSeconds) / secondsIn(interval);
+  if (dropped === null) return 0;
+
+  const changeInLongestStep = (Math.abs(to.value - from.value) * dropped.longestSeconds) / secondsIn(interval);
+  return dropped.deviation + changeInLongestStep;
 }
 
 /** Joins intervals until about a quarter of the capacity is free. The grid is `gridSeconds` wide, or doubled as often as needed. */
@@ -60,21 +65,37 @@ export function thin(
   capacity: number,
   gridSeconds: number,
 ): { intervals: Interval[]; gridSeconds: number } {
-  const quarter = capacity >> 2;
-  let width = gridSeconds;
-  const crossesGrid = ({ from, to }: Interval) => Math.floor(from.time / width) < Math.floor(to.time / width);
-  while (intervals.filter(crossesGrid).length >= quarter) width *= 2;
+  const quarter = Math.floor(capacity / 4);
+  let cellSeconds = gridSeconds;
+  while (intervals.filter((interval) => crossesGrid(interval, cellSeconds)).length >= quarter) cellSeconds *= 2;
 
-  // Interval `at` leads from point `at` to point `at + 1`.
-  const isKept = intervals.map((interval, at) => at === 0 || at > intervals.length - quarter || crossesGrid(interval));
+  // `isKept` has a flag for each point. Interval `at` leads from point `at` to point `at + 1`, so the last point is added separately.
+  const isKept = intervals.map((interval, at) => {
+    const isAmongLatest = at > intervals.length - quarter;
+    return at === 0 || isAmongLatest || crossesGrid(interval, cellSeconds);
+  });
   isKept.push(true);
+
+  // Keep both ends of the longest times without a change.
   const unchangedSeconds = intervals.map((interval) => (interval.dropped === null ? secondsIn(interval) : 0));
-  for (const at of indexesOfLargest(unchangedSeconds, Math.max(1, capacity >> 4))) isKept[at] = isKept[at + 1] = true;
-  for (const at of indexesOfLargest(significances(intervals, isKept), capacity >> 3)) isKept[at] = true;
-  return { intervals: rangesBetween(isKept).map(([start, end]) => join(intervals, start, end)), gridSeconds: width };
+  const pauseCount = Math.max(1, Math.floor(capacity / 16));
+  for (const at of indexesOfLargest(unchangedSeconds, pauseCount)) {
+    isKept[at] = true;
+    isKept[at + 1] = true;
+  }
+
+  // Keep the points that interpolation would miss by most.
+  for (const at of indexesOfLargest(significances(intervals, isKept), Math.floor(capacity / 8))) isKept[at] = true;
+
+  return { intervals: rangesBetween(isKept).map(([start, end]) => join(intervals, start, end)), gridSeconds: cellSeconds };
 }
 
-/** Only values above 0 count. */
+/** Whether an interval begins with the last point of a cell of the time grid. */
+function crossesGrid({ from, to }: Interval, cellSeconds: number): boolean {
+  return Math.floor(from.time / cellSeconds) < Math.floor(to.time / cellSeconds);
+}
+
+/** The indexes of the `count` largest values. Only values above 0 count. */
 function indexesOfLargest(values: readonly number[], count: number): number[] {
   const indexes: number[] = [];
   for (let at = 0; at < values.length; at++) if ((values[at] as number) > 0) indexes.push(at);
@@ -92,26 +113,33 @@ function rangesBetween(isKept: readonly boolean[]): [start: number, end: number]
   return ranges;
 }
 
-/** For each point that isn't kept yet, its distance from the line that it splits in the Ramer-Douglas-Peucker algorithm. */
+/**
+ * Rates the points that aren't kept yet, with the Ramer-Douglas-Peucker algorithm. It draws a line between two kept points, rates the point
+ * furthest from that line by its distance, and repeats this on both sides of that point.
+ */
 function significances(intervals: readonly Interval[], isKept: readonly boolean[]): number[] {
   const distances = intervals.map(() => 0);
+
+  /** Rates the points between two indexes, and returns their highest rating. */
   const split = (start: number, end: number): number => {
     const { from } = intervals[start] as Interval;
     const { to } = intervals[end - 1] as Interval;
     let furthest = start;
-    let largest = 0;
+    let largestDistance = 0;
     for (let at = start + 1; at < end; at++) {
       const distance = distanceFromLine(from, to, (intervals[at] as Interval).from);
-      if (distance <= largest) continue;
+      if (distance <= largestDistance) continue;
       furthest = at;
-      largest = distance;
+      largestDistance = distance;
     }
     if (furthest === start) return 0;
+
     // The points on both sides were measured from this one, so it must be kept whenever one of them is.
-    const significance = Math.max(largest, split(start, furthest), split(furthest, end));
+    const significance = Math.max(largestDistance, split(start, furthest), split(furthest, end));
     distances[furthest] = significance;
     return significance;
   };
+
   for (const [start, end] of rangesBetween(isKept)) split(start, end);
   return distances;
 }
@@ -120,30 +148,42 @@ function distanceFromLine(from: Point, to: Point, { time, value }: Point): numbe
   return Math.abs(value - interpolate(from, to, time));
 }
 
+/** One interval from point `start` to point `end`, with a summary of the points in between. */
 function join(intervals: readonly Interval[], start: number, end: number): Interval {
   if (end === start + 1) return intervals[start] as Interval;
   const { from } = intervals[start] as Interval;
   const { to } = intervals[end - 1] as Interval;
+
   let longestSeconds = 0;
   let pausedSeconds = 0;
   let deviation = 0;
   for (let at = start; at < end; at++) {
     const part = intervals[at] as Interval;
-    const seconds = secondsIn(part);
     const distance = Math.max(distanceFromLine(from, to, part.from), distanceFromLine(from, to, part.to));
     longestSeconds = Math.max(longestSeconds, longestUnchangedSeconds(part));
-    pausedSeconds += part.dropped?.pausedSeconds ?? (seconds >= MIN_PAUSE_SECONDS ? seconds : 0);
+    pausedSeconds += pausedSecondsIn(part);
     deviation = Math.max(deviation, distance + (part.dropped?.deviation ?? 0));
   }
   return { from, to, dropped: { longestSeconds, pausedSeconds, deviation } };
 }
 
-/** What was dropped in an interval of a merged gauge. `sources` are the intervals of the original gauges that contain it. */
+function pausedSecondsIn(interval: Interval): number {
+  if (interval.dropped !== null) return interval.dropped.pausedSeconds;
+  const seconds = secondsIn(interval);
+  return seconds >= MIN_PAUSE_SECONDS ? seconds : 0;
+}
+
+/**
+ * Estimates what was dropped in an interval of a merged gauge. `sources` are the intervals of the original gauges that contain it. The one
+ * with the most frequent changes is scaled down to the interval.
+ */
 export function droppedIn(part: Interval, sources: readonly (Interval | null)[]): Dropped | null {
   let best: Dropped | null = null;
   for (const source of sources) {
     // A source without a change says nothing: its client may just not have asked.
-    if (!source?.dropped || (best !== null && best.longestSeconds < source.dropped.longestSeconds)) continue;
+    if (!source?.dropped) continue;
+    if (best !== null && best.longestSeconds < source.dropped.longestSeconds) continue;
+
     best = {
       longestSeconds: Math.min(source.dropped.longestSeconds, secondsIn(part)),
       pausedSeconds: (source.dropped.pausedSeconds * secondsIn(part)) / secondsIn(source),

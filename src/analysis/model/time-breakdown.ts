@@ -50,41 +50,57 @@ export interface ExchangeTimes {
  * the time from the previous response to its own.
  */
 export class ConnectionTimer {
-  #previous: PacketPosition | null = null;
+  #previousResponseAt: PacketPosition | null = null;
+  /** The throttle time in the previous response. */
   #throttleMillis = 0;
   #isCounted = false;
 
   /** Returns how long the broker held the request, not counting its wait behind the previous one. */
   add(breakdown: RequestTimeBreakdown, { sentAt, answeredAt }: RequestInfo, times: ExchangeTimes): number {
-    const previous = this.#previous;
-    const sincePrevious = elapsed(previous, sentAt);
-    const pause = previous === null ? 0 : Math.max(0, sincePrevious);
-    const total = elapsed(sincePrevious < 0 ? previous : sentAt, answeredAt);
-    if (!(total >= 0)) return 0;
-    // For a pipelined request, the broker's time starts when the previous response was sent.
-    const untilResponse = elapsed(times.sent, times.responded) - times.roundTripMillis;
-    const held = untilResponse > 0 ? Math.max(0, Math.min(untilResponse, elapsed(previous ?? sentAt, times.responded))) : 0;
-    const throttledPause = Math.min(pause, this.#throttleMillis);
-    const throttledHold = Math.min(held, this.#throttleMillis - throttledPause);
-    const asked = Math.min(held - throttledHold, times.allowedMillis);
+    const previousResponseAt = this.#previousResponseAt;
+    const sincePreviousMillis = elapsed(previousResponseAt, sentAt);
+    const isPipelined = sincePreviousMillis < 0;
+    const exchangeMillis = elapsed(isPipelined ? previousResponseAt : sentAt, answeredAt);
+    if (Number.isNaN(exchangeMillis) || exchangeMillis < 0) return 0;
+
     if (!this.#isCounted) breakdown.connections++;
     if (times.responded !== null) breakdown.responses++;
-    if (previous !== null) breakdown.successors++;
-    if (sincePrevious < 0) breakdown.pipelined++;
-    breakdown.askedMillis += asked;
-    breakdown.brokerMillis += held - throttledHold - asked;
-    breakdown.transitMillis += Math.max(0, total - held);
-    breakdown.throttledMillis += throttledPause + throttledHold;
-    breakdown.pauseMillis += pause - throttledPause;
+    if (previousResponseAt !== null) breakdown.successors++;
+    if (isPipelined) breakdown.pipelined++;
+
+    // The time has three parts: the client's pause before the request, the time for which the broker held it, and the transit.
+    const pauseMillis = previousResponseAt === null ? 0 : Math.max(0, sincePreviousMillis);
+    const heldMillis = millisAtBroker(times, previousResponseAt ?? sentAt);
+    breakdown.transitMillis += Math.max(0, exchangeMillis - heldMillis);
+
+    // A throttle explains the pause first. If the client didn't wait it out, the broker holds the request for the rest of it.
+    const throttledPauseMillis = Math.min(pauseMillis, this.#throttleMillis);
+    const throttledHoldMillis = Math.min(heldMillis, this.#throttleMillis - throttledPauseMillis);
+    breakdown.throttledMillis += throttledPauseMillis + throttledHoldMillis;
+    breakdown.pauseMillis += pauseMillis - throttledPauseMillis;
+
+    // Of the remaining time at the broker, only what exceeds the wait that the client allowed is the broker's own.
+    const remainingMillis = heldMillis - throttledHoldMillis;
+    const askedMillis = Math.min(remainingMillis, times.allowedMillis);
+    breakdown.askedMillis += askedMillis;
+    breakdown.brokerMillis += remainingMillis - askedMillis;
+
     this.#isCounted = true;
-    this.#previous = answeredAt;
+    this.#previousResponseAt = answeredAt;
     this.#throttleMillis = Math.max(0, times.throttleMillis);
-    return held;
+    return heldMillis;
   }
 
   /** Called when requests may be missing from the capture, so that the time until the next request isn't counted as a pause. */
   interrupted(): void {
-    this.#previous = null;
+    this.#previousResponseAt = null;
     this.#throttleMillis = 0;
   }
+}
+
+/** How long the broker held a request; 0 without a response. A pipelined request counts only from `earliestStart`, the previous response. */
+function millisAtBroker({ sent, responded, roundTripMillis }: ExchangeTimes, earliestStart: PacketPosition): number {
+  const sinceArrivalMillis = elapsed(sent, responded) - roundTripMillis;
+  if (Number.isNaN(sinceArrivalMillis) || sinceArrivalMillis <= 0) return 0;
+  return Math.max(0, Math.min(sinceArrivalMillis, elapsed(earliestStart, responded)));
 }

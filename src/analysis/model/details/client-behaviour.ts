@@ -5,6 +5,7 @@ import { secondsOf } from '../series.ts';
 import { RequestIntervals } from './request-intervals.ts';
 import { WaitingTime } from './waiting-time.ts';
 
+/** A Produce that is sent within this time after a Fetch response counts as sent right after it. */
 export const RIGHT_AFTER_MILLIS = 10;
 
 /** How one client uses the brokers, over all its connections. */

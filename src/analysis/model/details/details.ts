@@ -18,6 +18,7 @@ import { ReplicaDetails } from './replicas.ts';
 import { RequestLog } from './request-log.ts';
 import { Writers } from './writers.ts';
 
+/** The estimated heap size of one `ClientBehaviour`. */
 const BEHAVIOUR_BYTES = 6000;
 
 export interface ListedTopic {

@@ -10,13 +10,15 @@ const MAX_UNREADABLE_BATCHES = 16;
 
 /** Chooses ever fewer items of a sequence of unknown length, so that a small sample has some from every part of it. */
 export class Schedule {
-  #seen = 0;
-  #next = 0;
+  #itemCount = 0;
+  #nextItemToTake = 0;
 
   /** Counts an item, and returns whether to take it. */
   takes(): boolean {
-    if (++this.#seen < this.#next) return false;
-    this.#next = this.#seen * GROWTH;
+    this.#itemCount++;
+    if (this.#itemCount < this.#nextItemToTake) return false;
+
+    this.#nextItemToTake = this.#itemCount * GROWTH;
     return true;
   }
 }
@@ -30,12 +32,13 @@ export interface KeyCount {
 
 /**
  * The keys of some of the records that one client wrote to one topic. Early records and small batches are overrepresented. So each sampled
- * batch gets the weight of all batches of a similar size since the previous such sample.
+ * batch gets the weight of all batches of a similar size since the previous such sample. For example, if 1,000 records were written since
+ * then and 10 are sampled now, each of them has a weight of 100.
  */
 export class KeySample {
   /** By a digest of the key that is never printed; null for the records without a key. */
   readonly counts = new Map<string | null, KeyCount>();
-  #records = 0;
+  #sampledRecords = 0;
   readonly #schedule = new Schedule();
   /** The written records that no sampled batch stands for yet, by the {@link sizeClass} of their batches. */
   readonly #unrepresented: number[] = [];
@@ -48,14 +51,16 @@ export class KeySample {
 
   /** Counts a readable batch, and returns whether it belongs to the sample. */
   takesBatch(): boolean {
-    return this.#schedule.takes() || this.#records < FIRST_RECORDS;
+    return this.#schedule.takes() || this.#sampledRecords < FIRST_RECORDS;
   }
 
+  /** Adds the keys that were sampled from one batch. */
   add(digests: readonly (string | null)[], recordsInBatch: number): void {
     const index = sizeClass(recordsInBatch);
     const weight = (this.#unrepresented[index] ?? 0) / digests.length;
     this.#unrepresented[index] = 0;
-    this.#records += digests.length;
+    this.#sampledRecords += digests.length;
+
     for (const digest of digests) {
       const count = getOrCreate(this.counts, digest, () => ({ sampled: 0, weight: 0 }));
       count.sampled++;
@@ -66,7 +71,8 @@ export class KeySample {
 
 /** 0 for 1 to 3 records, 1 for 4 to 15, 2 for 16 to 63, and so on. */
 function sizeClass(records: number): number {
-  return (31 - Math.clz32(records)) >> 1;
+  const log2 = 31 - Math.clz32(records);
+  return log2 >> 1;
 }
 
 /** Bounds the work and the memory of all key samples together. */

@@ -21,14 +21,19 @@ export class MemberActivity {
     this.#previous = request;
   }
 
-  /** `countsSilence` is false before the time window. */
-  sentHeartbeat(request: RequestInfo, countsSilence: boolean): void {
-    // A request without a response is reported late.
+  /** The gap before a heartbeat is measured only if the heartbeat lies in the time window of `--since` and `--until`. */
+  sentHeartbeat(request: RequestInfo, isInTimeWindow: boolean): void {
+    // A request without a response is reported late, and so may be older than the latest heartbeat.
     if (this.heartbeat !== null && isAfter(this.heartbeat, request.sentAt)) return;
+
     const previous = this.#previous;
-    const longestMillis = this.silence === null ? 0 : elapsed(this.silence.first, this.silence.last);
-    if (countsSilence && previous?.server === request.server && elapsed(previous.answeredAt, request.sentAt) > longestMillis)
-      this.silence = { first: previous.answeredAt, last: request.sentAt, heartbeat: request };
+    const hasSameCoordinator = previous?.server === request.server;
+    if (isInTimeWindow && hasSameCoordinator) {
+      const gapMillis = elapsed(previous.answeredAt, request.sentAt);
+      const longestMillis = this.silence === null ? 0 : elapsed(this.silence.first, this.silence.last);
+      if (gapMillis > longestMillis) this.silence = { first: previous.answeredAt, last: request.sentAt, heartbeat: request };
+    }
+
     this.heartbeat = request.sentAt;
     this.#previous = request;
   }

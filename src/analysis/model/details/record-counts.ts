@@ -7,6 +7,8 @@ import type { Produced } from '../traffic-events.ts';
 
 /** In place of a partition, for a key that was seen in several. */
 const SEVERAL = -1;
+/** `Retries` tells topics apart by a serial number. Each tally has its own `Retries` for one topic, so any number will do. */
+const TOPIC_SERIAL = 0;
 
 export type RecordSource = 'written' | 'read';
 
@@ -37,9 +39,10 @@ export class RecordTally {
     return this.#partitionOfKey.size;
   }
 
-  /** Whether an accepted batch is the retry of one that was counted. */
+  /** Records an accepted batch, and returns whether it is the retry of one that was counted. */
   isRetry(event: Produced): boolean {
-    return this.#retries.isDuplicate(0, event, true);
+    const isAccepted = true;
+    return this.#retries.isDuplicate(TOPIC_SERIAL, event, isAccepted);
   }
 
   /** Records that a batch was read, and returns whether it is new. */
@@ -55,13 +58,15 @@ export class RecordTally {
     this.records++;
     if (valueBytes === null) this.nullValues++;
     else if (valueBytes === 0) this.emptyValues++;
+
     if (keyDigest === null) {
       this.withoutKey++;
       return;
     }
-    const known = this.#partitionOfKey.get(keyDigest);
-    if (known === undefined) this.#partitionOfKey.set(keyDigest, partition);
-    else if (known !== partition && known !== SEVERAL) {
+
+    const previousPartition = this.#partitionOfKey.get(keyDigest);
+    if (previousPartition === undefined) this.#partitionOfKey.set(keyDigest, partition);
+    else if (previousPartition !== partition && previousPartition !== SEVERAL) {
       this.#partitionOfKey.set(keyDigest, SEVERAL);
       this.keyMoves.push(at);
     }

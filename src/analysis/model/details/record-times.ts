@@ -1,4 +1,4 @@
-/** A timestamp that is closer than this to the time of the capture is what anyone expects. */
+/** A record counts as old if its timestamp is more than this before the time of the capture. */
 export const OLD_RECORD_MILLIS = 300_000;
 
 /** The range of the timestamps in some batch headers, in milliseconds since 1970. A record inside a batch may be older than its first one. */
@@ -8,11 +8,15 @@ export class RecordTimes {
   /** The number of records in batches without a timestamp. */
   missing = 0;
 
+  /** Adds one batch. A negative timestamp means that the batch has none. */
   add(records: number, firstTimestamp: number, maxTimestamp: number): void {
-    if (maxTimestamp < 0) this.missing += records;
-    else {
-      this.oldest = Math.min(this.oldest, firstTimestamp < 0 ? maxTimestamp : firstTimestamp, maxTimestamp);
-      this.newest = Math.max(this.newest, maxTimestamp);
+    if (maxTimestamp < 0) {
+      this.missing += records;
+      return;
     }
+
+    if (firstTimestamp >= 0) this.oldest = Math.min(this.oldest, firstTimestamp);
+    this.oldest = Math.min(this.oldest, maxTimestamp);
+    this.newest = Math.max(this.newest, maxTimestamp);
   }
 }

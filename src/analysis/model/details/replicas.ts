@@ -7,38 +7,41 @@ import { PerClusterStore } from '../per-cluster.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
 import type { PartitionEvent } from '../traffic-events.ts';
 
-/** The batches that wait for a follower's Fetch, or the Fetches that wait for a Produce response. Further batches aren't timed. */
+/** The limit on the batches that wait for a follower's Fetch, and on the Fetches that wait for a Produce response. Further batches aren't timed. */
 const MAX_UNMATCHED = 512;
-/** The Fetches that are kept although no Produce is known to need them: several producers get their responses out of order. */
+/** This many older Fetches are kept although no Produce is known to need them, because producers get their responses out of order. */
 const SPARE_FETCHES = 8;
 /** Far above any replication factor in use. */
 const MAX_FOLLOWERS = 64;
 
 /** The time of a request with which a log, or a follower's copy of it, reached an offset. */
-interface Mark {
+interface TimedOffset {
   readonly offset: number;
   readonly at: PacketPosition;
 }
 
 /** A Produce request with which a log reached an offset. */
-interface Batch extends Mark {
+interface Batch extends TimedOffset {
   /** How long it waited behind earlier requests on its connection. The leader had not appended it in that time. */
   readonly queuedNanos: number;
 }
 
 /**
- * One follower of a partition. A Fetch at an offset tells the leader that the follower has everything before it. Exchanges are read in
- * the order of their responses, so that Fetch may be read before or after the Produce that it confirms.
+ * Measures how long one follower of a partition takes to replicate each batch: the time from the Produce request to the Fetch that confirms
+ * the batch. A Fetch at an offset confirms everything before that offset.
+ *
+ * Exchanges are read in the order of their responses, so the Fetch may be read before or after the Produce. Whichever comes first waits in
+ * a list for the other.
  */
 class Follower {
   /** Its latest Fetch that named the partition. */
   request: RequestInfo;
   readonly delays = new SparseTimeHistogram();
   /** In order of offset. */
-  readonly #fetches: Mark[] = [];
-  #batches: Batch[] = [];
+  readonly #fetches: TimedOffset[] = [];
+  #unconfirmedBatches: Batch[] = [];
   #hasProducer = false;
-  /** The Fetch that first passed this offset is no longer kept. */
+  /** Batches up to this offset can't be timed, because the Fetch that confirmed them is no longer kept. */
   #forgottenOffset = -1;
 
   constructor(request: RequestInfo) {
@@ -51,43 +54,54 @@ class Follower {
 
   fetched(offset: number, request: RequestInfo): void {
     const { sentAt: at } = request;
-    // A request without a response is reported late.
+    // A request without a response is reported late, and so may be older than the latest Fetch.
     if (isAfter(this.request.sentAt, at)) return;
     this.request = request;
     if (offset === this.fetchOffset) return;
-    if (offset < (this.fetchOffset ?? 0)) {
-      // It has truncated its log.
+
+    const hasTruncatedLog = offset < (this.fetchOffset ?? 0);
+    if (hasTruncatedLog) {
       this.#fetches.length = 0;
       this.#forgottenOffset = -1;
     }
-    this.#forget(this.#fetches.push({ offset, at }) - (this.#hasProducer ? MAX_UNMATCHED : SPARE_FETCHES));
-    if (this.#batches.length === 0) return;
-    for (const batch of this.#batches) if (batch.offset <= offset) this.#confirmed(batch, at);
-    this.#batches = this.#batches.filter((batch) => batch.offset > offset);
+
+    this.#fetches.push({ offset, at });
+    const maxFetches = this.#hasProducer ? MAX_UNMATCHED : SPARE_FETCHES;
+    this.#forgetOldestFetches(this.#fetches.length - maxFetches);
+
+    if (this.#unconfirmedBatches.length === 0) return;
+    for (const batch of this.#unconfirmedBatches) if (batch.offset <= offset) this.#recordDelay(batch, at);
+    this.#unconfirmedBatches = this.#unconfirmedBatches.filter((batch) => batch.offset > offset);
   }
 
   appended(batch: Batch): void {
     this.#hasProducer = true;
     if (batch.offset <= this.#forgottenOffset) return;
-    const earlier = countWhile(this.#fetches, ({ offset }) => offset < batch.offset);
-    const fetch = this.#fetches[earlier];
-    if (fetch !== undefined) this.#confirmed(batch, fetch.at);
-    else if (this.#batches.length < MAX_UNMATCHED) this.#batches.push(batch);
-    this.#forget(earlier - SPARE_FETCHES);
+
+    const fetchesBeforeBatch = countWhile(this.#fetches, ({ offset }) => offset < batch.offset);
+    const confirmingFetch = this.#fetches[fetchesBeforeBatch];
+    if (confirmingFetch !== undefined) this.#recordDelay(batch, confirmingFetch.at);
+    else if (this.#unconfirmedBatches.length < MAX_UNMATCHED) this.#unconfirmedBatches.push(batch);
+
+    this.#forgetOldestFetches(fetchesBeforeBatch - SPARE_FETCHES);
   }
 
-  /** The follower may get the waiting batches from another leader. */
+  /** Call this when a Fetch fails. The follower may then get the unconfirmed batches from another leader, so they can't be timed. */
   redirected(): void {
-    this.#batches = [];
+    this.#unconfirmedBatches = [];
   }
 
-  #confirmed({ at: sent, queuedNanos }: Batch, at: PacketPosition): void {
-    const nanos = nanosBetween(sent, at);
-    this.delays.record(nanos - Math.min(queuedNanos, Math.max(0, nanos)));
+  #recordDelay(batch: Batch, confirmedAt: PacketPosition): void {
+    const totalNanos = nanosBetween(batch.at, confirmedAt);
+    const queuedNanos = Math.min(batch.queuedNanos, Math.max(0, totalNanos));
+    this.delays.record(totalNanos - queuedNanos);
   }
 
-  #forget(count: number): void {
-    for (let left = count; left > 0; left--) this.#forgottenOffset = this.#fetches.shift()?.offset ?? this.#forgottenOffset;
+  #forgetOldestFetches(count: number): void {
+    for (let i = 0; i < count; i++) {
+      const fetch = this.#fetches.shift();
+      if (fetch !== undefined) this.#forgottenOffset = fetch.offset;
+    }
   }
 }
 
@@ -97,12 +111,13 @@ export class LeaderLog {
   /** By node id. */
   readonly followers = new Map<number, Follower>();
   /** The log end, which may be beyond the high watermark. */
-  end: Mark | null = null;
+  end: TimedOffset | null = null;
 
   constructor({ request, topic, partition }: PartitionEvent) {
     this.event = { request, topic, partition };
   }
 
+  /** Finds or creates a follower; undefined if there are too many. */
   follower(nodeId: number, request: RequestInfo): Follower | undefined {
     if (!this.followers.has(nodeId) && this.followers.size < MAX_FOLLOWERS) this.followers.set(nodeId, new Follower(request));
     return this.followers.get(nodeId);
@@ -113,8 +128,9 @@ export class LeaderLog {
     if (offset > (this.end?.offset ?? -1)) this.end = { offset, at };
   }
 
-  /** `offset` is the one after the batch. It is below the known end if the log was truncated. */
+  /** Records a batch that the leader appended. `offset` is the one after the batch. */
   appended(offset: number, request: RequestInfo, queuedNanos: number): void {
+    // A Produce that was sent after the end was last seen replaces it even with a lower offset, because the log may have been truncated.
     if (this.end !== null && isAfter(request.sentAt, this.end.at)) this.end = null;
     this.reaches(offset, request);
     for (const follower of this.followers.values()) follower.appended({ offset, at: request.sentAt, queuedNanos });
@@ -141,7 +157,7 @@ export class ReplicaDetails extends PerClusterStore {
     return this.logs.ensure(event.request.server, keyOf(event), () => new LeaderLog(event));
   }
 
-  /** Only the logs that a follower fetches are kept. */
+  /** Records a batch that a leader appended. It is ignored unless a follower has fetched that partition. */
   appended(event: PartitionEvent, endOffset: number, queuedNanos: number): void {
     this.logs.get(event.request.server, keyOf(event))?.appended(endOffset, event.request, queuedNanos);
   }

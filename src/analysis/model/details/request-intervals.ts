@@ -6,27 +6,36 @@ import { secondsOf } from '../series.ts';
 
 /** The times between consecutive requests of one client, over all its connections. */
 export class RequestIntervals {
-  readonly #times = new SparseTimeHistogram();
+  readonly #intervals = new SparseTimeHistogram();
   #count = 0;
-  #earliest = 0;
-  #latest = 0;
+  /** The times of the earliest and the latest request, in seconds since 1970; 0 before the first request. */
+  #earliestSeconds = 0;
+  #latestSeconds = 0;
 
-  /** In milliseconds. The median is that of a client's rhythm, and the mean agrees with its rate, also if it sends in bursts. */
-  static summaryOf(all: readonly RequestIntervals[]): (Percentiles & { readonly mean: number }) | null {
-    const percentiles = SparseTimeHistogram.percentilesOf(all.map((each) => each.#times));
-    const seconds = sumOf(all, (each) => each.#latest - each.#earliest);
-    return percentiles && { ...percentiles, mean: (1000 * seconds) / sumOf(all, (each) => each.#count) };
+  /**
+   * The statistics of several clients' intervals, in milliseconds. The median shows a client's usual interval, while the mean agrees with
+   * its request rate even if it sends in bursts.
+   */
+  static summaryOf(clients: readonly RequestIntervals[]): (Percentiles & { readonly mean: number }) | null {
+    const percentiles = SparseTimeHistogram.percentilesOf(clients.map((client) => client.#intervals));
+    if (percentiles === null) return null;
+
+    const totalSeconds = sumOf(clients, (client) => client.#latestSeconds - client.#earliestSeconds);
+    const count = sumOf(clients, (client) => client.#count);
+    return { ...percentiles, mean: (1000 * totalSeconds) / count };
   }
 
   /** Exchanges are reported in the order of their responses, so a request may be older than the latest one. */
   add(sentAt: PacketTime): void {
     const time = secondsOf(sentAt);
-    if (time === 0) return;
-    if (this.#latest > 0) {
-      this.#times.record(Math.abs(time - this.#latest) * 1e9);
+    const hasTimestamp = time !== 0;
+    if (!hasTimestamp) return;
+
+    if (this.#latestSeconds > 0) {
+      this.#intervals.record(Math.abs(time - this.#latestSeconds) * 1e9);
       this.#count++;
     }
-    this.#earliest = Math.min(this.#earliest || time, time);
-    this.#latest = Math.max(this.#latest, time);
+    if (this.#earliestSeconds === 0 || time < this.#earliestSeconds) this.#earliestSeconds = time;
+    this.#latestSeconds = Math.max(this.#latestSeconds, time);
   }
 }

@@ -14,13 +14,15 @@ import { ResponseCounts } from '../requests.ts';
 const MAX_VERSIONS = 8;
 /** The Java client has at most 5 Produce requests in flight by default, and 100 others. */
 const MAX_IN_FLIGHT = 100;
+/** The estimated heap size of one `ApiUsage`. */
 const USAGE_BYTES = 1500;
-/** A close keeps the state of its connection in memory. */
+/** The estimated heap size of one `Close`, which keeps the state of its connection in memory. */
 const CLOSE_BYTES = 4000;
 /** More than any number of requests, so that the usages of ended clients are dropped first. */
 const CONNECTED_WORTH = 2 ** 40;
+/** The reasons for which an exchange can't be read whole. */
 export const DAMAGES: ReadonlySet<Call['reason']> = new Set(['gap', 'snaplen', 'malformed', 'not-decrypted', 'frame-too-large']);
-const SUMS = [
+const SUMMED_COUNTERS = [
   'requests',
   'answered',
   'requestBytes',
@@ -59,19 +61,23 @@ export class ApiUsage extends ResponseCounts {
   }
 
   add(call: Call): void {
-    const { apiVersion, first, last, response, reason } = call;
+    const { first: requestStart, last: requestEnd } = call;
+    const responseEnd = call.response?.last;
     this.count(call);
-    this.#addVersion(apiVersion);
-    if (this.requests > 1) this.intervals.record(nanosBetween(this.lastSent, first));
-    if (!isAfter(this.lastSent, first)) this.lastSent = first;
-    if (isAfter(response?.last ?? first, this.last)) this.last = response?.last ?? first;
-    if (last !== null && response?.last) this.latency.record(nanosBetween(last, response.last));
-    if (DAMAGES.has(reason)) this.damaged++;
+    this.#addVersion(call.apiVersion);
+    if (DAMAGES.has(call.reason)) this.damaged++;
+
+    if (this.requests > 1) this.intervals.record(nanosBetween(this.lastSent, requestStart));
+    if (requestEnd && responseEnd) this.latency.record(nanosBetween(requestEnd, responseEnd));
+
+    const lastPacket = responseEnd ?? requestStart;
+    if (!isAfter(this.lastSent, requestStart)) this.lastSent = requestStart;
+    if (isAfter(lastPacket, this.last)) this.last = lastPacket;
   }
 
   /** Adds the counts, versions and latencies of another client, for a total. */
   include(other: ApiUsage): void {
-    for (const member of SUMS) this[member] += other[member];
+    for (const member of SUMMED_COUNTERS) this[member] += other[member];
     for (const version of other.versions) this.#addVersion(version);
     this.latency.include(other.latency);
   }
@@ -107,14 +113,24 @@ export class ConnectionLog {
 
   sent(call: Call, usage: ApiUsage, bytes: number): void {
     const { first, last, response, responseState } = call;
-    const inFlight = this.#inFlight;
-    if (this.latest !== null && isAnsweredAfter(this.latest, first) && inFlight.length < MAX_IN_FLIGHT) inFlight.push(this.latest);
-    while (inFlight[0] !== undefined && !isAnsweredAfter(inFlight[0], first)) inFlight.shift();
+    this.updateInFlight(first);
+
     this.requests++;
     this.latest = { call, usage, bytes, silenceMillis: elapsed(this.#activeAt, first), declared: null, topics: [] };
     this.#activeAt = response?.last ?? last ?? first;
+
     if (responseState === 'answered') this.waiting = null;
     else if (responseState === 'cut-short' || wasLeftWaiting(responseState)) this.waiting ??= this.latest;
+  }
+
+  /** Adds the previous request if it was still in flight when the next one was sent, and removes those that were answered by then. */
+  private updateInFlight(nextSentAt: PacketPosition): void {
+    const inFlight = this.#inFlight;
+    const previous = this.latest;
+    const isPreviousInFlight = previous !== null && isAnsweredAfter(previous, nextSentAt);
+    if (isPreviousInFlight && inFlight.length < MAX_IN_FLIGHT) inFlight.push(previous);
+
+    while (inFlight[0] !== undefined && !isAnsweredAfter(inFlight[0], nextSentAt)) inFlight.shift();
   }
 
   /** The oldest request that had no whole response at the close, else the last request. A broker may still respond after a FIN. */
@@ -162,6 +178,7 @@ export class RequestLog extends Store {
   #usageText = 0;
   readonly #size = new StoreSize(this.limits.heap, MAX_API_USAGES, USAGE_BYTES);
 
+  /** Finds or creates the counters for a request's client, API and server. */
   usageOf(request: RequestInfo): ApiUsage {
     const key = `${request.client.serial} ${request.apiKey} ${request.server}`;
     let usage = this.usages.get(key);
@@ -176,13 +193,14 @@ export class RequestLog extends Store {
   }
 
   #dropQuietestQuarter(): void {
-    const [, dropped] = withoutQuarter(
-      [...this.usages],
-      ([, { request, requests }]) => requests + (isConnected(request.client) ? CONNECTED_WORTH : 0),
-    );
+    const worthOf = ({ request, requests }: ApiUsage) => requests + (isConnected(request.client) ? CONNECTED_WORTH : 0);
+    const [, dropped] = withoutQuarter([...this.usages], ([, usage]) => worthOf(usage));
+
     for (const [key, usage] of dropped) {
       const { request } = usage;
-      this.droppedUsages.ensure(`${request.apiKey} ${request.server}`, () => new ApiUsage(request)).include(usage);
+      const serverTotal = this.droppedUsages.ensure(`${request.apiKey} ${request.server}`, () => new ApiUsage(request));
+      serverTotal.include(usage);
+
       usage.isDropped = true;
       this.usages.delete(key);
       this.#size.take(-1);
@@ -192,8 +210,8 @@ export class RequestLog extends Store {
   }
 
   listed(listing: TopicListing): void {
-    const known = this.listings.get(listing.request.client);
-    if (known === undefined) this.listings.set(listing.request.client, { first: listing, latest: listing });
-    else if (known.latest.topics !== listing.topics) known.latest = listing;
+    const clientListings = this.listings.get(listing.request.client);
+    if (clientListings === undefined) this.listings.set(listing.request.client, { first: listing, latest: listing });
+    else if (clientListings.latest.topics !== listing.topics) clientListings.latest = listing;
   }
 }

@@ -1,7 +1,7 @@
-/** A request that began before this many separate periods counts only from the oldest one that is kept. */
+/** Only this many periods are kept. The part of a request's wait that lies before them isn't counted. */
 const KEPT_PERIODS = 1024;
 
-/** The time during which at least one of some requests waited for its response. */
+/** The time during which at least one of some requests waited for its response. Waits from 1 to 3 and from 2 to 4 make 3 seconds. */
 export class WaitingTime {
   seconds = 0;
   /** The starts and the ends of the latest periods of waiting, which are sorted and don't overlap. */
@@ -9,29 +9,40 @@ export class WaitingTime {
   readonly #ends: number[] = [];
   #forgottenUntil = Number.NEGATIVE_INFINITY;
 
-  /** Times are in seconds. */
-  add(sent: number, answered: number): void {
+  add(sentSeconds: number, answeredSeconds: number): void {
+    const start = Math.max(sentSeconds, this.#forgottenUntil);
+    if (answeredSeconds > start) this.mergePeriod(start, answeredSeconds);
+
+    if (this.#ends.length > KEPT_PERIODS) {
+      this.#starts.shift();
+      this.#forgottenUntil = this.#ends.shift() as number;
+    }
+  }
+
+  /** Replaces the periods that overlap a new one with the union of them all. */
+  private mergePeriod(start: number, end: number): void {
     const starts = this.#starts;
     const ends = this.#ends;
-    let start = Math.max(sent, this.#forgottenUntil);
-    let end = answered;
-    if (!(end > start)) return;
-    // Nearly all responses arrive in order, so few periods are looked at.
-    let at = ends.length;
-    let overlapping = 0;
-    while (at > 0 && (starts[at - 1] as number) > end) at--;
-    for (; at > 0 && (ends[at - 1] as number) >= start; at--, overlapping++) {
-      const from = starts[at - 1] as number;
-      const to = ends[at - 1] as number;
-      this.seconds -= to - from;
-      start = Math.min(start, from);
-      end = Math.max(end, to);
+
+    // Skip the periods that begin after the new one. There are few, because nearly all responses arrive in order.
+    let index = starts.length;
+    while (index > 0 && (starts[index - 1] as number) > end) index--;
+
+    let unionStart = start;
+    let unionEnd = end;
+    let overlapCount = 0;
+    while (index > 0 && (ends[index - 1] as number) >= unionStart) {
+      index--;
+      overlapCount++;
+      const oldStart = starts[index] as number;
+      const oldEnd = ends[index] as number;
+      this.seconds -= oldEnd - oldStart;
+      unionStart = Math.min(unionStart, oldStart);
+      unionEnd = Math.max(unionEnd, oldEnd);
     }
-    this.seconds += end - start;
-    starts.splice(at, overlapping, start);
-    ends.splice(at, overlapping, end);
-    if (ends.length <= KEPT_PERIODS) return;
-    starts.shift();
-    this.#forgottenUntil = ends.shift() as number;
+
+    this.seconds += unionEnd - unionStart;
+    starts.splice(index, overlapCount, unionStart);
+    ends.splice(index, overlapCount, unionEnd);
   }
 }

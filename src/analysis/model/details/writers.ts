@@ -13,6 +13,7 @@ import { RequestIntervals } from './request-intervals.ts';
 
 /** Timestamps are rounded to milliseconds, so one may be this far ahead of its request although the clocks agree. */
 const ROUNDING_MILLIS = 1;
+/** The estimated heap size of one `Writer`. */
 const WRITER_BYTES = 1500;
 
 /** The intervals on one connection are measured for this many topics. */
@@ -45,35 +46,51 @@ export class Writer {
   }
 
   /** How old the first record of a batch was when it was sent. Null if a timestamp was ahead of the capture's clock. */
-  static recordAgesOf(all: readonly Writer[]): Percentiles | null {
-    return all.some((each) => each.#isClockAhead) ? null : SparseTimeHistogram.percentilesOf(all.map((each) => each.#recordAges));
+  static recordAgesOf(writers: readonly Writer[]): Percentiles | null {
+    if (writers.some((writer) => writer.#isClockAhead)) return null;
+    return SparseTimeHistogram.percentilesOf(writers.map((writer) => writer.#recordAges));
   }
 
   /** The mean time between requests on the same connection. */
-  static millisPerConnection(all: readonly Writer[]): number {
-    return sumOf(all, (each) => each.#connectionMillis) / sumOf(all, (each) => each.#connectionIntervals);
+  static millisPerConnection(writers: readonly Writer[]): number {
+    return sumOf(writers, (each) => each.#connectionMillis) / sumOf(writers, (each) => each.#connectionIntervals);
   }
 
+  /** Records one partition of a Produce request. `lastWrites` belongs to the request's connection. */
   sent({ request, errorCode, batches: { baseTimestamp } }: Produced, lastWrites: LastWrites): void {
-    const previous = lastWrites.get(this);
-    if (previous !== undefined || lastWrites.size < TIMED_TOPICS) lastWrites.set(this, request.sentAt);
-    if (previous !== undefined && request !== this.request) {
-      this.#connectionIntervals++;
-      this.#connectionMillis += elapsed(previous, request.sentAt);
-      // The times decide, because the unanswered requests of a closed connection are reported late.
-      const { server, sentAt } = this.request;
-      this.hasParallelConnections ||= server === request.server && isAfter(sentAt, previous) && isAfter(request.sentAt, sentAt);
+    const previousOnConnection = lastWrites.get(this);
+    if (previousOnConnection !== undefined || lastWrites.size < TIMED_TOPICS) lastWrites.set(this, request.sentAt);
+
+    const isNewRequest = request !== this.request;
+    if (isNewRequest) {
+      if (previousOnConnection !== undefined) this.recordConnectionInterval(previousOnConnection, request);
+      this.intervals.add(request.sentAt);
+      this.request = request;
     }
-    if (request !== this.request) this.intervals.add(request.sentAt);
-    this.request = request;
-    // A batch that is refused again and again would outweigh those that were written.
-    if (baseTimestamp <= 0 || errorCode) return;
+
+    // Refused batches are left out, because one that is retried many times would outweigh those that were written.
+    if (baseTimestamp > 0 && !errorCode) this.recordAge(request, baseTimestamp);
+  }
+
+  private recordConnectionInterval(previousOnConnection: PacketPosition, request: RequestInfo): void {
+    this.#connectionIntervals++;
+    this.#connectionMillis += elapsed(previousOnConnection, request.sentAt);
+
+    // A request between two consecutive ones of this connection must have used another connection. Its time is checked, because the
+    // unanswered requests of a closed connection are reported late.
+    const otherRequest = this.request;
+    if (otherRequest.server !== request.server) return;
+    this.hasParallelConnections ||= isAfter(otherRequest.sentAt, previousOnConnection) && isAfter(request.sentAt, otherRequest.sentAt);
+  }
+
+  private recordAge(request: RequestInfo, baseTimestamp: number): void {
     const ageMillis = ageWhenSentMillis(request, baseTimestamp);
     this.#isClockAhead ||= ageMillis < -ROUNDING_MILLIS;
     this.#recordAges.record(Math.max(0, ageMillis) * 1e6);
   }
 }
 
+/** The writers by client and topic. Reaching the limit isn't reported to the user, so the budget has no name. */
 export class Writers extends Store {
   readonly #byClient = new Map<Client, Map<string, Writer>>();
   readonly #budget = this.budget('', MAX_WRITER_DETAILS, WRITER_BYTES);
@@ -90,8 +107,10 @@ export class Writers extends Store {
   of(event: PartitionEvent): Writer | null {
     const { client } = event.request;
     const byTopic = this.#byClient.get(client);
-    const known = byTopic?.get(event.topic);
-    if (known !== undefined || !this.#budget.take()) return known ?? null;
+    const existingWriter = byTopic?.get(event.topic);
+    if (existingWriter !== undefined) return existingWriter;
+    if (!this.#budget.take()) return null;
+
     const writer = new Writer(event);
     this.#byClient.set(client, (byTopic ?? new Map<string, Writer>()).set(event.topic, writer));
     return writer;

@@ -1,0 +1,172 @@
+import { ActivePeriods } from './active-periods.ts';
+import { byTime, MAX_COPIED_LENGTH, NO_POINTS, PRECISION_SECONDS, type Resolution } from './resolution.ts';
+
+// A counter stores its buckets in one flat array: `[start, records, bytes, start, records, bytes, …]`. In this file, `at` is the index of a
+// bucket's start.
+const RECORDS = 1;
+const BYTES = 2;
+const BUCKET_LENGTH = 3;
+
+export interface Bucket {
+  /** The start of the bucket. */
+  readonly time: number;
+  readonly seconds: number;
+  readonly records: number;
+  readonly bytes: number;
+}
+
+/**
+ * Records and bytes, summed in time buckets that widen as the capture goes on. Times are in seconds since 1970.
+ *
+ * Methods use `private`, because a #method adds a word of memory to each of several 100,000 instances.
+ */
+export class Counter {
+  /** The buckets that aren't empty, in order of time. */
+  #data = NO_POINTS;
+  /** When something was added. Null while the buckets are narrow enough to show that themselves. */
+  #periods: ActivePeriods | null = null;
+  #resolution: Resolution;
+
+  constructor(resolution: Resolution) {
+    this.#resolution = resolution;
+  }
+
+  add(time: number, records: number, bytes: number): void {
+    this.#periods?.add(Math.floor(time), Math.floor(time), this.#resolution.maxPauses);
+    const isNewBucket = this.addToBucket(time, records, bytes);
+    if (isNewBucket) this.widenToFit();
+  }
+
+  get resolution(): Resolution {
+    return this.#resolution;
+  }
+
+  /** In order of time, without empty ones. */
+  buckets(): Bucket[] {
+    const data = this.#data;
+    const { seconds } = this.#resolution;
+    const buckets: Bucket[] = [];
+    for (let at = 0; at < data.length; at += BUCKET_LENGTH)
+      buckets.push({ time: data[at] as number, seconds, records: data[at + RECORDS] as number, bytes: data[at + BYTES] as number });
+    return buckets;
+  }
+
+  /** Adds the bytes to `parts`, which divide the time from `start` to `end` equally. A bucket is spread evenly over the parts that it overlaps. */
+  addBytesTo(parts: Float64Array, start: number, end: number): void {
+    const data = this.#data;
+    const { seconds } = this.#resolution;
+    for (let at = 0; at < data.length; at += BUCKET_LENGTH) {
+      const time = data[at] as number;
+      const bytes = data[at + BYTES] as number;
+      const from = positionAmong(parts.length, time, start, end);
+      const to = positionAmong(parts.length, time + seconds, start, end);
+      for (let part = Math.floor(from); part < to; part++) {
+        const overlap = Math.min(to, part + 1) - Math.max(from, part);
+        (parts[part] as number) += (bytes * overlap) / (to - from);
+      }
+    }
+  }
+
+  /** When something was added. The times are rounded down by up to {@link PRECISION_SECONDS}. */
+  activePeriods(): ActivePeriods {
+    if (this.#periods !== null) return this.#periods;
+    const periods = new ActivePeriods();
+    for (const { time } of this.buckets()) periods.add(time, time, this.#resolution.maxPauses);
+    return periods;
+  }
+
+  /** Whether something was certainly added between two times. */
+  hasAddedWithin(from: number, to: number): boolean {
+    if (this.#periods?.hasEventWithin(from, to - PRECISION_SECONDS)) return true;
+
+    // Otherwise a whole bucket must lie between the two times.
+    const data = this.#data;
+    let at = 0;
+    while (at < data.length && (data[at] as number) < from) at += BUCKET_LENGTH;
+    return at < data.length && (data[at] as number) + this.#resolution.seconds <= to;
+  }
+
+  /** The sum has the widest buckets of any of the counters. There must be at least one. */
+  static sum(counters: readonly Counter[]): Counter {
+    const widest = counters.reduce((one, other) => (one.#resolution.seconds > other.#resolution.seconds ? one : other));
+    const sum = new Counter(widest.#resolution);
+
+    const buckets = counters.flatMap((counter) => counter.buckets()).sort(byTime);
+    for (const { time, records, bytes } of buckets) sum.addToBucket(time, records, bytes);
+    if (widest.#periods !== null) sum.#periods = ActivePeriods.union(counters.map((each) => each.activePeriods()));
+    return sum;
+  }
+
+  private widenToFit(): void {
+    while (this.#resolution.isExceeded(this.#data.length / BUCKET_LENGTH)) {
+      // Wider buckets would hide the pauses, so from here on the active periods are stored separately.
+      if (this.#resolution.seconds === PRECISION_SECONDS) this.#periods = this.activePeriods();
+      this.#resolution = this.#resolution.wider;
+      this.mergeBuckets();
+    }
+  }
+
+  /** Merges, in place, the buckets that have the same start at the current resolution. */
+  private mergeBuckets(): void {
+    const data = this.#data;
+    let target = -BUCKET_LENGTH;
+    for (let at = 0; at < data.length; at += BUCKET_LENGTH) {
+      const start = this.#resolution.bucketOf(data[at] as number);
+      const records = data[at + RECORDS] as number;
+      const bytes = data[at + BYTES] as number;
+
+      const beginsNewBucket = at === 0 || data[target] !== start;
+      if (beginsNewBucket) {
+        target += BUCKET_LENGTH;
+        data[target] = start;
+        data[target + RECORDS] = 0;
+        data[target + BYTES] = 0;
+      }
+      this.increase(target, records, bytes);
+    }
+    data.length = target + BUCKET_LENGTH;
+  }
+
+  /** Returns whether a new bucket was needed. */
+  private addToBucket(time: number, records: number, bytes: number): boolean {
+    const data = this.#data;
+    const start = this.#resolution.bucketOf(time);
+    const next = this.indexAfter(start);
+    if (next > 0 && data[next - BUCKET_LENGTH] === start) {
+      this.increase(next - BUCKET_LENGTH, records, bytes);
+      return false;
+    }
+
+    if (data.length < MAX_COPIED_LENGTH) this.#data = data.toSpliced(next, 0, start, records, bytes);
+    else if (next < data.length) data.splice(next, 0, start, records, bytes);
+    else data.push(start, records, bytes);
+    return true;
+  }
+
+  private increase(at: number, records: number, bytes: number): void {
+    (this.#data[at + RECORDS] as number) += records;
+    (this.#data[at + BYTES] as number) += bytes;
+  }
+
+  /** The index of the first bucket that starts after a time; the length of the array if there is none. */
+  private indexAfter(time: number): number {
+    const data = this.#data;
+    // Usually there is none. But a Produce counts at the time of its request, which may be long before its response.
+    const hasLaterBucket = data.length > 0 && (data[data.length - BUCKET_LENGTH] as number) > time;
+    if (!hasLaterBucket) return data.length;
+
+    let low = 0;
+    let high = data.length / BUCKET_LENGTH;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((data[middle * BUCKET_LENGTH] as number) > time) high = middle;
+      else low = middle + 1;
+    }
+    return low * BUCKET_LENGTH;
+  }
+}
+
+/** Where a time lies among the equal parts of a span: from 0 at its start or earlier, to `parts` at its end or later. */
+function positionAmong(parts: number, time: number, start: number, end: number): number {
+  return Math.max(0, Math.min(parts, ((time - start) / (end - start)) * parts));
+}

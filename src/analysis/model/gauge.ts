@@ -1,0 +1,321 @@
+import { maxOf } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { byTime, MAX_COPIED_LENGTH, NO_POINTS, PRECISION_SECONDS, type Resolution, secondsOf } from './resolution.ts';
+import { type Dropped, droppedIn, errorIn, type Interval, interpolate, type Point, secondsIn, thin } from './thinning.ts';
+
+/** The most samples in an interval whose changes were dropped. */
+const MAX_SAMPLES = 16;
+
+/** What a gauge stores about the points that it has dropped. */
+interface Thinning {
+  /** The last point before each multiple of this time was kept, so the value is exact at those times. */
+  readonly gridSeconds: number;
+  readonly droppedPoints: number;
+  /** `longestSeconds`, `pausedSeconds` and `deviation` of each interval in turn; zeros if nothing was dropped. Newer intervals have no entry. */
+  readonly dropped: readonly number[];
+}
+
+/**
+ * A value over time, such as an offset. Times are in seconds since 1970, and an interval is the time between two neighbouring points.
+ *
+ * A gauge stores a point for its first value, and for the last change in each time bucket. When it has too many points, it first widens its
+ * buckets, up to {@link PRECISION_SECONDS}. After that it is thinned: it drops its least important points (thinning.ts), and interpolates.
+ *
+ * Methods use `private`, because a #method adds a word of memory to each of several 100,000 instances.
+ */
+export class Gauge {
+  /** When the value was last seen; null if it never was. */
+  seen: PacketPosition | null = null;
+  #value: number | null = null;
+  /** The points in order of time, as `[time, value, time, value, …]`. */
+  #data = NO_POINTS;
+  #thinning: Thinning | null = null;
+  #resolution: Resolution;
+
+  constructor(resolution: Resolution) {
+    this.#resolution = resolution;
+  }
+
+  get value(): number | null {
+    return this.#value;
+  }
+
+  get first(): Point | null {
+    return this.value === null ? null : this.point(0);
+  }
+
+  /** The latest change. */
+  get last(): Point | null {
+    return this.value === null ? null : this.point(this.pointCount - 1);
+  }
+
+  /** How often the value changed, counting once for each bucket. */
+  get changes(): number {
+    return Math.max(0, this.pointCount - 1) + (this.#thinning?.droppedPoints ?? 0);
+  }
+
+  set(at: PacketPosition, value: number): void {
+    this.seen = at;
+    if (value === this.value) return;
+
+    const isNewPoint = this.storeChange(secondsOf(at), value);
+    if (!isNewPoint) return;
+    this.widenToFit();
+    if (this.#resolution.seconds === PRECISION_SECONDS) this.thinToFit();
+  }
+
+  points(): Point[] {
+    const points: Point[] = [];
+    for (let index = 0; index < this.pointCount; index++) points.push(this.point(index));
+    return points;
+  }
+
+  /** All intervals, or those that overlap a period. */
+  intervals(from = Number.NEGATIVE_INFINITY, to = Number.POSITIVE_INFINITY): Interval[] {
+    const intervals: Interval[] = [];
+    const firstIndex = Math.max(1, this.indexAfter(from));
+    for (let index = firstIndex; index < this.pointCount && this.timeAt(index - 1) < to; index++)
+      intervals.push(this.intervalEndingAt(index));
+    return intervals;
+  }
+
+  /** The points, and interpolated ones in place of those that were dropped. Without them, a steady rise would look like a jump. */
+  samples(): Point[] {
+    if (this.#thinning === null) return this.points();
+
+    const samples = [this.point(0)];
+    for (const interval of this.intervals()) {
+      const { from, to, dropped } = interval;
+      const count = dropped === null ? 1 : Math.min(MAX_SAMPLES, Math.round(secondsIn(interval) / dropped.longestSeconds));
+      for (let step = 1; step < count; step++) {
+        const time = from.time + (secondsIn(interval) * step) / count;
+        samples.push({ time, value: Math.round(interpolate(from, to, time)) });
+      }
+      samples.push(to);
+    }
+    return samples;
+  }
+
+  /** The value at a time, interpolated within a widened bucket and where points were dropped; null before the first. */
+  at(time: number): number | null {
+    const next = this.indexAfter(time);
+    if (next === 0) return null;
+    if (next === this.pointCount) return this.value;
+
+    const { from, to } = this.changeLeadingTo(next);
+    return Math.floor(interpolate(from, to, time));
+  }
+
+  /** Whether the value may have been constant in a period although {@link at}, which interpolates over dropped points, shows a change. */
+  mayBeUnchanged(from: number, to: number): boolean {
+    const interval = this.intervalOrNull(this.indexAfter(from));
+    if (!interval?.dropped) return false;
+    return interval.to.time > to && interval.dropped.longestSeconds >= to - from;
+  }
+
+  /** How far {@link at} can be off at a time, or anywhere in a period, because points were dropped. */
+  error(from: number, to = from): number {
+    return this.#thinning === null ? 0 : maxOf(this.intervals(from, to), errorIn);
+  }
+
+  /** This gauge minus another at a time, such as a log end minus a committed offset; null before both are known. */
+  minus(other: Gauge, time: number): number | null {
+    const value = this.at(time);
+    const otherValue = other.at(time);
+    if (value === null || otherValue === null) return null;
+
+    const difference = value - otherValue;
+    const maxError = this.error(time) + other.error(time);
+    if (maxError === 0) return difference;
+
+    // A burst that one gauge has kept and the other has dropped would look like a difference. But both are exact at the times of their
+    // common grid. So the result is capped by the differences at the two nearest such times, unless interpolation can't explain the excess.
+    const gridSeconds = Math.max(this.gridSeconds, other.gridSeconds);
+    const cellStart = Math.floor(time / gridSeconds) * gridSeconds;
+    const differenceOnGrid = maxOf([cellStart, cellStart + gridSeconds], (edge) => this.keptValueAt(edge) - other.keptValueAt(edge));
+    if (difference > differenceOnGrid + maxError) return difference;
+    return Math.min(difference, differenceOnGrid);
+  }
+
+  /** The interval that contains {@link roseAboveAt}. */
+  roseAboveIn(value: number): Interval | null {
+    return this.intervalOrNull(this.indexAbove(value));
+  }
+
+  /** The time at which the gauge last rose above a value; null if it isn't above that value now, or always was. */
+  roseAboveAt(value: number): number | null {
+    const index = this.indexAbove(value);
+    if (index === 0 || index === this.pointCount) return null;
+
+    // Values are integers, so this interpolates the time at which the gauge reached `value + 1`.
+    const { from, to } = this.changeLeadingTo(index);
+    return from.time + ((to.time - from.time) * (value + 1 - from.value)) / (to.value - from.value);
+  }
+
+  /** Merges two gauges that track the same offset, as seen by different sources. */
+  joined(other: Gauge): Gauge {
+    if (this.seen === null) return other;
+    if (other.seen === null) return this;
+
+    const [older, newer] = secondsOf(this.seen) > secondsOf(other.seen) ? [other, this] : [this, other];
+    const points = [...older.points(), ...newer.points()].sort(byTime);
+    // The result must end with the value that was seen last, even if the other gauge changed more recently.
+    points.push({ time: secondsOf(newer.seen as PacketPosition), value: newer.value as number });
+
+    const finerResolution = this.#resolution.seconds < other.#resolution.seconds ? this.#resolution : other.#resolution;
+    const merged = new Gauge(finerResolution);
+    for (const { time, value } of points) {
+      if (value !== merged.value) merged.storeChange(time, value);
+    }
+    merged.seen = newer.seen;
+
+    if (this.#thinning !== null || other.#thinning !== null) merged.inheritThinning(this, other);
+    return merged;
+  }
+
+  /** Takes over what the two sources of a merged gauge know about their dropped points. */
+  private inheritThinning(one: Gauge, other: Gauge): void {
+    const intervals = this.intervals().map((interval) => {
+      const middle = interval.from.time + secondsIn(interval) / 2;
+      const sourceIntervals = [one, other].map((source) => source.intervalOrNull(source.indexAfter(middle)));
+      return { ...interval, dropped: droppedIn(interval, sourceIntervals) };
+    });
+    this.replaceIntervals(intervals, Math.max(one.gridSeconds, other.gridSeconds), one.changes + other.changes);
+  }
+
+  private get gridSeconds(): number {
+    return this.#thinning?.gridSeconds ?? PRECISION_SECONDS;
+  }
+
+  /** The value of the last point up to a time, or else of the first. It is exact at the times of the grid. */
+  private keptValueAt(time: number): number {
+    return this.valueAt(Math.max(0, this.indexAfter(time) - 1));
+  }
+
+  private thinToFit(): void {
+    const { capacity } = this.#resolution;
+    if (this.pointCount <= capacity) return;
+    const { intervals, gridSeconds } = thin(this.intervals(), capacity, this.gridSeconds);
+    this.replaceIntervals(intervals, gridSeconds, this.changes);
+  }
+
+  /** Replaces all points but the first. */
+  private replaceIntervals(intervals: readonly Interval[], gridSeconds: number, changes: number): void {
+    const data = this.#data.slice(0, 2);
+    const droppedNumbers: number[] = [];
+    for (const { to, dropped } of intervals) {
+      data.push(to.time, to.value);
+      droppedNumbers.push(dropped?.longestSeconds ?? 0, dropped?.pausedSeconds ?? 0, dropped?.deviation ?? 0);
+    }
+
+    // The arrays are copied to free the spare room that `push` has reserved.
+    this.#data = data.slice();
+    this.#thinning = { gridSeconds, droppedPoints: changes - intervals.length, dropped: droppedNumbers.slice() };
+  }
+
+  private widenToFit(): void {
+    while (this.#resolution.seconds < PRECISION_SECONDS && this.#resolution.isExceeded(this.pointCount)) {
+      this.#resolution = this.#resolution.wider;
+      this.keepLastChangeOfEachBucket();
+    }
+  }
+
+  /** Compacts the points in place. Point 0 is the first value and not a change, so it always stays. */
+  private keepLastChangeOfEachBucket(): void {
+    let lastKept = 1;
+    for (let index = 2; index < this.pointCount; index++) {
+      const isInNewBucket = this.#resolution.bucketOf(this.timeAt(index)) > this.timeAt(lastKept);
+      if (isInNewBucket) lastKept++;
+      this.overwritePoint(lastKept, this.timeAt(index), this.valueAt(index));
+    }
+    this.#data.length = 2 * (lastKept + 1);
+  }
+
+  /** Adds a point, or replaces the last change if that is in the same bucket. Returns whether a point was added. */
+  private storeChange(time: number, value: number): boolean {
+    this.#value = value;
+    const lastIndex = this.pointCount - 1;
+    const lastTime = lastIndex < 0 ? time : this.timeAt(lastIndex);
+    // The points must stay in order even if a change is reported late.
+    const pointTime = Math.max(time, lastTime);
+
+    const replacesLastChange = lastIndex > 0 && this.#resolution.bucketOf(pointTime) <= lastTime;
+    if (replacesLastChange) {
+      this.overwritePoint(lastIndex, pointTime, value);
+      return false;
+    }
+
+    const data = this.#data;
+    if (data.length < MAX_COPIED_LENGTH) this.#data = data.toSpliced(data.length, 0, pointTime, value);
+    else data.push(pointTime, value);
+    return true;
+  }
+
+  /** The index of the first point after a time; the number of points if there is none. */
+  private indexAfter(time: number): number {
+    let low = 0;
+    let high = this.pointCount;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (this.timeAt(middle) <= time) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** The index from which all points are above a value. */
+  private indexAbove(value: number): number {
+    let index = this.pointCount;
+    while (index > 0 && this.valueAt(index - 1) > value) index--;
+    return index;
+  }
+
+  /** When the value moved from that of the previous point to that of this one. */
+  private changeLeadingTo(index: number): Pick<Interval, 'from' | 'to'> {
+    const { from, to, dropped } = this.intervalEndingAt(index);
+    if (dropped !== null) return { from, to };
+
+    // No point was dropped, so the value changed within this point's bucket. The finest buckets count as an instant.
+    const startTime = this.#resolution.isFinest ? to.time : Math.max(from.time, this.#resolution.bucketOf(to.time));
+    return { from: { time: startTime, value: from.value }, to };
+  }
+
+  private intervalOrNull(endIndex: number): Interval | null {
+    return endIndex === 0 || endIndex === this.pointCount ? null : this.intervalEndingAt(endIndex);
+  }
+
+  private intervalEndingAt(index: number): Interval {
+    return { from: this.point(index - 1), to: this.point(index), dropped: this.droppedBefore(index) };
+  }
+
+  /** What was dropped between a point and the previous one; null if nothing was. */
+  private droppedBefore(index: number): Dropped | null {
+    if (this.#thinning === null) return null;
+
+    const { dropped } = this.#thinning;
+    const at = 3 * (index - 1);
+    if (at >= dropped.length || dropped[at] === 0) return null;
+    return { longestSeconds: dropped[at] as number, pausedSeconds: dropped[at + 1] as number, deviation: dropped[at + 2] as number };
+  }
+
+  private get pointCount(): number {
+    return this.#data.length / 2;
+  }
+
+  private point(index: number): Point {
+    return { time: this.timeAt(index), value: this.valueAt(index) };
+  }
+
+  private timeAt(index: number): number {
+    return this.#data[2 * index] as number;
+  }
+
+  private valueAt(index: number): number {
+    return this.#data[2 * index + 1] as number;
+  }
+
+  private overwritePoint(index: number, time: number, value: number): void {
+    this.#data[2 * index] = time;
+    this.#data[2 * index + 1] = value;
+  }
+}
