@@ -75,15 +75,23 @@ export function missingResponses(
   return { unanswered: unanswered + overdueInFlight, inFlight: inFlight - overdueInFlight, notCaptured };
 }
 
+export interface ApiTimes {
+  /** From the end of a request to the end of its response. */
+  readonly latency: TimeHistogram;
+  /** From the end of a request to the start of its response, without the wait behind earlier requests. */
+  readonly broker: TimeHistogram;
+  /** Like `broker`, but also without the round trip from the capture point to the server. */
+  readonly atBroker: TimeHistogram;
+  /** From the start of a response to its end. */
+  readonly transfer: TimeHistogram;
+}
+
 class ApiStatistics extends ResponseCounts {
   errors = 0;
   routineErrors = 0;
   readonly throttled = { responses: 0, maxMs: 0 };
-  /**
-   * Null if the API isn't timed. `latency` runs from the end of the request to the end of the response, and `transfer` from the start of the
-   * response to its end. `broker` is the wait for the response's start, and `atBroker` is that wait without the round trip to the server.
-   */
-  times: Record<'latency' | 'broker' | 'atBroker' | 'transfer', TimeHistogram> | null = null;
+  /** Null if the API isn't timed. */
+  times: ApiTimes | null = null;
 }
 
 /** What one client asked of the captured servers. */

@@ -1,43 +1,66 @@
-import { nanosBetween } from '../../pipeline/capture/packet.ts';
+import { nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts';
 import { heldApis } from '../../protocol/decode/allowed-wait.ts';
+import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { controllerApis } from '../../protocol/schema/api-keys.ts';
 import { isProtocolStep } from '../../protocol/schema/error-table.ts';
 import { isAfter } from '../../request/instants.ts';
 import type { Activity } from '../model/activity.ts';
-import { secondsOf } from '../model/series.ts';
+import { type Counter, secondsOf } from '../model/series.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 
+/** Collects the time series for the charts of `report`. */
 export function activityHandler(activity: Activity): Handler {
   return {
-    DescribeConfigs: ({ request }) => activity.describesByClientId.of(request.client.id).add(secondsOf(request.sentAt), 1, 0),
+    DescribeConfigs: ({ request }) => countEvent(activity.describesByClientId.of(request.client.id), request.sentAt),
+
     anyApi(exchange) {
       const { request, decoded } = exchange;
       if (activity.start === null || isAfter(activity.start, request.sentAt)) activity.start = request.sentAt;
       if (activity.end === null || isAfter(request.answeredAt, activity.end)) activity.end = request.answeredAt;
       if (decoded.response === null) return;
+
       const server = activity.servers.of(request.server);
       server.isController ||= controllerApis.has(request.apiKey);
-      server.responses.add(secondsOf(request.answeredAt), 1, 0);
+      countEvent(server.responses, request.answeredAt);
       server.latency.add(secondsOf(request.sentAt), latencyWithoutWaitNanos(exchange));
-      const codes: number[] = [];
-      firstError(decoded.response, (code) => {
-        if (!isProtocolStep(request.apiKey, code) && !codes.includes(code)) codes.push(code);
-        return false;
-      });
-      for (const code of codes) activity.errorsByCode.of(code).add(secondsOf(request.answeredAt), 1, 0);
+
+      for (const code of distinctErrorCodes(request.apiKey, decoded.response))
+        countEvent(activity.errorsByCode.of(code), request.answeredAt);
     },
   };
+}
+
+/** A Counter sums records and bytes. An event counts as one record without bytes. */
+function countEvent(counter: Counter, at: PacketTime): void {
+  counter.add(secondsOf(at), 1, 0);
+}
+
+/** The error codes in a response, without those that are a normal step of the protocol. */
+function distinctErrorCodes(apiKey: number, response: Decoded): number[] {
+  const codes: number[] = [];
+  firstError(response, (code) => {
+    if (!isProtocolStep(apiKey, code) && !codes.includes(code)) codes.push(code);
+    // Rejecting each code makes the search visit all of them.
+    return false;
+  });
+  return codes;
 }
 
 /**
  * The latency, minus the wait that the request allowed and the time it was queued behind such a waiting request. Negative or NaN if waiting
  * can't be distinguished from processing, as for a Fetch that returned before its `maxWaitMs`.
  */
-function latencyWithoutWaitNanos(read: ReadExchange): number {
-  const { apiKey, request, response, waited } = read.decoded.exchange;
+function latencyWithoutWaitNanos(exchange: ReadExchange): number {
+  const { apiKey, request, response, waited } = exchange.decoded.exchange;
   if (!request.last || !response?.last) return Number.NaN;
-  const queued = waited && heldApis.has(waited.behind) ? waited.nanos : 0;
-  const askedMillis = heldApis.has(apiKey) ? ((read as ReadExchange<'Fetch'>).requestBody?.maxWaitMs ?? Number.NaN) : 0;
-  return nanosBetween(request.last, response.last) - queued - Math.max(0, askedMillis) * 1e6;
+
+  const queuedNanos = waited && heldApis.has(waited.behind) ? waited.nanos : 0;
+  const latencyNanos = nanosBetween(request.last, response.last) - queuedNanos;
+  if (!heldApis.has(apiKey)) return latencyNanos;
+
+  // A broker may hold this request on purpose. Only some such requests say for how long, in the same field as Fetch.
+  const maxWaitMs = (exchange as ReadExchange<'Fetch'>).requestBody?.maxWaitMs;
+  if (maxWaitMs === undefined) return Number.NaN;
+  return latencyNanos - Math.max(0, maxWaitMs) * 1e6;
 }

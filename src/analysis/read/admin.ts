@@ -19,47 +19,52 @@ const MATCH_ANY = 2;
 /** `DeleteRecordsRequest.HIGH_WATERMARK`: delete all records. */
 const HIGH_WATERMARK = -1;
 
-const isDone = (result: { readonly errorCode: number } | undefined) => result?.errorCode === 0;
-const isAnyDone = ({ partitions }: { readonly partitions: readonly { readonly errorCode: number }[] }) => partitions.some(isDone);
+const succeeded = (result: { readonly errorCode: number } | undefined) => result?.errorCode === 0;
+const anyPartitionSucceeded = ({ partitions }: { readonly partitions: readonly { readonly errorCode: number }[] }) =>
+  partitions.some(succeeded);
 
 /** Makes a hook that records the actions of an exchange, unless a message is incomplete or the request has `validateOnly`. */
-function actions<Name extends Api>(
-  of: (requestBody: Bodies[`${Name}Request`], responseBody: Bodies[`${Name}Response`]) => Action[],
+function recordActions<Name extends Api>(
+  actionsOf: (requestBody: Bodies[`${Name}Request`], responseBody: Bodies[`${Name}Response`]) => Action[],
 ): ExchangeHook<Name> {
   return ({ request, requestBody, responseBody }, { operations }) => {
     if (requestBody === null || responseBody === null || ('validateOnly' in requestBody && requestBody.validateOnly)) return;
-    for (const action of of(requestBody, responseBody)) operations.done(request, action);
+    for (const action of actionsOf(requestBody, responseBody)) operations.done(request, action);
   };
 }
 
-const deletions: Handler = {
-  DeleteTopics: actions((_, { responses }) =>
-    responses.filter(isDone).map(({ name, topicId }) => ({ kind: 'topic-deleted', topic: name ?? topicId ?? '' })),
+const deletionHooks: Handler = {
+  DeleteTopics: recordActions((_, { responses }) =>
+    responses.filter(succeeded).map(({ name, topicId }) => ({ kind: 'topic-deleted', topic: name ?? topicId ?? '' })),
   ),
 };
 
-export const topicDeletions: Handler = { ...deletions, Envelope: forwardedTo(deletions) };
+/** Deletions of topics, whether a client sent them or a broker forwarded them to the controller in an Envelope. */
+export const topicDeletions: Handler = { ...deletionHooks, Envelope: forwardedTo(deletionHooks) };
 
-const access: Handler = {
-  CreateAcls: actions(({ creations }, { results }) =>
+const aclAndQuotaHooks: Handler = {
+  CreateAcls: recordActions(({ creations }, { results }) =>
     creations
-      .filter((_, index) => isDone(results[index]))
-      .map((acl) => ({ kind: 'acl-created', acl: aclOf(acl, acl.resourcePatternType, acl) })),
+      .filter((_, index) => succeeded(results[index]))
+      .map((acl) => ({ kind: 'acl-created', acl: aclOf(acl, acl.resourcePatternType) })),
   ),
-  DeleteAcls: actions((_, { filterResults }) =>
+
+  DeleteAcls: recordActions((_, { filterResults }) =>
     filterResults
-      .flatMap(({ matchingAcls }) => matchingAcls.filter(isDone))
-      .map((acl) => ({ kind: 'acl-deleted', acl: aclOf(acl, acl.patternType, acl) })),
+      .flatMap(({ matchingAcls }) => matchingAcls.filter(succeeded))
+      .map((acl) => ({ kind: 'acl-deleted', acl: aclOf(acl, acl.patternType) })),
   ),
-  // The response has its entries in the order of a hash map (`ClientQuotaControlManager`).
-  AlterClientQuotas: actions((requestBody, responseBody) => {
-    const done = new Set(responseBody.entries.filter(isDone).map((entry) => JSON.stringify(entityOf(entry))));
+
+  // Results are matched by entity and not by position, since they come in the order of a hash map (`ClientQuotaControlManager`).
+  AlterClientQuotas: recordActions((requestBody, responseBody) => {
+    const acceptedEntities = new Set(responseBody.entries.filter(succeeded).map((entry) => JSON.stringify(entityOf(entry))));
     return requestBody.entries
-      .filter((entry) => done.has(JSON.stringify(entityOf(entry))))
+      .filter((entry) => acceptedEntities.has(JSON.stringify(entityOf(entry))))
       .flatMap((entry) =>
         entry.ops.map(({ key, value, remove }) => ({ kind: 'quota', entity: entityOf(entry), key, value: remove ? null : value })),
       );
   }),
+
   DescribeAcls({ request, requestBody, responseBody }, { operations }) {
     if (requestBody === null || responseBody?.errorCode !== 0) return;
     const filter = {
@@ -71,9 +76,12 @@ const access: Handler = {
       operation: codeName(aclOperations, requestBody.operation),
       permission: codeName(aclPermissionTypes, requestBody.permissionType),
     };
-    const acls = responseBody.resources.flatMap((resource) => resource.acls.map((entry) => aclOf(resource, resource.patternType, entry)));
+    const acls = responseBody.resources.flatMap((resource) =>
+      resource.acls.map((entry) => aclOnResource(resource, resource.patternType, entry)),
+    );
     operations.aclListings.listed(request, filter, acls);
   },
+
   DescribeClientQuotas({ request, requestBody, responseBody }, { operations }) {
     if (requestBody === null || responseBody?.errorCode !== 0) return;
     const components = requestBody.components.map(({ entityType: type, matchType, match }) =>
@@ -88,7 +96,7 @@ const access: Handler = {
 };
 
 /** Changes and listings of ACLs and quotas. */
-export const aclsAndQuotas: Handler = { ...access, Envelope: forwardedTo(access) };
+export const aclsAndQuotas: Handler = { ...aclAndQuotaHooks, Envelope: forwardedTo(aclAndQuotaHooks) };
 
 /** DeleteRecords also succeeds for an offset at or before the log start, and then deletes nothing (`UnifiedLog.maybeIncrementLogStartOffset`). */
 function mayHaveMovedLogStart(
@@ -97,74 +105,101 @@ function mayHaveMovedLogStart(
 ): boolean {
   const requested = topics.find(({ name }) => name === result.name)?.partitions ?? [];
   const offsets = new Map(requested.map(({ partitionIndex, offset }) => [partitionIndex, offset]));
-  return result.partitions.filter(isDone).some(({ partitionIndex, lowWatermark }) => {
+  return result.partitions.filter(succeeded).some(({ partitionIndex, lowWatermark }) => {
     const offset = offsets.get(partitionIndex) ?? HIGH_WATERMARK;
-    return lowWatermark !== 0 && (offset === HIGH_WATERMARK || offset >= lowWatermark);
+    const wasAlreadyDeleted = offset !== HIGH_WATERMARK && offset < lowWatermark;
+    return lowWatermark !== 0 && !wasAlreadyDeleted;
   });
 }
 
-const direct: Handler = {
-  CreateTopics: actions((_, { topics }) => topics.filter(isDone).map(({ name }) => ({ kind: 'topic-created', topic: name }))),
-  ...deletions,
-  DeleteRecords: actions((requestBody, { topics }) =>
+const adminHooks: Handler = {
+  CreateTopics: recordActions((_, { topics }) => topics.filter(succeeded).map(({ name }) => ({ kind: 'topic-created', topic: name }))),
+  ...deletionHooks,
+
+  DeleteRecords: recordActions((requestBody, { topics }) =>
     // Kafka Streams purges what it has read from its repartition topics (`TaskManager.maybePurgeCommittedRecords`).
     topics
       .filter((topic) => mayHaveMovedLogStart(requestBody, topic) && !REPARTITION_TOPIC.test(topic.name))
       .map(({ name }) => ({ kind: 'records-deleted', topic: name })),
   ),
-  CreatePartitions: actions(({ topics }, { results }) => {
-    const done = new Set(results.filter(isDone).map(({ name }) => name));
-    return topics.filter(({ name }) => done.has(name)).map(({ name, count }) => ({ kind: 'partitions-added', topic: name, count }));
+
+  CreatePartitions: recordActions(({ topics }, { results }) => {
+    const acceptedTopics = new Set(results.filter(succeeded).map(({ name }) => name));
+    return topics
+      .filter(({ name }) => acceptedTopics.has(name))
+      .map(({ name, count }) => ({ kind: 'partitions-added', topic: name, count }));
   }),
-  ElectLeaders: actions(({ electionType = 0 }, { replicaElectionResults }) => {
+
+  ElectLeaders: recordActions(({ electionType = 0 }, { replicaElectionResults }) => {
     const kind = electionTypes.get(electionType) === 'UNCLEAN' ? 'unclean-election' : 'preferred-election';
-    return replicaElectionResults.filter(({ partitionResult }) => partitionResult.some(isDone)).map(({ topic }) => ({ kind, topic }));
+    return replicaElectionResults.filter(({ partitionResult }) => partitionResult.some(succeeded)).map(({ topic }) => ({ kind, topic }));
   }),
-  AlterPartitionReassignments: actions(({ topics }, { responses }) => {
-    const done = new Set(
-      responses.flatMap(({ name, partitions }) => partitions.filter(isDone).map((each) => `${each.partitionIndex} ${name}`)),
+
+  AlterPartitionReassignments: recordActions(({ topics }, { responses }) => {
+    const acceptedPartitions = new Set(
+      responses.flatMap(({ name, partitions }) => partitions.filter(succeeded).map((each) => `${each.partitionIndex} ${name}`)),
     );
     return topics.flatMap(({ name: topic, partitions }) => {
-      const accepted = partitions.filter(({ partitionIndex }) => done.has(`${partitionIndex} ${topic}`));
+      const accepted = partitions.filter(({ partitionIndex }) => acceptedPartitions.has(`${partitionIndex} ${topic}`));
       const kinds = accepted.map(({ replicas }) => (replicas === null ? 'reassignment-cancelled' : 'reassigned'));
       return [...new Set(kinds)].map((kind) => ({ kind, topic }));
     });
   }),
-  DeleteGroups: actions((_, { results }) => results.filter(isDone).map(({ groupId }) => ({ kind: 'group-deleted', group: groupId }))),
-  // Members commit with their generation, admin clients with -1.
-  OffsetCommit: actions((requestBody, responseBody) =>
-    (requestBody.generationIdOrMemberEpoch ?? 0) >= 0
-      ? []
-      : offsets('offsets-set', requestBody.groupId, responseBody.topics.filter(isAnyDone)),
+
+  DeleteGroups: recordActions((_, { results }) =>
+    results.filter(succeeded).map(({ groupId }) => ({ kind: 'group-deleted', group: groupId })),
   ),
-  OffsetDelete: actions(({ groupId }, { topics }) => offsets('offsets-deleted', groupId, topics.filter(isAnyDone))),
-  AlterShareGroupOffsets: actions(({ groupId }, { responses }) => offsets('offsets-set', groupId, responses.filter(isAnyDone))),
-  DeleteShareGroupOffsets: actions(({ groupId }, { responses }) => offsets('offsets-deleted', groupId, responses.filter(isDone))),
-  ...access,
-  AlterUserScramCredentials: actions(({ deletions, upsertions }, { results }) => {
-    const done = new Set(results.filter(isDone).map(({ user }) => user));
-    const of = (kind: 'credential-set' | 'credential-deleted', credentials: typeof deletions) =>
+
+  OffsetCommit: recordActions(({ groupId, generationIdOrMemberEpoch }, responseBody) => {
+    // Members commit with their generation, admin clients with -1.
+    const isFromMember = (generationIdOrMemberEpoch ?? 0) >= 0;
+    return isFromMember ? [] : offsetActions('offsets-set', groupId, responseBody.topics.filter(anyPartitionSucceeded));
+  }),
+  OffsetDelete: recordActions(({ groupId }, { topics }) => offsetActions('offsets-deleted', groupId, topics.filter(anyPartitionSucceeded))),
+  AlterShareGroupOffsets: recordActions(({ groupId }, { responses }) =>
+    offsetActions('offsets-set', groupId, responses.filter(anyPartitionSucceeded)),
+  ),
+  DeleteShareGroupOffsets: recordActions(({ groupId }, { responses }) =>
+    offsetActions('offsets-deleted', groupId, responses.filter(succeeded)),
+  ),
+
+  ...aclAndQuotaHooks,
+
+  AlterUserScramCredentials: recordActions(({ deletions, upsertions }, { results }) => {
+    const acceptedUsers = new Set(results.filter(succeeded).map(({ user }) => user));
+    const actionsOf = (kind: 'credential-set' | 'credential-deleted', credentials: typeof deletions) =>
       credentials
-        .filter(({ name }) => done.has(name))
+        .filter(({ name }) => acceptedUsers.has(name))
         .map(({ name, mechanism }) => ({ kind, user: name, mechanism: codeName(scramMechanisms, mechanism) }));
-    return [...of('credential-deleted', deletions), ...of('credential-set', upsertions)];
+    return [...actionsOf('credential-deleted', deletions), ...actionsOf('credential-set', upsertions)];
   }),
 };
 
 /** Admin operations other than changes of configs. */
-export const admin: Handler = { ...direct, Envelope: forwardedTo(direct) };
+export const admin: Handler = { ...adminHooks, Envelope: forwardedTo(adminHooks) };
 
-function offsets(
+function offsetActions(
   kind: 'offsets-set' | 'offsets-deleted',
   group: string,
-  done: readonly { name?: string; topicName?: string; topicId?: string }[],
+  acceptedTopics: readonly { name?: string; topicName?: string; topicId?: string }[],
 ): Action[] {
-  return done.length === 0 ? [] : [{ kind, group, topics: done.map(({ name, topicName, topicId }) => name ?? topicName ?? topicId ?? '') }];
+  if (acceptedTopics.length === 0) return [];
+
+  // The field that identifies a topic depends on the API and its version.
+  const topics = acceptedTopics.map(({ name, topicName, topicId }) => name ?? topicName ?? topicId ?? '');
+  return [{ kind, group, topics }];
 }
 
-type AclResource = Bodies['DescribeAclsResponse']['resources'][number];
+type DescribedResource = Bodies['DescribeAclsResponse']['resources'][number];
+type AclResource = Omit<DescribedResource, 'acls'>;
+type AclEntry = DescribedResource['acls'][number];
 
-function aclOf(resource: Omit<AclResource, 'acls'>, pattern: number | undefined, entry: AclResource['acls'][number]): Acl {
+/** CreateAcls and DeleteAcls have the fields of the resource and of the entry in one struct. */
+function aclOf(binding: AclResource & AclEntry, pattern: number | undefined): Acl {
+  return aclOnResource(binding, pattern, binding);
+}
+
+function aclOnResource(resource: AclResource, pattern: number | undefined, entry: AclEntry): Acl {
   return {
     typeName: codeName(aclResourceTypes, resource.resourceType),
     name: resource.resourceName,
@@ -176,6 +211,7 @@ function aclOf(resource: Omit<AclResource, 'acls'>, pattern: number | undefined,
   };
 }
 
+/** The parts of a quota's entity in a fixed order, which puts `user` before `client-id`. */
 function entityOf({ entity }: Pick<Bodies['AlterClientQuotasRequest']['entries'][number], 'entity'>) {
   return entity.map(({ entityType: type, entityName: name }) => ({ type, name })).sort((one, other) => (one.type < other.type ? 1 : -1));
 }

@@ -8,6 +8,7 @@ import { endpointOf } from '../model/brokers.ts';
 import { preparingApis } from '../model/life-cycle.ts';
 import type { Handler } from './handler.ts';
 
+/** How many of the advertised addresses are kept for each client. */
 const LISTED_ADDRESSES = 3;
 
 /** Reads the API versions that servers support, and which clients get past their bootstrap. */
@@ -15,19 +16,23 @@ export const offers: Handler = {
   ApiVersions({ request, responseBody, decoded, connectionState }, { servers }) {
     if (responseBody === null) return;
     connectionState.isUnnegotiated = responseBody.errorCode !== 0;
+
     const server = servers.ensure(request.server);
     const bytes = decoded.exchange.response?.size ?? 0;
     // A server sends the same list on each connection, so a response of the same size is assumed to be identical.
     if (responseBody.errorCode !== 0 || server.offer?.bytes === bytes) return;
-    const known = responseBody.apiKeys.filter(({ apiKey }) => apiNames.has(apiKey));
+
+    const knownApis = responseBody.apiKeys.filter(({ apiKey }) => apiNames.has(apiKey));
     server.offer = {
-      versions: new Map(known.map(({ apiKey, minVersion: min, maxVersion: max }) => [apiKey, { min, max }])),
+      versions: new Map(knownApis.map(({ apiKey, minVersion: min, maxVersion: max }) => [apiKey, { min, max }])),
       bytes,
       at: request.answeredAt,
     };
   },
+
   requestStarted(apiKey, clientId, _first, connectionState, { clients, bootstraps }) {
     if (connectionState.isBootstrapped || preparingApis.has(apiKey)) return;
+
     const client = connectionState.client(clients, clientId);
     const { server } = connectionState;
     connectionState.isBootstrapped = client.isBootstrapped = true;
@@ -39,27 +44,38 @@ export const offers: Handler = {
 /** Which brokers and clusters clients are sent to. */
 export const bootstraps: Handler = {
   ApiVersions({ request }, model) {
-    if (request.client.isBootstrapped || model.servers.of(request.server).offer?.versions.has(METADATA) !== false) return;
+    if (request.client.isBootstrapped) return;
+
+    // A server without the Metadata API, such as a controller, can't send the client to any broker.
+    const { offer } = model.servers.of(request.server);
+    if (offer === null || offer.versions.has(METADATA)) return;
     model.bootstraps.unfinished.ensure(request.client, () => newBootstrap(request, []));
   },
+
   Metadata({ request, requestBody, responseBody }, { bootstraps: store }) {
     if (responseBody === null) return;
     const { clusterId } = responseBody;
-    if (clusterId) store.clustersAt.seen(request.server, clusterId, request);
-    if (clusterId) store.clustersOf.seen(request.client, clusterId, request);
+    if (clusterId) {
+      store.clustersAt.seen(request.server, clusterId, request);
+      store.clustersOf.seen(request.client, clusterId, request);
+    }
     for (const { host } of responseBody.brokers) store.lookups.advertise(host, request);
+
     if (request.client.isBootstrapped || responseBody.brokers.length === 0) return;
     const bootstrap = store.unfinished.ensure(request.client, () => newBootstrap(request, responseBody.brokers.slice(0, LISTED_ADDRESSES)));
-    // A client also repeats its request while a topic is missing.
+
+    // A request with an error isn't counted, because a client that can reach its brokers also repeats it while a topic is missing.
     if (responseBody.topics.some(({ errorCode }) => errorCode !== 0)) return;
     bootstrap.requests++;
     bootstrap.namesTopics ||= Boolean(requestBody?.topics?.length);
     bootstrap.last = request.answeredAt;
   },
+
   DescribeConfigs({ request, responseBody }, model) {
     for (const result of responseBody?.results ?? []) {
-      if (result.resourceType === BROKER && result.errorCode === 0 && /^\d+$/.test(result.resourceName))
-        model.bootstraps.brokersAt.seen(request.server, result.resourceName, request);
+      // A broker describes only its own configs, so the name is the node id of this server.
+      const isOfOneBroker = result.resourceType === BROKER && /^\d+$/.test(result.resourceName);
+      if (isOfOneBroker && result.errorCode === 0) model.bootstraps.brokersAt.seen(request.server, result.resourceName, request);
     }
   },
 };

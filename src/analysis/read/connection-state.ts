@@ -21,39 +21,45 @@ export class ConnectionState {
   software: Software | null = null;
   /** The client id of the latest request. */
   clientId: Uint8Array | null = null;
+
   /** Bytes were missing before the first response that needs a login, so a SASL exchange may have been missed. */
-  #mayHaveMissed = false;
+  #mayHaveMissedLogin = false;
   hasRequest = false;
   hasGap = false;
-  /** The open hole, from when bytes go missing until the next complete exchange. */
+  /** The current period in which the capture is incomplete: from when bytes go missing until the next complete exchange. */
   hole: Hole | null = null;
+
   /** The client sent more than bootstrap requests on this connection. */
   isBootstrapped = false;
   /** Its latest ApiVersions was refused. */
   isUnnegotiated = false;
+
   /** The latest response, and the stream offset of its request. */
   answeredAt: PacketPosition | null = null;
   answeredOffset = 0;
   /** The latest response that the server was slow to send. */
   late: LateResponse | null = null;
-  /** The request of its first call. */
+  /** The first packet of the first request that finished. */
   firstRequestAt: PacketPosition | null = null;
   /** The latest request that was declared unanswered since the latest response. */
   unanswered: Unanswered | null = null;
   /** The number of Produce requests with acks=0, and the size of the largest. */
   unacknowledgedProduces = 0;
   largestUnacknowledgedBytes = 0;
+
   /** The DescribeConfigs statistics whose number of connections already includes this one. */
   configClients: WeakSet<ConfigClient> | null = null;
-  /** Both are set at the connection's first call. */
+  /** Its entry in `Model.network`, and the network delays on its path. Both are set when its first request finishes. */
   use: ConnectionUse | null = null;
   transitTime: TransitTime | null = null;
   /** For a follower: its link, and its latest response if that had records that its next Fetch will confirm. */
   replicationLink: ReplicationLink | null = null;
   unconfirmedSince: PacketPosition | null = null;
+
   /** Nearly always has one entry, but a proxy may forward the requests of several clients. */
   readonly profiled = new Map<Client, ProfiledConnection>();
   #lastProfiled: ProfiledConnection | undefined;
+
   usesSasl = false;
   /** A SaslAuthenticate response had the field for the session's lifetime, which exists since version 1. */
   knowsLifetime = false;
@@ -70,6 +76,7 @@ export class ConnectionState {
   readonly connection: KafkaConnection;
   readonly server: Server;
   readonly clientHost: string;
+  /** The client of the latest request. The connection counts in that client's `openConnections` until it is closed. */
   #sender: { readonly clientId: Uint8Array | null; readonly client: Client } | null = null;
 
   constructor(connection: KafkaConnection, server: Server) {
@@ -78,13 +85,14 @@ export class ConnectionState {
     this.clientHost = clientHostOf(connection);
   }
 
+  /** The broker has answered a request that needs a login, and the client has sent no SASL token since. */
   get isServed(): boolean {
     return this.connection.isServed === true;
   }
 
   /** The capture shows that the client did not use SASL. */
   get hasNoLogin(): boolean {
-    return this.connection.fromStart && !this.#mayHaveMissed && !this.usesSasl;
+    return this.connection.fromStart && !this.#mayHaveMissedLogin && !this.usesSasl;
   }
 
   /** The entry of {@link profiled} for a client. Several handlers ask for it in each exchange. */
@@ -93,7 +101,7 @@ export class ConnectionState {
     return this.#lastProfiled;
   }
 
-  /** Describes a request on this connection, which begins in the packet `first`. */
+  /** Describes a request on this connection, which begins in the packet `sentAt`. */
   requestInfo(clients: Clients, { clientId, apiKey, response, responseState }: Call | Exchange, sentAt: PacketPosition): RequestInfo {
     const answeredAt = response?.last ?? sentAt;
     const { server, connection } = this;
@@ -103,14 +111,17 @@ export class ConnectionState {
 
   /** The sender of a request on this connection. */
   client(clients: Clients, clientId: Uint8Array | null): Client {
-    // Requests with the same client id share its bytes.
-    if (this.#sender?.clientId !== clientId) {
-      const client = clients.of(clientId && utf8Text(clientId), this.clientHost);
-      if (!this.#isClosed && client.openConnections++ === 0) client.connectedPeriods++;
-      this.#releaseSender();
-      this.#sender = { clientId, client };
+    // Requests with the same client id share one array of bytes, so comparing the references is enough.
+    if (this.#sender?.clientId === clientId) return this.#sender.client;
+
+    const client = clients.of(clientId && utf8Text(clientId), this.clientHost);
+    if (!this.#isClosed) {
+      if (client.openConnections === 0) client.connectedPeriods++;
+      client.openConnections++;
     }
-    return this.#sender.client;
+    this.#releaseSender();
+    this.#sender = { clientId, client };
+    return client;
   }
 
   closed(): void {
@@ -125,7 +136,7 @@ export class ConnectionState {
   /** Bytes of the connection are missing. */
   gap(): void {
     this.hasGap = true;
-    if (!this.isServed) this.#mayHaveMissed = true;
+    if (!this.isServed) this.#mayHaveMissedLogin = true;
   }
 
   handshake(mechanism: string | null): void {
@@ -157,12 +168,11 @@ export class ConnectionStates {
   of(connection: KafkaConnection): ConnectionState {
     // The last result is cached, because this is called several times for each exchange (`npm run bench -- --only summary`).
     if (this.#last !== null && this.#lastConnection === connection) return this.#last;
+
     let connectionState = this.#connectionStates.get(connection);
     if (connectionState === undefined) {
-      connectionState = new ConnectionState(
-        connection,
-        this.#directory.connected(connection.server, connection.stream, connection.serverName ?? null),
-      );
+      const server = this.#directory.connected(connection.server, connection.stream, connection.serverName ?? null);
+      connectionState = new ConnectionState(connection, server);
       this.#connectionStates.set(connection, connectionState);
     }
     this.#lastConnection = connection;

@@ -17,14 +17,19 @@ const errors: Readonly<Record<number, string>> = { 2: 'SERVFAIL', 3: 'NXDOMAIN',
 /** Records which DNS lookups succeed and fail. The rules compare them with the names that brokers advertise. */
 export const lookups: Handler = {
   dnsResponse(message, host, at, { bootstraps: { lookups: store } }) {
-    const flags = message.length > HEADER_BYTES ? uint16(message, FLAGS_OFFSET) : 0;
+    if (message.length <= HEADER_BYTES) return;
+    const flags = uint16(message, FLAGS_OFFSET);
     if ((flags & IS_RESPONSE) === 0) return;
+
     const error = errors[flags & RCODE];
-    if (error === undefined && uint16(message, ANSWER_COUNT_OFFSET) === 0) return;
+    const hasAnswers = uint16(message, ANSWER_COUNT_OFFSET) > 0;
+    if (error === undefined && !hasAnswers) return;
+
     const question = questionOf(message);
     if (question === null) return;
+
     if (error === undefined) store.resolved(host, question.name, copyPosition(at));
-    // Some servers fail the AAAA query for a name that has an IPv4 address (RFC 4074).
+    // Only failed A queries count, because some servers fail the AAAA query for a name that has an IPv4 address (RFC 4074).
     else if (question.type === TYPE_A) store.failed(host, question.name, error, copyPosition(at));
   },
 };
@@ -36,13 +41,16 @@ export const lookups: Handler = {
 function questionOf(message: Uint8Array): { readonly name: string; readonly type: number } | null {
   const labels: string[] = [];
   let at = HEADER_BYTES;
-  for (let length = message[at]; length !== 0; length = message[at]) {
+  // A name is a series of labels, each after a byte with its length.
+  while (message[at] !== 0) {
+    const length = message[at];
     if (length === undefined || length > MAX_LABEL_BYTES) return null;
     const start = at + 1;
     at = start + length;
     if (at >= message.length || at - HEADER_BYTES >= MAX_NAME_BYTES) return null;
     labels.push(utf8Text(message, start, at));
   }
+
   // The zero that ends the name is followed by the type and the class, of two bytes each.
   return at + 5 > message.length ? null : { name: labels.join('.'), type: uint16(message, at + 1) };
 }

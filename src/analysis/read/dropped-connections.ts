@@ -1,5 +1,6 @@
 import type { ConnectionFacts, DropObserver } from '../../pipeline/tcp/connection-facts.ts';
 import { elapsed } from '../../request/instants.ts';
+import type { Client } from '../../request/request-info.ts';
 import { TIMEOUT_MILLIS } from '../../request/timings.ts';
 import { serviceKey } from '../../wording/service-name.ts';
 import { variablePartsOf } from '../../wording/variable-parts.ts';
@@ -10,30 +11,53 @@ import type { Scope } from '../scope/scope.ts';
 /** Without a readable request, rules tell a handshake, a login and real work apart by up to this many responses. */
 const DISTINCT_RESPONSES = 8;
 
-/** Tells the TCP analysis which connections the rules and the filter treat alike, and forgets those that it drops. */
+/** Counts are capped at this, because only "none", "one" and "several" need to be told apart. */
+const SEVERAL = 2;
+
+/**
+ * When the TCP analysis has too many connections, it keeps only a summary of each series of similar ones. This observer tells it which are
+ * similar: `kindOf` returns a key that is equal only for connections that the rules and the filter treat alike. It also removes the dropped
+ * connections from the model.
+ */
 export function dropObserver(scope: Scope): DropObserver {
   const { model } = scope;
   const { network, directory } = model;
   return {
     kindOf(facts) {
       const { stream, first, ended, attempts, isReset } = facts;
-      const course = [Math.min(attempts, 2), isReset, elapsed(first, ended) < TIMEOUT_MILLIS];
+      const isShort = elapsed(first, ended) < TIMEOUT_MILLIS;
+      const outcome = [Math.min(attempts, SEVERAL), isReset, isShort];
       const route = [directory.nameOf(stream), network.forwarded.has(stream)];
-      const selection = [scope.hasOccurrence(facts), scope.overlaps(first, null), scope.overlaps(null, first), scope.overlaps(ended, null)];
-      return [course, route, selection, contentOf(model, facts)].join();
+      return [outcome, route, filterTraits(scope, facts), contentTraits(model, facts)].join();
     },
     dropped: (stream) => network.forget(stream),
   };
 }
 
-function contentOf({ network, clients }: Model, facts: ConnectionFacts): unknown[] {
+/** Whether the filter matches a connection, and where it lies relative to `--since` and `--until`. */
+function filterTraits(scope: Scope, facts: ConnectionFacts): boolean[] {
+  const beginsBeforeUntil = scope.overlaps(facts.first, null);
+  const beginsAfterSince = scope.overlaps(null, facts.first);
+  const endsBeforeUntil = scope.overlaps(facts.ended, null);
+  return [scope.hasOccurrence(facts), beginsBeforeUntil, beginsAfterSince, endsBeforeUntil];
+}
+
+/** What a connection carried: its Kafka client or, if no request could be read, what its bytes looked like. */
+function contentTraits({ network, clients }: Model, facts: ConnectionFacts): unknown[] {
   const { stream, clientFirstBytes, serverFirstBytes, responses, firstToAlert } = facts;
-  const use = network.byStream.get(stream);
-  if (use === undefined)
+  const kafkaUse = network.byStream.get(stream);
+  if (kafkaUse === undefined)
     return [clientFirstBytes[0], serverFirstBytes[0], Math.min(responses, DISTINCT_RESPONSES), firstToAlert, network.alerted.has(stream)];
-  const { client, produces } = use;
+
+  const { client, produces } = kafkaUse;
+  return [client.host, ownerKey(client), clients.isSelected(client.id), Math.min(produces, SEVERAL)];
+}
+
+/** A long-lived client stands for itself, and a short-lived one for its service, such as `web-<uuid>`. Null if the service is unknown. */
+function ownerKey(client: Client): string | number | null {
+  if (isLongLived(client)) return client.serial;
+
   // An id in which at most a counter is recognised may have another part that is new for each run, so all such ids form one kind.
   const hasService = variablePartsOf(client.id ?? '').some(({ kind }) => kind !== 'number');
-  const owner = isLongLived(client) ? client.serial : hasService && serviceKey(client.id);
-  return [client.host, owner, clients.isSelected(client.id), Math.min(produces, 2)];
+  return hasService ? serviceKey(client.id) : null;
 }

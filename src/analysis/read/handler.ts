@@ -21,11 +21,11 @@ export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ?
 
 /** An exchange as a handler gets it. It is valid only until the hook returns; only `request` may be kept. */
 export class ReadExchange<Name extends Api = Api> {
-  // Only declared: field initializers would cost a call for each exchange.
+  // The fields use `declare`, because ordinary class fields would cost a call of their initializer for each exchange.
   declare readonly request: RequestInfo;
   declare readonly decoded: DecodedExchange;
   declare readonly connectionState: ConnectionState;
-  /** Set for Produce, Fetch and ShareFetch, even if the message is truncated; otherwise null. */
+  /** The topics, partitions and offsets of a Produce, Fetch or ShareFetch, even if the message is truncated. Null for other APIs. */
   declare readonly requestOutline: Outline | null;
   declare readonly responseOutline: Outline | null;
   declare private readonly messages: Messages;
@@ -51,19 +51,26 @@ export class ReadExchange<Name extends Api = Api> {
   }
 }
 
+/** The node id of the follower that sent a Fetch; null if a consumer sent it. */
+export function followerIdOf(requestOutline: Outline | null): number | null {
+  const replicaId = requestOutline?.replicaId ?? null;
+  return replicaId !== null && replicaId >= 0 ? replicaId : null;
+}
+
 /**
  * Whether a message doesn't match its schema: some bytes could not be decoded, though none is missing from the capture. Any of its fields
  * may then have been read at a wrong position.
  */
 export function isMalformed(message: Decoded | null, frame: Frame | null): boolean {
-  return message !== null && (message.error !== null || message.trailingBytes > 0) && !frame?.damage;
+  if (message === null || frame?.damage) return false;
+  return message.error !== null || message.trailingBytes > 0;
 }
 
 type Messages = Pick<DecodedExchange, 'request' | 'response'>;
 
 /**
- * `counts` is given only to the handlers of filtered-counts.ts, when they see an exchange a second time. They then write to `counts`, and
- * otherwise to the model's own counts. Only the handlers of Produce and Fetch use `partitions`.
+ * Reads one exchange. `counts` is where sums go: normally the model itself. With a filter, the handlers of filtered-counts.ts see a matching
+ * exchange a second time, with the filter's own `counts`. Only the handlers of Produce and Fetch use `partitions`.
  */
 export type ExchangeHook<Name extends Api = Api> = (
   exchange: ReadExchange<Name>,
@@ -129,11 +136,15 @@ function hookOf(handler: Handler, apiKey: number): ExchangeHook | undefined {
 export function forwardedTo(handler: Handler): ExchangeHook<'Envelope'> {
   return ({ request, decoded, connectionState }, model) => {
     const { forwarded } = decoded;
-    const hook = forwarded && hookOf(handler, forwarded.apiKey);
-    if (!hook) return;
+    if (forwarded === null) return;
+    const hook = hookOf(handler, forwarded.apiKey);
+    if (hook === undefined) return;
+
+    // The request is attributed to the original client, and not to the broker that forwarded it.
     const { apiKey, clientId, clientAddress, principal } = forwarded;
-    const endpoint = clientAddress === null ? request.endpoint : addressOf(clientAddress);
-    const client = model.clients.of(clientId && utf8Text(clientId), clientAddress === null ? request.client.host : endpoint);
-    hook(new ReadExchange({ ...request, client, endpoint, principal, apiKey }, decoded, connectionState, forwarded), model);
+    const originalHost = clientAddress === null ? null : addressOf(clientAddress);
+    const client = model.clients.of(clientId && utf8Text(clientId), originalHost ?? request.client.host);
+    const originalRequest = { ...request, client, endpoint: originalHost ?? request.endpoint, principal, apiKey };
+    hook(new ReadExchange(originalRequest, decoded, connectionState, forwarded), model);
   };
 }

@@ -1,11 +1,12 @@
+import { getOrCreate } from '../../base/collections.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { CountingStores } from '../model/counts.ts';
 import type { Model } from '../model/model.ts';
 import { type ExchangeHook, type Handler, isMalformed, type PartitionHandler, type PartitionHook, ReadExchange } from './handler.ts';
 
 /**
- * Calls the hooks of a list of handlers, which are looked up once, with the model and the counts that they write. A message that doesn't
- * match its schema is withheld from all handlers except those with `readsMalformed`.
+ * Calls the hooks of a list of handlers. The hooks are collected once, so that an exchange costs no search. A message that doesn't match its
+ * schema is withheld from all handlers except those with `readsMalformed`.
  */
 export class Hooks {
   readonly byApi: ReadonlyMap<number, readonly ExchangeHook[]>;
@@ -22,8 +23,10 @@ export class Hooks {
   constructor(handlers: readonly Handler[], model: Model, counts: CountingStores = model) {
     this.#model = model;
     this.#counts = counts;
+
     this.byApi = hooksByApi(handlers);
     for (const [apiKey, hooks] of this.byApi) this.#hooksByKey[apiKey] = hooks;
+
     this.requestStarted = handlers.flatMap(({ requestStarted }) => requestStarted ?? []);
     this.requestFinished = handlers.flatMap(({ requestFinished }) => requestFinished ?? []);
     this.#partitions = {
@@ -32,32 +35,32 @@ export class Hooks {
       fetched: combined(handlers.map(({ partitions }) => partitions?.fetched)),
     };
     this.#metadataLog = handlers.flatMap(({ metadataLog }) => (metadataLog as ExchangeHook | undefined) ?? []);
-    this.#hooksOfMalformed = new Set([...hooksByApi(handlers.filter(({ readsMalformed }) => readsMalformed)).values()].flat());
+
+    const readersOfMalformed = handlers.filter(({ readsMalformed }) => readsMalformed);
+    this.#hooksOfMalformed = new Set([...hooksByApi(readersOfMalformed).values()].flat());
   }
 
   exchange(exchange: ReadExchange): void {
     const wellFormed = withoutMalformed(exchange);
+    const hasMalformedMessage = wellFormed !== exchange;
     if (exchange.decoded.isOfMetadataLog) for (const hook of this.#metadataLog) hook(wellFormed, this.#model);
+
     const hooks = this.#hooksByKey[exchange.request.apiKey];
     if (hooks === undefined) return;
     for (let i = 0; i < hooks.length; i++) {
       const hook = hooks[i] as ExchangeHook;
-      hook(
-        wellFormed === exchange || this.#hooksOfMalformed.has(hook) ? exchange : wellFormed,
-        this.#model,
-        this.#counts,
-        this.#partitions,
-      );
+      const mustWithhold = hasMalformedMessage && !this.#hooksOfMalformed.has(hook);
+      hook(mustWithhold ? wellFormed : exchange, this.#model, this.#counts, this.#partitions);
     }
   }
 }
 
 /** One function that calls all of `hooks` in order; undefined if there is none. */
 function combined<Event>(hooks: readonly (PartitionHook<Event> | undefined)[]): PartitionHook<Event> | undefined {
-  const all = hooks.filter((hook) => hook !== undefined);
-  if (all.length < 2) return all[0];
+  const definedHooks = hooks.filter((hook) => hook !== undefined);
+  if (definedHooks.length < 2) return definedHooks[0];
   return (event, exchange, model) => {
-    for (let i = 0; i < all.length; i++) all[i]?.(event, exchange, model);
+    for (let i = 0; i < definedHooks.length; i++) definedHooks[i]?.(event, exchange, model);
   };
 }
 
@@ -66,7 +69,8 @@ const apiKeysByName = new Map([...apiNames].map(([apiKey, name]) => [name, apiKe
 /** The hooks for each API, in the order of their handlers. APIs without any are left out. */
 function hooksByApi(handlers: readonly Handler[]): Map<number, ExchangeHook[]> {
   const byApi = new Map<number, ExchangeHook[]>();
-  const add = (apiKey: number, hook: ExchangeHook) => byApi.get(apiKey)?.push(hook) ?? byApi.set(apiKey, [hook]);
+  const add = (apiKey: number, hook: ExchangeHook) => getOrCreate(byApi, apiKey, () => []).push(hook);
+
   for (const handler of handlers) {
     if (handler.anyApi) for (const apiKey of apiNames.keys()) add(apiKey, handler.anyApi);
     for (const [name, hook] of Object.entries(handler)) {

@@ -11,9 +11,11 @@ export const lifeCycles = {
   },
 
   LeaveGroup({ request, requestBody, responseBody, connectionState }) {
-    if (requestBody === null || responseBody?.errorCode) connectionState.profiledOf(request.client)?.profile.lifeCycle.mayHaveLeft();
+    const hasUnknownEffect = requestBody === null || Boolean(responseBody?.errorCode);
+    if (hasUnknownEffect) connectionState.profiledOf(request.client)?.profile.lifeCycle.mayHaveLeft();
   },
 
+  // The missing bytes may have held a LeaveGroup.
   gap({ profiled }) {
     for (const { profile } of profiled.values()) profile.lifeCycle.mayHaveLeft();
   },
@@ -27,8 +29,10 @@ export const lifeCycles = {
 function addConnection({ request, connectionState }: ReadExchange, model: Model): ProfiledConnection | null {
   const connection = model.profiles.connected(request, connectionState.connection);
   if (connection === null) return null;
-  const [earlier] = connectionState.profiled.values();
-  if (earlier !== undefined) earlier.profile.sharesConnections = true;
+
+  // Another client id may have used this connection before.
+  const [firstUser] = connectionState.profiled.values();
+  if (firstUser !== undefined) firstUser.profile.sharesConnections = true;
   connectionState.profiled.set(request.client, connection);
   return connection;
 }

@@ -4,13 +4,16 @@ import type { Handler } from './handler.ts';
 /** Reads the client software of each connection, whether it uses SASL, and how long its login lasts. */
 export const logins: Handler = {
   readsMalformed: true,
+
   ApiVersions({ requestBody, connectionState }) {
     const { clientSoftwareName: name, clientSoftwareVersion: version } = requestBody ?? {};
     if (name !== undefined && version !== undefined) connectionState.software = { name, version };
   },
+
   SaslHandshake({ decoded: { request, response }, connectionState }) {
     if (request !== null) connectionState.handshake(handshakeMechanism(request, response));
   },
+
   SaslAuthenticate({ request, responseBody, connectionState }) {
     const lifetimeMillis = responseBody?.sessionLifetimeMs ?? 0;
     if (responseBody?.errorCode === 0) connectionState.login = lifetimeMillis > 0 ? { at: request.answeredAt, lifetimeMillis } : null;
@@ -25,9 +28,13 @@ export const logins: Handler = {
 export const loginOutcomes: Handler = {
   SaslAuthenticate({ request, requestBody, responseBody, decoded, connectionState }, model) {
     const { mechanism = null, user = null } = decoded.sasl ?? {};
-    const repeated = requestBody && scramNonce(mechanism, requestBody.authBytes);
-    connectionState.hasOtherNonce = repeated !== null && connectionState.scramNonce !== null && repeated !== connectionState.scramNonce;
+
+    // In SCRAM, the client's final message must repeat the nonce of the broker's previous response.
+    const expectedNonce = connectionState.scramNonce;
+    const clientNonce = requestBody && scramNonce(mechanism, requestBody.authBytes);
+    connectionState.hasOtherNonce = clientNonce !== null && expectedNonce !== null && clientNonce !== expectedNonce;
     connectionState.scramNonce = responseBody && scramNonce(mechanism, responseBody.authBytes);
+
     if (responseBody?.errorCode === 0 && isLastToken(mechanism, responseBody.authBytes))
       model.logins.accepted(request, user, mechanism, connectionState.software);
   },

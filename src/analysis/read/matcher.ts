@@ -11,26 +11,38 @@ import { Hooks } from './hooks.ts';
 /** The handlers of each of a scope's filtered counts. */
 export type CountHandlers = { readonly [Name in keyof Scope['filteredCounts']]?: readonly Handler[] };
 
+/** The value for the maps that serve as sets. */
 const present = () => true as const;
 
-/** Records in a scope which exchanges match its filter, and counts them a second time in the scope's filtered counts. */
+/**
+ * Records in a scope which exchanges match its filter. Sums can't be filtered afterwards, so it also counts those exchanges a second time,
+ * in the scope's filtered counts.
+ *
+ * A scope has the user's filter in two forms: `scope.filter` is all of it, and `scope.exchanges` lacks the options for resources and configs.
+ * Each request is seen twice: first as a call, which has only the headers, and then as a decoded exchange.
+ */
 export class Matcher {
   readonly #scope: Scope;
   /** Searching every exchange for resource names is slow, so the full filter is used only if requests are counted. */
   readonly #filter: Filter | null;
-  readonly #requests: Hooks;
-  readonly #volumes: Hooks;
-  readonly #offsets: Hooks;
+  readonly #requestHooks: Hooks;
+  readonly #volumeHooks: Hooks;
+  readonly #offsetHooks: Hooks;
 
   constructor(scope: Scope, handlers: CountHandlers) {
     const { model, filteredCounts } = scope;
-    const hooksOf = (name: keyof CountHandlers) =>
-      new Hooks(filteredCounts[name] === model ? [] : (handlers[name] ?? []), model, filteredCounts[name]);
+    const hooksOf = (name: keyof CountHandlers) => {
+      const counts = filteredCounts[name];
+      // Counts that the filter doesn't affect are the model's own, and must not be written twice.
+      if (counts === model) return new Hooks([], model);
+      return new Hooks(handlers[name] ?? [], model, counts);
+    };
+
     this.#scope = scope;
     this.#filter = handlers.requests ? scope.filter : scope.exchanges;
-    this.#requests = hooksOf('requests');
-    this.#volumes = hooksOf('volumes');
-    this.#offsets = hooksOf('offsets');
+    this.#requestHooks = hooksOf('requests');
+    this.#volumeHooks = hooksOf('volumes');
+    this.#offsetHooks = hooksOf('offsets');
   }
 
   /** Returns whether the filter admits a call. A request of an API without a schema is reported only as a call, never as an exchange. */
@@ -44,7 +56,8 @@ export class Matcher {
 
   /** Call this after the model's handlers, which may have added to the connection's state. */
   countCall(call: Call, connectionState: ConnectionState): void {
-    if (this.#filter?.isHeadOnly) this.#count(call, connectionState);
+    // If the headers alone don't decide the filter, `countExchange` counts the request instead.
+    if (this.#filter?.isHeadOnly) this.#countRequest(call, connectionState);
   }
 
   /**
@@ -55,6 +68,7 @@ export class Matcher {
     const { exchanges, matches } = this.#scope;
     if (exchanges === null) return true;
     if (exchanges.apply(decoded) === null) return false;
+
     const { request, response } = decoded.exchange;
     matches.packets.add(request.first);
     if (response !== null) matches.packets.add(response.first).add(response.last ?? response.first);
@@ -65,14 +79,28 @@ export class Matcher {
   countExchange(exchange: ReadExchange, isChosen: boolean): void {
     const { decoded, request, connectionState } = exchange;
     const filter = this.#filter;
-    if (this.#offsets.byApi.size > 0 && this.#scope.overlaps(request.sentAt, null)) this.#offsets.exchange(exchange);
+
+    // Offsets are a state, so they come from all exchanges up to `--until`, whether they match or not.
+    const countsOffsets = this.#offsetHooks.byApi.size > 0;
+    if (countsOffsets && this.#scope.overlaps(request.sentAt, null)) this.#offsetHooks.exchange(exchange);
+
+    // Records and bytes come from the exchanges that `scope.exchanges` matches.
     if (!isChosen || filter === null) return;
-    this.#volumes.exchange(exchange);
-    if (filter !== this.#scope.exchanges && filter.apply(decoded) === null) return;
-    if (!filter.isHeadOnly) this.#count(callOf(decoded.exchange), connectionState);
-    this.#requests.exchange(exchange);
-    if (filter.choosesRows && exchange.requestOutline === null)
-      this.#scope.matches.namingPackets.add(request.sentAt).add(decoded.exchange.response?.first ?? request.sentAt);
+    this.#volumeHooks.exchange(exchange);
+
+    // Requests and errors must match the options for resources and configs too.
+    const matchesWholeFilter = filter === this.#scope.exchanges || filter.apply(decoded) !== null;
+    if (!matchesWholeFilter) return;
+    if (!filter.isHeadOnly) this.#countRequest(callOf(decoded.exchange), connectionState);
+    this.#requestHooks.exchange(exchange);
+
+    const selectsResources = filter.choosesRows;
+    const isProduceOrFetch = exchange.requestOutline !== null;
+    if (selectsResources && !isProduceOrFetch) {
+      const { namingPackets } = this.#scope.matches;
+      namingPackets.add(request.sentAt);
+      if (decoded.exchange.response !== null) namingPackets.add(decoded.exchange.response.first);
+    }
     if (!filter.isTimeOnly) this.#noteResources(exchange);
   }
 
@@ -80,12 +108,13 @@ export class Matcher {
    * Runs the `requestStarted` hooks together with the `requestFinished` hooks, because whether a request matches is known only once its
    * response has arrived.
    */
-  #count(call: Call, connectionState: ConnectionState): void {
+  #countRequest(call: Call, connectionState: ConnectionState): void {
     const { apiKey, clientId, first, connection } = call;
     const { model, filteredCounts } = this.#scope;
     const { clients, servers, duplicateConnections } = this.#scope.matches;
-    for (const hook of this.#requests.requestStarted) hook(apiKey, clientId, first, connectionState, model, filteredCounts.requests);
-    for (const hook of this.#requests.requestFinished) hook(call, connectionState, model, filteredCounts.requests);
+    for (const hook of this.#requestHooks.requestStarted) hook(apiKey, clientId, first, connectionState, model, filteredCounts.requests);
+    for (const hook of this.#requestHooks.requestFinished) hook(call, connectionState, model, filteredCounts.requests);
+
     clients.ensure(connectionState.client(model.clients, clientId), present);
     servers.ensure(connectionState.server, present);
     if (connection.duplicateOf) duplicateConnections.set(`${connection.duplicateOf.client} ${connection.duplicateOf.server}`, connection);

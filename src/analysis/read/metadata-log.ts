@@ -4,6 +4,7 @@ import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Model } from '../model/model.ts';
 import { sightingOf } from '../model/topic-ids.ts';
+import type { PartitionState } from '../model/topics.ts';
 import type { Handler } from './handler.ts';
 import { batchesOf } from './partitions.ts';
 
@@ -11,54 +12,85 @@ import { batchesOf } from './partitions.ts';
 const FRESH_MILLIS = 5000;
 /** `BrokerRegistrationInControlledShutdownChange` */
 const IN_CONTROLLED_SHUTDOWN = 1;
+const UNKNOWN_EPOCH = -1;
 
 /** What KRaft's metadata log says about brokers and partitions. */
 export const metadataLog: Handler = {
   metadataLog({ request, requestBody, responseOutline, decoded }, model) {
     if (responseOutline === null || decoded.response === null || decoded.response.error !== null) return;
-    // A controller refuses the id of another cluster (`KafkaRaftClient.hasValidClusterId`).
+
+    // A controller refuses the id of another cluster (`KafkaRaftClient.hasValidClusterId`), so an accepted id is its own.
     const clusterId = requestBody?.clusterId ?? null;
     if (clusterId !== null && responseOutline.errorCode === 0) model.brokers.noteClusterOf(request.server, clusterId);
+
     // The metadata log is one partition of one topic.
     const partition = responseOutline.topics[0]?.partitions[0];
     if (partition === undefined) return;
+
     const { logOffsets } = model.topics;
     // Every broker fetches every record, so most responses have nothing new.
     const isNew = (offset: number) => offset > (logOffsets.get(request.server, 'latest') ?? -1);
-    if (!isNew(batchesOf(decoded, 'response', partition).nextOffset - 1)) return;
+    const lastOffset = batchesOf(decoded, 'response', partition).nextOffset - 1;
+    if (!isNew(lastOffset)) return;
+
     for (const { record, meaning } of decoded.context?.internalRecords(decoded.response, partition.records) ?? []) {
-      const isFresh = Math.abs(asCaptured(request.answeredAt).seconds * 1000 - Number(record.timestamp)) < FRESH_MILLIS;
+      const ageMillis = asCaptured(request.answeredAt).seconds * 1000 - Number(record.timestamp);
+      const isFresh = Math.abs(ageMillis) < FRESH_MILLIS;
       if (!isFresh || !isNew(Number(record.offset)) || !meaning.value?.data) continue;
+
       logOffsets.set(request.server, 'latest', Number(record.offset));
       readRecord(meaning.value.data, request, model);
     }
   },
 };
 
-function readRecord(data: Decoded, request: RequestInfo, { topics, servers, brokers }: Model): void {
+function readRecord(record: Decoded, request: RequestInfo, model: Model): void {
+  const { topics, servers, brokers } = model;
   const { server, answeredAt: at } = request;
-  const as = <Name extends keyof Bodies>(name: Name) => (data.plan.name === name ? viewOf<Name>(data) : null);
-  const registered = as('RegisterBrokerRecord');
-  const changed = as('BrokerRegistrationChangeRecord');
-  if (registered) {
-    const { brokerId: nodeId, endPoints } = registered;
+
+  const registration = recordOfType(record, 'RegisterBrokerRecord');
+  if (registration !== null) {
+    const { brokerId: nodeId, endPoints } = registration;
     servers.announcements.push({ kind: 'start', nodeId, server, at });
     brokers.advertised(endPoints.map(({ host, port }) => ({ clusterId: brokers.clusterOf(server), nodeId, host, port })));
   }
-  if (changed?.inControlledShutdown === IN_CONTROLLED_SHUTDOWN)
-    servers.announcements.push({ kind: 'shutdown', nodeId: changed.brokerId, server, at });
-  const created = as('TopicRecord');
-  if (created) topics.named(created.topicId, created.name, sightingOf(request));
-  const change = as('PartitionRecord') ?? as('PartitionChangeRecord');
+
+  const brokerChange = recordOfType(record, 'BrokerRegistrationChangeRecord');
+  if (brokerChange?.inControlledShutdown === IN_CONTROLLED_SHUTDOWN)
+    servers.announcements.push({ kind: 'shutdown', nodeId: brokerChange.brokerId, server, at });
+
+  const newTopic = recordOfType(record, 'TopicRecord');
+  if (newTopic !== null) topics.named(newTopic.topicId, newTopic.name, sightingOf(request));
+
+  readPartitionRecord(record, request, model);
+}
+
+function readPartitionRecord(record: Decoded, request: RequestInfo, { topics }: Model): void {
+  const newPartition = recordOfType(record, 'PartitionRecord');
+  const change = newPartition ?? recordOfType(record, 'PartitionChangeRecord');
   if (change === null) return;
-  // A change has only the fields that changed, and the leader epoch grows with each new leader (`PartitionRegistration.merge`).
-  const known = topics.partition(change.topicId, change.partitionId, server);
-  const leader = change.leader ?? known?.leader;
-  const isr = change.isr ?? known?.isr;
-  const replicas = change.replicas ?? known?.replicas ?? [];
-  const nextEpoch = known === undefined || known.leaderEpoch < 0 ? -1 : known.leaderEpoch + Number(leader !== known.leader);
-  const leaderEpoch = as('PartitionRecord')?.leaderEpoch ?? nextEpoch;
-  if (leader !== undefined && isr !== undefined)
-    topics.noteState(change.topicId, change.partitionId, { leader, leaderEpoch, isr, replicas, since: at, server }, 'controller');
-  else if (leader !== undefined) topics.noteLeader(change.topicId, change.partitionId, request, leader, leaderEpoch);
+
+  // A PartitionChangeRecord has only the fields that changed, so the others come from the previous state.
+  const { topicId, partitionId } = change;
+  const { server, answeredAt } = request;
+  const previous = topics.partition(topicId, partitionId, server);
+  const leader = change.leader ?? previous?.leader;
+  if (leader === undefined) return;
+
+  const leaderEpoch = newPartition?.leaderEpoch ?? epochAfterChange(previous, leader);
+  const isr = change.isr ?? previous?.isr;
+  const replicas = change.replicas ?? previous?.replicas ?? [];
+  if (isr === undefined) topics.noteLeader(topicId, partitionId, request, leader, leaderEpoch);
+  else topics.noteState(topicId, partitionId, { leader, leaderEpoch, isr, replicas, since: answeredAt, server }, 'controller');
+}
+
+/** A PartitionChangeRecord has no leader epoch. That grows with each new leader (`PartitionRegistration.merge`). */
+function epochAfterChange(previous: PartitionState | undefined, leader: number): number {
+  if (previous === undefined || previous.leaderEpoch < 0) return UNKNOWN_EPOCH;
+  return leader === previous.leader ? previous.leaderEpoch : previous.leaderEpoch + 1;
+}
+
+/** The fields of a record; null if it has another type. */
+function recordOfType<Name extends keyof Bodies>(record: Decoded, type: Name): Bodies[Name] | null {
+  return record.plan.name === type ? viewOf<Name>(record) : null;
 }

@@ -2,7 +2,7 @@ import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { Handler } from './handler.ts';
 
-/** Less than any delayed ACK or retransmission timeout. */
+/** Faster requests aren't kept. This is less than any delayed ACK or retransmission timeout. */
 const SLOW_MILLIS = 30;
 
 /** Which clients use each connection and path, and how long their Produce took. */
@@ -13,6 +13,7 @@ export const pathUses: Handler = {
       connectionState.use = network.opened(connection.stream, connectionState.requestInfo(clients, call, first));
       connectionState.transitTime = connections.watched.transitTime(connection.client, connection.server);
     }
+
     const { use } = connectionState;
     if (apiKey !== PRODUCE) return;
     use.produces++;

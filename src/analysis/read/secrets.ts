@@ -11,13 +11,12 @@ import type { Handler } from './handler.ts';
 /** Passwords and bearer tokens of logins in plaintext. */
 export const exposedLogins: Handler = {
   SaslAuthenticate({ request, decoded, connectionState }, { connections }) {
-    const token = decoded.request && saslBytes(decoded.request);
-    if (
-      connectionState.connection.tls !== undefined ||
-      token === null ||
-      !readSaslToken(decoded.sasl?.mechanism ?? null, token).exposesSecret
-    )
-      return;
+    if (connectionState.connection.tls !== undefined || decoded.request === null) return;
+
+    const token = saslBytes(decoded.request);
+    const mechanism = decoded.sasl?.mechanism ?? null;
+    if (token === null || !readSaslToken(mechanism, token).exposesSecret) return;
+
     connections.exposures.push({
       first: request.sentAt,
       apiName: 'SaslAuthenticate',
@@ -27,6 +26,7 @@ export const exposedLogins: Handler = {
       sender: request,
     });
   },
+
   secretToken(first, connectionState, { clients, connections }) {
     if (connectionState.connection.tls !== undefined) return;
     const client = connectionState.client(clients, connectionState.clientId);
@@ -39,25 +39,27 @@ export const exposedLogins: Handler = {
 /** Secrets in the fields of other messages. */
 export const exposedFields: Handler = {
   anyApi({ request, decoded, requestOutline }, model) {
-    // Produce and Fetch have none.
-    if (requestOutline !== null) return;
+    // Produce and Fetch have no secret fields.
+    const isProduceOrFetch = requestOutline !== null;
+    if (isProduceOrFetch) return;
     const { connection, response: frame } = decoded.exchange;
     if (request.apiKey === SASL_AUTHENTICATE || connection.tls !== undefined) return;
+
     const messages = request.apiKey === ENVELOPE ? decoded.forwarded : decoded;
-    if (messages?.request) expose(messages.request, request.sentAt, request, model);
+    if (messages?.request) recordSecrets(messages.request, request.sentAt, request, model);
     // Only fully decoded responses count: if decoding stopped early, a value may be treated as a secret though the broker didn't mark it as
     // sensitive.
-    if (frame !== null && messages?.response?.error === null) expose(messages.response, frame.first, request, model);
+    if (frame !== null && messages?.response?.error === null) recordSecrets(messages.response, frame.first, request, model);
   },
 };
 
-function expose(message: Decoded, first: PacketPosition, sender: RequestInfo, { connections }: Model): void {
+function recordSecrets(message: Decoded, first: PacketPosition, sender: RequestInfo, { connections }: Model): void {
   for (const { path, key } of secretFields(message)) {
-    const inside = sender.apiKey === ENVELOPE ? `${message.plan.side}Data.` : '';
+    const envelopePrefix = sender.apiKey === ENVELOPE ? `${message.plan.side}Data.` : '';
     connections.exposures.push({
       first,
       apiName: codeName(apiNames, sender.apiKey),
-      path: inside + path,
+      path: envelopePrefix + path,
       key,
       client: sender.client,
       sender,

@@ -35,7 +35,7 @@ const profileHandlers: readonly Handler[] = [
 export class SingleClientHandler {
   readonly handler: Handler;
   readonly #filter: Filter | null;
-  #first: Client | null = null;
+  #firstClient: Client | null = null;
   #isStopped = false;
 
   constructor({ filter, model }: Scope) {
@@ -44,13 +44,13 @@ export class SingleClientHandler {
     this.handler = {
       readsMalformed: true,
       anyApi: (exchange) => {
-        if (this.#wants(exchange.request.client)) hooks.exchange(exchange);
+        if (this.#admit(exchange.request.client)) hooks.exchange(exchange);
       },
-      requestFinished: (...given) => {
-        if (!this.#isStopped) for (const hook of hooks.requestFinished) hook(...given);
+      requestFinished: (...args) => {
+        if (!this.#isStopped) for (const hook of hooks.requestFinished) hook(...args);
       },
-      gap(...given) {
-        for (const handler of profileHandlers) handler.gap?.(...given);
+      gap(...args) {
+        for (const handler of profileHandlers) handler.gap?.(...args);
       },
     };
   }
@@ -60,11 +60,16 @@ export class SingleClientHandler {
     return !this.#isStopped;
   }
 
-  #wants(client: Client): boolean {
-    const { clientId = null, client: address = null } = this.#filter?.head ?? {};
-    if (clientId !== null) return clientId(client.id);
-    this.#first ??= client;
-    this.#isStopped ||= address === null && client !== this.#first;
+  /** Returns whether to read an exchange of this client, and stops the handler at a second client if no option selects one. */
+  #admit(client: Client): boolean {
+    const matchesClientId = this.#filter?.head.clientId;
+    if (matchesClientId) return matchesClientId(client.id);
+
+    const hasAddressFilter = Boolean(this.#filter?.head.client);
+    if (hasAddressFilter) return true;
+
+    this.#firstClient ??= client;
+    if (client !== this.#firstClient) this.#isStopped = true;
     return !this.#isStopped;
   }
 }

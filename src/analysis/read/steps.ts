@@ -28,13 +28,16 @@ export function stepHandler(tracer: Tracer): Handler {
 export const transactionsOnly: Handler = {
   ...transactions,
   Produce(exchange, model) {
-    if (exchange.requestOutline?.transactionalId && !model.transactions.hasRead(exchange.request)) readProduce(exchange, model, false);
+    if (!exchange.requestOutline?.transactionalId || model.transactions.hasRead(exchange.request)) return;
+
+    const withVolumes = false;
+    readProduce(exchange, model, withVolumes);
   },
 };
 
 /**
- * Reads the facts that steps state besides their own exchanges: which connections are Kafka, and the life cycles and group memberships of
- * the clients for which `isTraced` is true. `allHandlers` includes all of this.
+ * Reads the context that the steps of a trace mention: which connections are Kafka, and the life cycles and group memberships of the clients
+ * for which `isTraced` is true. A command that uses `allHandlers` doesn't need this handler.
  */
 export function contextHandler(isTraced: (client: Client) => boolean): Handler {
   const ifTraced =
@@ -42,23 +45,27 @@ export function contextHandler(isTraced: (client: Client) => boolean): Handler {
     (exchange, model) => {
       if (isTraced(exchange.request.client)) hook(exchange, model);
     };
+  const groupHooks = Object.entries(groupMembers).map(([api, hook]) => [api, ifTraced(hook as ExchangeHook)] as const);
+
   return {
-    ...Object.fromEntries(Object.entries(groupMembers).map(([api, hook]) => [api, ifTraced(hook as ExchangeHook)])),
+    ...Object.fromEntries(groupHooks),
     ...lifeCycles,
-    anyApi(exchange, model) {
-      if (isTraced(exchange.request.client)) lifeCycles.anyApi(exchange, model);
-    },
-    // Any client may remove a member.
+    anyApi: ifTraced(lifeCycles.anyApi),
+
+    // This is read for all clients, because any client may remove a traced member from its group.
     LeaveGroup(exchange, model) {
       groupMembers.LeaveGroup?.(exchange, model);
       lifeCycles.LeaveGroup(exchange);
     },
+
+    // One response is enough to show that a server speaks Kafka.
     requestFinished({ apiKey, response }, { server }, { servers }) {
       if (response !== null && !servers.states.has(server)) servers.responded(server, apiKey, response.first);
     },
+
     watchConnections(watched, model) {
       model.connections.watched = watched;
     },
-    tls: (...given) => connections.tls?.(...given),
+    tls: (...args) => connections.tls?.(...args),
   };
 }

@@ -14,7 +14,7 @@ import { keySamples, writerDetails } from './writers.ts';
 /** Reads the details of all subjects, for the HTML report. It leaves out the counts of keys, which need the records. */
 export function everySubjectHandlers(details: Details, scope: Scope): Handler[] {
   const choice = new EverySubject(scope.model);
-  const all = [
+  const handlerFactories = [
     requestDetails,
     nodeDetails,
     replicaDetails,
@@ -25,7 +25,7 @@ export function everySubjectHandlers(details: Details, scope: Scope): Handler[] 
     fetchDetails,
     memberDetails,
   ];
-  return all.map((handlerOf) => handlerOf(details, choice, scope));
+  return handlerFactories.map((handlerOf) => handlerOf(details, choice, scope));
 }
 
 /** Reads the few details that the body of `summary` shows. */

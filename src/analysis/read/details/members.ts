@@ -1,30 +1,30 @@
 import { getOrCreate } from '../../../base/collections.ts';
 import { GROUP } from '../../../protocol/schema/enums.ts';
 import { isAfter } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Details } from '../../model/details/details.ts';
 import { MemberActivity } from '../../model/details/member-activity.ts';
+import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import type { Handler, ReadExchange } from '../handler.ts';
+import { isAfterWindow } from './time-window.ts';
 
 type HeartbeatApi = 'Heartbeat' | `${'Consumer' | 'Share' | 'Streams'}GroupHeartbeat`;
 type JoinApi = 'JoinGroup' | 'SyncGroup';
 type CommitApi = 'OffsetCommit' | 'TxnOffsetCommit';
+type MemberExchange = ReadExchange<HeartbeatApi | JoinApi | CommitApi>;
 
 /** Reads when the members of the chosen groups sent heartbeats, fetches and commits. It must come after the handler of members. */
 export function memberDetails({ activities, lastFetches }: Details, choice: SubjectChoice, scope: Scope): Handler {
-  function activityOf({
-    request,
-    requestBody,
-    responseBody,
-  }: ReadExchange<HeartbeatApi | JoinApi | CommitApi>): MemberActivity | undefined {
-    if (requestBody === null || !choice.hasResource(GROUP, requestBody.groupId) || !scope.overlaps(request.sentAt, null)) return undefined;
-    const memberId = requestBody.memberId || (responseBody !== null && 'memberId' in responseBody && responseBody.memberId);
-    const { groups } = scope.model;
-    let member = memberId ? groups.member(requestBody.groupId, memberId, request.server) : undefined;
-    // librdkafka may send a last Heartbeat without its member id.
-    if (!memberId && 'generationId' in requestBody) member = groups.memberOn(request, requestBody.groupId, requestBody.generationId);
-    return member && getOrCreate(activities, member, () => new MemberActivity(lastFetches.get(request.client) ?? null));
+  /** The activity of a request's sender; undefined if that is no known member of a chosen group. */
+  function activityOf({ request, requestBody, responseBody }: MemberExchange): MemberActivity | undefined {
+    if (requestBody === null || !choice.hasResource(GROUP, requestBody.groupId) || isAfterWindow(scope, request.sentAt)) return undefined;
+
+    const member = senderOf(request, requestBody, responseBody, scope.model);
+    if (member === undefined) return undefined;
+    return getOrCreate(activities, member, () => new MemberActivity(lastFetches.get(request.client) ?? null));
   }
 
   function readHeartbeat(exchange: ReadExchange<HeartbeatApi>): void {
@@ -36,12 +36,18 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
   }
 
   function readCommit(exchange: ReadExchange<CommitApi>): void {
-    const isRefused = () => exchange.responseBody?.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode !== 0));
-    activityOf(exchange)?.committed(exchange.request, isRefused() === true);
+    const activity = activityOf(exchange);
+    if (activity === undefined) return;
+
+    const isRefused = exchange.responseBody?.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode !== 0)) ?? false;
+    activity.committed(exchange.request, isRefused);
   }
 
   function readFetch({ request: { client, sentAt } }: ReadExchange): void {
-    if (scope.overlaps(sentAt, null) && !isAfter(lastFetches.get(client) ?? sentAt, sentAt)) lastFetches.set(client, sentAt);
+    if (isAfterWindow(scope, sentAt)) return;
+
+    const lastFetch = lastFetches.get(client);
+    if (lastFetch === undefined || !isAfter(lastFetch, sentAt)) lastFetches.set(client, sentAt);
   }
 
   return {
@@ -56,4 +62,22 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
     Fetch: readFetch,
     ShareFetch: readFetch,
   };
+}
+
+function senderOf(
+  request: RequestInfo,
+  requestBody: NonNullable<MemberExchange['requestBody']>,
+  responseBody: MemberExchange['responseBody'],
+  { groups }: Model,
+): Member | undefined {
+  const { groupId, memberId } = requestBody;
+  if (memberId) return groups.member(groupId, memberId, request.server);
+
+  // A new member gets its id in the response.
+  const assignedId = responseBody !== null && 'memberId' in responseBody ? responseBody.memberId : null;
+  if (assignedId) return groups.member(groupId, assignedId, request.server);
+
+  // librdkafka may send a last Heartbeat without its member id.
+  if ('generationId' in requestBody) return groups.memberOn(request, groupId, requestBody.generationId);
+  return undefined;
 }

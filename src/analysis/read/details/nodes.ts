@@ -6,38 +6,43 @@ import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { errors } from '../errors.ts';
 import type { Handler } from '../handler.ts';
+import { isAfterWindow } from './time-window.ts';
 
 /** `EndpointType.CONTROLLER` (KIP-919) */
 const CONTROLLERS = 2;
 
 /** A size is -1 after an error, and the largest int64 if it overflowed, as on EFS (`ReplicaManager.adjustForLargeFileSystems`). */
-const known = (bytes = -1) => (bytes < 0 || bytes >= 2 ** 63 ? null : bytes);
+function sizeOrNull(bytes: number | undefined): number | null {
+  return bytes === undefined || bytes < 0 || bytes >= 2 ** 63 ? null : bytes;
+}
 
 /** Reads which brokers a cluster lists, and their disks. */
 export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: Scope): Handler {
-  const timeOf = ({ sentAt, answeredAt }: RequestInfo) => (scope.overlaps(sentAt, null) ? answeredAt : null);
+  // A response after the time window still shows a broker's address, but not that the broker was up within the window.
+  const listedAt = ({ sentAt, answeredAt }: RequestInfo) => (isAfterWindow(scope, sentAt) ? null : answeredAt);
+
   return {
     readsMalformed: true,
 
     Metadata({ request, responseBody }) {
-      for (const broker of responseBody?.brokers ?? []) nodes.listed(broker, request.server, timeOf(request));
+      for (const broker of responseBody?.brokers ?? []) nodes.listed(broker, request.server, listedAt(request));
     },
 
     DescribeCluster({ request, responseBody }) {
       if (responseBody === null || responseBody.endpointType === CONTROLLERS) return;
       for (const { brokerId: nodeId, host, port, rack, isFenced } of responseBody.brokers)
-        nodes.listed({ nodeId, host, port, rack }, request.server, isFenced ? null : timeOf(request));
+        nodes.listed({ nodeId, host, port, rack }, request.server, isFenced ? null : listedAt(request));
     },
 
     DescribeLogDirs({ request, requestBody, responseBody }) {
-      if (responseBody === null || timeOf(request) === null) return;
+      if (responseBody === null || isAfterWindow(scope, request.sentAt)) return;
       for (const { logDir: path, errorCode, totalBytes, usableBytes, topics } of responseBody.results)
         nodes.disks.set(`${request.server} ${path}`, {
           request,
           path,
           errorCode,
-          totalBytes: known(totalBytes),
-          usableBytes: known(usableBytes),
+          totalBytes: sizeOrNull(totalBytes),
+          usableBytes: sizeOrNull(usableBytes),
           replicaBytes: sumOf(topics, ({ partitions }) => sumOf(partitions, ({ partitionSize }) => partitionSize)),
           hasAllReplicas: requestBody?.topics === null,
         });

@@ -1,3 +1,4 @@
+import type { Bodies } from '../../../protocol/decode/views.ts';
 import { GROUP } from '../../../protocol/schema/enums.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { OffsetKind } from '../../model/details/partitions.ts';
@@ -7,16 +8,16 @@ import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { fetchedOffsets } from '../commits.ts';
 import type { Handler } from '../handler.ts';
 import { ByPartition } from '../partitions.ts';
+import { isAfterWindow } from './time-window.ts';
 
-/** By `ListOffsetsRequest.LATEST_TIMESTAMP` and `EARLIEST_TIMESTAMP`. */
-const listedKinds = new Map<number, OffsetKind>([
-  [-1, 'log end'],
-  [-2, 'log start'],
-]);
+/** The special timestamps of `ListOffsetsRequest`. */
+const LATEST_TIMESTAMP = -1;
+const EARLIEST_TIMESTAMP = -2;
 
 /** Reads what the subject's producers sent, which offsets its clients were told, and the sizes of its partitions. */
 export function partitionDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Handler {
-  function told(event: PartitionEvent, kind: OffsetKind, offset: number): void {
+  /** Keeps the first offset of each kind that a client was told in the time window. */
+  function recordFirstOffset(event: PartitionEvent, kind: OffsetKind, offset: number): void {
     const { request } = event;
     if (scope.overlaps(request.sentAt)) details.offsetsOf(event).told[kind] ??= { offset, request };
   }
@@ -30,37 +31,60 @@ export function partitionDetails({ partitions: details }: Details, choice: Subje
     },
 
     ListOffsets({ request, requestBody, responseBody }) {
-      if (requestBody === null || responseBody === null || !scope.overlaps(request.sentAt, null)) return;
-      const asked = new ByPartition<number>();
-      for (const { name, partitions } of requestBody.topics)
-        for (const each of partitions) asked.set(name, each.partitionIndex, each.timestamp);
-      for (const { name: topic, partitions } of responseBody.topics.filter(({ name }) => choice.mayNeed(request.client, name))) {
-        for (const { partitionIndex: partition, errorCode, oldStyleOffsets, offset = oldStyleOffsets?.[0] ?? -1 } of partitions) {
-          const timestamp = asked.get(topic, partition) ?? Number.NaN;
-          const kind = timestamp >= 0 ? 'by time' : listedKinds.get(timestamp);
-          if (errorCode === 0 && offset >= 0 && kind !== undefined) told({ request, topic, partition }, kind, offset);
+      if (requestBody === null || responseBody === null || isAfterWindow(scope, request.sentAt)) return;
+
+      const timestamps = requestedTimestamps(requestBody);
+      for (const { name: topic, partitions } of responseBody.topics) {
+        if (!choice.mayNeed(request.client, topic)) continue;
+
+        for (const result of partitions) {
+          const partition = result.partitionIndex;
+          const kind = offsetKindOf(timestamps.get(topic, partition));
+          // Version 0 returns a list of offsets.
+          const offset = result.offset ?? result.oldStyleOffsets?.[0] ?? -1;
+          if (result.errorCode === 0 && offset >= 0 && kind !== null) recordFirstOffset({ request, topic, partition }, kind, offset);
         }
       }
     },
 
     OffsetFetch(exchange) {
-      if (!scope.overlaps(exchange.request.sentAt, null)) return;
+      if (isAfterWindow(scope, exchange.request.sentAt)) return;
+
+      const hasGroupFilter = choice.filter?.options.group !== undefined;
       for (const { request, group, topic, isId, partition, offset } of fetchedOffsets(exchange)) {
-        if (choice.filter?.options.group !== undefined && !choice.hasResource(GROUP, group)) continue;
+        if (hasGroupFilter && !choice.hasResource(GROUP, group)) continue;
         if (!choice.mayNeed(request.client, topic, isId)) continue;
+
         const event = { request, topic, partition };
-        if (offset >= 0) told(event, 'committed', offset);
+        if (offset >= 0) recordFirstOffset(event, 'committed', offset);
         else details.uncommitted.set(request.server, `${partition} ${topic} ${group}`, { ...event, group, at: request.sentAt });
       }
     },
 
     DescribeLogDirs({ request, responseBody }) {
-      if (!scope.overlaps(request.sentAt, null)) return;
-      for (const { name: topic, partitions } of responseBody?.results.flatMap(({ topics }) => topics) ?? []) {
+      if (responseBody === null || isAfterWindow(scope, request.sentAt)) return;
+
+      for (const { name: topic, partitions } of responseBody.results.flatMap(({ topics }) => topics)) {
+        if (!choice.hasTopic(topic)) continue;
         // A future replica is the copy that is being moved to another directory (KIP-113).
-        for (const { partitionIndex: partition, partitionSize: bytes, isFutureKey } of choice.hasTopic(topic) ? partitions : [])
+        for (const { partitionIndex: partition, partitionSize: bytes, isFutureKey } of partitions)
           if (!isFutureKey) details.diskSizes.set(`${request.server} ${partition} ${topic}`, { request, topic, partition, bytes });
       }
     },
   };
+}
+
+function requestedTimestamps({ topics }: Bodies['ListOffsetsRequest']): ByPartition<number> {
+  const timestamps = new ByPartition<number>();
+  for (const { name, partitions } of topics) {
+    for (const { partitionIndex, timestamp } of partitions) timestamps.set(name, partitionIndex, timestamp);
+  }
+  return timestamps;
+}
+
+/** What a ListOffsets request asks for with a timestamp; null for the other special timestamps. */
+function offsetKindOf(timestamp: number | undefined): OffsetKind | null {
+  if (timestamp === LATEST_TIMESTAMP) return 'log end';
+  if (timestamp === EARLIEST_TIMESTAMP) return 'log start';
+  return timestamp !== undefined && timestamp >= 0 ? 'by time' : null;
 }

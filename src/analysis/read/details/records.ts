@@ -8,8 +8,8 @@ import type { RecordTally } from '../../model/details/record-counts.ts';
 import type { Produced } from '../../model/traffic-events.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
-import type { Handler, ReadExchange } from '../handler.ts';
-import { batchesOf } from '../partitions.ts';
+import { followerIdOf, type Handler, type ReadExchange } from '../handler.ts';
+import { batchesOf, type ProducedPartition } from '../partitions.ts';
 
 /** A longer key is told apart from others by its length, its CRC and this many of its last bytes. */
 const WHOLE_KEY_BYTES = 40;
@@ -18,16 +18,24 @@ const WHOLE_KEY_BYTES = 40;
 export function recordDetails({ records: counts }: Details, choice: SubjectChoice, scope: Scope): Handler {
   let hasWrites = false;
 
-  function inspect({ request, decoded }: ReadExchange, message: Decoded, partition: number, entry: number, tally: RecordTally): void {
-    for (const batch of decoded.context?.records(message, entry)?.batches() ?? []) {
+  /** Adds the records of one partition to a tally. `recordsEntry` locates their field in the decoded message. */
+  function tallyRecords(
+    { request, decoded }: ReadExchange,
+    message: Decoded,
+    partition: number,
+    recordsEntry: number,
+    tally: RecordTally,
+  ): void {
+    for (const batch of decoded.context?.records(message, recordsEntry)?.batches() ?? []) {
       if (batch.isControl || !batch.holdsRecords || counts.isFull) continue;
-      if (tally.source === 'read' && !tally.isNewBatch(partition, batch.baseOffset)) continue;
+      const wasReadBefore = tally.source === 'read' && !tally.isNewBatch(partition, batch.baseOffset);
+      if (wasReadBefore) continue;
+
       for (const { decoded: record } of batch.records()) {
         if (counts.isFull) return;
-        const key = fieldOf(record, 'key');
-        const value = fieldOf(record, 'value');
-        const valueBytes = value === NO_ENTRY ? null : contentBytes(record, value);
-        counts.inspected((key === NO_ENTRY ? 0 : contentBytes(record, key)) + (valueBytes ?? 0));
+        const keyBytes = sizeOfField(record, 'key');
+        const valueBytes = sizeOfField(record, 'value');
+        counts.inspected((keyBytes ?? 0) + (valueBytes ?? 0));
         tally.add(partition, keyDigestOf(record), valueBytes, request.sentAt);
       }
     }
@@ -35,37 +43,43 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
 
   function readFetch(exchange: ReadExchange): void {
     const { request, decoded, requestOutline, responseOutline } = exchange;
-    if (hasWrites || counts.isFull || decoded.response === null || decoded.exchange.response?.omittedBytes) return;
-    if ((requestOutline?.replicaId ?? -1) >= 0 || !scope.overlaps(request.sentAt)) return;
-    for (const { topic, partitions } of responseOutline?.topics ?? []) {
-      for (const data of choice.hasTopic(topic) ? partitions : []) {
-        if (batchesOf(decoded, 'response', data).records === 0) continue;
-        inspect(
-          exchange,
-          decoded.response,
-          data.partition,
-          data.records,
-          counts.of(scope.model.topics.name(topic), request.server, 'read'),
-        );
+    if (hasWrites || counts.isFull || !scope.overlaps(request.sentAt)) return;
+    if (decoded.response === null || responseOutline === null) return;
+
+    const isConsumer = followerIdOf(requestOutline) === null;
+    const hasOnlyBatchHeaders = Boolean(decoded.exchange.response?.omittedBytes);
+    if (!isConsumer || hasOnlyBatchHeaders) return;
+
+    for (const { topic, partitions } of responseOutline.topics) {
+      if (!choice.hasTopic(topic)) continue;
+
+      for (const result of partitions) {
+        if (batchesOf(decoded, 'response', result).records === 0) continue;
+        const tally = counts.of(scope.model.topics.name(topic), request.server, 'read');
+        tallyRecords(exchange, decoded.response, result.partition, result.records, tally);
       }
     }
   }
 
-  return {
-    readsRecords: (apiKey) => !counts.isFull && (apiKey === PRODUCE || (!hasWrites && (apiKey === FETCH || apiKey === SHARE_FETCH))),
-    Fetch: readFetch,
-    ShareFetch: readFetch,
-    partitions: {
-      produced(event, exchange) {
-        const { request, decoded } = exchange;
-        if (counts.isFull || decoded.request === null || !isWritten(event) || !hasKeptRecords(exchange)) return;
-        if (!scope.overlaps(request.sentAt) || !choice.hasTopic(event.topic)) return;
-        hasWrites = true;
-        const tally = counts.of(scope.model.topics.name(event.topic), request.server, 'written');
-        if (!tally.isRetry(event)) inspect(exchange, decoded.request, event.partition, event.recordsEntry, tally);
-      },
-    },
-  };
+  function readProduced(event: ProducedPartition, exchange: ReadExchange): void {
+    const { request, decoded } = exchange;
+    if (counts.isFull || !isWritten(event)) return;
+    if (decoded.request === null || !hasKeptRecords(exchange)) return;
+    if (!scope.overlaps(request.sentAt) || !choice.hasTopic(event.topic)) return;
+
+    hasWrites = true;
+    const tally = counts.of(scope.model.topics.name(event.topic), request.server, 'written');
+    const isRetry = tally.isRetry(event);
+    if (!isRetry) tallyRecords(exchange, decoded.request, event.partition, event.recordsEntry, tally);
+  }
+
+  function readsRecords(apiKey: number): boolean {
+    if (counts.isFull) return false;
+    if (apiKey === FETCH || apiKey === SHARE_FETCH) return !hasWrites;
+    return apiKey === PRODUCE;
+  }
+
+  return { readsRecords, Fetch: readFetch, ShareFetch: readFetch, partitions: { produced: readProduced } };
 }
 
 /** Whether the broker accepted the records, or wasn't asked to say so. */
@@ -73,14 +87,24 @@ export function isWritten({ errorCode, acks }: Produced): boolean {
   return errorCode === 0 || acks === 0;
 }
 
+/** Whether the pipeline kept the records of a request. Of a large one, it may keep only the batch headers. */
 export function hasKeptRecords({ decoded }: ReadExchange): boolean {
   return !decoded.exchange.request.omittedBytes;
 }
 
-/** The tape entry of a record's key or value; NO_ENTRY if it is null. */
+/** The size of a record's key or value in bytes; null if that field is null. */
+function sizeOfField(record: Decoded, name: 'key' | 'value'): number | null {
+  const entry = fieldOf(record, name);
+  return entry === NO_ENTRY ? null : contentBytes(record, entry);
+}
+
+/** The index of a record's key or value among its decoded fields; NO_ENTRY if it is null. */
 function fieldOf(record: Decoded, name: 'key' | 'value'): number {
   const entry = memberEntry(record, bodyEntry(record), name);
-  return entry === NO_ENTRY || auxAt(record, entry) < 0 ? NO_ENTRY : entry;
+  if (entry === NO_ENTRY) return NO_ENTRY;
+
+  const length = auxAt(record, entry);
+  return length < 0 ? NO_ENTRY : entry;
 }
 
 /** A text that is equal for equal keys; null for a record without a key. */

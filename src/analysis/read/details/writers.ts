@@ -8,7 +8,8 @@ import type { LastWrites } from '../../model/details/writers.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import type { ConnectionState } from '../connection-state.ts';
-import type { Handler } from '../handler.ts';
+import type { Handler, ReadExchange } from '../handler.ts';
+import type { ProducedPartition } from '../partitions.ts';
 import { hasKeptRecords, isWritten, keyDigestOf } from './records.ts';
 
 const SAMPLED_RECORDS_PER_BATCH = 16;
@@ -17,7 +18,9 @@ const SAMPLED_RECORDS_PER_BATCH = 16;
 export function writerDetails({ writers }: Details, choice: SubjectChoice, scope: Scope): Handler {
   const lastWrites = new WeakMap<ConnectionState, LastWrites>();
   return {
-    closed: (_connection, _closing, connectionState) => void lastWrites.delete(connectionState),
+    closed(_connection, _closing, connectionState) {
+      lastWrites.delete(connectionState);
+    },
 
     partitions: {
       produced(event, { connectionState }) {
@@ -29,37 +32,56 @@ export function writerDetails({ writers }: Details, choice: SubjectChoice, scope
   };
 }
 
-/** Samples the keys that producers write. A large request keeps its records only if the schedule of its connection takes it. */
+/**
+ * Samples the keys that producers write. The pipeline normally keeps only the batch headers of a large request. So each connection has a
+ * schedule, which picks ever fewer requests whose records are kept for the sample.
+ */
 export function keySamples({ writers }: Details, _choice: SubjectChoice, scope: Scope): Handler {
   const budget = new SampleBudget();
   const schedules = new WeakMap<KafkaConnection, Schedule>();
   return {
-    readsRecords: (apiKey, connection) =>
-      apiKey === PRODUCE && !budget.isUsedUp && getOrCreate(schedules, connection, () => new Schedule()).takes(),
+    readsRecords(apiKey, connection) {
+      if (apiKey !== PRODUCE || budget.isUsedUp) return false;
+      return getOrCreate(schedules, connection, () => new Schedule()).takes();
+    },
 
     partitions: {
       produced(event, exchange) {
         const { records } = event.batches;
         if (budget.isUsedUp || records === 0 || !isWritten(event)) return;
-        const writer = scope.overlaps(event.request.sentAt) ? writers.of(event) : null;
+        if (!scope.overlaps(event.request.sentAt)) return;
+
+        const writer = writers.of(event);
         if (writer === null) return;
         writer.keys ??= new KeySample();
         writer.keys.written(records);
-        if (!hasKeptRecords(exchange) || !writer.keys.takesBatch()) return;
-        const { context, request } = exchange.decoded;
-        const [batch] = (request && context?.records(request, event.recordsEntry)?.batches()) ?? [];
-        if (!batch?.holdsRecords) return;
-        const digests: (string | null)[] = [];
-        let bytes = event.batches.bytes;
-        let index = 0;
-        for (const { decoded: record } of batch.records()) {
-          if (batch.codec !== 0) bytes = record.bytes.length;
-          if (!isSampled(index++, SAMPLED_RECORDS_PER_BATCH / records)) continue;
-          if (digests.push(keyDigestOf(record)) === SAMPLED_RECORDS_PER_BATCH) break;
-        }
-        writer.keys.add(digests, records);
-        budget.spend(digests.length, bytes);
+
+        const isSampledBatch = hasKeptRecords(exchange) && writer.keys.takesBatch();
+        if (isSampledBatch) sampleFirstBatch(event, exchange, writer.keys, budget);
       },
     },
   };
+}
+
+/** Adds a few keys, spread over a partition's first batch, to the sample. */
+function sampleFirstBatch(event: ProducedPartition, { decoded }: ReadExchange, sample: KeySample, budget: SampleBudget): void {
+  if (decoded.request === null) return;
+  const [batch] = decoded.context?.records(decoded.request, event.recordsEntry)?.batches() ?? [];
+  if (!batch?.holdsRecords) return;
+
+  const isCompressed = batch.codec !== 0;
+  const sampledShare = SAMPLED_RECORDS_PER_BATCH / event.batches.records;
+  const digests: (string | null)[] = [];
+  let uncompressedBytes = event.batches.bytes;
+  let index = 0;
+  for (const { decoded: record } of batch.records()) {
+    // The records of a compressed batch share the buffer into which it was decompressed.
+    if (isCompressed) uncompressedBytes = record.bytes.length;
+    if (isSampled(index, sampledShare)) digests.push(keyDigestOf(record));
+    if (digests.length === SAMPLED_RECORDS_PER_BATCH) break;
+    index++;
+  }
+
+  sample.add(digests, event.batches.records);
+  budget.spend(digests.length, uncompressedBytes);
 }

@@ -1,0 +1,77 @@
+import { getOrCreate } from '../../base/collections.ts';
+import type { ConfigEntry, ConfigSet, ConfigSets } from '../../configs/config-set.ts';
+import { maskedValue, type Synonym } from '../../configs/synonyms.ts';
+import { ownSource } from '../../configs/values.ts';
+import { MAX_MEMO_BYTES } from '../../limits.ts';
+import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
+import { withDeferredConfigs } from '../../protocol/decode/deferred-configs.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { type Bodies, entryOf } from '../../protocol/decode/views.ts';
+import { nodeAt } from '../../protocol/decode/walk.ts';
+import { WireMemo } from '../../protocol/decode/wire-memo.ts';
+import { BROKER, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
+
+export type DescribedResult = Bodies['DescribeConfigsResponse']['results'][number];
+
+/** For the config sets of each model, a cache from the wire bytes of a list of configs to its set. */
+const memos = new WeakMap<ConfigSets, WireMemo<ConfigSet>>();
+
+/**
+ * The config set of a DescribeConfigs or CreateTopics result; null if there is no room for it. Most topics have identical bytes here, so a
+ * known set is found by comparing bytes, without decoding them.
+ */
+export function configSetOf(result: DescribedResult, resource: Resource, response: Decoded, sets: ConfigSets): ConfigSet | null {
+  const memo = getOrCreate(memos, sets, newMemo);
+  // The entries depend on which source means "set on this resource", so that is part of the cache key.
+  const overrideSource = ownSource(resource) ?? 0;
+
+  // The tape holds the position of each decoded field in the message.
+  const { bytes, origin, tape } = response;
+  const listEntry = entryOf(result, 'configs');
+  const schemaNode = nodeAt(response, listEntry);
+  const start = origin + (tape[listEntry + Word.start] as number);
+  const end = origin + (tape[listEntry + Word.end] as number);
+  const cachedSet = memo.get(schemaNode, overrideSource, bytes, start, end);
+  if (cachedSet !== null) return cachedSet;
+
+  const { configs } = withDeferredConfigs(response, result);
+  const entries = configs.map((config) => entryFrom(config, overrideSource));
+  const set = sets.of(resource.type === BROKER ? unmasked(entries) : entries);
+
+  // Only bytes that have occurred before are worth caching.
+  if (set !== null && memo.wasSeenBefore) memo.keep(schemaNode, overrideSource, bytes, start, end, set, 0);
+  return set;
+}
+
+function newMemo(): WireMemo<ConfigSet> {
+  return new WireMemo(MAX_MEMO_BYTES / 2);
+}
+
+function entryFrom(config: DescribedResult['configs'][number], overrideSource: number): ConfigEntry {
+  const { name: key, value, configSource, isSensitive, configType } = config;
+  const fallbacks = fallbacksOf(config, overrideSource);
+  return { key, value, source: configSource ?? null, isSensitive, type: configType ?? UNKNOWN_TYPE, fallbacks, isMasked: false };
+}
+
+/** The values that would apply without an override, in order of precedence (KIP-226). Null if the response has no synonyms. */
+function fallbacksOf({ synonyms }: DescribedResult['configs'][number], overrideSource: number): Synonym[] | null {
+  if (!synonyms?.length) return null;
+
+  const fallbacks: Synonym[] = [];
+  for (const { name, value, source } of synonyms) {
+    if (source !== overrideSource) fallbacks.push({ key: name, value, source });
+  }
+  return fallbacks;
+}
+
+/**
+ * For some keys that have a synonym in a smaller unit, a broker may report Kafka's default instead of the value in its properties file. This
+ * restores the file's value where it is certain, and sets `isMasked` where it is unknown.
+ */
+function unmasked(entries: readonly ConfigEntry[]): ConfigEntry[] {
+  return entries.map((entry) => {
+    const masked = maskedValue(BROKER, entry, entry.fallbacks ?? [], (name) => entries.find(({ key }) => key === name));
+    if (masked === null) return entry;
+    return { ...entry, value: masked.isCertain ? masked.value : entry.value, isMasked: masked.value === null };
+  });
+}
