@@ -51,7 +51,10 @@ export class Counter {
     return buckets;
   }
 
-  /** Adds the bytes to `parts`, which divide the time from `start` to `end` equally. A bucket is spread evenly over the parts that it overlaps. */
+  /**
+   * Adds the bytes to `parts`, which divide the time from `start` to `end` equally. A bucket is spread evenly over the parts that it
+   * overlaps.
+   */
   addBytesTo(parts: Float64Array, start: number, end: number): void {
     const data = this.#data;
     const { seconds } = this.#resolution;

@@ -78,7 +78,9 @@ export class Failure {
   readonly details: ErrorDetails;
   /** The number of responses with the error. */
   count = 0;
-  /** In how many of these responses it was the first failure. Summing this counts a response once, even if it failed for several resources. */
+  /**
+   * In how many of these responses it was the first failure. Summing this counts a response once, even if it failed for several resources.
+   */
   firstInResponses = 0;
   /**
    * Records in rejected batches. A retried batch counts each time. Of a batch that was split, only the records that were not resent count.

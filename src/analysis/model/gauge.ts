@@ -11,7 +11,10 @@ interface Thinning {
   /** The last point before each multiple of this time was kept, so the value is exact at those times. */
   readonly gridSeconds: number;
   readonly droppedPoints: number;
-  /** `longestSeconds`, `pausedSeconds` and `deviation` of each interval in turn; zeros if nothing was dropped. Newer intervals have no entry. */
+  /**
+   * `longestSeconds`, `pausedSeconds` and `deviation` of each interval in turn; zeros if nothing was dropped. Newer intervals have no
+   * entry.
+   */
   readonly dropped: readonly number[];
 }
 

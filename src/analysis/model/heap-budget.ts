@@ -63,8 +63,8 @@ export class StoreSize {
   }
 
   /**
-   * The units that still fit; negative if the limit is exceeded. The first call after the heap budget is used up lowers the limit to what the
-   * store holds then, plus its allowance.
+   * The units that still fit; negative if the limit is exceeded. The first call after the heap budget is used up lowers the limit to what
+   * the store holds then, plus its allowance.
    */
   get left(): number {
     if (this.#heap.isUsedUp && !this.#isLowered) {

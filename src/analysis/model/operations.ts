@@ -73,8 +73,8 @@ export class Operations extends PerClusterStore {
   }
 
   /**
-   * Remembers a periodic action, and returns whether it has occurred before. Consumers that assign their own partitions commit offsets every
-   * few seconds, and Kafka Streams deletes records as often. Only the first occurrence is recorded.
+   * Remembers a periodic action, and returns whether it has occurred before. Consumers that assign their own partitions commit offsets
+   * every few seconds, and Kafka Streams deletes records as often. Only the first occurrence is recorded.
    */
   #trackRepetition({ client, server }: RequestInfo, action: Action): boolean {
     if (action.kind !== 'offsets-set' && action.kind !== 'records-deleted') return false;

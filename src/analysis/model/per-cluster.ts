@@ -72,7 +72,9 @@ export class PerCluster<Key, Value> {
     else this.#entries.set(key, others);
   }
 
-  /** The cluster that a key belongs to for this server: the server's own or, if that is unknown, that of the value which the server gets. */
+  /**
+   * The cluster that a key belongs to for this server: the server's own or, if that is unknown, that of the value which the server gets.
+   */
   clusterOf(server: Server | undefined, key: Key): string | null {
     const clusterId = this.#clusterOfServer(server);
     if (clusterId !== null) return clusterId;

@@ -98,7 +98,9 @@ export class ConnectionTimer {
   }
 }
 
-/** How long the broker held a request; 0 without a response. A pipelined request counts only from `earliestStart`, the previous response. */
+/**
+ * How long the broker held a request; 0 without a response. A pipelined request counts only from `earliestStart`, the previous response.
+ */
 function millisAtBroker({ sent, responded, roundTripMillis }: ExchangeTimes, earliestStart: PacketPosition): number {
   const sinceArrivalMillis = elapsed(sent, responded) - roundTripMillis;
   if (Number.isNaN(sinceArrivalMillis) || sinceArrivalMillis <= 0) return 0;

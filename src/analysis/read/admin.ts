@@ -98,7 +98,10 @@ const aclAndQuotaHooks: Handler = {
 /** Changes and listings of ACLs and quotas. */
 export const aclsAndQuotas: Handler = { ...aclAndQuotaHooks, Envelope: forwardedTo(aclAndQuotaHooks) };
 
-/** DeleteRecords also succeeds for an offset at or before the log start, and then deletes nothing (`UnifiedLog.maybeIncrementLogStartOffset`). */
+/**
+ * DeleteRecords also succeeds for an offset at or before the log start, and then deletes nothing
+ * (`UnifiedLog.maybeIncrementLogStartOffset`).
+ */
 function mayHaveMovedLogStart(
   { topics }: Bodies['DeleteRecordsRequest'],
   result: Bodies['DeleteRecordsResponse']['topics'][number],

@@ -65,8 +65,8 @@ function fallbacksOf({ synonyms }: DescribedResult['configs'][number], overrideS
 }
 
 /**
- * For some keys that have a synonym in a smaller unit, a broker may report Kafka's default instead of the value in its properties file. This
- * restores the file's value where it is certain, and sets `isMasked` where it is unknown.
+ * For some keys that have a synonym in a smaller unit, a broker may report Kafka's default instead of the value in its properties file.
+ * This restores the file's value where it is certain, and sets `isMasked` where it is unknown.
  */
 function unmasked(entries: readonly ConfigEntry[]): ConfigEntry[] {
   return entries.map((entry) => {

@@ -47,8 +47,8 @@ export type AnyRequest = Partial<
 >;
 
 /**
- * What an exchange says about an error, apart from the broker's message. A top-level error applies to the whole request, and not just to one
- * of its resources.
+ * What an exchange says about an error, apart from the broker's message. A top-level error applies to the whole request, and not just to
+ * one of its resources.
  */
 export function errorDetailsOf(exchange: ReadExchange, response: Decoded, code: number, isTopLevel: boolean): ErrorDetails {
   const { request, requestBody, decoded, connectionState } = exchange;

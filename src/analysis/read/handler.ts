@@ -69,8 +69,8 @@ export function isMalformed(message: Decoded | null, frame: Frame | null): boole
 type Messages = Pick<DecodedExchange, 'request' | 'response'>;
 
 /**
- * Reads one exchange. `counts` is where sums go: normally the model itself. With a filter, the handlers of filtered-counts.ts see a matching
- * exchange a second time, with the filter's own `counts`. Only the handlers of Produce and Fetch use `partitions`.
+ * Reads one exchange. `counts` is where sums go: normally the model itself. With a filter, the handlers of filtered-counts.ts see a
+ * matching exchange a second time, with the filter's own `counts`. Only the handlers of Produce and Fetch use `partitions`.
  */
 export type ExchangeHook<Name extends Api = Api> = (
   exchange: ReadExchange<Name>,

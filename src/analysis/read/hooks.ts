@@ -5,8 +5,8 @@ import type { Model } from '../model/model.ts';
 import { type ExchangeHook, type Handler, isMalformed, type PartitionHandler, type PartitionHook, ReadExchange } from './handler.ts';
 
 /**
- * Calls the hooks of a list of handlers. The hooks are collected once, so that an exchange costs no search. A message that doesn't match its
- * schema is withheld from all handlers except those with `readsMalformed`.
+ * Calls the hooks of a list of handlers. The hooks are collected once, so that an exchange costs no search. A message that doesn't match
+ * its schema is withheld from all handlers except those with `readsMalformed`.
  */
 export class Hooks {
   readonly byApi: ReadonlyMap<number, readonly ExchangeHook[]>;

@@ -18,8 +18,8 @@ const present = () => true as const;
  * Records in a scope which exchanges match its filter. Sums can't be filtered afterwards, so it also counts those exchanges a second time,
  * in the scope's filtered counts.
  *
- * A scope has the user's filter in two forms: `scope.filter` is all of it, and `scope.exchanges` lacks the options for resources and configs.
- * Each request is seen twice: first as a call, which has only the headers, and then as a decoded exchange.
+ * A scope has the user's filter in two forms: `scope.filter` is all of it, and `scope.exchanges` lacks the options for resources and
+ * configs. Each request is seen twice: first as a call, which has only the headers, and then as a decoded exchange.
  */
 export class Matcher {
   readonly #scope: Scope;

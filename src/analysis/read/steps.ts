@@ -36,8 +36,8 @@ export const transactionsOnly: Handler = {
 };
 
 /**
- * Reads the context that the steps of a trace mention: which connections are Kafka, and the life cycles and group memberships of the clients
- * for which `isTraced` is true. A command that uses `allHandlers` doesn't need this handler.
+ * Reads the context that the steps of a trace mention: which connections are Kafka, and the life cycles and group memberships of the
+ * clients for which `isTraced` is true. A command that uses `allHandlers` doesn't need this handler.
  */
 export function contextHandler(isTraced: (client: Client) => boolean): Handler {
   const ifTraced =

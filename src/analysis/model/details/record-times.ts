@@ -1,7 +1,9 @@
 /** A record counts as old if its timestamp is more than this before the time of the capture. */
 export const OLD_RECORD_MILLIS = 300_000;
 
-/** The range of the timestamps in some batch headers, in milliseconds since 1970. A record inside a batch may be older than its first one. */
+/**
+ * The range of the timestamps in some batch headers, in milliseconds since 1970. A record inside a batch may be older than its first one.
+ */
 export class RecordTimes {
   oldest = Number.POSITIVE_INFINITY;
   newest = Number.NEGATIVE_INFINITY;

@@ -7,7 +7,10 @@ import { PerClusterStore } from '../per-cluster.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
 import type { PartitionEvent } from '../traffic-events.ts';
 
-/** The limit on the batches that wait for a follower's Fetch, and on the Fetches that wait for a Produce response. Further batches aren't timed. */
+/**
+ * The limit on the batches that wait for a follower's Fetch, and on the Fetches that wait for a Produce response. Further batches aren't
+ * timed.
+ */
 const MAX_UNMATCHED = 512;
 /** This many older Fetches are kept although no Produce is known to need them, because producers get their responses out of order. */
 const SPARE_FETCHES = 8;

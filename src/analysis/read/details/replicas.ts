@@ -10,7 +10,10 @@ import { followerIdOf, type Handler, type ReadExchange } from '../handler.ts';
 import { ByPartition } from '../partitions.ts';
 import { isAfterWindow } from './time-window.ts';
 
-/** Reads how followers copy the chosen topics, or for a broker all topics, and which partitions are being reassigned. Must come after `fetches`. */
+/**
+ * Reads how followers copy the chosen topics, or for a broker all topics, and which partitions are being reassigned. Must come after
+ * `fetches`.
+ */
 export function replicaDetails({ replicas }: Details, choice: SubjectChoice, scope: Scope): Handler {
   const isChosen = (topic: string) => choice.asksFor(BROKER) || choice.hasTopic(topic);
   const withTopicName = ({ request, topic, partition }: PartitionEvent) => ({ request, topic: scope.model.topics.name(topic), partition });
