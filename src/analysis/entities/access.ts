@@ -18,8 +18,10 @@ export interface AccessControl {
 const aclKind: EntryKind<Acl, Acl, AclFilter> = {
   idOf: (acl) => JSON.stringify([acl.typeName, acl.name, acl.isPrefixed, acl.principal, acl.host, acl.operation, acl.permission]),
   selects: filterSelectsAcl,
+  // An ACL has no value: it either exists or is null.
   isSame: (one, other) => (one === null) === (other === null),
-  // DeleteAcls lists only what existed. CreateAcls also succeeds for an ACL that exists.
+  // A deleted ACL existed before, since DeleteAcls lists only what existed. The state before a creation is unknown (undefined), since
+  // CreateAcls also succeeds for an ACL that exists.
   before: ({ target, entry }) => (entry === null ? target : undefined),
 };
 
@@ -27,6 +29,7 @@ const quotaKind: EntryKind<QuotaTarget, Quota, QuotaFilter> = {
   idOf: quotaId,
   selects: (filter, { entity }) => filterSelectsEntity(filter, entity),
   isSame: (one, other) => one?.value === other?.value,
+  // A change doesn't show the previous value of a quota.
   before: () => undefined,
 };
 
@@ -36,33 +39,40 @@ const allOperations = memoized(({ operations }) => operations.all());
 /** The ACLs and quotas of a server's cluster. Evidence from a server whose cluster is unknown is included for every cluster. */
 export function accessControlAt(model: Model, server: Server): AccessControl {
   const clusterId = clusterIdOf(model, server);
-  return getOrCreate(byClusterId(model), clusterId, () =>
-    accessControlOf(model, ({ request }) => [clusterId, null].includes(clusterIdOf(model, request.server))),
-  );
+  return getOrCreate(byClusterId(model), clusterId, () => accessControlOf(model, clusterId));
 }
 
-function accessControlOf(model: Model, isOwn: (fact: { readonly request: RequestInfo }) => boolean): AccessControl {
-  const operations = allOperations(model).filter(isOwn);
-  const aclChanges = operations.flatMap((each) =>
-    'acl' in each ? { target: each.acl, entry: each.kind === 'acl-created' ? each.acl : null, request: each.request } : [],
-  );
-  const quotaChanges = operations.flatMap((each) => {
-    if (each.kind !== 'quota') return [];
-    const { entity, key, value, request } = each;
-    return { target: { entity, key }, entry: value === null ? null : { entity, key, value }, request };
-  });
-  const acls = new EntryHistory(aclKind, aclChanges, model.operations.aclListings.all().filter(isOwn));
-  const quotas = new EntryHistory(quotaKind, quotaChanges, model.operations.quotaListings.all().filter(isOwn));
-  const byName = groupBy(acls.targets, ({ name, isPrefixed }) => (isPrefixed ? WILDCARD : name));
+function accessControlOf(model: Model, clusterId: string | null): AccessControl {
+  const mayBeInCluster = ({ request }: { readonly request: RequestInfo }) => {
+    const clusterOfRequest = clusterIdOf(model, request.server);
+    return clusterOfRequest === null || clusterOfRequest === clusterId;
+  };
+
+  // In a change, `target` is what was changed, and `entry` is its new state, or null if it was deleted.
+  const operations = allOperations(model).filter(mayBeInCluster);
+  const aclChanges = operations
+    .filter((operation) => 'acl' in operation)
+    .map(({ kind, acl, request }) => ({ target: acl, entry: kind === 'acl-created' ? acl : null, request }));
+  const quotaChanges = operations
+    .filter((operation) => operation.kind === 'quota')
+    .map(({ entity, key, value, request }) => ({
+      target: { entity, key },
+      entry: value === null ? null : { entity, key, value },
+      request,
+    }));
+
+  const acls = new EntryHistory(aclKind, aclChanges, model.operations.aclListings.all().filter(mayBeInCluster));
+  const quotas = new EntryHistory(quotaKind, quotaChanges, model.operations.quotaListings.all().filter(mayBeInCluster));
+
+  // A prefixed ACL can't be looked up by a resource's name, so it is indexed with the wildcard ACLs, which are always checked.
+  const aclsByName = groupBy(acls.targets, ({ name, isPrefixed }) => (isPrefixed ? WILDCARD : name));
   return {
     acls,
     quotas,
     aclsOn(resource, moment) {
-      const candidates = [...new Set([resource.name, WILDCARD])].flatMap((name) => byName.get(name) ?? []);
-      return acls.entriesAt(
-        moment,
-        candidates.filter((acl) => coversResource(acl, resource)),
-      );
+      const candidates = [...new Set([resource.name, WILDCARD])].flatMap((name) => aclsByName.get(name) ?? []);
+      const coveringAcls = candidates.filter((acl) => coversResource(acl, resource));
+      return acls.entriesAt(moment, coveringAcls);
     },
   };
 }

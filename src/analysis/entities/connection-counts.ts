@@ -1,5 +1,6 @@
 // Beyond its limit, the TCP analysis keeps only some connections (pipeline/tcp/analyzer/drop-policy.ts). So the length of a list of
-// connections is not their number.
+// connections is not their number. Similar connections form a `series`, which counts how many of them were kept and how many dropped.
+// `hasUncountedPeers` means that similar connections were dropped without being counted.
 
 import { groupBy, sumOf } from '../../base/collections.ts';
 import type { ConnectionFacts } from '../../pipeline/tcp/connection-facts.ts';
@@ -12,16 +13,22 @@ export interface ConnectionCount {
   readonly isLowerBound: boolean;
 }
 
-/** Counts distinct connections. The dropped ones of a series count if all its kept ones are given; if only some are, that is unknown. */
+/** Counts these distinct connections and their SYNs, including the dropped connections that they stand for. */
 export function countConnections(connections: readonly Countable[]): ConnectionCount {
   let count = connections.length;
   let syns = sumOf(connections, ({ attempts }) => attempts);
   let isLowerBound = connections.some(({ hasUncountedPeers }) => hasUncountedPeers);
-  for (const [series, { length }] of groupBy(connections, (each) => each.series)) {
-    if (length === series?.kept) {
+
+  for (const [series, members] of groupBy(connections, (connection) => connection.series)) {
+    if (!series) continue;
+
+    if (members.length === series.kept) {
       count += series.dropped;
       syns += series.droppedAttempts;
-    } else if (series?.dropped) isLowerBound = true;
+    } else if (series.dropped > 0) {
+      // The caller selected only a part of the series, and it is unknown how many of the dropped connections belong to that part.
+      isLowerBound = true;
+    }
   }
   return { count, syns, isLowerBound };
 }

@@ -29,12 +29,14 @@ export interface FailurePart extends Failure {
   readonly episode: Failure;
 }
 
-/** The failures in `errors`, which may be the counts of only those exchanges that match a filter. */
+/** The failures in `errors`, each with the whole episode that it began in. `errors` is the model's own store, or one for a filter's matches. */
 export function failurePartsOf(model: Model, errors: Model['errors']): FailurePart[] {
   if (errors === model.errors) return failuresOf(model).map(asOwnPart);
+
   const keyOf = ({ request, effectiveCode, resource }: Failure) =>
     `${request.client.serial} ${request.apiKey} ${effectiveCode} ${resource?.name}`;
   const episodes = groupBy(failuresOf(model), keyOf);
+
   return errors.all().map((stored) => {
     const part = resolvedFailure(model, stored);
     const episode = episodes.get(keyOf(part))?.find(({ first, last }) => !isAfter(first, part.first) && !isAfter(part.first, last));
@@ -47,11 +49,15 @@ function asOwnPart(episode: Failure): FailurePart {
   return Object.assign(episode, { episode });
 }
 
-/** Lists each member: with a spread of this many, V8 stores the object as a dictionary of 1.6 kB once {@link asOwnPart} adds another. */
+/**
+ * Adds the broker, topic and group to a stored failure. The members are copied one by one: after a spread of this many, V8 stores the
+ * object as a dictionary of 1.6 kB once {@link asOwnPart} adds another.
+ */
 export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
   const { request, resource, details } = failure;
   const topic = resource?.typeName === 'TOPIC' ? topicAt(model, resource.name, request.server) : null;
   const groupId = resource?.typeName === 'GROUP' ? resource.name : details.group;
+
   return {
     request,
     resource,
@@ -93,7 +99,8 @@ export function mayBeCoordinatorError({ code, details: { transactionalId, apiVer
 
 /** The resource that the response names, else the group of the request. */
 export function resourceOfFailure({ resource, topic, group }: Failure): AnyResource | null {
-  return topic ?? (resource?.typeName === 'GROUP' ? group : (resource ?? group));
+  if (topic !== null) return topic;
+  return resource === null || resource.typeName === 'GROUP' ? group : resource;
 }
 
 /** The brokers that returned these errors. */
@@ -104,8 +111,8 @@ export function brokersOf(model: Model, failures: readonly Failure[]): Broker[] 
 
 /** The brokers for whose partitions Metadata gave LISTENER_NOT_FOUND. */
 export function brokersWithoutListener(model: Model, failures: readonly Failure[]): Broker[] {
-  const all = failures.flatMap(({ details, request }) => details.unlistedNodeIds.map((id) => brokerWithId(model, id, request.server)));
-  return [...new Set(all)];
+  const brokers = failures.flatMap(({ details, request }) => details.unlistedNodeIds.map((id) => brokerWithId(model, id, request.server)));
+  return [...new Set(brokers)];
 }
 
 /** The episodes of each error: those with the same client, API, error code and resource, in order of time. */
@@ -124,18 +131,19 @@ export function seriesOf<Episode extends Failure>(failures: readonly Episode[]):
  * response's failures, the result can be too low, but never too high.
  */
 export function countResponses(failures: readonly Failure[]): number {
-  const mostForOneResource = (own: readonly Failure[]) =>
-    maxOf(
-      groupByFields(own, ({ effectiveCode, resource }) => [effectiveCode, resource]),
-      (episodes) => sumOf(episodes, ({ count }) => count),
-    );
-  const bySender = groupByFields(failures, ({ request, code }) => [request.client.serial, request.apiKey, code === THROTTLED]);
-  return sumOf(bySender, (own) =>
-    Math.max(
-      mostForOneResource(own),
-      sumOf(own, (each) => each.firstInResponses),
-    ),
-  );
+  const byClientAndApi = groupByFields(failures, ({ request, code }) => [request.client.serial, request.apiKey, code === THROTTLED]);
+  return sumOf(byClientAndApi, minResponseCount);
+}
+
+/** The larger of two lower bounds for the number of responses, given failures of one client and API. */
+function minResponseCount(failures: readonly Failure[]): number {
+  // Each repetition of one error for one resource is another response.
+  const byErrorAndResource = groupByFields(failures, ({ effectiveCode, resource }) => [effectiveCode, resource]);
+  const mostRepetitions = maxOf(byErrorAndResource, (episodes) => sumOf(episodes, ({ count }) => count));
+
+  // Each response has only one first error.
+  const firstErrors = sumOf(failures, ({ firstInResponses }) => firstInResponses);
+  return Math.max(mostRepetitions, firstErrors);
 }
 
 const clientAndError = ({ request, code }: Failure) => `${request.client.serial} ${code}`;

@@ -9,8 +9,8 @@ import { brokerAt, brokerWithId } from './brokers.ts';
 import { Group, groupAt } from './groups.ts';
 import { Topic, topicAt } from './topics.ts';
 
-// Config changes and ACLs name a resource of any type. The changes of a config also link to each other, so unlike other facts they are not
-// copied with their entities.
+// Config changes and ACLs name a resource of any type. These functions look up its topic, group or broker on demand. Other facts are
+// copied with their entities filled in, but config changes can't be copied, because they refer to each other.
 
 /** A topic or a group, or another resource by its name. */
 export type AnyResource = Topic | Group | NamedResource;
@@ -35,8 +35,8 @@ export function topicOfConfig(model: Model, { resource, server }: PlacedResource
 }
 
 /** The topics, groups and brokers among resources. */
-export function entitiesOfConfigs(model: Model, all: readonly PlacedResource[]) {
-  const ofType = (type: number) => all.filter(({ resource }) => resource.type === type);
+export function entitiesOfConfigs(model: Model, resources: readonly PlacedResource[]) {
+  const ofType = (type: number) => resources.filter(({ resource }) => resource.type === type);
   const nodes = ofType(BROKER).filter(({ resource }) => /^\d+$/.test(resource.name));
   return {
     topics: unique(ofType(TOPIC), (each) => topicOfConfig(model, each)),

@@ -13,8 +13,10 @@ import { STORE_NAMES } from '../model/store-names.ts';
 import { groupsOfFlow } from './consumers/consumer-groups.ts';
 import { wouldShow } from './coverage.ts';
 
-// Decides whether a write, a read, a commit or a member of the captured hosts may be missing from the model, or be stored under another
-// name. Ask here before you say that there was none. capture-point.ts says which hosts were captured, and coverage.ts at which times.
+// Decides whether a write, a read, a commit or a member may have existed although the model lacks it. Code must check this before it says
+// that there was none. This file covers the captured hosts: capture-point.ts says which those are, and coverage.ts at which times.
+//
+// A flow is what one client wrote to one topic, or read from it.
 
 const TRAFFIC_STORES = [STORE_NAMES.flows, STORE_NAMES.partitionTraffic];
 
@@ -52,32 +54,45 @@ export type BlindSpot = 'limit' | 'topic-id' | 'group' | 'fetch-session' | 'unre
 
 export type Activity = 'writes' | 'reads' | 'commits';
 
-/** For a subject without this activity in the model. Null if it is safe to say that there was none. */
+/** Why the model may lack this activity of the subject, given that it has none. Null if it is safe to say that there was none. */
 export function blindSpotOf(model: Model, activity: Activity, subject: Subject): BlindSpot | null {
   if (hasDropped(model, activity)) return 'limit';
   if (activity === 'commits') return blindSpotOfCommits(model, subject);
+
   const { group, topics = [] } = subject;
-  const clients = subject.clients ?? (group ? clientsOf(model, group) : null);
-  const role = activity === 'writes' ? 'producer' : 'consumer';
-  const flows = clients?.flatMap((client) => flowsByClient(model).get(client) ?? []).filter((flow) => flow.role === role);
-  if (hasPossibleAlias(topics, flows ?? sampleFlows(model).get(role) ?? [])) return 'topic-id';
+  const clients = clientsOfSubject(model, subject);
+  const flows = flowsToCheck(model, clients, activity === 'writes' ? 'producer' : 'consumer');
+  if (hasPossibleAlias(topics, flows)) return 'topic-id';
+
   if (activity === 'reads') {
-    if (group && mayReadUnattributed(model, group, topics, flows ?? [])) return 'group';
-    if (clients?.some((client) => hasEarlierSession(model, client))) return 'fetch-session';
+    if (group && mayHaveUnattributedReads(model, group, topics, flows)) return 'group';
+    if (clients?.some((client) => hasSessionFromBeforeCapture(model, client))) return 'fetch-session';
   }
   return hasUnreadTraffic(model) ? 'unread' : null;
 }
 
+/** Null if the question is about any client. */
+function clientsOfSubject(model: Model, { clients, group }: Subject): readonly Client[] | null {
+  if (clients) return clients;
+  return group ? clientsOf(model, group) : null;
+}
+
+function flowsToCheck(model: Model, clients: readonly Client[] | null, role: 'producer' | 'consumer'): readonly Flow[] {
+  if (clients === null) return sampleFlows(model).get(role) ?? [];
+  return clients.flatMap((client) => flowsByClient(model).get(client) ?? []).filter((flow) => flow.role === role);
+}
+
 /** Whether two topics of the model may be one, because no message relates the name of one to the id of the other (KIP-516). */
-function mayBeAliases(one: Topic, other: Topic): boolean {
-  return one.clusterId === other.clusterId && ((one.isUnnamed && other.id === null) || (other.isUnnamed && one.id === null));
+function mayBeSameTopic(one: Topic, other: Topic): boolean {
+  if (one.clusterId !== other.clusterId) return false;
+  return (one.isUnnamed && other.id === null) || (other.isUnnamed && one.id === null);
 }
 
 function hasPossibleAlias(topics: readonly Topic[], facts: readonly { readonly topic: Topic }[]): boolean {
-  return topics.some((topic) => facts.some((fact) => mayBeAliases(topic, fact.topic)));
+  return topics.some((topic) => facts.some((fact) => mayBeSameTopic(topic, fact.topic)));
 }
 
-/** One flow for each kind of topic that {@link mayBeAliases} tells apart, so that a question needn't go through all flows. */
+/** A sample that saves a search of all flows. {@link mayBeSameTopic} looks at only three properties, so one flow per combination is enough. */
 function onePerKindOfTopic(flows: readonly Flow[]): Flow[] {
   const kindOf = ({ role, topic }: Flow) => `${role} ${topic.clusterId} ${topic.isUnnamed} ${topic.id === null}`;
   return Array.from(groupBy(flows, kindOf).values(), ([first]) => first);
@@ -89,9 +104,12 @@ export const hasUnreadTraffic = memoized((model) => unreadData(model).some(hides
 
 function blindSpotOfCommits(model: Model, { group, topics = [] }: Subject): BlindSpot | null {
   if (group && hasPossibleAlias(topics, offsetsByGroup(model).get(group) ?? [])) return 'topic-id';
+
   const members = group ? membersOf(model, group) : [];
   if (members.length === 0) return hasUnreadTraffic(model) ? 'unread' : null;
-  return members.every((member) => !member.hasLostCoordinator && wouldShowCommitsOf(model, member)) ? null : 'unread';
+
+  const wouldShowAllCommits = members.every((member) => !member.hasLostCoordinator && wouldShowCommitsOf(model, member));
+  return wouldShowAllCommits ? null : 'unread';
 }
 
 /** A member commits on its connection to the coordinator, so only packets that are missing there matter. */
@@ -117,16 +135,21 @@ const readsWithoutGroup = memoized((model) => {
   return { topics: new Set(flows.map(({ topic }) => topic)), sample: onePerKindOfTopic(flows) };
 });
 
-/** `flows` are the reads of the group's clients. If its members are unknown, any reader without a known group may be one. */
-function mayReadUnattributed(model: Model, group: Group, topics: readonly Topic[], flows: readonly Flow[]): boolean {
+/** Whether some reads of the topics may be the group's, although they could not be attributed to it alone. */
+function mayHaveUnattributedReads(model: Model, group: Group, topics: readonly Topic[], readsOfItsClients: readonly Flow[]): boolean {
+  const isOfTopics = (flow: Flow) => topics.length === 0 || topics.includes(flow.topic);
   const isOnlyOfGroup = (flow: Flow) => flow.group === group && groupsOfFlow(model, flow).length === 1;
-  if (flows.some((flow) => (topics.length === 0 || topics.includes(flow.topic)) && !isOnlyOfGroup(flow))) return true;
-  if (membersOf(model, group).length > 0 && !hasDropped(model, 'members')) return false;
-  const others = readsWithoutGroup(model);
-  return topics.some((topic) => others.topics.has(topic)) || hasPossibleAlias(topics, others.sample);
+  if (readsOfItsClients.some((flow) => isOfTopics(flow) && !isOnlyOfGroup(flow))) return true;
+
+  const areMembersKnown = membersOf(model, group).length > 0 && !hasDropped(model, 'members');
+  if (areMembersKnown) return false;
+
+  // Any consumer without a known group may be one of the unknown members.
+  const ungroupedReads = readsWithoutGroup(model);
+  return topics.some((topic) => ungroupedReads.topics.has(topic)) || hasPossibleAlias(topics, ungroupedReads.sample);
 }
 
-function hasEarlierSession(model: Model, client: Client): boolean {
+function hasSessionFromBeforeCapture(model: Model, client: Client): boolean {
   return (fetchersByClient(model).get(client) ?? []).some(({ reusesSessions, sessionsAdded }) => reusesSessions && sessionsAdded === 0);
 }
 

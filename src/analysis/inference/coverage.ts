@@ -9,8 +9,14 @@ import { message } from '../../wording/message.ts';
 import { type Connection, carriesKafka, oriented, pathFacts, peerHost, tcpConnections, unreadData } from '../entities/connections.ts';
 import type { Hole } from '../model/holes.ts';
 import { type Model, memoized } from '../model/model.ts';
-import { SILENCE_MILLIS } from '../model/servers.ts';
+import { SILENCE_MILLIS, type Silence } from '../model/servers.ts';
 import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
+
+// Says what the capture would have shown, and what it may have missed. Three terms are used below:
+//
+// - A hole is a period in which bytes of one connection are missing from the capture.
+// - A path is the traffic between one client host and one server.
+// - An extract is a capture that kafka-dissect wrote itself. It has selected messages, without the original TCP headers.
 
 /** A server or, if `endpoint` is set, one client connection to that server. A {@link RequestInfo} can be passed as its connection. */
 export interface Place {
@@ -49,13 +55,16 @@ export const wouldShowClosing = memoized((model) => tcpConnections(model).some((
 
 /**
  * Whether the capture lacks the ACKs without data, as after an export with a display filter. Without them, a response looks like
- * the end of a long round trip, and a needless retransmission like a loss. An extract says by itself that it omits packets.
+ * the end of a long round trip, and a needless retransmission like a loss. False for an extract, which already states that it omits packets.
  */
 export const lacksPureAcks = memoized((model) => {
-  const all = tcpConnections(model);
-  if (!hasTcpHeaders(model) || all.some(({ hasPureAck }) => hasPureAck)) return false;
+  const connections = tcpConnections(model);
+  if (!hasTcpHeaders(model) || connections.some(({ hasPureAck }) => hasPureAck)) return false;
+  if (!wouldShowClosing(model)) return true;
+
   // A completed handshake ends with a pure ACK, but a capture of failed attempts rightly has none.
-  return !wouldShowClosing(model) || all.some(({ attempts, clientBytes, isOneWay }) => attempts > 0 && clientBytes > 0 && !isOneWay);
+  const hasCompletedHandshake = ({ attempts, clientBytes, isOneWay }: Connection) => attempts > 0 && clientBytes > 0 && !isOneWay;
+  return connections.some(hasCompletedHandshake);
 });
 
 /** An extract has no headers of either direction. */
@@ -78,16 +87,22 @@ const oneWayPaths = memoized((model) => {
 export function lacksOneDirection(model: Model, connection: Connection): boolean {
   const { isOneWay, outcome, server } = connection;
   if (isOneWay) return true;
-  return outcome !== 'refused' && outcome !== 'unanswered' && oneWayPaths(model).has(`${peerHost(connection)} ${server.address}`);
+
+  const wasEstablished = outcome !== 'refused' && outcome !== 'unanswered';
+  return wasEstablished && oneWayPaths(model).has(`${peerHost(connection)} ${server.address}`);
 }
 
 /** What is left of the exchanges if the whole capture lacks one direction; otherwise null. Encrypted connections count too. */
 export function onlyCapturedSide(model: Model): 'requests' | 'responses' | null {
   const { requests = 0, responses = 0 } = model.capture.record?.frames ?? {};
-  if (requests > 0 === responses > 0) return null;
-  const used = tcpConnections(model).filter((each) => each.clientBytes + each.serverBytes > 0 && carriesKafka(model, each.server));
-  if (!used.some(({ isOneWay }) => isOneWay) || !used.every((each) => lacksOneDirection(model, each))) return null;
-  return requests > 0 ? 'requests' : 'responses';
+  const hasRequests = requests > 0;
+  const hasResponses = responses > 0;
+  if (hasRequests === hasResponses) return null;
+
+  const connections = tcpConnections(model).filter((each) => each.clientBytes + each.serverBytes > 0 && carriesKafka(model, each.server));
+  const isOneWayCapture = connections.some(({ isOneWay }) => isOneWay) && connections.every((each) => lacksOneDirection(model, each));
+  if (!isOneWayCapture) return null;
+  return hasRequests ? 'requests' : 'responses';
 }
 
 /** A sentence for the findings about a server that {@link lacksTcpEvidence}. */
@@ -126,7 +141,7 @@ export function millisCapturedAfter(model: Model, server: Server, at: PacketTime
   return elapsed(at, capturedUntil(model, server));
 }
 
-/** The start or end of a capture, if another capture was running at that time. */
+/** Given the first or last packet of a capture, returns it if another capture was running at that time, and otherwise null. */
 export function ifWithinAnother({ connections }: Model, at: PacketPosition): PacketPosition | null {
   return connections.captureSpans.some(({ first, last }) => elapsed(first, at) > 0 && elapsed(at, last) > 0) ? at : null;
 }
@@ -145,36 +160,56 @@ const indexedHoles = memoized(() => new Map<readonly Hole[], Intervals<Hole>>())
 
 function hasHole(model: Model, endpoint: string, server: Server, span: Interval): boolean {
   const holes = model.connections.holes.of(endpoint, server);
-  const index = () => new Intervals(holes, ({ from, to }) => interval(from, to));
-  return holes.length > 0 && getOrCreate(indexedHoles(model), holes, index).findLast(span) !== undefined;
+  if (holes.length === 0) return false;
+
+  const index = getOrCreate(indexedHoles(model), holes, () => indexHoles(holes));
+  return index.findLast(span) !== undefined;
+}
+
+function indexHoles(holes: readonly Hole[]): Intervals<Hole> {
+  return new Intervals(holes, ({ from, to }) => interval(from, to));
 }
 
 /** For each server that ever responded, the periods in which its traffic was not captured. */
 export const uncapturedPeriods = memoized((model) => {
   const { connections, servers } = model;
   const connectionsWithHoles = groupBy(connections.holes.connections(), ({ server }) => server);
-  const late = groupBy(connections.late.values(), ({ request }) => request.server);
+  const lateRequests = Array.from(connections.late.values(), ({ request }) => request);
+  const lateRequestsByServer = groupBy(lateRequests, ({ server }) => server);
+
   const uncaptured = new Map<Server, Intervals<Interval>>();
-  for (const [server, silences] of groupBy(servers.silences(), (each) => each.server)) {
+  for (const [server, silences] of groupBy(servers.silences(), (silence) => silence.server)) {
     if (servers.of(server).lastResponse === null) continue;
-    const holes = new Intervals(connectionsWithHoles.get(server)?.flatMap((each) => each.holes) ?? [], ({ from, to }) =>
-      interval(from, to),
-    );
-    const waits = new Intervals(late.get(server) ?? [], ({ request }) => interval(request.sentAt, request.answeredAt));
-    // If a server's silence contains a TCP gap, the capture missed that period (a rotated file may be missing, for example). The exception
-    // is a late response that spans the silence, which proves that the server really was silent.
-    const pauses = silences.flatMap(({ from, to }) => {
-      const [start, end] = interval(from ?? model.capture.start, to ?? model.capture.end);
-      const middle = middleOf([start, end]);
-      const isMissed = (end - start) * 1000 >= SILENCE_MILLIS && holes.findLast(middle) && !waits.findLast(middle);
-      return isMissed ? [interval(from, to)] : [];
-    });
-    const { first, last } = capturedSpans(model).get(server) ?? {};
-    const edges = [...(first ? [interval(null, first, 0, -SILENCE_MILLIS)] : []), ...(last ? [interval(last, null, -SILENCE_MILLIS)] : [])];
-    uncaptured.set(server, new Intervals([...pauses, ...edges], (each) => each));
+
+    const holes = indexHoles(connectionsWithHoles.get(server)?.flatMap((connection) => connection.holes) ?? []);
+    const waits = new Intervals(lateRequestsByServer.get(server) ?? [], ({ sentAt, answeredAt }) => interval(sentAt, answeredAt));
+    const missedPeriods = silences
+      .filter((silence) => wasMissedByCapture(model, silence, holes, waits))
+      .map(({ from, to }) => interval(from, to));
+    uncaptured.set(server, new Intervals([...missedPeriods, ...periodsOutsideCapture(model, server)], (period) => period));
   }
   return uncaptured;
 });
+
+/**
+ * If a long time without responses from a server contains a TCP gap, the capture missed that period (a rotated file may be missing, for
+ * example). The exception is a request that waited through it for a late response, which proves that the server really was silent.
+ */
+function wasMissedByCapture({ capture }: Model, { from, to }: Silence, holes: Intervals<Hole>, waits: Intervals<RequestInfo>): boolean {
+  const [start, end] = interval(from ?? capture.start, to ?? capture.end);
+  const isLong = (end - start) * 1000 >= SILENCE_MILLIS;
+  const middle = middleOf([start, end]);
+  return isLong && holes.findLast(middle) !== undefined && waits.findLast(middle) === undefined;
+}
+
+/** The time until `SILENCE_MILLIS` before the capture of a server began, and the time from `SILENCE_MILLIS` after it ended. */
+function periodsOutsideCapture(model: Model, server: Server): Interval[] {
+  const span = capturedSpans(model).get(server);
+  const periods: Interval[] = [];
+  if (span?.first) periods.push(interval(null, span.first, 0, -SILENCE_MILLIS));
+  if (span?.last) periods.push(interval(span.last, null, -SILENCE_MILLIS, 0));
+  return periods;
+}
 
 /**
  * For each server, the start and end of its capture. Each is null unless another capture was running at that time. That happens only with
@@ -184,8 +219,10 @@ const capturedSpans = memoized((model) => {
   const { captureSpans } = model.connections;
   const spans = new Map<Server, Record<'first' | 'last', PacketPosition | null>>();
   for (const [server, connections] of groupBy(tcpConnections(model), (each) => each.server)) {
-    const seen = spanOf(connections);
-    const { first, last } = spanOf([seen, captureSpans[seen.first.capture] ?? seen, captureSpans[seen.last.capture] ?? seen]);
+    const traffic = spanOf(connections);
+    const firstFile = captureSpans[traffic.first.capture] ?? traffic;
+    const lastFile = captureSpans[traffic.last.capture] ?? traffic;
+    const { first, last } = spanOf([traffic, firstFile, lastFile]);
     spans.set(server, { first: ifWithinAnother(model, first), last: ifWithinAnother(model, last) });
   }
   return spans;

@@ -1,4 +1,5 @@
-// A capture that is long enough reaches any total. So a threshold applies to one episode, or to the events within a window of time.
+// Groups events by time. Even rare events reach any total in a capture that is long enough, so a rule applies its threshold to one run of
+// events, or to the events within a window of time.
 
 import type { NonEmpty } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -14,12 +15,13 @@ export interface Timed {
 /** Splits items that are sorted by time into runs, wherever the gap between them exceeds `pauseMillis`. */
 export function runsOf<Item extends Timed>(items: readonly Item[], pauseMillis: number): NonEmpty<Item>[] {
   const runs: NonEmpty<Item>[] = [];
-  let end = Number.NEGATIVE_INFINITY;
+  // Times are relative to the start of the first item.
+  let runEndMillis = Number.NEGATIVE_INFINITY;
   for (const item of items) {
-    const start = elapsed((items[0] as Item).first, item.first);
-    if (runs.length === 0 || start - end > pauseMillis) runs.push([item]);
+    const startMillis = elapsed((items[0] as Item).first, item.first);
+    if (runs.length === 0 || startMillis - runEndMillis > pauseMillis) runs.push([item]);
     else runs.at(-1)?.push(item);
-    end = Math.max(end, start + item.millis);
+    runEndMillis = Math.max(runEndMillis, startMillis + item.millis);
   }
   return runs;
 }
@@ -30,6 +32,7 @@ export function runsOf<Item extends Timed>(items: readonly Item[], pauseMillis: 
  */
 export function burstsOf(events: readonly PacketPosition[], count: number, windowMillis = REPETITION_MILLIS): PacketPosition[][] {
   const times = events.toSorted(compareTimes);
+  // Each burst is a range of indexes into `times`. Windows that share an event are joined into one burst.
   const bursts: { readonly start: number; end: number }[] = [];
   for (let start = 0; start + count <= times.length; start++) {
     const end = start + count;

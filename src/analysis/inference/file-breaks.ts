@@ -1,5 +1,5 @@
-// Finds the periods between capture files in which traffic went uncaptured. The files are then separate captures, or rotated files of
-// which some are missing. Complete rotated files are apart too if the traffic paused, but their connections go on without a gap.
+// Finds the breaks between capture files: pauses in which traffic went uncaptured, because the files are separate captures or because some
+// rotated files are missing. A pause between two files is no break if the traffic itself paused; connections then go on without a TCP gap.
 
 import { sumOf } from '../../base/collections.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
@@ -7,7 +7,7 @@ import { RECOVERY_MILLIS } from '../../request/timings.ts';
 import { tcpConnections } from '../entities/connections.ts';
 import type { Model } from '../model/model.ts';
 import { wouldShowClosing } from './coverage.ts';
-import { type Interval, interval } from './intervals.ts';
+import { epochSeconds, type Interval, interval } from './intervals.ts';
 
 export interface FileBreaks {
   readonly periods: readonly Interval[];
@@ -15,24 +15,25 @@ export interface FileBreaks {
   readonly explainsGaps: boolean;
 }
 
-/** `gaps` is the number of TCP gaps in all files. Null if there is no break. */
-export function fileBreaks(model: Model, gaps: number): FileBreaks | null {
+/** `gapCount` is the number of TCP gaps in all files. Null if there is no break. */
+export function fileBreaks(model: Model, gapCount: number): FileBreaks | null {
   const pauses = model.connections.watched.pausesBetweenCaptures();
   if (pauses.length === 0) return null;
 
-  const holes = [...model.connections.holes.connections()].flatMap((each) => each.holes).map(({ from, to }) => interval(from, to));
+  const gapPeriods = [...model.connections.holes.connections()].flatMap((each) => each.holes).map(({ from, to }) => interval(from, to));
   const hidesData = (pause: Interval) => {
-    if (gaps === 0) return false;
-    // Only decoded connections have the times of their gaps.
-    if (holes.length === 0) return isLong(pause) && countOpen(model, pause) > 0;
-    return holes.some((hole) => overlaps(hole, pause));
+    if (gapCount === 0) return false;
+    // The times of gaps are known only for decoded connections. Without them, any long pause of an open connection is suspect.
+    if (gapPeriods.length === 0) return isLong(pause) && countOpen(model, pause) > 0;
+    return gapPeriods.some((gap) => overlaps(gap, pause));
   };
   const periods = pauses.filter((pause) => hidesData(pause) || (isLong(pause) && cutsConnections(model, pause)));
   if (periods.length === 0) return null;
 
   // A break leaves at most one gap in each direction of a connection.
-  const mostGaps = 2 * sumOf(periods, (period) => countOpen(model, period));
-  return { periods, explainsGaps: gaps <= mostGaps && holes.every((hole) => periods.some((period) => overlaps(hole, period))) };
+  const maxGapsFromBreaks = 2 * sumOf(periods, (period) => countOpen(model, period));
+  const isAtBreak = (gap: Interval) => periods.some((period) => overlaps(gap, period));
+  return { periods, explainsGaps: gapCount <= maxGapsFromBreaks && gapPeriods.every(isAtBreak) };
 }
 
 function overlaps([start, end]: Interval, [from, to]: Interval): boolean {
@@ -50,10 +51,19 @@ function countOpen(model: Model, pause: Interval): number {
 
 /** Whether a connection vanishes without a close or appears without a handshake at the pause, while no other one goes on. */
 function cutsConnections(model: Model, pause: Interval): boolean {
-  const all = tcpConnections(model);
-  if (!wouldShowClosing(model) || all.some(({ first, last }) => overlaps(interval(first, last), pause))) return false;
+  if (!wouldShowClosing(model)) return false;
 
-  const [from, to] = pause;
-  const isNear = (at: PacketTime, seconds: number) => Math.abs(interval(at, at)[0] - seconds) * 1000 < RECOVERY_MILLIS;
-  return all.some(({ attempts, first, last, ended }) => (ended === null && isNear(last, from)) || (attempts === 0 && isNear(first, to)));
+  const connections = tcpConnections(model);
+  if (connections.some(({ first, last }) => overlaps(interval(first, last), pause))) return false;
+
+  const [pauseStart, pauseEnd] = pause;
+  return connections.some(({ attempts: synCount, first, last, ended }) => {
+    const vanishes = ended === null && isNear(last, pauseStart);
+    const appears = synCount === 0 && isNear(first, pauseEnd);
+    return vanishes || appears;
+  });
+}
+
+function isNear(at: PacketTime, seconds: number): boolean {
+  return Math.abs(epochSeconds(at) - seconds) * 1000 < RECOVERY_MILLIS;
 }

@@ -1,17 +1,21 @@
 // Finds the periods in which capturing stopped and later resumed. A request's wait ends at such a period, since its response may lie in it.
+//
+// A pause is a period without any packet. An interruption is proven if a TCP gap shows that traffic was missed. It is likely if
+// connections appear or vanish at a pause.
 
-import { countWhile, getOrCreate, groupBy, unique } from '../../base/collections.ts';
+import { countWhile, getOrCreate, unique } from '../../base/collections.ts';
 import type { Instant } from '../../contract/time.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
+import type { Broker } from '../entities/brokers.ts';
 import { connectionOf, tcpConnections } from '../entities/connections.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { instantAt } from '../model/series.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import { capturedUntil, ifWithinAnother, uncapturedPeriods, wouldShowClosing } from './coverage.ts';
-import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
+import { ALL_TIME, epochSeconds, type Interval, Intervals, middleOf } from './intervals.ts';
 
 /**
  * Until when a request is known to have had no response. Only its own capture counts, since a simultaneous one may have another clock. If
@@ -20,97 +24,108 @@ import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
 export function pendingUntil(model: Model, request: RequestInfo): Instant | null {
   const { server, sentAt } = request;
   const lastSeen = connectionOf(model, request)?.last ?? sentAt;
-  // A connection may have thousands of pending requests.
-  const known = getOrCreate(endsOfWaits(model), lastSeen, () => []);
-  known[sentAt.capture] ??= endOfWait(model, server, lastSeen, sentAt.capture);
-  return known[sentAt.capture] ?? null;
+
+  // The result is cached, since a connection may have thousands of pending requests.
+  const endsByCapture = getOrCreate(endsOfWaits(model), lastSeen, () => []);
+  endsByCapture[sentAt.capture] ??= endOfWait(model, server, lastSeen, sentAt.capture);
+  return endsByCapture[sentAt.capture] ?? null;
 }
 
 /** By a connection's last packet, and then by capture. */
 const endsOfWaits = memoized(() => new Map<PacketTime, (Instant | null)[]>());
 
 function endOfWait(model: Model, server: Server, lastSeen: PacketTime, capture: number): Instant | null {
-  const likely = nextAfter(likelyInterruptions(model), lastSeen).filter((pause) => respondsAfter(model, server, pause));
-  const ownEnd = model.connections.captureSpans[capture]?.last;
-  return (
-    earliestStart([...nextInterruptions(model, server, lastSeen), ...likely]) ??
-    (ownEnd && ifWithinAnother(model, ownEnd)) ??
-    capturedUntil(model, server)
-  );
+  const interruptions = nextProvenInterruptions(model, server, lastSeen);
+  const likelyInterruption = firstEndingAfter(likelyInterruptions(model), lastSeen);
+  if (likelyInterruption && respondsAfter(model, server, likelyInterruption)) interruptions.push(likelyInterruption);
+  if (interruptions.length > 0) return earliestStart(interruptions);
+
+  // The end of the request's own file counts only among simultaneous captures. A rotated file is continued by the next one.
+  const fileEnd = model.connections.captureSpans[capture]?.last;
+  if (fileEnd && ifWithinAnother(model, fileEnd) !== null) return fileEnd;
+  return capturedUntil(model, server);
 }
 
 /** When the capture of a server was next interrupted and later resumed, as by a missing rotated file; null if no TCP gap shows that. */
 export function interruptionAfter(model: Model, server: Server, time: PacketTime): Instant | null {
-  return earliestStart(nextInterruptions(model, server, time));
+  return earliestStart(nextProvenInterruptions(model, server, time));
 }
 
 /** The periods in which nothing at all was captured, although there was traffic or probably was. */
 export function interruptionsOfCapture(model: Model): Interval[] {
-  return [...interruptions(model).shared, ...likelyInterruptions(model)];
+  return [...provenInterruptions(model).ofAllServers, ...likelyInterruptions(model)];
 }
 
-function nextInterruptions(model: Model, server: Server, time: PacketTime): Interval[] {
-  const { byServer, shared } = interruptions(model);
-  return [...nextAfter(byServer.get(server) ?? [], time), ...nextAfter(shared, time)];
+/** The next interruption for this server, and the next one for all servers. */
+function nextProvenInterruptions(model: Model, server: Server, time: PacketTime): Interval[] {
+  const { byServer, ofAllServers } = provenInterruptions(model);
+  return [firstEndingAfter(byServer.get(server) ?? [], time), firstEndingAfter(ofAllServers, time)].filter((period) => period !== null);
 }
 
-/** The first of some sorted periods that ends after a time, if there is one. */
-function nextAfter(periods: readonly Interval[], time: PacketTime): Interval[] {
-  const [seconds] = interval(time, null);
-  const index = countWhile(periods, ([, to]) => to <= seconds);
-  return periods.slice(index, index + 1);
+function firstEndingAfter(sortedPeriods: readonly Interval[], time: PacketTime): Interval | null {
+  const seconds = epochSeconds(time);
+  const endedCount = countWhile(sortedPeriods, ([, to]) => to <= seconds);
+  return sortedPeriods[endedCount] ?? null;
 }
 
 function earliestStart(periods: readonly Interval[]): Instant | null {
   return periods.length === 0 ? null : instantAt(Math.min(...periods.map(([from]) => from)));
 }
 
-/** In order of time. If a server's traffic was missed while nothing at all was captured, the capture of every server was interrupted. */
-const interruptions = memoized((model) => {
-  const byServer = new Map(
-    Array.from(uncapturedPeriods(model), ([server, periods]) => [
-      server,
-      periods.overlapping(interval(null, null)).filter((period) => period.every(Number.isFinite)),
-    ]),
-  );
-  const missed = new Intervals([...byServer.values()].flat(), (each) => each);
-  return { byServer, shared: model.connections.watched.pauses().filter((pause) => missed.findLast(middleOf(pause))) };
+/** All lists are in order of time. */
+const provenInterruptions = memoized((model) => {
+  const byServer = new Map<Server, Interval[]>();
+  for (const [server, periods] of uncapturedPeriods(model)) {
+    // A period with an infinite end lies before or after the capture, and doesn't interrupt it.
+    const innerPeriods = periods.overlapping(ALL_TIME).filter((period) => period.every(Number.isFinite));
+    byServer.set(server, innerPeriods);
+  }
+
+  // If one server's traffic was missed while nothing at all was captured, the capture of every server was interrupted.
+  const ofAnyServer = new Intervals([...byServer.values()].flat(), (period) => period);
+  const ofAllServers = model.connections.watched.pauses().filter((pause) => ofAnyServer.findLast(middleOf(pause)) !== undefined);
+  return { byServer, ofAllServers };
 });
 
-/** The pauses of the whole capture in which connections were probably opened or closed. No gap shows these if no connection outlasts them. */
+/** The pauses in which connections were probably opened or closed. An interruption leaves no TCP gap if no connection outlasts it. */
 const likelyInterruptions = memoized((model) => {
   const pauses = model.connections.watched.pauses();
   if (pauses.length === 0 || !wouldShowClosing(model)) return [];
-  const revealed = new Set([...pausesHidingHandshakes(model), ...pausesHidingCloses(model)]);
-  return pauses.filter((pause) => revealed.has(pause));
+
+  const suspectPauses = new Set([...pausesHidingHandshakes(model), ...pausesHidingCloses(model)]);
+  return pauses.filter((pause) => suspectPauses.has(pause));
 });
 
 /** Several connections appear without a handshake right after the pause. A single one may have been idle since before the capture. */
 function pausesHidingHandshakes(model: Model): Interval[] {
-  const appearances = tcpConnections(model)
-    .flatMap(({ attempts, first }) => (attempts === 0 ? interval(first, null)[0] : []))
-    .sort((one, other) => one - other);
-  const countBefore = (seconds: number) => countWhile(appearances, (each) => each < seconds);
-  return model.connections.watched.pauses().filter(([, to]) => countBefore(to + SILENCE_MILLIS / 1000) - countBefore(to) > 1);
+  const withoutHandshake = tcpConnections(model).filter(({ attempts }) => attempts === 0);
+  const startTimes = withoutHandshake.map(({ first }) => epochSeconds(first)).sort((one, other) => one - other);
+  const countBefore = (seconds: number) => countWhile(startTimes, (start) => start < seconds);
+
+  return model.connections.watched.pauses().filter(([, pauseEnd]) => {
+    const appearedCount = countBefore(pauseEnd + SILENCE_MILLIS / 1000) - countBefore(pauseEnd);
+    return appearedCount > 1;
+  });
 }
 
 /** Connections with requests in flight vanish at the pause, at several brokers that respond afterwards. A single broker may be at fault. */
 function pausesHidingCloses(model: Model): Interval[] {
   const { unanswered, watched } = model.connections;
   const inFlight = unanswered.all().filter(({ request }) => request.responseState === 'in-flight');
-  const vanished = unique(inFlight, ({ request }) => connectionOf(model, request)).flatMap((connection) => {
-    if (connection === undefined) return [];
-    const { last, server, broker } = connection;
-    return nextAfter(watched.pauses(), last)
-      .filter((pause) => elapsed(last, instantAt(pause[0])) < SILENCE_MILLIS && respondsAfter(model, server, pause))
-      .map((pause) => ({ pause, broker }));
-  });
-  return [...groupBy(vanished, ({ pause }) => pause)].flatMap(([pause, all]) =>
-    all.some(({ broker }) => broker !== all[0].broker) ? [pause] : [],
-  );
+  const connections = unique(inFlight, ({ request }) => connectionOf(model, request)).filter((connection) => connection !== undefined);
+
+  const brokersByPause = new Map<Interval, Set<Broker>>();
+  for (const { last, server, broker } of connections) {
+    const pause = firstEndingAfter(watched.pauses(), last);
+    if (pause === null) continue;
+
+    const vanishesAtPause = elapsed(last, instantAt(pause[0])) < SILENCE_MILLIS;
+    if (vanishesAtPause && respondsAfter(model, server, pause)) getOrCreate(brokersByPause, pause, () => new Set()).add(broker);
+  }
+  return [...brokersByPause].filter(([, brokers]) => brokers.size > 1).map(([pause]) => pause);
 }
 
 /** A server that never responds again may be frozen, which also silences its clients. */
 function respondsAfter({ servers }: Model, server: Server, [, to]: Interval): boolean {
-  return interval(servers.of(server).lastResponse, null)[0] >= to;
+  return epochSeconds(servers.of(server).lastResponse) >= to;
 }

@@ -3,16 +3,21 @@ import type { PacketTime } from '../../pipeline/capture/packet.ts';
 /** Seconds since 1970. Both ends are inclusive, and either may be infinite. */
 export type Interval = readonly [from: number, to: number];
 
+export const ALL_TIME: Interval = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
+
 /** An end that is null or has no timestamp becomes infinite. `millisBefore` and `millisAfter` widen the interval. */
 export function interval(from: PacketTime | null, to: PacketTime | null, millisBefore = 0, millisAfter = 0): Interval {
-  const seconds = (time: PacketTime | null, open: number) =>
-    time === null || Number.isNaN(time.seconds) ? open : time.seconds + time.nanos / 1e9;
-  return [seconds(from, Number.NEGATIVE_INFINITY) - millisBefore / 1000, seconds(to, Number.POSITIVE_INFINITY) + millisAfter / 1000];
+  return [epochSeconds(from) - millisBefore / 1000, epochSeconds(to, Number.POSITIVE_INFINITY) + millisAfter / 1000];
+}
+
+/** A time in the unit of an {@link Interval}. By default, an unknown time is before all others. */
+export function epochSeconds(time: PacketTime | null, ifUnknown = Number.NEGATIVE_INFINITY): number {
+  return time === null || Number.isNaN(time.seconds) ? ifUnknown : time.seconds + time.nanos / 1e9;
 }
 
 /**
  * Finds the items that overlap an interval in logarithmic time: an interval tree over a sorted array (Cormen et al., 3rd edition, section
- * 14.3).
+ * 14.3). The middle entry of each range of the array is the root of a subtree, and the two halves are its children.
  */
 export class Intervals<Item> {
   /** Sorted by start. `maxEnd` is the latest end in the entry's subtree. */
@@ -20,6 +25,7 @@ export class Intervals<Item> {
 
   constructor(items: Iterable<Item>, intervalOf: (item: Item) => Interval) {
     this.#entries = Array.from(items, (item) => ({ item, span: intervalOf(item), maxEnd: 0 }));
+    // The difference of two infinite starts is NaN.
     this.#entries.sort((one, other) => one.span[0] - other.span[0] || 0);
     this.#setMaxEnd(0, this.#entries.length);
   }
@@ -30,8 +36,13 @@ export class Intervals<Item> {
       const middle = (low + high) >>> 1;
       const entry = low < high ? this.#entries[middle] : undefined;
       if (entry === undefined || entry.maxEnd < from) return undefined;
-      if (entry.span[0] > to) return search(low, middle);
-      return search(middle + 1, high) ?? (entry.span[1] >= from && test(entry.item) ? entry.item : search(low, middle));
+
+      const [start, end] = entry.span;
+      if (start > to) return search(low, middle);
+
+      const laterMatch = search(middle + 1, high);
+      if (laterMatch !== undefined) return laterMatch;
+      return end >= from && test(entry.item) ? entry.item : search(low, middle);
     };
     return search(0, this.#entries.length);
   }
@@ -39,6 +50,7 @@ export class Intervals<Item> {
   /** The items that overlap an interval, sorted by start. */
   overlapping(span: Interval): Item[] {
     const found: Item[] = [];
+    // A test that never passes makes the search visit every overlapping item, the latest first.
     this.findLast(span, (item) => {
       found.push(item);
       return false;
@@ -50,6 +62,7 @@ export class Intervals<Item> {
     const middle = (low + high) >>> 1;
     const entry = low < high ? this.#entries[middle] : undefined;
     if (entry === undefined) return Number.NEGATIVE_INFINITY;
+
     entry.maxEnd = Math.max(entry.span[1], this.#setMaxEnd(low, middle), this.#setMaxEnd(middle + 1, high));
     return entry.maxEnd;
   }

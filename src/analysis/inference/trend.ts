@@ -29,22 +29,36 @@ export function exceedsError(rise: Rise, error: number): boolean {
 }
 
 /**
- * The rises that `find` sees in a whole series and in its windows: first those that have not ended, and of those the highest. Over hours,
- * the lowest and the highest point often have nothing to do with a rise of a few minutes.
+ * The rises that `find` sees in a whole series and in its windows. Windows are needed because, over hours, the lowest and the highest point
+ * often have nothing to do with a rise of a few minutes. Rises that have not ended come first, and higher ones before lower ones.
  */
 export function risesIn(points: readonly Point[], find: (points: readonly Point[]) => Rise | null = riseOf): Rise[] {
-  const whole = find(points);
-  const rises = whole === null ? [] : [whole];
+  const overallRise = find(points);
+  const rises = overallRise === null ? [] : [overallRise];
+
+  const first = points[0];
   const latest = points.at(-1);
-  if (latest === undefined || latest.time - (points[0] ?? latest).time <= WINDOW_SECONDS) return rises;
-  const halves = groupBy(points, ({ time }) => Math.floor((latest.time - time) / (WINDOW_SECONDS / 2)));
-  for (const [age, half] of halves) {
-    const rise = find([...(halves.get(age + 1) ?? []), ...half]);
-    if (rise === null) continue;
-    const bottom = rise.from.value + MARGIN * heightOf(rise);
-    rises.push({ ...rise, end: rise.end ?? points.find(({ time, value }) => time > rise.peak.time && value <= bottom) ?? null, latest });
+  if (first === undefined || latest === undefined || latest.time - first.time <= WINDOW_SECONDS) return rises;
+
+  for (const window of overlappingWindows(points, latest)) {
+    const rise = find(window);
+    if (rise !== null) rises.push({ ...rise, end: rise.end ?? endAfterWindow(rise, points), latest });
   }
-  return rises.sort((one, other) => Number(one.end !== null) - Number(other.end !== null) || heightOf(other) - heightOf(one));
+
+  rises.sort((one, other) => heightOf(other) - heightOf(one));
+  return [...rises.filter(({ end }) => end === null), ...rises.filter(({ end }) => end !== null)];
+}
+
+/** Cuts a series into half windows, which are numbered back from its latest point, and joins each with the one before it. */
+function overlappingWindows(points: readonly Point[], latest: Point): Point[][] {
+  const halves = groupBy(points, ({ time }) => Math.floor((latest.time - time) / (WINDOW_SECONDS / 2)));
+  return Array.from(halves, ([age, half]) => [...(halves.get(age + 1) ?? []), ...half]);
+}
+
+/** A rise that has not ended within its window may end later in the whole series. */
+function endAfterWindow(rise: Rise, points: readonly Point[]): Point | null {
+  const bottom = rise.from.value + MARGIN * heightOf(rise);
+  return points.find(({ time, value }) => time > rise.peak.time && value <= bottom) ?? null;
 }
 
 /**
@@ -54,21 +68,39 @@ export function risesIn(points: readonly Point[], find: (points: readonly Point[
 export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | null {
   const latest = points.at(-1);
   if (latest === undefined) return null;
+
   const peak = points.reduce((highest, point) => (point.value > highest.value ? point : highest));
-  const before = points.slice(0, points.indexOf(peak));
-  const after = points.slice(before.length + 1);
-  const low = before.reduce((lowest, { value }) => Math.min(lowest, value), peak.value);
-  const margin = (peak.value - low) * MARGIN;
-  const start = before.findLastIndex(({ value }) => value <= low + margin / 4);
-  const from = before[start] ?? peak;
-  const slope = before.slice(start).filter(({ value }) => value > low + margin && value < peak.value - margin);
-  const lower = slope[0] ?? peak;
-  const upper = slope.at(-1) ?? peak;
-  const seconds = peak.time - from.time;
-  if (seconds >= MIN_RISE_SECONDS && upper.time - lower.time >= seconds / 5 && upper.value - lower.value >= 2 * margin)
-    return { from, peak, end: after.find(({ value }) => value <= low + margin) ?? null, latest };
-  const trough = after.reduce((lowest, point) => (point.value <= lowest.value ? point : lowest), peak);
-  return trough === peak || jumpsLeft === 0 ? null : riseOf(after.slice(after.indexOf(trough)), jumpsLeft - 1);
+  const beforePeak = points.slice(0, points.indexOf(peak));
+  const afterPeak = points.slice(beforePeak.length + 1);
+  const lowestValue = beforePeak.reduce((lowest, { value }) => Math.min(lowest, value), peak.value);
+  const margin = (peak.value - lowestValue) * MARGIN;
+  const bottom = lowestValue + margin;
+  const top = peak.value - margin;
+
+  // The rise starts at the last point that was still very close to the lowest value.
+  const startIndex = beforePeak.findLastIndex(({ value }) => value <= lowestValue + margin / 4);
+  const from = beforePeak[startIndex] ?? peak;
+  const riseSeconds = peak.time - from.time;
+  const slope = beforePeak.slice(startIndex).filter(({ value }) => value > bottom && value < top);
+  if (riseSeconds >= MIN_RISE_SECONDS && isGradual(slope, riseSeconds, margin)) {
+    return { from, peak, end: afterPeak.find(({ value }) => value <= bottom) ?? null, latest };
+  }
+
+  // The peak was a jump, so search again from the lowest point after it.
+  const trough = afterPeak.reduce((lowest, point) => (point.value <= lowest.value ? point : lowest), peak);
+  if (trough === peak || jumpsLeft === 0) return null;
+  return riseOf(afterPeak.slice(afterPeak.indexOf(trough)), jumpsLeft - 1);
+}
+
+/**
+ * `slope` has the points between the bottom and the top of a rise, of which a jump has hardly any. In a gradual rise, they cover at least
+ * a fifth of its duration, and climb by at least two margins.
+ */
+function isGradual(slope: readonly Point[], riseSeconds: number, margin: number): boolean {
+  const first = slope[0];
+  const last = slope.at(-1);
+  if (first === undefined || last === undefined) return false;
+  return last.time - first.time >= riseSeconds / 5 && last.value - first.value >= 2 * margin;
 }
 
 /**
@@ -76,17 +108,18 @@ export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | 
  * value.
  */
 export function summed(series: readonly (readonly Point[])[]): Point[] {
-  let sum = series.reduce((total, points) => total + (points[0]?.value ?? 0), 0);
-  const steps: Point[] = [];
+  const deltas: Point[] = [];
   for (const points of series) {
-    let before = points[0]?.value ?? 0;
+    let previousValue = points[0]?.value ?? 0;
     for (const { time, value } of points) {
-      steps.push({ time, value: value - before });
-      before = value;
+      deltas.push({ time, value: value - previousValue });
+      previousValue = value;
     }
   }
+
+  let sum = series.reduce((total, points) => total + (points[0]?.value ?? 0), 0);
   const sums: Point[] = [];
-  for (const { time, value } of steps.sort(byTime)) {
+  for (const { time, value } of deltas.sort(byTime)) {
     sum += value;
     if (sums.at(-1)?.time === time) sums.pop();
     sums.push({ time, value: sum });

@@ -92,13 +92,13 @@ import { topicByAsking } from './requests/topic-by-asking.ts';
 import { topicReplaced } from './requests/topic-replaced.ts';
 
 // The list of rules. This folder has a subfolder for each subject, and in it one file for each finding code, with the documentation of
-// that code. No rule imports another. Inferences that several rules need are in the subject's `shared/` folder, for example:
+// that code. No rule imports another. What several rules need is in the subject's `shared/` folder or in `inference/`, for example:
 //
 // - inference/requests/triage.ts: which errors are routine
 // - inference/requests/blame.ts: which change caused an error
 // - inference/brokers/outages.ts: when a broker was down
 //
-// A rule's own thresholds are in its file, and shared ones in analysis/timings.ts. Where many signs decide a verdict, the file has a
+// A rule's own thresholds are in its file, and shared ones in request/timings.ts. Where many signs decide a verdict, the file has a
 // table of them, with a test for each row: see outages.ts, inference/consumers/commit-stalls.ts and inference/network/causes.ts.
 
 /** All rules. Findings of equal harm are shown in this order. */

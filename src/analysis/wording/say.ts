@@ -61,36 +61,38 @@ const RESOURCE_KINDS = new Map<string, ValueKind>([
 export function resource(typeName: string, name: string): Message {
   if (typeName === 'BROKER' && name === '') return literal('all brokers');
   if (typeName.startsWith('UNKNOWN')) return message`resource ${typed('resource', name)} of unknown type`;
+
   const kind = RESOURCE_KINDS.get(typeName) ?? 'resource';
   const isNodeId = typeName.startsWith('BROKER') && /^\d+$/.test(name);
   return message`${literal(typeName.toLowerCase().replaceAll('_', ' '))} ${isNodeId ? node(name) : typed(kind, name)}`;
 }
 
 /** `host 10.0.0.9`, `hosts 10.0.0.8 and 10.0.0.9` */
-export function hosts(all: readonly string[], most = MAX_LISTED): Message {
-  return message`${plural(all.length, 'host')} ${list(all.map(host), most)}`;
+export function hosts(addresses: readonly string[], maxListed = MAX_LISTED): Message {
+  return message`${plural(addresses.length, 'host')} ${list(addresses.map(host), maxListed)}`;
 }
 
 /** For titles: `host 10.0.0.9`, `3 hosts` */
-export function hostsInBrief(all: readonly string[]): Message {
-  return all.length === 1 ? hosts(all) : pluralize(all.length, 'host');
+export function hostsInBrief(addresses: readonly string[]): Message {
+  return addresses.length === 1 ? hosts(addresses) : pluralize(addresses.length, 'host');
 }
 
-/** The clients of each name in a list: of each service, or of each id if there are few. */
-function byName(all: readonly ClientOnHost[]): NonEmpty<ClientOnHost>[] {
-  const byId = groupBy(all, ({ id }) => id);
-  return byId.size > MAX_UNFOLDED_IDS ? byServiceKey(all, ({ id }) => id) : [...byId.values()];
+/** Groups clients under the names by which they are listed: their ids if there are few, otherwise their services, such as `cart-*`. */
+function groupByDisplayName(senders: readonly ClientOnHost[]): NonEmpty<ClientOnHost>[] {
+  const byId = groupBy(senders, ({ id }) => id);
+  return byId.size > MAX_UNFOLDED_IDS ? byServiceKey(senders, ({ id }) => id) : [...byId.values()];
 }
 
-function hasOneId(all: readonly ClientOnHost[]): boolean {
-  return all.every(({ id }) => id === all[0]?.id);
+function hasOneId(senders: readonly ClientOnHost[]): boolean {
+  return senders.every(({ id }) => id === senders[0]?.id);
 }
 
 /** `client "a"`, `clients "a" and cart-* (6 pods)`, without their hosts. */
-export function clientIds(all: readonly ClientOnHost[]): Message {
-  const known = new KnownIds(all);
-  const names = clientList(byName(all), (same) => (hasOneId(same) ? clientId(same[0].id) : countedServiceId(same, known)));
-  return message`${hasOneId(all) ? 'client' : 'clients'} ${names}`;
+export function clientIds(senders: readonly ClientOnHost[]): Message {
+  const knownIds = new KnownIds(senders);
+  const nameOf = (instances: NonEmpty<ClientOnHost>) =>
+    hasOneId(instances) ? clientId(instances[0].id) : countedServiceId(instances, knownIds);
+  return message`${hasOneId(senders) ? 'client' : 'clients'} ${clientList(groupByDisplayName(senders), nameOf)}`;
 }
 
 /** `client "till"`. Adds the host if the id is missing or a library default: `client "rdkafka" on 10.0.0.8`. */
@@ -105,53 +107,65 @@ export function clientOnHost({ id, host: address }: Pick<Client, 'id' | 'host'>)
 }
 
 /** `client "a"`, `clients "a" and cart-* (6 pods)`; `client "a" on 3 hosts`. */
-export function clients(all: readonly ClientOnHost[], most = MAX_LISTED): Message {
-  const known = new KnownIds(all);
-  const isOne = hasOneId(all);
-  const nameOf = (same: NonEmpty<ClientOnHost>) => {
-    if (!hasOneId(same)) return serviceName(same, known);
-    const addresses = unique(same, (each) => each.host).map(host);
-    const { id } = same[0];
-    const where = addresses.length >= MAX_LISTED ? message`${addresses.length} hosts` : list(addresses);
-    if (!id) return message`(no id) on ${where}`;
-    return isDefaultId(id) || (addresses.length > 1 && isOne) ? message`${clientId(id)} on ${where}` : clientId(id);
-  };
-  return message`${isOne && all.length > 0 ? 'client' : 'clients'} ${clientList(byName(all), nameOf, most)}`;
+export function clients(senders: readonly ClientOnHost[], maxListed = MAX_LISTED): Message {
+  const knownIds = new KnownIds(senders);
+  const isOnlyId = senders.length > 0 && hasOneId(senders);
+  const nameOf = (instances: NonEmpty<ClientOnHost>) =>
+    hasOneId(instances) ? idWithHosts(instances, isOnlyId) : serviceName(instances, knownIds);
+  return message`${isOnlyId ? 'client' : 'clients'} ${clientList(groupByDisplayName(senders), nameOf, maxListed)}`;
+}
+
+/** The id that these clients share. Their hosts are added if the id says little, or if it is the only id in its list and has several. */
+function idWithHosts(instances: NonEmpty<ClientOnHost>, isOnlyId: boolean): Message {
+  const [{ id }] = instances;
+  const addresses = unique(instances, (instance) => instance.host).map(host);
+  const hostList = addresses.length >= MAX_LISTED ? message`${addresses.length} hosts` : list(addresses);
+  if (!id) return message`(no id) on ${hostList}`;
+
+  const needsHosts = isDefaultId(id) || (isOnlyId && addresses.length > 1);
+  return needsHosts ? message`${clientId(id)} on ${hostList}` : clientId(id);
 }
 
 /** `"a", cart-* (6 pods) and 137 more clients`. A name may stand for many clients, so the rest is counted in clients and not in names. */
-export function clientList<Named extends readonly ClientOnHost[]>(
-  all: readonly Named[],
-  nameOf: (same: Named, index: number) => Message,
-  most = MAX_LISTED,
+export function clientList<Instances extends readonly ClientOnHost[]>(
+  services: readonly Instances[],
+  nameOf: (instances: Instances, index: number) => Message,
+  maxListed = MAX_LISTED,
 ): Message {
-  if (all.length <= most + 1) return list(all.map(nameOf), most);
-  const others = countClients(all.slice(most).flat());
-  const more = message`${atLeastIf(others.isLowerBound, number(others.clients))} more clients`;
-  return list([...all.slice(0, most).map(nameOf), more], most);
+  if (services.length <= maxListed + 1) return list(services.map(nameOf), maxListed);
+
+  const unlisted = countClients(services.slice(maxListed).flat());
+  const unlistedCount = message`${atLeastIf(unlisted.isLowerBound, number(unlisted.clients))} more clients`;
+  return list([...services.slice(0, maxListed).map(nameOf), unlistedCount], maxListed);
 }
 
 /** `cart-* (6 pods)`; null unless the clients are several instances of one service, with different ids. */
-function soleService(all: readonly Client[]): Message | null {
-  const [first, ...others] = byName(all);
-  return first && others.length === 0 && !hasOneId(first) ? countedServiceId(first, new KnownIds(all)) : null;
+function soleService(senders: readonly Client[]): Message | null {
+  const [instances, ...otherServices] = groupByDisplayName(senders);
+  if (instances === undefined || otherServices.length > 0 || hasOneId(instances)) return null;
+  return countedServiceId(instances, new KnownIds(senders));
 }
 
 /** For titles that have no room for a second name: `client "a"`, `cart-* (6 pods)`, `3 clients`. */
-export function clientOrCount(all: readonly Client[]): Message {
-  const [first, ...others] = new Set(all);
-  return first && others.length === 0 ? client(first) : (soleService(all) ?? pluralize(others.length + 1, 'client'));
+export function clientOrCount(senders: readonly Client[]): Message {
+  const [first, ...others] = new Set(senders);
+  if (first !== undefined && others.length === 0) return client(first);
+  return soleService(senders) ?? pluralize(others.length + 1, 'client');
 }
 
 /** For titles: `client "a"`, `clients cart-* (6 pods)`, `client "a" and 9 other clients`. */
-export function clientsInBrief(all: readonly Client[]): Message {
-  const [first, ...others] = new Set(all);
+export function clientsInBrief(senders: readonly Client[]): Message {
+  const [first] = senders;
   if (first === undefined) return [];
-  const service = soleService(all);
+
+  const service = soleService(senders);
   if (service !== null) return message`clients ${service}`;
-  if (first.id && others.length > 0 && hasOneId(all)) return message`client ${clientId(first.id)} on ${others.length + 1} hosts`;
-  if (first.id && others.length > 0) return firstAndCount(message`client ${clientId(first.id)}`, others.length + 1, 'client');
-  return first.id ? client(first) : firstAndCount(message`host ${host(first.host)}`, others.length + 1, 'client');
+
+  const count = new Set(senders).size;
+  if (!first.id) return firstAndCount(message`host ${host(first.host)}`, count, 'client');
+  if (count === 1) return client(first);
+  if (hasOneId(senders)) return message`client ${clientId(first.id)} on ${count} hosts`;
+  return firstAndCount(message`client ${clientId(first.id)}`, count, 'client');
 }
 
 /** `topic "a" and 9 other topics` */
@@ -172,24 +186,24 @@ export function topic({ name, isUnnamed }: Topic): Message {
 }
 
 /** `topic "a"`, `topics "a", "b", "c" and 7 more` */
-export function topics(all: readonly Topic[]): Message {
-  const each = [...new Set(all)];
-  if (each.some(({ isUnnamed }) => isUnnamed)) return list(each.map(topic));
-  return message`${plural(each.length, 'topic')} ${list(each.map(({ name }) => typed('topic', name)))}`;
+export function topics(items: readonly Topic[]): Message {
+  const distinctTopics = [...new Set(items)];
+  if (distinctTopics.some(({ isUnnamed }) => isUnnamed)) return list(distinctTopics.map(topic));
+  return message`${plural(distinctTopics.length, 'topic')} ${list(distinctTopics.map(({ name }) => typed('topic', name)))}`;
 }
 
 /** `partition 2 of topic "a"`, `partitions 0 and 2 of topic "a"`, `6 partitions of topic "a"`, `9 partitions of 3 topics` */
-export function partitions(all: readonly Partition[]): Message {
-  const each = [...new Set(all)];
-  const [first, ...others] = unique(each, (partition) => partition.topic);
-  if (first === undefined) return literal('no partition');
-  if (others.length > 0) return message`${pluralize(each.length, 'partition')} of ${pluralize(others.length + 1, 'topic')}`;
-  const indexes = each.map(({ index }) => index).sort((one, other) => one - other);
-  const which =
-    each.length > MAX_LISTED
-      ? pluralize(each.length, 'partition')
-      : message`${plural(each.length, 'partition')} ${list(indexes.map((index) => message`${index}`))}`;
-  return message`${which} of ${topic(first)}`;
+export function partitions(items: readonly Partition[]): Message {
+  const distinctPartitions = [...new Set(items)];
+  const count = distinctPartitions.length;
+  const [firstTopic, ...otherTopics] = unique(distinctPartitions, (partition) => partition.topic);
+
+  if (firstTopic === undefined) return literal('no partition');
+  if (otherTopics.length > 0) return message`${pluralize(count, 'partition')} of ${pluralize(otherTopics.length + 1, 'topic')}`;
+  if (count > MAX_LISTED) return message`${pluralize(count, 'partition')} of ${topic(firstTopic)}`;
+
+  const indexes = distinctPartitions.map(({ index }) => index).sort((one, other) => one - other);
+  return message`${plural(count, 'partition')} ${list(indexes.map((index) => message`${index}`))} of ${topic(firstTopic)}`;
 }
 
 /** `group "billing"` */
@@ -203,19 +217,17 @@ export function broker({ nodeId, servers, role }: Broker): Message {
 }
 
 /** `broker 1`, `brokers 1 and 2`; `nodes 1 and 9` if only some are controllers. */
-export function brokers(all: readonly Broker[], most = MAX_LISTED): Message {
-  const each = [...new Set(all)].sort((one, other) => (one.nodeId ?? Number.MAX_VALUE) - (other.nodeId ?? Number.MAX_VALUE));
-  const noun = nounOfBrokers(each);
-  return message`${plural(each.length, noun)} ${list(
-    each.flatMap(({ nodeId, servers }) => (nodeId === null ? servers.map(server) : [node(nodeId)])),
-    most,
-  )}`;
+export function brokers(items: readonly Broker[], maxListed = MAX_LISTED): Message {
+  const sortKey = ({ nodeId }: Broker) => nodeId ?? Number.MAX_VALUE;
+  const nodes = [...new Set(items)].sort((one, other) => sortKey(one) - sortKey(other));
+  const names = nodes.flatMap(({ nodeId, servers }) => (nodeId === null ? servers.map(server) : [node(nodeId)]));
+  return message`${plural(nodes.length, nounOfBrokers(nodes))} ${list(names, maxListed)}`;
 }
 
-function nounOfBrokers(all: readonly Broker[]): string {
-  const controllers = all.filter(({ role }) => role === 'controller').length;
+function nounOfBrokers(nodes: readonly Broker[]): string {
+  const controllers = nodes.filter(({ role }) => role === 'controller').length;
   if (controllers === 0) return 'broker';
-  return controllers === all.length ? 'controller' : 'node';
+  return controllers === nodes.length ? 'controller' : 'node';
 }
 
 /**
@@ -259,14 +271,14 @@ export function atLeastIf(isLowerBound: boolean | undefined, count: Message): Me
 }
 
 /** `3 connections`, `at least 40,000 empty connections`. It includes those that were dropped at the limit. */
-export function connections(all: readonly Countable[], noun = 'connection'): Message {
-  const { count, isLowerBound } = countConnections(all);
+export function connections(keptConnections: readonly Countable[], noun = 'connection'): Message {
+  const { count, isLowerBound } = countConnections(keptConnections);
   return atLeastIf(isLowerBound, pluralize(count, noun));
 }
 
 /** `9 SYNs`, of these connections. */
-export function syns(all: readonly Countable[]): Message {
-  const counted = countConnections(all);
+export function syns(keptConnections: readonly Countable[]): Message {
+  const counted = countConnections(keptConnections);
   return atLeastIf(counted.isLowerBound, pluralize(counted.syns, 'SYN'));
 }
 
@@ -291,12 +303,15 @@ export function atLeast(amounts: readonly number[], phrase: (amount: number) => 
   return amounts.every((each) => messageText(phrase(each)) === messageText(least)) ? least : message`${least} or more`;
 }
 
-/** `a, b, c and 7 more`, without duplicates. `more` replaces the last word. */
-export function list(items: readonly Message[], most = MAX_LISTED, more = 'more'): Message {
+/** `a, b, c and 7 more`, without duplicates. A single item beyond `maxListed` is listed too, since counting it would save no room. */
+export function list(items: readonly Message[], maxListed = MAX_LISTED, wordForRest = 'more'): Message {
   if (items.length === 1) return items[0] as Message;
-  const all = [...new Map(items.map((item) => [messageText(item), item])).values()];
-  const shown = all.length > most + 1 ? [...all.slice(0, most), message`${all.length - most} ${literal(more)}`] : all;
-  return shown.flatMap((item, index) => [separatorBefore(index, shown.length), ...item]);
+
+  let entries = [...new Map(items.map((item) => [messageText(item), item])).values()];
+  const restCount = entries.length - maxListed;
+  if (restCount > 1) entries = [...entries.slice(0, maxListed), message`${restCount} ${literal(wordForRest)}`];
+
+  return entries.flatMap((entry, index) => [separatorBefore(index, entries.length), ...entry]);
 }
 
 function separatorBefore(index: number, count: number): string {

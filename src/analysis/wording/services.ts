@@ -1,5 +1,8 @@
-// Folds clients into services, for every list that people read. wording/service-name.ts recognises the ids; this file adds what the whole
-// capture shows: which other ids a pattern must not select, and to which service a client with a generic id belongs.
+// Groups clients into services, for every list that people read. A service is one application with all its instances, such as the pods
+// `cart-*`. wording/service-name.ts recognises the ids of one service; this file adds what only the whole capture shows.
+//
+// A generic id, such as `sarama` or `producer-1`, is shared by unrelated applications. Such clients are told apart by their work: the
+// group that they consume in, or the topic that they write to.
 //
 //   for (const { name, items } of byService(model, flows, ({ request }) => request.client)) …   // a row for each service
 //
@@ -30,15 +33,19 @@ export interface Service<Item> {
 
 /** Groups items by the service of their client, in the order of their first items. */
 export function byService<Item>(model: Model, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
-  const all = groupBy(items, (item) => serviceOf(model, clientOf(item)));
-  return Array.from(all.values(), (same) => serviceFrom(model, same, clientOf, workOf(model, clientOf(same[0]))));
+  const itemsByService = groupBy(items, (item) => serviceOf(model, clientOf(item)));
+  return Array.from(itemsByService.values(), (serviceItems) => {
+    const work = workOf(model, clientOf(serviceItems[0]));
+    return serviceFrom(model, serviceItems, clientOf, work);
+  });
 }
 
 /** Like {@link byService}, for the users of one topic. There, clients with one generic id are told apart only if their groups differ. */
 export function byServiceInTopic<Item>(model: Model, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
-  return byServiceKey(items, (item) => clientOf(item).id).flatMap((same) => {
-    const groups = same.map((item) => workOf(model, clientOf(item))).filter((work) => work?.kind === 'group');
-    return unique(groups, (group) => group?.name).length > 1 ? byService(model, same, clientOf) : serviceFrom(model, same, clientOf, null);
+  return byServiceKey(items, (item) => clientOf(item).id).flatMap((itemsOfKey) => {
+    const groups = itemsOfKey.map((item) => workOf(model, clientOf(item))).filter((work) => work?.kind === 'group');
+    const hasSeveralGroups = unique(groups, (group) => group?.name).length > 1;
+    return hasSeveralGroups ? byService(model, itemsOfKey, clientOf) : [serviceFrom(model, itemsOfKey, clientOf, null)];
   });
 }
 
@@ -50,7 +57,8 @@ function serviceFrom<Item>(model: Model, items: NonEmpty<Item>, clientOf: (item:
     // Getters, since most lists show only a few of their services.
     get name() {
       const name = serviceName(clients, knownIds(model));
-      return work === null ? name : message`${name} (${work.kind === 'group' ? 'group' : 'writes to'} ${typed(work.kind, work.name)})`;
+      if (work === null) return name;
+      return message`${name} (${work.kind === 'group' ? 'group' : 'writes to'} ${typed(work.kind, work.name)})`;
     },
     get id() {
       return serviceId(clients, knownIds(model));
@@ -63,31 +71,37 @@ export function serviceOf(model: Model, client: Client): string {
   return getOrCreate(serviceKeys(model), client, () => {
     const key = serviceKey(client.id);
     if (!isGenericId(client.id)) return key;
+
     const work = workOf(model, client);
-    return `${key}\0${work === null ? client.host : `${work.kind} ${work.name}`}`;
+    return work === null ? `${key}\0${client.host}` : `${key}\0${work.kind} ${work.name}`;
   });
 }
 
-/** Whether to show services instead of these `count` clients, in a list that has room for `most`. */
-export function isWorthFolding(model: Model, count: number, most: number): boolean {
-  return count > most || allClients(model).length > MAX_CLIENTS_WITHOUT_FOLDING;
+/** Whether a list should show services instead of its `count` clients. */
+export function isWorthFolding(model: Model, count: number, maxListed: number): boolean {
+  return count > maxListed || allClients(model).length > MAX_CLIENTS_WITHOUT_FOLDING;
 }
 
 /** A service's name for a cell of a table, without quotes. It leaves out a group or topic that the row has anyway. */
 export function serviceCell(
   model: Model,
   { clients, name }: Pick<Service<unknown>, 'clients' | 'name'>,
-  ...stated: readonly (string | undefined)[]
+  ...namesInRow: readonly (string | undefined)[]
 ): Message {
   const work = workOf(model, clients[0]);
-  const words = work !== null && stated.includes(work.name) ? serviceName(clients, knownIds(model)) : name;
+  const repeatsRow = work !== null && namesInRow.includes(work.name);
+  return withoutQuotes(repeatsRow ? serviceName(clients, knownIds(model)) : name);
+}
+
+function withoutQuotes(words: Message): Message {
   return words.map((part) => (typeof part !== 'string' && 'value' in part ? { ...part, shown: visibleText(part.value) } : part));
 }
 
-/** A service's name in a statement about its reads, where the topic that it writes to would be taken for the one that it reads. */
+/** A service's name in a statement about its reads. It omits `(writes to "a")`, since that topic would be mistaken for the one being read. */
 export function consumerName(model: Model, { clients, name }: Service<unknown>): Message {
   const [first] = clients;
   if (workOf(model, first)?.kind !== 'topic') return name;
+
   const hasOtherHosts = clients.some(({ host }) => host !== first.host);
   return message`${serviceName(clients, knownIds(model))}${hasOtherHosts ? message`, such as ${say.host(first.host)}` : ''}`;
 }
@@ -108,17 +122,21 @@ interface Work {
  */
 function workOf(model: Model, client: Client): Work | null {
   if (!isGenericId(client.id) || !sharedGenericKeys(model).has(serviceKey(client.id))) return null;
+
   const [group, ...otherGroups] = groupsByHost(model).get(client.host) ?? [];
   if (group !== undefined && otherGroups.length === 0) return { kind: 'group', name: group };
-  const written = (flowsByClient(model).get(client) ?? []).filter(({ role, topic }) => role === 'producer' && !topic.isUnnamed);
-  const [most] = written.sort((one, other) => other.records - one.records);
-  return most === undefined ? null : { kind: 'topic', name: most.topic.name };
+
+  const flows = flowsByClient(model).get(client) ?? [];
+  const writes = flows.filter(({ role, topic }) => role === 'producer' && !topic.isUnnamed);
+  const [busiest] = writes.sort((one, other) => other.records - one.records);
+  return busiest === undefined ? null : { kind: 'topic', name: busiest.topic.name };
 }
 
+/** The service keys of the generic ids that are used on more than one host. */
 const sharedGenericKeys = memoized((model) => {
-  const generic = allClients(model).filter(({ id }) => isGenericId(id));
-  const shared = byServiceKey(generic, ({ id }) => id).filter((same) => same.some(({ host }) => host !== same[0].host));
-  return new Set(shared.map(([{ id }]) => serviceKey(id)));
+  const genericClients = allClients(model).filter(({ id }) => isGenericId(id));
+  const onSeveralHosts = byServiceKey(genericClients, ({ id }) => id).filter((clients) => unique(clients, ({ host }) => host).length > 1);
+  return new Set(onSeveralHosts.map(([{ id }]) => serviceKey(id)));
 });
 
 /** The default id of a Java consumer (`ConsumerConfig.maybeOverrideClientId`). It shows the group even if its coordinator wasn't captured. */
@@ -127,13 +145,16 @@ const JAVA_CONSUMER = /^consumer-(?!null-)(.+)-\d+$/;
 const groupsByHost = memoized((model) => {
   const groups = new Map<string, Set<string>>();
   const add = ({ host }: Client, group: string) => getOrCreate(groups, host, () => new Set()).add(group);
+
   const members = new Set<Client>();
   for (const { lastRequest, groupId } of model.groups.members()) {
     add(lastRequest.client, groupId);
     members.add(lastRequest.client);
   }
+
   for (const client of allClients(model)) {
-    const group = members.has(client) ? undefined : JAVA_CONSUMER.exec(client.id ?? '')?.[1];
+    if (members.has(client)) continue;
+    const group = JAVA_CONSUMER.exec(client.id ?? '')?.[1];
     if (group !== undefined) add(client, group);
   }
   return groups;
