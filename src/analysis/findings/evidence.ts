@@ -34,26 +34,32 @@ export interface Selection {
   readonly configKey?: string | undefined;
   /** Error codes. */
   readonly errors?: readonly number[];
-  /** Late, overdue or unanswered exchanges. With `counted`, the command gets the options that it takes to leave out the others. */
+  /** Selects late, overdue or unanswered exchanges. If `counted` is set too, the command gets the options that exclude all other exchanges. */
   readonly outcome?: Wait['outcome'];
   /**
-   * The requests that the finding counted; of a series, the first and the last suffice. The command then lists those from the first to the
-   * last, and is labelled as evidence if it lists nothing else. Without them, it shows the context of the finding.
+   * The requests that the finding counted. For a long run of requests, the first and the last are enough. The command then covers the time
+   * from the first to the last, and is labelled as evidence if it lists no other request. If absent, the command shows the finding's context.
    */
   readonly counted?: readonly RequestInfo[] | undefined;
   /** When the cause began, if that is not the finding's `first` or `proof`. */
   readonly since?: Instant | null | undefined;
-  /** A group whose `describe` page shows more than the view. The view is still used if the user gave a filter, which a page can't keep. */
+  /** A group whose `describe` page is suggested instead of the view. If the user gave a filter, the view is used, since pages take none. */
   readonly page?: Group;
 }
 
 const envelopes = apiKeysOf('Envelope');
 
-/** Lists the requests with the APIs and clients of these. If only a forwarded copy was captured, lists the Envelopes. */
-export function requestsLike(requests: RequestInfo | readonly RequestInfo[]): Evidence {
-  const all = [requests].flat();
-  const direct = all.filter(({ client, endpoint }) => endpoint !== client.host);
-  const apis = unique(direct, ({ apiKey }) => apiKey);
-  if (direct.length < all.length) return { view: 'lines', apis: [...apis, ...envelopes] };
-  return { view: 'lines', apis, clients: unique(all, ({ client }) => client) };
+/** Evidence that lists all requests with the same APIs and clients as these. If only a forwarded copy was captured, it lists the Envelopes. */
+export function requestsLike(oneOrMore: RequestInfo | readonly RequestInfo[]): Evidence {
+  const requests = 'apiKey' in oneOrMore ? [oneOrMore] : oneOrMore;
+  const directRequests = requests.filter((request) => !isForwardedCopy(request));
+  const apis = unique(directRequests, ({ apiKey }) => apiKey);
+
+  if (requests.some(isForwardedCopy)) return { view: 'lines', apis: [...apis, ...envelopes] };
+  return { view: 'lines', apis, clients: unique(requests, ({ client }) => client) };
+}
+
+/** An Envelope has the address of the original client but not its port, so the endpoint of the request inside is only a host. */
+function isForwardedCopy({ client, endpoint }: RequestInfo): boolean {
+  return endpoint === client.host;
 }

@@ -55,7 +55,8 @@ export function blockedDuring(requests: readonly RequestInfo[]): Blocked {
 
 /** Sorts the worst harm first: by kind, then by count, or by the number of blocked clients times the duration. */
 export function compareHarm(one: Harm | null | undefined, other: Harm | null | undefined): number {
-  if (!one || !other) return Number(!one) - Number(!other);
+  if (!one) return other ? 1 : 0;
+  if (!other) return -1;
   return ranks[one.kind] - ranks[other.kind] || sizeOf(other) - sizeOf(one);
 }
 
@@ -65,5 +66,6 @@ export function isBlocking(harm: Harm): harm is Blocked {
 }
 
 function sizeOf(harm: Harm): number {
-  return isBlocking(harm) ? Math.max(harm.clients, 1) * Math.max(harm.millis || 0, MIN_BLOCKED_MILLIS) : harm.count;
+  if (!isBlocking(harm)) return harm.count;
+  return Math.max(harm.clients, 1) * Math.max(harm.millis || 0, MIN_BLOCKED_MILLIS);
 }

@@ -1,4 +1,4 @@
-import { groupBy, type NonEmpty, unique } from '../../base/collections.ts';
+import { getOrCreate, type NonEmpty, unique } from '../../base/collections.ts';
 import type { Software } from '../../contract/profile-row.ts';
 import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
 import { isAfter, type Span, spanOf } from '../../request/instants.ts';
@@ -50,18 +50,39 @@ const NO_LOGIN = literal('no login');
 
 /** The properties in which attempts are compared. Each phrase completes the sentence "it used ...". */
 const traits: readonly ((attempt: Attempt) => Message | null | undefined)[] = [
-  ({ software }) => software && message`${name(software.name)} ${name(software.version)}`,
+  ({ software }) => software && message`${quoteUnlessPlain(software.name)} ${quoteUnlessPlain(software.version)}`,
   ({ server }) => literal(server.isIpv6 ? 'IPv6' : 'IPv4'),
   ({ api }) => api && message`${say.api(api.key)} version ${api.version}`,
-  ({ mechanism }) => (mechanism ? name(mechanism) : null),
+  ({ mechanism }) => (mechanism ? quoteUnlessPlain(mechanism) : null),
   ({ principal }) => {
     if (principal === ANONYMOUS) return NO_LOGIN;
     return principal ? message`principal ${say.principal(principal)}` : null;
   },
 ];
 
-function name(text: string): Message {
+function quoteUnlessPlain(text: string): Message {
   return PLAIN_NAME.test(text) ? literal(text) : say.quoted(text);
+}
+
+/** A trait that is unknown only for the peer counts as two differences, because it is less informative than a known difference. */
+const UNKNOWN_TRAIT_DISTANCE = 2;
+/** This outweighs all traits, so a concurrent peer always beats one from another time. The cluster may have changed in between. */
+const OTHER_TIME_DISTANCE = UNKNOWN_TRAIT_DISTANCE * traits.length + 1;
+
+type OtherTime = 'before the first failure' | 'after the last failure';
+
+interface Difference {
+  readonly ofFailed: Message;
+  readonly ofPeer: Message;
+}
+
+interface PeerComparison {
+  readonly peer: Attempt;
+  /** When the peer succeeded. Null if that was during the failures, or if either time is unknown. */
+  readonly otherTime: OtherTime | null;
+  readonly differences: readonly Difference[];
+  /** The lower it is, the more similar is the peer to the failed attempts. */
+  readonly distance: number;
 }
 
 /**
@@ -81,68 +102,93 @@ export function comparedWithPeer<Candidate>(
     if (peer !== null) peers.push(peer);
   }
   if (peers.length === 0) return [];
-  const common = traits.map((trait) => onlyOne(distinct(failed.map(trait))));
+
+  const comparison = mostSimilarPeer(failed, peers);
+  const sharesClientId = failed.some(({ client }) => client?.id === comparison.peer.client?.id);
+  return [successSentence(comparison, success(comparison.peer), sharesClientId), differenceSentence(comparison, failed, sharesClientId)];
+}
+
+/** The most similar peer says the most: whatever it has in common with the failed attempts can't be the reason for their failure. */
+function mostSimilarPeer(failed: NonEmpty<Attempt>, peers: readonly Attempt[]): PeerComparison {
+  const failedTraits = traits.map((trait) => commonValue(failed.map(trait)));
   const spans = failed.flatMap(({ span }) => span ?? []);
-  const failing = spans.length > 0 ? spanOf(spans) : undefined;
-  // Choose the most similar peer: whatever it has in common with the failed attempts can't be the reason for their failure. Among
-  // equally similar ones, another instance of the same service comes first.
-  const services = new Set(failed.flatMap(({ client }) => (client === null || isGenericId(client.id) ? [] : serviceKey(client.id))));
-  const isOfService = ({ client }: Attempt) => Number(services.has(serviceKey(client?.id ?? null)));
-  const { peer, when, differences } = peers
-    .sort((one, other) => isOfService(other) - isOfService(one))
-    .map((each) => comparisonOf(each, common, timeOf(each.span, failing)))
+  const failureSpan = spans.length > 0 ? spanOf(spans) : undefined;
+
+  return sameServiceFirst(peers, failed)
+    .map((peer) => compare(peer, failedTraits, otherTimeOf(peer.span, failureSpan)))
     .reduce((best, other) => (other.distance < best.distance ? other : best));
-  const hasSameId = failed.some(({ client }) => client?.id === peer.client?.id);
-  const name = asPeer(nameOf(peer, hasSameId));
-  const login = differences.some(({ own }) => own === NO_LOGIN) && peer.principal;
-  const listed = differences.filter(({ own }) => own !== NO_LOGIN).slice(0, MAX_DIFFERENCES);
-  const own = listed.map((each) => each.own);
-  const theirs = listed.map((each) => each.theirs);
-  return [
-    message`${name}${login ? message`, which logged in as ${say.principal(login)},` : ''} ${success(peer)}${when === null ? '' : literal(` ${when}`)}`,
-    listed.length > 0 && message`it used ${say.list(theirs)}, while ${failedName(failed, hasSameId)} used ${say.list(own)}`,
-  ];
 }
 
-function distinct(values: readonly (Message | null | undefined)[]): (Message | null)[] {
-  return [...new Map(values.map((value) => [value && messageText(value), value ?? null])).values()];
+/** The value if all are known and read the same, otherwise null. */
+function commonValue(values: readonly (Message | null | undefined)[]): Message | null {
+  const texts = unique(values, (value) => value && messageText(value));
+  return texts.length === 1 ? (values.at(-1) ?? null) : null;
 }
 
-/**
- * `distance` says how poorly a peer compares; lower is better. A concurrent peer always beats one from another time, since the cluster may
- * have changed in between. A trait that is unknown only for the peer costs more than a difference, because it is less informative.
- */
-function comparisonOf(peer: Attempt, common: readonly (Message | null)[], when: When) {
-  const differences = traits.flatMap((trait, at) => {
-    const own = common[at];
-    const theirs = trait(peer);
-    return own && theirs && messageText(own) !== messageText(theirs) ? [{ own, theirs }] : [];
-  });
-  const unknown = traits.filter((trait, at) => common[at] && !trait(peer)).length;
-  return { peer, when, differences, distance: differences.length + 2 * unknown + (when === null ? 0 : 2 * traits.length + 1) };
+/** Among equally similar peers, another instance of a service that failed is preferred. */
+function sameServiceFirst(peers: readonly Attempt[], failed: readonly Attempt[]): Attempt[] {
+  const clientIdOf = ({ client }: Attempt) => client?.id ?? null;
+  const failedIds = failed.map(clientIdOf).filter((id) => !isGenericId(id));
+  const failedServices = new Set(failedIds.map(serviceKey));
+  const isSameService = (peer: Attempt) => failedServices.has(serviceKey(clientIdOf(peer)));
+  return [...peers.filter(isSameService), ...peers.filter((peer) => !isSameService(peer))];
 }
 
-type When = 'before the first failure' | 'after the last failure' | null;
-
-/** When the peer succeeded, relative to the failures. Null if the periods overlap, or if either is unknown. */
-function timeOf(peer: Span | undefined, failing: Span | undefined): When {
-  if (peer === undefined || failing === undefined) return null;
-  if (isAfter(failing.first, peer.last)) return 'before the first failure';
-  return isAfter(peer.first, failing.last) ? 'after the last failure' : null;
+function otherTimeOf(peerSpan: Span | undefined, failureSpan: Span | undefined): OtherTime | null {
+  if (peerSpan === undefined || failureSpan === undefined) return null;
+  if (isAfter(failureSpan.first, peerSpan.last)) return 'before the first failure';
+  return isAfter(peerSpan.first, failureSpan.last) ? 'after the last failure' : null;
 }
 
-function nameOf({ client, host }: Attempt, withHost: boolean): Message {
-  if (client === null) return message`host ${say.host(host)}`;
-  return withHost ? say.clientOnHost(client) : say.client(client);
+/** `failedTraits` has, for each of the `traits`, the value that all failed attempts share. */
+function compare(peer: Attempt, failedTraits: readonly (Message | null)[], otherTime: OtherTime | null): PeerComparison {
+  const differences: Difference[] = [];
+  let unknownTraits = 0;
+  for (const [index, trait] of traits.entries()) {
+    const ofFailed = failedTraits[index];
+    if (!ofFailed) continue;
+
+    const ofPeer = trait(peer);
+    if (!ofPeer) unknownTraits++;
+    else if (messageText(ofFailed) !== messageText(ofPeer)) differences.push({ ofFailed, ofPeer });
+  }
+
+  const timeDistance = otherTime === null ? 0 : OTHER_TIME_DISTANCE;
+  return { peer, otherTime, differences, distance: differences.length + UNKNOWN_TRAIT_DISTANCE * unknownTraits + timeDistance };
 }
 
-function asPeer(words: Message): Message {
-  return words.map((part) => (typeof part !== 'string' && 'value' in part ? { ...part, isPeer: true } : part));
+/** `client "b", which logged in as "User:b", succeeded with Produce at the same listener before the first failure` */
+function successSentence({ peer, otherTime, differences }: PeerComparison, predicate: Message, sharesClientId: boolean): Message {
+  const name = sharesClientId && peer.client !== null ? say.clientOnHost(peer.client) : nameOf(peer);
+  const loginClause =
+    peer.principal && differences.some(isMissingLogin) ? message`, which logged in as ${say.principal(peer.principal)},` : '';
+  const timeClause = otherTime === null ? '' : literal(` ${otherTime}`);
+  return message`${markedAsPeer(name)}${loginClause} ${predicate}${timeClause}`;
 }
 
-function failedName(failed: NonEmpty<Attempt>, hasSameId: boolean): Message {
-  const isOne = unique(failed, ({ client, host }) => client ?? host).length === 1;
-  return isOne && !hasSameId ? nameOf(failed[0], false) : literal('the failed attempts');
+/** `it used IPv4, while client "a" used IPv6`. A missing login is left out, since the sentence before has stated it. */
+function differenceSentence({ differences }: PeerComparison, failed: NonEmpty<Attempt>, sharesClientId: boolean): Message | null {
+  const listed = differences.filter((difference) => !isMissingLogin(difference)).slice(0, MAX_DIFFERENCES);
+  if (listed.length === 0) return null;
+
+  const isOneClient = unique(failed, ({ client, host }) => client ?? host).length === 1;
+  const failedName = isOneClient && !sharesClientId ? nameOf(failed[0]) : literal('the failed attempts');
+  const peerValues = say.list(listed.map(({ ofPeer }) => ofPeer));
+  const failedValues = say.list(listed.map(({ ofFailed }) => ofFailed));
+  return message`it used ${peerValues}, while ${failedName} used ${failedValues}`;
+}
+
+function isMissingLogin({ ofFailed }: Difference): boolean {
+  return ofFailed === NO_LOGIN;
+}
+
+function nameOf({ client, host }: Attempt): Message {
+  return client === null ? message`host ${say.host(host)}` : say.client(client);
+}
+
+/** The finding is not about the peer, so a filter for the peer's name must not select it. */
+function markedAsPeer(name: Message): Message {
+  return name.map((part) => (typeof part !== 'string' && 'value' in part ? { ...part, isPeer: true } : part));
 }
 
 /** The API version of the latest request of this client that the server answered without an error; null if there was none. */
@@ -157,12 +203,13 @@ export function servedApi(
 
 /** The profiles of the clients whose requests succeeded, by server and API key. */
 const servedProfiles = memoized(({ profiles }) => {
-  const all = [...profiles.all()].flatMap((profile) =>
-    [...(profile.served ?? [])].flatMap(([server, versions]) =>
-      Array.from(versions.keys(), (apiKey) => ({ profile, key: `${server} ${apiKey}` })),
-    ),
-  );
-  return groupBy(all, ({ key }) => key);
+  const byServerAndApi = new Map<string, Profile[]>();
+  for (const profile of profiles.all()) {
+    for (const [server, versionsByApi] of profile.served ?? []) {
+      for (const apiKey of versionsByApi.keys()) getOrCreate(byServerAndApi, `${server} ${apiKey}`, () => []).push(profile);
+    }
+  }
+  return byServerAndApi;
 });
 
 /**
@@ -171,10 +218,11 @@ const servedProfiles = memoized(({ profiles }) => {
 export function comparedWithServed(model: Model, failed: NonEmpty<Attempt>, apiKey: number, failing: readonly Client[]): Sentences {
   const [{ server }] = failed;
   const excluded = new Set(failing);
-  const toPeer = ({ profile: { client, principals } }: { readonly profile: Profile }) => {
+  const toPeer = ({ client, principals }: Profile) => {
     const sender = { client, server, principal: onlyOne(principals) };
     return excluded.has(client) ? null : { ...attemptOf(model, sender), api: servedApi(model, sender, apiKey) };
   };
+
   const success = message`succeeded with ${say.api(apiKey)} at the same listener`;
   return comparedWithPeer(failed, servedProfiles(model).get(`${server} ${apiKey}`), toPeer, () => success);
 }

@@ -9,14 +9,14 @@ import type { About, Finding } from './rule.ts';
 /** These report that requests failed with an error, and nothing that followed from it. */
 const REFUSALS: ReadonlySet<FindingCode> = new Set(['records-refused', 'request-refused', 'right-missing', 'login-refused']);
 
-/** The symptom whose guess explains this finding too, such as the record on which a restarting consumer fails. */
+/** The symptom whose probable cause explains this finding too, such as the record on which a restarting consumer fails. */
 export function deeperSymptom({ symptoms }: Linked): Linked | undefined {
   return symptoms.find(({ finding }) => finding.isProbableCauseDeeper && finding.probableCause);
 }
 
 /** The worst symptom in which a config turned this finding into failed requests, such as min.insync.replicas while a broker is down. */
 export function configSymptom(linked: Linked): Linked | undefined {
-  return newSymptoms(linked).find(({ rule, finding }) => REFUSALS.has(rule.code) && finding.harm && finding.showValuesOf?.length);
+  return informativeSymptoms(linked).find(({ rule, finding }) => REFUSALS.has(rule.code) && finding.harm && finding.showValuesOf?.length);
 }
 
 /** A symptom that needs a remedy of its own, such as a producer that stays stopped. */
@@ -27,28 +27,29 @@ export function lastingSymptom(linked: Linked): Linked | undefined {
 export interface ListedSymptoms {
   /** What the finding led to. */
   readonly effects: readonly Finding[];
-  /** Risky config changes. They are linked to a failure because they caused it or ended it, so it did not lead to them. */
+  /** Risky config changes. They are linked below a failure like symptoms, but they caused or ended it instead of following from it. */
   readonly changes: readonly Finding[];
 }
 
 /** The symptoms other than the {@link deeperSymptom}. */
 export function listedSymptoms(linked: Linked): ListedSymptoms {
   const deeper = deeperSymptom(linked);
-  const all = newSymptoms(linked).filter((each) => each !== deeper);
+  const symptoms = informativeSymptoms(linked).filter((each) => each !== deeper);
   const isChange = ({ rule }: Linked) => rule.code === 'safety-lowered';
   return {
-    effects: all.filter((each) => !isChange(each)).map(({ finding }) => finding),
-    changes: all.filter(isChange).map(({ finding }) => finding),
+    effects: symptoms.filter((each) => !isChange(each)).map(({ finding }) => finding),
+    changes: symptoms.filter(isChange).map(({ finding }) => finding),
   };
 }
 
-/** The symptoms that say more than the errors which their cause reports. The worst is first; of equal ones, the refusal. */
-function newSymptoms(linked: Linked): Linked[] {
-  const reported = linked.finding.about.errors ?? [];
-  const isRepeated = ({ errors = [] }: About) => errors.length > 0 && errors.every((code) => reported.includes(code));
-  const all = allSymptoms(linked);
-  const refusals = all.filter(({ rule, finding }) => REFUSALS.has(rule.code) && !isRepeated(finding.about));
-  const others = all.filter(({ rule }) => !REFUSALS.has(rule.code));
+/** All symptoms, except refusals that only repeat the error codes of their cause. The worst comes first, and refusals win a tie. */
+function informativeSymptoms(linked: Linked): Linked[] {
+  const errorsOfCause = linked.finding.about.errors ?? [];
+  const repeatsCause = ({ errors = [] }: About) => errors.length > 0 && errors.every((code) => errorsOfCause.includes(code));
+
+  const symptoms = allSymptoms(linked);
+  const refusals = symptoms.filter(({ rule, finding }) => REFUSALS.has(rule.code) && !repeatsCause(finding.about));
+  const others = symptoms.filter(({ rule }) => !REFUSALS.has(rule.code));
   return [...refusals, ...others].sort((one, other) => compareHarm(one.finding.harm, other.finding.harm));
 }
 

@@ -27,8 +27,8 @@ import type { Finding, Sentences } from '../rule.ts';
 export type Refusal = AclDecision & {
   readonly failure: Failure;
   readonly access: Access;
-  /** If the client's login is not in the capture: the ACLs that would match if it were their principal. */
-  readonly ofOneUser: readonly Acl[];
+  /** If the client's login is not in the capture: the ACLs that match in everything but their principal, which may be the client's. */
+  readonly aclsOfPossibleUsers: readonly Acl[];
 };
 
 export const UNKNOWN_USER = literal("the client's login is not in the capture, so its user is unknown");
@@ -38,15 +38,20 @@ const SOME_ACLS = literal('the capture shows only some of the ACLs');
 export function refusalOf(model: Model, failure: Failure): Refusal | null {
   const access = refusedAccess(model, failure);
   if (access === null || (access.typeName === 'TOPIC' && failure.isForUnnamedTopic)) return null;
+
   const { server, sentAt } = failure.request;
   const acls = accessControlAt(model, server).aclsOn(access, { at: sentAt });
-  const ofOneUser = access.principal === null ? acls.filter((acl) => mismatchesOf(acl, access).join() === 'principal') : [];
-  return { failure, access, ofOneUser, ...authorize(acls, access) };
+  const differsOnlyInPrincipal = (acl: Acl) => {
+    const mismatches = mismatchesOf(acl, access);
+    return mismatches.length === 1 && mismatches[0] === 'principal';
+  };
+  const aclsOfPossibleUsers = access.principal === null ? acls.filter(differsOnlyInPrincipal) : [];
+  return { failure, access, aclsOfPossibleUsers, ...authorize(acls, access) };
 }
 
 /** The DENY ACLs that may have decided, if the client's user is unknown. */
-export function possibleDenials({ ofOneUser }: Refusal): Acl[] {
-  return ofOneUser.filter(({ permission }) => permission === 'DENY');
+export function possibleDenials({ aclsOfPossibleUsers }: Refusal): Acl[] {
+  return aclsOfPossibleUsers.filter(({ permission }) => permission === 'DENY');
 }
 
 interface Explanation extends Pick<Finding, 'probableCause' | 'action'> {
@@ -58,80 +63,112 @@ interface Explanation extends Pick<Finding, 'probableCause' | 'action'> {
 /** Why a request was refused. No sentences if the capture shows no ACLs. */
 export function explainRefusal(model: Model, refusal: Refusal): Explanation {
   const { outcome, acl } = refusal;
-  if (outcome === 'denied')
-    return {
-      acl,
-      sentences: [message`an ACL ${grantMessage(acl)}, and a DENY overrides every ALLOW`],
-      action: message`ask who set the DENY, and why. Only if the client should have this access, remove or narrow it; another ALLOW will not help`,
-    };
-  const [denial, ...others] = possibleDenials(refusal);
-  if (denial !== undefined) {
-    const also = others.filter(({ principal }) => principal !== denial.principal).map(({ principal }) => say.principal(principal));
-    const sentences = [
-      UNKNOWN_USER,
-      message`an ACL ${grantMessage(denial)}, which applies if the client is that user`,
-      also.length > 0 && message`the same is denied to ${say.list(also)}`,
-    ];
-    const action = message`find out which user the client logs in as. If the DENY is for that user, ask who set it and why before you change any ACL`;
-    return { acl: denial, sentences, action };
-  }
-  return acl === undefined ? explainNoMatch(model, refusal) : explainFailedAllow(model, refusal, acl);
+  if (outcome === 'denied') return explainDenial(acl);
+
+  const [denial, ...otherDenials] = possibleDenials(refusal);
+  if (denial !== undefined) return explainPossibleDenial(denial, otherDenials);
+
+  return acl === undefined ? explainNoMatch(model, refusal) : explainRefusalDespiteAllow(model, refusal, acl);
 }
 
-function explainFailedAllow(model: Model, { failure: { request, lastRequest }, access }: Refusal, acl: Acl): Explanation {
-  const explained = (action: Message, fact: Message, probableCause?: Message) => ({
+function explainDenial(acl: Acl): Explanation {
+  return {
     acl,
-    sentences: [message`an ACL ${grantMessage(acl)}`, fact],
-    probableCause,
-    action,
-  });
-  const retry = message`the ACL exists now, so make the client try again`;
-  const periods = accessControlAt(model, request.server).acls.periodsOf(acl);
-  const isJustCreated = periods.some(
-    ({ isChange, entry, first }) =>
-      isChange && entry !== null && elapsed(first, request.sentAt) >= 0 && elapsed(first, lastRequest.sentAt) < PROPAGATION_MILLIS,
-  );
-  if (isJustCreated) return explained(retry, message`it had just been created`, message`the broker had not applied the ACL yet`);
-  if (!periods.some(({ first }) => elapsed(first, request.sentAt) >= 0))
-    return explained(retry, message`the capture shows that ACL only after the refusal`, message`the ACL was created in between`);
-  return showsAllAclsOn(model, request.server, access)
-    ? explained(
-        message`look in the broker's authorizer log for the principal and the address that it sees, and compare them with the ACL`,
-        message`no listed ACL denies that`,
-      )
-    : explained(
-        message`look for a DENY on ${aclResourceMessage(access)} with kafka-acls --list --resource-pattern-type match, and ask who set it`,
-        SOME_ACLS,
-        message`a DENY that the capture does not show overrides the ACL`,
-      );
+    sentences: [message`an ACL ${grantMessage(acl)}, and a DENY overrides every ALLOW`],
+    action: message`ask who set the DENY, and why. Only if the client should have this access, remove or narrow it; another ALLOW will not help`,
+  };
 }
 
-function explainNoMatch(model: Model, { outcome, failure: { request }, access, ofOneUser }: Refusal): Explanation {
-  const { acls } = accessControlAt(model, request.server);
-  if (acls.targets.length + acls.listings.length === 0) return { sentences: [] };
-  const isComplete = showsAllAclsOn(model, request.server, access);
-  const caveat = !isComplete && SOME_ACLS;
-  if (ofOneUser.length > 0) {
-    const users = say.list(ofOneUser.map(({ principal }) => say.principal(principal)));
-    return { sentences: [UNKNOWN_USER, message`ACLs allow this to ${users}`, caveat], probableCause: message`the client is another user` };
-  }
-  const allows = acls.entriesAt({ at: request.sentAt }).filter(({ permission }) => permission === 'ALLOW');
-  const acl = nearestBy(allows, (each) => ({
-    mismatches: mismatchesOf(each, access).length,
-    names: [
-      [isForAnyResource(each) ? null : each.name, access.name],
-      [each.principal === ANY_PRINCIPAL ? null : each.principal, access.principal],
-    ],
-  }));
+function explainPossibleDenial(acl: Acl, otherDenials: readonly Acl[]): Explanation {
+  const otherUsers = otherDenials.filter(({ principal }) => principal !== acl.principal).map(({ principal }) => say.principal(principal));
   return {
     acl,
     sentences: [
-      isComplete && outcome === 'no-acls' && message`${aclResourceMessage(access)} has no ACL at all`,
+      UNKNOWN_USER,
+      message`an ACL ${grantMessage(acl)}, which applies if the client is that user`,
+      otherUsers.length > 0 && message`the same is denied to ${say.list(otherUsers)}`,
+    ],
+    action: message`find out which user the client logs in as. If the DENY is for that user, ask who set it and why before you change any ACL`,
+  };
+}
+
+function explainRefusalDespiteAllow(model: Model, { failure: { request, lastRequest }, access }: Refusal, acl: Acl): Explanation {
+  const grant = message`an ACL ${grantMessage(acl)}`;
+  const retry = message`the ACL exists now, so make the client try again`;
+
+  // A period is a time in which the ACL was known to exist, or known not to exist (its `entry` is then null).
+  const periods = accessControlAt(model, request.server).acls.periodsOf(acl);
+  const periodsBeforeRefusal = periods.filter(({ first }) => elapsed(first, request.sentAt) >= 0);
+  if (periodsBeforeRefusal.length === 0) {
+    return {
+      acl,
+      sentences: [grant, message`the capture shows that ACL only after the refusal`],
+      probableCause: message`the ACL was created in between`,
+      action: retry,
+    };
+  }
+
+  const creations = periodsBeforeRefusal.filter(({ isChange, entry }) => isChange && entry !== null);
+  if (creations.some(({ first }) => elapsed(first, lastRequest.sentAt) < PROPAGATION_MILLIS)) {
+    return {
+      acl,
+      sentences: [grant, message`it had just been created`],
+      probableCause: message`the broker had not applied the ACL yet`,
+      action: retry,
+    };
+  }
+
+  if (showsAllAclsOn(model, request.server, access)) {
+    return {
+      acl,
+      sentences: [grant, message`no listed ACL denies that`],
+      probableCause: undefined,
+      action: message`look in the broker's authorizer log for the principal and the address that it sees, and compare them with the ACL`,
+    };
+  }
+
+  return {
+    acl,
+    sentences: [grant, SOME_ACLS],
+    probableCause: message`a DENY that the capture does not show overrides the ACL`,
+    action: message`look for a DENY on ${aclResourceMessage(access)} with kafka-acls --list --resource-pattern-type match, and ask who set it`,
+  };
+}
+
+function explainNoMatch(model: Model, { outcome, failure: { request }, access, aclsOfPossibleUsers }: Refusal): Explanation {
+  const { acls } = accessControlAt(model, request.server);
+  const showsNoAcls = acls.targets.length === 0 && acls.listings.length === 0;
+  if (showsNoAcls) return { sentences: [] };
+
+  const showsAllAcls = showsAllAclsOn(model, request.server, access);
+  const caveat = showsAllAcls ? null : SOME_ACLS;
+  if (aclsOfPossibleUsers.length > 0) {
+    const users = say.list(aclsOfPossibleUsers.map(({ principal }) => say.principal(principal)));
+    return { sentences: [UNKNOWN_USER, message`ACLs allow this to ${users}`, caveat], probableCause: message`the client is another user` };
+  }
+
+  const acl = mostSimilarAllow(acls.entriesAt({ at: request.sentAt }), access);
+  return {
+    acl,
+    sentences: [
+      showsAllAcls && outcome === 'no-acls' && message`${aclResourceMessage(access)} has no ACL at all`,
       acl && message`the most similar ACL ${grantMessage(acl)}`,
       acl && message`it does not match, because ${say.list(mismatchesOf(acl, access).map((part) => mismatchMessage(part, acl, access)))}`,
       caveat,
     ],
   };
+}
+
+/** Compares the number of parts that don't match, and the spelling of the resource and the principal unless they are wildcards. */
+function mostSimilarAllow(acls: readonly Acl[], access: Access): Acl | undefined {
+  const allows = acls.filter(({ permission }) => permission === 'ALLOW');
+  return nearestBy(allows, (acl) => ({
+    mismatches: mismatchesOf(acl, access).length,
+    names: [
+      [isForAnyResource(acl) ? null : acl.name, access.name],
+      [acl.principal === ANY_PRINCIPAL ? null : acl.principal, access.principal],
+    ],
+  }));
 }
 
 function mismatchMessage(part: AclPart, acl: Acl, { typeName, name, principal, operation, host }: Access): Message {
@@ -169,14 +206,16 @@ const NEEDED_NEXT: Readonly<Record<string, FurtherAcl>> = {
 
 /** A client's first requests need only DESCRIBE. With just that ACL, its next request would be refused. */
 function furtherAcl(apiKey: number, { operation, typeName }: MissingAcl): FurtherAcl | null {
-  return (operation === 'DESCRIBE' && (apiKey === METADATA || apiKey === FIND_COORDINATOR) && NEEDED_NEXT[typeName]) || null;
+  const isBrokerLookup = apiKey === METADATA || apiKey === FIND_COORDINATOR;
+  if (!isBrokerLookup || operation !== 'DESCRIBE') return null;
+  return NEEDED_NEXT[typeName] ?? null;
 }
 
 export function furtherAclSentence(apiKey: number, acl: MissingAcl): Message | null {
   return furtherAcl(apiKey, acl)?.sentence ?? null;
 }
 
-/** For advice: why it names another operation than the refused one. Null if it names the same. */
+/** Explains why the advice names READ or WRITE although DESCRIBE was refused. Null if the advice names the refused operation. */
 export function impliedAclSentence(model: Model, failures: readonly Failure[]): Message | null {
   const needsMore = failures.some((failure) => {
     const acl = missingAcl(model, failure);

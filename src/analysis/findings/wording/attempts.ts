@@ -10,23 +10,27 @@ import * as say from '../../wording/say.ts';
 import { range } from './range.ts';
 
 /** `3 connections from 10.0.0.9 to broker 1 (10.0.0.1:9092): refused`, for connections with the same server and outcome. */
-export function attemptsSentence(model: Model, alike: NonEmpty<Connection>): Message {
-  const hosts = unique(alike, ({ host }) => host).map(say.host);
-  const connections = say.connections(alike, wasIdle(alike[0]) && alike[0].outcome !== 'refused' ? 'idle connection' : 'connection');
-  return message`${connections} from ${say.list(hosts, undefined, 'more hosts')} to ${say.listener(model, alike[0].server)}: ${outcomeText(model, alike)}`;
+export function attemptsSentence(model: Model, attempts: NonEmpty<Connection>): Message {
+  const [first] = attempts;
+  const noun = wasIdle(first) && first.outcome !== 'refused' ? 'idle connection' : 'connection';
+  const hosts = say.list(unique(attempts, ({ host }) => host).map(say.host), undefined, 'more hosts');
+  return message`${say.connections(attempts, noun)} from ${hosts} to ${say.listener(model, first.server)}: ${outcomeText(model, attempts)}`;
 }
 
-/** Metadata doesn't list controllers, so only the source of the connections suggests that an unknown server is one. */
-export function brokerHostSentence(model: Model, alike: NonEmpty<Connection>): Message | false {
-  const [{ broker, server }] = alike;
-  const sources = unique(alike, ({ host }) => host).map((host) => brokersOnHost(model, host));
-  if (sources.some(({ length }) => length === 0)) return false;
+/** Says that the connections came from the hosts of brokers, if they all did. */
+export function brokerHostSentence(model: Model, attempts: NonEmpty<Connection>): Message | false {
+  const [{ broker, server }] = attempts;
+  const brokersPerHost = unique(attempts, ({ host }) => host).map((host) => brokersOnHost(model, host));
+  if (brokersPerHost.some(({ length }) => length === 0)) return false;
+
+  // Metadata doesn't list controllers, so only the source of the connections suggests that an unknown server is one.
   const mayBeController = broker.nodeId === null && hasKafkaPort(server.address);
-  const source = message`the connections came from the ${say.plural(sources.length, 'host')} of ${say.brokers(sources.flat())}`;
+  const source = message`the connections came from the ${say.plural(brokersPerHost.length, 'host')} of ${say.brokers(brokersPerHost.flat())}`;
   return mayBeController ? message`${source}, so they may be a broker's failed attempts to reach a controller` : source;
 }
 
-export const wasIdle = ({ clientBytes, attempts }: Connection) => clientBytes === 0 && attempts === 0;
+/** Whether the capture has neither the SYN of a connection nor any data from its client. */
+export const wasIdle = ({ clientBytes, attempts: synCount }: Connection) => clientBytes === 0 && synCount === 0;
 
 /** What the client had sent. Empty for an idle connection, whose beginning is not in the capture. */
 export function beginningOf(connection: Connection): string {
@@ -38,13 +42,24 @@ export function beginningOf(connection: Connection): string {
   return 'without a readable Kafka request';
 }
 
-function outcomeText(model: Model, alike: NonEmpty<Connection>): Message {
-  const [{ outcome }] = alike;
+function outcomeText(model: Model, connections: NonEmpty<Connection>): Message {
+  const [{ outcome }] = connections;
   if (outcome === 'refused') return literal('refused by the destination');
-  if (outcome === 'unanswered') return message`no answer to ${say.syns(alike)}`;
-  if (alike.every((each) => proxyFailures(model).has(each))) return literal('closed by a local proxy that could not reach the broker');
-  const [verb, , closer] = outcome.split('-');
-  const how = literal(`${verb} by ${closer === 'network' ? 'a firewall or proxy' : `the ${closer}`} ${beginningOf(alike[0])}`.trimEnd());
-  const ages = alike.map(({ attempts, first, ended }) => (attempts > 0 ? elapsed(first, ended) : 0));
-  return ages.every((millis) => millis >= SHORTEST_TIMEOUT_MILLIS) ? message`${how}, ${range(ages, say.duration)} after connecting` : how;
+  if (outcome === 'unanswered') return message`no answer to ${say.syns(connections)}`;
+  if (connections.every((each) => proxyFailures(model).has(each)))
+    return literal('closed by a local proxy that could not reach the broker');
+
+  const ending = literal(`${closeText(outcome)} ${beginningOf(connections[0])}`.trimEnd());
+  const lifetimesMillis = connections.map(({ first, ended }) => elapsed(first, ended));
+  const areStartsCaptured = connections.every(({ attempts: synCount }) => synCount > 0);
+  const mayBeTimeout = areStartsCaptured && lifetimesMillis.every((millis) => millis >= SHORTEST_TIMEOUT_MILLIS);
+  return mayBeTimeout ? message`${ending}, ${range(lifetimesMillis, say.duration)} after connecting` : ending;
+}
+
+/** Turns `closed-by-server` into `closed by the server`. */
+function closeText(outcome: Connection['outcome']): string {
+  if (outcome === 'reset-by-network') return 'reset by a firewall or proxy';
+
+  const [verb, side] = outcome.split('-by-');
+  return `${verb} by the ${side}`;
 }

@@ -13,16 +13,27 @@ export function batchSizeSentence(failures: readonly Failure[]): Message | null 
   const refusals = failures.filter(({ code, smallestBatchBytes }) => sizeErrors.has(code) && smallestBatchBytes > 0);
   const [smallest] = refusals.sort((one, other) => one.smallestBatchBytes - other.smallestBatchBytes);
   if (smallest === undefined) return null;
-  const { topic, smallestBatchBytes: refused } = smallest;
-  const [accepted] = (topic?.flows ?? []).flatMap((flow) => flow.largestAccepted ?? []).sort((one, other) => other.bytes - one.bytes);
-  const readAlike = accepted !== undefined && messageText(say.bytes(refused)) === messageText(say.bytes(accepted.bytes));
-  const size = (bytes: number) => (readAlike ? say.pluralize(bytes, 'byte') : say.bytes(bytes));
-  const where = topic && unique(refusals, (each) => each.topic).length > 1 ? message`for ${say.topic(topic)}, ` : '';
-  const refusal = message`${where}the smallest refused batch had ${size(refused)}`;
-  if (accepted === undefined) return refusal;
-  if (accepted.bytes < refused) return message`${refusal}, and the largest accepted one had ${size(accepted.bytes)}`;
-  const other = accepted.bytes === refused ? message`that size` : message`one of ${size(accepted.bytes)}`;
+
+  const { topic, smallestBatchBytes: refusedBytes } = smallest;
+  const hasSeveralTopics = unique(refusals, (refusal) => refusal.topic).length > 1;
+  const topicClause = topic && hasSeveralTopics ? message`for ${say.topic(topic)}, ` : '';
+  const opening = message`${topicClause}the smallest refused batch had`;
+
+  const acceptedBatches = topic?.flows.flatMap((flow) => flow.largestAccepted ?? []) ?? [];
+  const [accepted] = acceptedBatches.sort((one, other) => other.bytes - one.bytes);
+  if (accepted === undefined) return message`${opening} ${say.bytes(refusedBytes)}`;
+
+  const [refusedSize, acceptedSize] = distinguishableSizes(refusedBytes, accepted.bytes);
+  if (accepted.bytes < refusedBytes) return message`${opening} ${refusedSize}, and the largest accepted one had ${acceptedSize}`;
+
+  const acceptedBatch = accepted.bytes === refusedBytes ? message`that size` : message`one of ${acceptedSize}`;
   return isAfter(spanOf(refusals).first, accepted.at)
-    ? message`${refusal}; ${other} was accepted before the errors began`
-    : message`${refusal}, but ${other} was accepted after the first refusal`;
+    ? message`${opening} ${refusedSize}; ${acceptedBatch} was accepted before the errors began`
+    : message`${opening} ${refusedSize}, but ${acceptedBatch} was accepted after the first refusal`;
+}
+
+/** Two sizes, in exact bytes if they would read the same when rounded. */
+function distinguishableSizes(oneBytes: number, otherBytes: number): [Message, Message] {
+  if (messageText(say.bytes(oneBytes)) !== messageText(say.bytes(otherBytes))) return [say.bytes(oneBytes), say.bytes(otherBytes)];
+  return [say.pluralize(oneBytes, 'byte'), say.pluralize(otherBytes, 'byte')];
 }

@@ -69,14 +69,15 @@ export type ClientSetting = keyof typeof SETTINGS;
 
 /** The library that all these clients use; null if the capture doesn't show it, or if they use several. */
 export function commonLibrary(model: Model, clients: readonly Client[]): LibraryName | null {
-  const [name = null, ...others] = unique(clients, (client) => libraryOfClient(model, client)?.name ?? null);
-  return others.length === 0 ? name : null;
+  const libraries = unique(clients, (client) => libraryOfClient(model, client)?.name);
+  return libraries.length === 1 ? (libraries[0] ?? null) : null;
 }
 
 /** A setting as the clients' library writes it: `sessionTimeout`. If that is unknown: `session.timeout.ms (or your library's equivalent)`. */
 export function clientSetting(model: Model, clients: readonly Client[], setting: ClientSetting): Message {
   const library = commonLibrary(model, clients);
-  return literal((library && nameIn(library, setting)) ?? `${setting} (or your library's equivalent)`);
+  const name = library === null ? null : nameIn(library, setting);
+  return literal(name ?? `${setting} (or your library's equivalent)`);
 }
 
 /** Whether the clients' library is known not to have a setting, so that advice must not name it. */

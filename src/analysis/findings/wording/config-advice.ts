@@ -9,21 +9,22 @@ import { configsMessage } from './config-changes.ts';
 /** More values than this don't fit into a sentence. The finding's command lists them. */
 const MAX_UNDONE_VALUES = 4;
 
-/** Instead of an undo, which would overwrite a later decision. */
+/** The advice for a config that was changed again. Undoing the first change would overwrite that later decision. */
 export const CHANGED_AGAIN = message`the config was changed again later. Check that its last value is the intended one`;
 
 /** For advice: `set retention.ms of topic "a" back to 604800000 (7 days)`. */
 export function undoMessage(changes: Readonly<NonEmpty<ConfigChange>>): Message {
   const oldValueOf = ({ from, isSecret }: ConfigChange) => (isSecret ? null : from.value);
-  const parts = groupByFields(changes, (change) => [change.key, oldValueOf(change)]);
-  if (parts.length > MAX_UNDONE_VALUES || changes.every((change) => oldValueOf(change) === null))
+  const byKeyAndOldValue = groupByFields(changes, (change) => [change.key, oldValueOf(change)]);
+  if (byKeyAndOldValue.length > MAX_UNDONE_VALUES || changes.every((change) => oldValueOf(change) === null))
     return message`restore the old ${say.plural(changes.length, 'value')} of ${configsMessage(changes)}`;
 
   const isOneResource = groupByFields(changes, ({ resource }) => [resource.type, resource.name]).length === 1;
-  const steps = parts.map((same, index) => {
-    const [{ key }] = same;
-    const value = oldValueOf(same[0]);
-    const config = isOneResource && index > 0 ? say.configKey(key) : configsMessage(same);
+  const steps = byKeyAndOldValue.map((changesOfKey, index) => {
+    const [{ key }] = changesOfKey;
+    const value = oldValueOf(changesOfKey[0]);
+    // A single resource is named only in the first step.
+    const config = isOneResource && index > 0 ? say.configKey(key) : configsMessage(changesOfKey);
     return message`${config} back to ${value === null ? 'its old value' : valueMessage(key, value)}`;
   });
   return message`set ${say.list(steps, MAX_UNDONE_VALUES)}`;

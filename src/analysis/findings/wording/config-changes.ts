@@ -22,6 +22,7 @@ type WithKey = { readonly key: string };
 export function resourcesMessage(items: readonly WithResource[]): Message {
   const byType = groupBy(items, ({ resource }) => resource.type);
   if (byType.size > 1) return say.joined(', as well as ', ...Array.from(byType.values(), resourcesMessage));
+
   const names = unique(items, ({ resource }) => resource.name);
   const type = items[0]?.resource.type ?? TOPIC;
   if (type === TOPIC) return message`${say.plural(names.length, 'topic')} ${say.list(names.map((name) => typed('topic', name)))}`;
@@ -32,7 +33,10 @@ export function resourcesMessage(items: readonly WithResource[]): Message {
 export function resourcesInShort(items: readonly WithResource[]): Message {
   const names = unique(items, ({ resource }) => resource.name);
   if (names.length === 1) return resourcesMessage(items);
+
+  // An empty name stands for the default of all brokers, which covers the single brokers too.
   if (names.includes('')) return resourcesMessage(items.filter(({ resource }) => resource.name === ''));
+
   const typeName = codeName(resourceTypes, items[0]?.resource.type ?? TOPIC);
   return say.pluralize(names.length, /^(TOPIC|BROKER|GROUP)$/.test(typeName) ? typeName.toLowerCase() : 'resource');
 }
@@ -72,6 +76,7 @@ export function unconfirmedSentence({ by }: ConfigChange): Message | null {
 export function conflictSentence(change: ConfigChange, which: 'the change' | 'the last change', config: Message): Message | null {
   const { conflictingRead: read, notAfter } = change;
   if (read === undefined) return null;
+
   const millis = elapsed(notAfter, read.at);
   const when = Number.isNaN(millis) ? '' : message`, ${say.duration(millis)} after ${which},`;
   return message`the last response for ${config}${when} ${conflictMessage(change, read.state)}`;
@@ -79,8 +84,9 @@ export function conflictSentence(change: ConfigChange, which: 'the change' | 'th
 
 /** Qualifies a title or a label that states the result of some changes, if responses conflict with it. */
 export function conflictSuffix(changes: readonly ConfigChange[]): Message {
-  const { length } = changes.filter(({ conflictingRead }) => conflictingRead);
-  return length === 0 ? [] : message`, but DescribeConfigs ${length < changes.length ? 'partly ' : ''}disagrees`;
+  const conflictCount = changes.filter(({ conflictingRead }) => conflictingRead).length;
+  if (conflictCount === 0) return [];
+  return message`, but DescribeConfigs ${conflictCount < changes.length ? 'partly ' : ''}disagrees`;
 }
 
 /** "Changed" if the old values are known to have been different, otherwise "set". */
@@ -95,47 +101,79 @@ export function changeMessage(change: ConfigChange): Message {
   return message`${authorMessage(change)} ${action}${unconfirmed ? message` (${unconfirmed})` : ''}`;
 }
 
-/** Who did what to which configs, with the old and the new values. */
-export function batchSentences({ changes, parts }: Batch, verb: 'changed' | 'set' | 'cut' = verbOf(changes)): Sentences {
+type Verb = 'changed' | 'set' | 'cut';
+
+/**
+ * Who did what to which configs, with the old and the new values. If all resources of the batch got the same changes, `parts` has one
+ * change for each key; otherwise it is null.
+ */
+export function batchSentences({ changes, parts }: Batch, verb: Verb = verbOf(changes)): Sentences {
+  const caveat = unconfirmedSentence(changes[0]);
+  if (parts === null) return [...mixedBatchSentences(changes, verb), caveat];
+  if (parts.length === 1) return [...oneKeySentences(changes, parts, verb), caveat];
+  return [...severalKeysSentences(changes, parts, verb), caveat];
+}
+
+function mixedBatchSentences(changes: Changes, verb: Verb): Sentences {
   const [first] = changes;
-  const did = (keys: Message) => message`${authorMessage(first)} ${verb} ${keys} of ${resourcesMessage(changes)}`;
-  const detail = (some: readonly ConfigChange[]) => {
-    const each = some.map((change) => {
-      const values = change.isSecret && change.to.isSet !== false ? literal(' to a secret value') : valuesMessage(change);
-      return message`${say.configKey(change.key)}${values}`;
-    });
-    return message`${verb === 'cut' ? verb : verbOf(some)} ${say.list(each)}`;
-  };
-  const unconfirmed = unconfirmedSentence(first);
-  const listEdit = (parts ?? [first]).map(listEditMessage).find(Boolean);
-  if (parts === null) {
-    const count = say.pluralize(changes.length, verb === 'set' ? 'write' : 'change');
-    return [
-      message`${did(keysMessage(changes))}, in ${count}`,
-      !first.isSecret && message`the first one ${detail([first])}`,
-      listEdit,
-      unconfirmed,
-    ];
-  }
-  if (parts.length === 1 && verb === 'cut') return [message`${did(keysMessage(parts))}${valuesMessage(first)}`, unconfirmed];
-  if (parts.length === 1) return [message`${authorMessage(first)} ${actionMessage(first, configsMessage(changes))}`, listEdit, unconfirmed];
-  const blind = parts.filter(isBlindDelete);
-  const others = parts.filter((part) => !isBlindDelete(part));
-  // Two keys with their old and new values fill a sentence.
-  const listed = others.slice(0, 2);
-  const further = others.slice(2);
+  const count = say.pluralize(changes.length, verb === 'set' ? 'write' : 'change');
   return [
-    did(keysInShort(parts)),
-    listed.length > 0 && message`it ${detail(listed)}`,
-    further.length > 0 && message`it also ${detail(further.length > 2 ? further.slice(0, 1) : further)}`,
-    further.length > 2 && message`the others were ${keysMessage(further.slice(1))}`,
-    blind.length > 0 && message`it deleted ${keysMessage(blind)}`,
-    listEdit,
-    unconfirmed,
+    message`${openingClause(changes, verb, keysMessage(changes))}, in ${count}`,
+    !first.isSecret && message`the first one ${valuesClause([first], verb)}`,
+    listEditSentence([first]),
   ];
 }
 
-/** `used AlterConfigs on topic "orders", and named only retention.ms` */
+function oneKeySentences(changes: Changes, parts: readonly ConfigChange[], verb: Verb): Sentences {
+  const [first] = changes;
+  if (verb === 'cut') return [message`${openingClause(changes, verb, keysMessage(parts))}${valuesMessage(first)}`];
+  return [message`${authorMessage(first)} ${actionMessage(first, configsMessage(changes))}`, listEditSentence(parts)];
+}
+
+/** This many keys with their old and new values fill a sentence. */
+const KEYS_PER_SENTENCE = 2;
+
+function severalKeysSentences(changes: Changes, parts: readonly ConfigChange[], verb: Verb): Sentences {
+  // A blind delete removes a key that may never have been set, so there are no values to show.
+  const blindDeletes = parts.filter(isBlindDelete);
+  const editsWithValues = parts.filter((part) => !isBlindDelete(part));
+  const firstEdits = editsWithValues.slice(0, KEYS_PER_SENTENCE);
+  const furtherEdits = editsWithValues.slice(KEYS_PER_SENTENCE);
+
+  const sentences = [openingClause(changes, verb, keysInShort(parts))];
+  if (firstEdits.length > 0) sentences.push(message`it ${valuesClause(firstEdits, verb)}`);
+
+  if (furtherEdits.length > KEYS_PER_SENTENCE) {
+    sentences.push(message`it also ${valuesClause(furtherEdits.slice(0, 1), verb)}`);
+    sentences.push(message`the others were ${keysMessage(furtherEdits.slice(1))}`);
+  } else if (furtherEdits.length > 0) {
+    sentences.push(message`it also ${valuesClause(furtherEdits, verb)}`);
+  }
+
+  if (blindDeletes.length > 0) sentences.push(message`it deleted ${keysMessage(blindDeletes)}`);
+  return [...sentences, listEditSentence(parts)];
+}
+
+/** `client "ops" changed 3 configs of topic "orders"` */
+function openingClause(changes: Changes, verb: Verb, keys: Message): Message {
+  return message`${authorMessage(changes[0])} ${verb} ${keys} of ${resourcesMessage(changes)}`;
+}
+
+/** `changed retention.ms from 7 days to 1 hour` */
+function valuesClause(changes: readonly ConfigChange[], verbOfBatch: Verb): Message {
+  const keysWithValues = changes.map((change) => {
+    const setsSecret = change.isSecret && change.to.isSet !== false;
+    return message`${say.configKey(change.key)}${setsSecret ? ' to a secret value' : valuesMessage(change)}`;
+  });
+  return message`${verbOfBatch === 'cut' ? 'cut' : verbOf(changes)} ${say.list(keysWithValues)}`;
+}
+
+/** Describes the first change that edits the items of a list value, if there is one. */
+function listEditSentence(changes: readonly ConfigChange[]) {
+  return changes.map(listEditMessage).find(Boolean);
+}
+
+/** `sent AlterConfigs for topic "orders" with only retention.ms` */
 export function replacementAction(items: readonly WithResource[], named: ConfigWrite['edits']): Message {
   const keys = named.length === 0 ? literal('no configs') : message`only ${keysMessage(named)}`;
   return message`sent AlterConfigs for ${resourcesMessage(items)} with ${keys}`;
@@ -149,9 +187,11 @@ export function overriddenSentence(overrides: readonly Override[]): Message {
 
 /** Says why the values that changes set may not count: one sentence for each reason. */
 export function caveatSentences(changes: readonly ConfigChange[], model: Model): Message[] {
-  return Array.from(groupBy(changes, (change) => caveatOfChange(change, model))).flatMap(([caveat, some]) =>
-    caveat === null ? [] : [message`note on ${keysMessage(some)}: ${literal(caveat)}`],
-  );
+  const sentences: Message[] = [];
+  for (const [caveat, affectedChanges] of groupBy(changes, (change) => caveatOfChange(change, model))) {
+    if (caveat !== null) sentences.push(message`note on ${keysMessage(affectedChanges)}: ${literal(caveat)}`);
+  }
+  return sentences;
 }
 
 /** `set retention.ms of topic "a" 8 times, but nothing changed` */
@@ -159,7 +199,8 @@ export function repeatsAction(changes: Changes): Message {
   const verb = verbOfRepeats(changes);
   const requests = unique(changes, ({ at }) => at).length;
   const times = requests > 1 ? message` ${say.times(requests)}` : '';
-  return message`${verb} ${configsMessage(changes)}${times}, ${changes.some(isReload) ? 'which reloads a keystore or truststore' : 'but nothing changed'}`;
+  const effect = changes.some(isReload) ? 'which reloads a keystore or truststore' : 'but nothing changed';
+  return message`${verb} ${configsMessage(changes)}${times}, ${effect}`;
 }
 
 function verbOfRepeats(changes: Changes) {

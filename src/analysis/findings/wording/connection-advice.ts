@@ -24,7 +24,7 @@ export const ROLLING_RESTART = message`restart the brokers one at a time`;
 
 export function useTlsAdvice(model: Model, clients: readonly Client[]): Message {
   const setting = (protocol: 'SSL' | 'SASL_SSL') => clientSetting(model, clients, `security.protocol=${protocol}`);
-  // One remark on other libraries is enough.
+  // For an unknown library, `clientSetting` appends "or your library's equivalent", which the sentence needs only once.
   const withoutLogin = commonLibrary(model, clients) ? setting('SSL') : message`security.protocol=SSL`;
   return message`turn on TLS in ${theClient(clients)}: set ${withoutLogin}, or ${setting('SASL_SSL')} if it logs in`;
 }

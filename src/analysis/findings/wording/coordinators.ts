@@ -10,8 +10,8 @@ export function coordinatedName({ failure }: MissingCoordinator): Message {
 /** Leads from a group to its partition, and from there to the brokers that could coordinate it. */
 export function missingCoordinatorSentence(missing: MissingCoordinator): Message {
   const { partition, replicas } = missing;
-  const where =
-    replicas.length > 0 && message`has ${replicas.length === 1 ? 'its only replica' : 'its replicas'} on ${say.brokers(replicas)}`;
   const role = message`${coordinatedName(missing)} needs the leader of ${say.partitions([partition])} as its coordinator`;
-  return say.joined(' and ', message`${role}, but that partition was offline`, where);
+  const problem = message`${role}, but that partition was offline`;
+  if (replicas.length === 0) return problem;
+  return message`${problem} and has ${replicas.length === 1 ? 'its only replica' : 'its replicas'} on ${say.brokers(replicas)}`;
 }

@@ -6,7 +6,7 @@ import { shortIsrs } from '../../inference/requests/short-isrs.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
-/** The periods in which a leader refused records for its short ISR. */
+/** The periods in which a replica was out of sync, and the leader refused records because the ISR was below min.insync.replicas. */
 export const refusingPeriods = memoized((model) => new Set([...shortIsrs(model).values()].flat()));
 
 const refusingPeriodsByOutage = memoized((model) =>
@@ -17,18 +17,28 @@ export function refusingPeriodsIn(model: Model, outage: Outage): readonly OutOfS
   return refusingPeriodsByOutage(model).get(outage) ?? [];
 }
 
-/** Adds to the advice about a broker how the topics that refused records in these periods can accept them without it. */
-export function withMinIsrAdvice(aboutBroker: Message, refusing: readonly OutOfSyncPeriod[]): Message {
-  const ongoing = refusing.filter(({ back }) => back === null);
-  const periods = ongoing.length > 0 ? ongoing : refusing;
-  const [shortest] = periods.map(({ state }) => state).sort((one, other) => one.isr.length - other.isr.length);
-  if (shortest === undefined) return aboutBroker;
-  const inSync = shortest.isr.length;
-  const topics = say.topics(periods.filter(({ state }) => state.isr.length === inSync).map(({ partition }) => partition.topic));
-  if (inSync > 1)
-    return message`${aboutBroker}. If ${inSync} copies of acknowledged records are enough, set min.insync.replicas=${inSync} on ${topics}, so that writes succeed without that broker`;
-  if (ongoing.length > 0)
-    return message`${aboutBroker}. Only if one copy of acknowledged records is acceptable, set min.insync.replicas=1 on ${topics} until the broker is in sync`;
-  if (shortest.replicas.length !== 2) return aboutBroker;
-  return message`${aboutBroker}. Give ${topics} a third replica, so that min.insync.replicas is met while one broker is out`;
+/** Extends the advice about an out-of-sync broker: how the topics that refused records can accept them without that broker. */
+export function withMinIsrAdvice(brokerAdvice: Message, periods: readonly OutOfSyncPeriod[]): Message {
+  const advice = minIsrAdvice(periods);
+  return advice === null ? brokerAdvice : message`${brokerAdvice}. ${advice}`;
+}
+
+/** The advice is for the topics with the shortest ISR. If some replicas are still out of sync, only their topics are considered. */
+function minIsrAdvice(allPeriods: readonly OutOfSyncPeriod[]): Message | null {
+  const ongoingPeriods = allPeriods.filter(({ back }) => back === null);
+  const isOngoing = ongoingPeriods.length > 0;
+  const periods = isOngoing ? ongoingPeriods : allPeriods;
+
+  const [worstState] = periods.map(({ state }) => state).sort((one, other) => one.isr.length - other.isr.length);
+  if (worstState === undefined) return null;
+
+  const isrSize = worstState.isr.length;
+  const topics = say.topics(periods.filter(({ state }) => state.isr.length === isrSize).map(({ partition }) => partition.topic));
+  if (isrSize > 1)
+    return message`If ${isrSize} copies of acknowledged records are enough, set min.insync.replicas=${isrSize} on ${topics}, so that writes succeed without that broker`;
+  if (isOngoing)
+    return message`Only if one copy of acknowledged records is acceptable, set min.insync.replicas=1 on ${topics} until the broker is in sync`;
+  if (worstState.replicas.length === 2)
+    return message`Give ${topics} a third replica, so that min.insync.replicas is met while one broker is out`;
+  return null;
 }

@@ -23,7 +23,9 @@ const MAX_DESCRIBED = 4;
 /** One finding for the operations of each combination of client, principal, API and cluster. */
 export function operationFindings(model: Model, operations: readonly Operation[]): Finding[] {
   const senderOf = ({ client, principal, apiKey, server }: RequestInfo) => [client.serial, principal, apiKey, clusterIdOf(model, server)];
-  return groupByFields(operations, ({ request }) => senderOf(request)).map((own) => operationFinding(model, own));
+  return groupByFields(operations, ({ request }) => senderOf(request)).map((operationsOfSender) =>
+    operationFinding(model, operationsOfSender),
+  );
 }
 
 /** The finding for operations of one client in one cluster. */
@@ -39,6 +41,7 @@ export function operationFinding(model: Model, operations: NonEmpty<Operation>):
     about: aboutOperations(operations),
     ...spanOf(requests.map(({ sentAt }) => sentAt)),
     resource: resourceOfOperation(operations[0]),
+    // Other findings can be linked to this one through the operation, its packet or its topic.
     subjects: operations.flatMap((each) => ('topic' in each ? [each, each.request.sentAt, each.topic] : [])),
   });
 }
@@ -47,7 +50,8 @@ export function resourceOfOperation(operation: Operation): AnyResource {
   if ('topic' in operation) return operation.topic;
   if ('group' in operation) return operation.group;
   if ('user' in operation) return { typeName: 'USER', name: operation.user };
-  return 'acl' in operation ? operation.target : { typeName: 'QUOTA', name: operation.entity.map(({ name }) => name ?? '').join(' ') };
+  if ('acl' in operation) return operation.target;
+  return { typeName: 'QUOTA', name: operation.entity.map(({ name }) => name ?? '').join(' ') };
 }
 
 export function aboutOperations(operations: NonEmpty<Operation>): About {
@@ -69,16 +73,20 @@ export function operationTitle(operations: NonEmpty<Operation>): Message {
 
 function operationSentences(operations: NonEmpty<Operation>): Sentences {
   const [{ request }] = operations;
-  const actions = groupByFields(operations, (each) => ({ ...each, request: null, topic: null, group: null }));
-  const described = actions.length > MAX_DESCRIBED ? actions.slice(0, MAX_DESCRIBED - 1) : actions;
-  const others = actions.slice(described.length).flat().length;
-  return [
-    ...described.flatMap((alike, index) => [
-      message`${index === 0 ? say.actor(request) : 'the client also'} ${phrasesOf(alike).predicate}`,
-      'topics' in alike[0] && alike[0].moved && moveSentence(alike[0].moved),
-    ]),
-    others > 0 && message`the client made ${say.number(others)} more such changes`,
-  ];
+  // Operations that differ only in their request, topic or group are one action, such as "deleted topics a and b".
+  const actions = groupByFields(operations, (operation) => ({ ...operation, request: null, topic: null, group: null }));
+  const describedActions = actions.length > MAX_DESCRIBED ? actions.slice(0, MAX_DESCRIBED - 1) : actions;
+
+  const sentences: Message[] = [];
+  for (const [index, action] of describedActions.entries()) {
+    const [operation] = action;
+    sentences.push(message`${index === 0 ? say.actor(request) : 'the client also'} ${phrasesOf(action).predicate}`);
+    if ('topics' in operation && operation.moved) sentences.push(moveSentence(operation.moved));
+  }
+
+  const otherCount = actions.slice(describedActions.length).flat().length;
+  if (otherCount > 0) sentences.push(message`the client made ${say.number(otherCount)} more such changes`);
+  return sentences;
 }
 
 /** Whether changes of ACLs or quotas still held at the end of the capture. Null for other operations. */
@@ -87,18 +95,32 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<Operati
   const [operation] = operations;
   const [first] = outcomes;
   if (first === undefined) return null;
-  const replaced = outcomes.filter(({ stillHolds }) => !stillHolds).length;
+
+  const replacedCount = outcomes.filter(({ stillHolds }) => !stillHolds).length;
+  // Only for a single change does the sentence say how long it lasted until another state replaced it.
   const replacement = operations.length === 1 ? first.replacement() : undefined;
-  const times = operations.map(({ request }) => request.sentAt);
-  if (replaced === 0 && replacement === undefined) return noFurtherChange(model, times);
-  if (outcomes.some(({ target }) => target !== first.target))
-    return message`${replaced} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
-  const { end } = first;
-  const quota = typeof end === 'number' && 'key' in operation ? quotaValueMessage({ key: operation.key, value: end }) : literal('not set');
-  const state = typeof end === 'boolean' ? message`the ACL ${end ? 'existed' : 'did not exist'}` : message`the quota was ${quota}`;
-  if (replacement === undefined) return message`at the end of the capture, ${state}`;
-  const held = message`${replacement.isChange ? '' : 'at most '}${say.duration(elapsed(operation.request.sentAt, replacement.first))}`;
-  return message`the change lasted ${held}, and at the end of the capture ${state}`;
+  if (replacedCount === 0 && replacement === undefined) {
+    const times = operations.map(({ request }) => request.sentAt);
+    return noFurtherChange(model, times);
+  }
+
+  const hasSeveralTargets = outcomes.some(({ target }) => target !== first.target);
+  if (hasSeveralTargets)
+    return message`${replacedCount} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
+
+  const endState = endStateClause(operation, first.end);
+  if (replacement === undefined) return message`at the end of the capture, ${endState}`;
+
+  // If only a later listing shows the new state, the replacement may have happened earlier.
+  const duration = say.duration(elapsed(operation.request.sentAt, replacement.first));
+  return message`the change lasted ${replacement.isChange ? '' : 'at most '}${duration}, and at the end of the capture ${endState}`;
+}
+
+/** `end` is whether an ACL exists, or the value of a quota (null if it is not set). */
+function endStateClause(operation: Operation, end: boolean | number | null): Message {
+  if (typeof end === 'boolean') return message`the ACL ${end ? 'existed' : 'did not exist'}`;
+  if (typeof end === 'number' && 'key' in operation) return message`the quota was ${quotaValueMessage({ key: operation.key, value: end })}`;
+  return message`the quota was not set`;
 }
 
 /** Offsets also count transaction markers and compacted records, so the numbers of records are upper bounds. */
@@ -119,15 +141,16 @@ export function operationMessage(operation: Operation): Message {
 }
 
 /** The phrases for operations of one kind. `predicate` requires that they differ only in their topics or groups. */
-function phrasesOf(alike: NonEmpty<Operation>): { readonly title: Message; readonly predicate: Message } {
-  const [action] = alike;
-  const { brief, listed, count } = resourcesOf(alike.map(resourceOfOperation));
+function phrasesOf(operations: NonEmpty<Operation>): { readonly title: Message; readonly predicate: Message } {
+  const [operation] = operations;
+  const { brief, listed, count } = resourcesOf(operations.map(resourceOfOperation));
   const phrases = (title: Message, predicate: Message) => ({ title, predicate });
-  switch (action.kind) {
+
+  switch (operation.kind) {
     case 'topic-created':
     case 'topic-deleted':
     case 'group-deleted': {
-      const verb = action.kind === 'topic-created' ? 'created' : 'deleted';
+      const verb = operation.kind === 'topic-created' ? 'created' : 'deleted';
       return phrases(message`${brief} ${count === 1 ? 'was' : 'were'} ${verb}`, message`${verb} ${listed}`);
     }
     case 'records-deleted':
@@ -141,42 +164,49 @@ function phrasesOf(alike: NonEmpty<Operation>): { readonly title: Message; reado
     case 'reassignment-cancelled':
       return phrases(message`the reassignment of ${brief} was cancelled`, message`cancelled the reassignment of ${listed}`);
     case 'partitions-added': {
-      const from = action.countBefore ? message` from ${action.countBefore}` : '';
-      return phrases(message`partitions were added to ${brief}`, message`increased ${listed}${from} to ${action.count} partitions`);
+      const from = operation.countBefore ? message` from ${operation.countBefore}` : '';
+      return phrases(message`partitions were added to ${brief}`, message`increased ${listed}${from} to ${operation.count} partitions`);
     }
     case 'offsets-set':
     case 'offsets-deleted': {
-      const verb = action.kind === 'offsets-set' ? 'reset' : 'deleted';
+      const verb = operation.kind === 'offsets-set' ? 'reset' : 'deleted';
       return phrases(
         message`the offsets of ${brief} were ${verb}`,
-        message`${verb} the offsets of ${listed} in ${say.topics(action.topics)}`,
+        message`${verb} the offsets of ${listed} in ${say.topics(operation.topics)}`,
       );
     }
     case 'acl-created':
     case 'acl-deleted': {
-      const [verb, article] = action.kind === 'acl-created' ? (['created', 'an'] as const) : (['deleted', 'the'] as const);
-      const where = count === 1 ? patternMessage(aclMembers(action.acl)) : brief;
-      const what = alike.length === 1 ? message`an ACL on ${where} was` : message`ACLs on ${where} were`;
-      return phrases(message`${what} ${verb}`, message`${verb} ${article} ACL that ${grantMessage(action.acl)}`);
+      const verb = operation.kind === 'acl-created' ? 'created' : 'deleted';
+      const article = operation.kind === 'acl-created' ? 'an' : 'the';
+      const resources = count === 1 ? patternMessage(aclMembers(operation.acl)) : brief;
+      const subjectAndVerb = operations.length === 1 ? message`an ACL on ${resources} was` : message`ACLs on ${resources} were`;
+      return phrases(message`${subjectAndVerb} ${verb}`, message`${verb} ${article} ACL that ${grantMessage(operation.acl)}`);
     }
-    case 'quota': {
-      const { entity, key, value } = action;
-      const verb = value === null ? 'removed' : 'set';
-      const title =
-        alike.length > 1
-          ? message`client quotas were changed ${say.times(alike.length)}`
-          : message`quota ${literal(key)} was ${verb} for ${quotaEntityMessage(entity.slice(0, 2))}`;
-      return phrases(
-        title,
-        message`${verb} ${quotaMessage(action)}${value === null ? '' : message` to ${quotaValueMessage({ key, value })}`}`,
-      );
-    }
-    default: {
-      const verb = action.kind === 'credential-set' ? 'set' : 'deleted';
+    case 'quota':
+      return phrases(quotaTitle(operation, operations.length), quotaPredicate(operation));
+    case 'credential-set':
+    case 'credential-deleted': {
+      const verb = operation.kind === 'credential-set' ? 'set' : 'deleted';
       return phrases(
         message`the password of ${brief} was ${verb}`,
-        message`${verb} the ${literal(action.mechanism)} password of ${listed}`,
+        message`${verb} the ${literal(operation.mechanism)} password of ${listed}`,
       );
     }
   }
+}
+
+type QuotaOperation = Extract<Operation, { kind: 'quota' }>;
+
+function quotaTitle({ entity, key, value }: QuotaOperation, changeCount: number): Message {
+  if (changeCount > 1) return message`client quotas were changed ${say.times(changeCount)}`;
+
+  // A valid entity has at most two parts: a user and a client id.
+  return message`quota ${literal(key)} was ${value === null ? 'removed' : 'set'} for ${quotaEntityMessage(entity.slice(0, 2))}`;
+}
+
+function quotaPredicate(operation: QuotaOperation): Message {
+  const { key, value } = operation;
+  if (value === null) return message`removed ${quotaMessage(operation)}`;
+  return message`set ${quotaMessage(operation)} to ${quotaValueMessage({ key, value })}`;
 }

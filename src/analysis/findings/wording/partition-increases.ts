@@ -6,15 +6,15 @@ import { hasSameId } from '../../model/partition-counts.ts';
 import * as say from '../../wording/say.ts';
 import type { Sentences } from '../rule.ts';
 
-/** The increases between the same counts in one cluster. One sentence describes them all. */
+/** Groups the increases that have the same old and new partition count in one cluster, so that one sentence can describe each group. */
 export function alikeIncreases(increases: readonly PartitionIncrease[]): NonEmpty<PartitionIncrease>[] {
   return groupByFields(increases, ({ topic, from, to }) => [topic.clusterId, from.count, to.count, hasSameId(from, to)]);
 }
 
 /** `topic "orders" went from 3 to 4 partitions` */
-export function increaseMessage(alike: NonEmpty<PartitionIncrease>): Message {
-  const [{ topic, from, to }] = alike;
-  const topics = alike.length === 1 ? say.topic(topic) : say.pluralize(alike.length, 'topic');
+export function increaseMessage(increases: NonEmpty<PartitionIncrease>): Message {
+  const [{ topic, from, to }] = increases;
+  const topics = increases.length === 1 ? say.topic(topic) : say.pluralize(increases.length, 'topic');
   return message`${topics} went from ${say.number(from.count)} to ${say.pluralize(to.count, 'partition')}`;
 }
 
@@ -27,8 +27,9 @@ export function increaseSourceSentences([{ from, to }]: NonEmpty<PartitionIncrea
 }
 
 /** A producer maps keys to the new partitions only after its next metadata refresh. */
-export function newPartitionsSentence(used: readonly Partition[]): Message | false {
+export function newPartitionsSentence(newPartitionsInUse: readonly Partition[]): Message | false {
   return (
-    used.length > 0 && message`producers then wrote to ${say.partitions(used)}, so record keys can map to different partitions than before`
+    newPartitionsInUse.length > 0 &&
+    message`producers then wrote to ${say.partitions(newPartitionsInUse)}, so record keys can map to different partitions than before`
   );
 }

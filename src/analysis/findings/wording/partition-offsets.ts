@@ -9,14 +9,16 @@ export interface PartitionOffset {
 }
 
 /** `offset 0 in partitions 0 and 1 of topic "a"`, `offset 23 in partition 0 and 13 in partition 1 of topic "a"` */
-export function offsetsInPartitions(all: readonly PartitionOffset[]): Message {
-  return say.list(groupByFields(all, ({ partition }) => partition.topic).map(inOneTopic));
+export function offsetsInPartitions(offsets: readonly PartitionOffset[]): Message {
+  return say.list(groupByFields(offsets, ({ partition }) => partition.topic).map(inOneTopic));
 }
 
-function inOneTopic(all: readonly [PartitionOffset, ...PartitionOffset[]]): Message {
-  const [{ offset, partition }] = all;
-  if (unique(all, (each) => each.offset).length === 1)
-    return message`offset ${offset} in ${say.partitions(all.map((each) => each.partition))}`;
-  const sorted = all.toSorted((one, other) => one.partition.index - other.partition.index);
-  return message`${say.list(sorted.map((each) => message`offset ${each.offset} in partition ${each.partition.index}`))} of ${say.topic(partition.topic)}`;
+function inOneTopic(offsets: readonly [PartitionOffset, ...PartitionOffset[]]): Message {
+  const [{ offset, partition }] = offsets;
+  if (unique(offsets, (each) => each.offset).length === 1)
+    return message`offset ${offset} in ${say.partitions(offsets.map((each) => each.partition))}`;
+
+  const sorted = offsets.toSorted((one, other) => one.partition.index - other.partition.index);
+  const clauses = sorted.map((each) => message`offset ${each.offset} in partition ${each.partition.index}`);
+  return message`${say.list(clauses)} of ${say.topic(partition.topic)}`;
 }

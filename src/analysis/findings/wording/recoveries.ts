@@ -1,5 +1,9 @@
 // The only place that says what became of errors. A success is a recovery only if the errors had stopped, and a comparable request to the
 // same broker succeeded.
+//
+// A failure is one episode of an error, and a series is all episodes with the same client, API, error code and resource. An episode has
+// `recovered` after any later success, but a `comparableSuccess` only after one that could have failed too: for a size error, that takes
+// a batch that is large enough. A relapse is the return of an error after a success.
 
 import { maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
@@ -21,82 +25,104 @@ const contentErrors = errorCodesOf(
 );
 /** A member doesn't retry after these: it joins its group again (`AbstractCoordinator`). */
 const rejoinErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION');
-/** An error that came back after successes has stopped once it stays away this many times as long as it ever did. */
+/** An error with relapses counts as stopped once it has stayed away for this multiple of the longest time that it took to return. */
 const QUIET_FACTOR = 2;
 
 /** What the successes after some errors show; null unless each of the errors was followed by one. `end` is that of the observation. */
 export function successSentence(model: Model, failures: readonly Failure[], end = model.capture.end): Message | null {
   const series = seriesOf(failures);
-  const latest = series.map(latestOf);
-  if (latest.some(({ recovered, isResent }) => recovered === null || isResent)) return null;
-  const successes = latest.flatMap(({ comparableSuccess }) => comparableSuccess ?? []);
-  if (successes.length < latest.length) {
-    const which = latest.every(({ smallestBatchBytes }) => smallestBatchBytes > 0) ? 'smaller' : 'other';
+  const lastEpisodes = series.map(latestOf);
+  if (lastEpisodes.some(({ recovered, isResent }) => recovered === null || isResent)) return null;
+
+  const successes = lastEpisodes.flatMap(({ comparableSuccess }) => comparableSuccess ?? []);
+  if (successes.length < lastEpisodes.length) {
+    const which = lastEpisodes.every(({ smallestBatchBytes }) => smallestBatchBytes > 0) ? 'smaller' : 'other';
     return message`${which} batches were accepted, but that does not show that the limit was raised`;
   }
+
   const { last } = spanOf(failures);
   const relapseMillis = maxOf(series, longestRelapse);
   if (relapseMillis > 0 && elapsed(last, end) < QUIET_FACTOR * relapseMillis)
     return message`the errors alternated with successes and may not have stopped: the last came ${beforeEnd(model, last, end)}`;
-  if (latest.some(({ code }) => contentErrors.has(code)))
+
+  if (lastEpisodes.some(({ code }) => contentErrors.has(code)))
     return literal('other requests were accepted, but their content may have differed');
-  const refusing = brokersOf(model, failures);
-  const otherBrokers = latest.flatMap((failure) => {
-    const broker = failure.comparableSuccess && brokerAt(model, failure.comparableSuccess.server);
-    return broker && !refusing.includes(broker) ? broker : [];
-  });
-  const clients = say.plural(unique(failures, ({ request }) => request.client).length, 'client');
-  if (otherBrokers.length > 0) {
-    // Only the first large batch is kept, so the broker that refused may have accepted later ones.
-    const isOnlyElsewhere = otherBrokers.length === latest.length && !latest.some(({ code }) => sizeErrors.has(code));
-    return isOnlyElsewhere
-      ? message`the ${clients} then succeeded at ${say.brokers(otherBrokers)} instead`
-      : message`the ${clients} then succeeded, for example at ${say.brokers(otherBrokers)}`;
-  }
+
+  const elsewhereSentence = successElsewhereSentence(model, failures, lastEpisodes);
+  if (elsewhereSentence !== null) return elsewhereSentence;
+
   const millis = Math.max(0, elapsed(last, spanOf(successes).last));
-  return message`the errors stopped, and a comparable request succeeded ${Number.isNaN(millis) ? [] : message`${say.duration(millis)} `}later`;
+  const delay = Number.isNaN(millis) ? message`later` : message`${say.duration(millis)} later`;
+  return message`the errors stopped, and a comparable request succeeded ${delay}`;
+}
+
+/** Null if all successes were at brokers that had returned the errors. */
+function successElsewhereSentence(model: Model, failures: readonly Failure[], lastEpisodes: readonly Failure[]): Message | null {
+  const refusingBrokers = brokersOf(model, failures);
+  const otherBrokers = lastEpisodes
+    .flatMap(({ comparableSuccess }) => comparableSuccess ?? [])
+    .map(({ server }) => brokerAt(model, server))
+    .filter((broker) => !refusingBrokers.includes(broker));
+  if (otherBrokers.length === 0) return null;
+
+  // After a size error, only the first accepted large batch is recorded, so the broker that refused may have accepted later ones.
+  const isOnlyElsewhere = otherBrokers.length === lastEpisodes.length && !lastEpisodes.some(({ code }) => sizeErrors.has(code));
+  const clients = say.plural(unique(failures, ({ request }) => request.client).length, 'client');
+  return isOnlyElsewhere
+    ? message`the ${clients} then succeeded at ${say.brokers(otherBrokers)} instead`
+    : message`the ${clients} then succeeded, for example at ${say.brokers(otherBrokers)}`;
 }
 
 /** Like {@link successSentence}, but also says what is known of errors that no success followed. */
 export function outcomeSentence(model: Model, failures: NonEmpty<Failure>, end: Instant | null): Message | null {
   if (failures.every(({ isResent }) => isResent)) return literal('the producer sent the records again in smaller batches');
+
   const series = seriesOf(failures);
-  const latest = series.map(latestOf);
-  const unrecovered = latest.filter(({ recovered }) => recovered === null);
+  const lastEpisodes = series.map(latestOf);
+  const unrecovered = lastEpisodes.filter(({ recovered }) => recovered === null);
   if (unrecovered.length === 0) return successSentence(model, failures, end);
-  if (unrecovered.length < latest.length) return literal('only some of these requests are known to have succeeded later');
-  const { last } = spanOf(failures);
-  // Admin requests aren't repeated until they succeed.
-  const isRetried = dataPathApis.has(failures[0].request.apiKey);
-  // A client that retries, but not here, may have succeeded at a broker that isn't captured, or with a new topic id.
-  const mayHaveMovedOn = isRetried && elapsed(last, end) > RECOVERY_MILLIS;
-  const needsRejoin = rejoinErrors.has(failures[0].code);
-  if (series.every(hasFailedAgain)) {
-    const when = beforeEnd(model, last, end);
-    if (mayHaveMovedOn && needsRejoin) return message`the last of these errors came ${when}`;
-    return mayHaveMovedOn
-      ? message`the last of these errors came ${when}, and it is unknown whether a later retry succeeded`
-      : message`the error was still there at the last attempt, ${when}`;
-  }
-  return isRetried && !needsRejoin ? literal('the capture does not show whether a later retry succeeded') : null;
+  if (unrecovered.length < lastEpisodes.length) return literal('only some of these requests are known to have succeeded later');
+
+  if (series.every(hasFailedAgain)) return persistentErrorSentence(model, failures, end);
+
+  const expectsRetry = isApiRetried(failures[0]) && !rejoinErrors.has(failures[0].code);
+  return expectsRetry ? literal('the capture does not show whether a later retry succeeded') : null;
 }
 
-/** An earlier episode of the same error may have no recovery of its own. */
+function persistentErrorSentence(model: Model, failures: NonEmpty<Failure>, end: Instant | null): Message {
+  const { last } = spanOf(failures);
+  const when = beforeEnd(model, last, end);
+
+  // If a client's retries stop, it may have succeeded at a broker that isn't captured, or with a new topic id.
+  const mayHaveSucceededUnseen = isApiRetried(failures[0]) && elapsed(last, end) > RECOVERY_MILLIS;
+  if (!mayHaveSucceededUnseen) return message`the error was still there at the last attempt, ${when}`;
+  if (rejoinErrors.has(failures[0].code)) return message`the last of these errors came ${when}`;
+  return message`the last of these errors came ${when}, and it is unknown whether a later retry succeeded`;
+}
+
+/** Producers and consumers repeat their requests until they succeed, but admin clients don't. */
+function isApiRetried({ request }: Failure): boolean {
+  return dataPathApis.has(request.apiKey);
+}
+
+/** Only the last episode says how an error ended, since an earlier one may have no recovery of its own. */
 function latestOf(episodes: NonEmpty<Failure>): Failure {
   return episodes.at(-1) ?? episodes[0];
 }
 
-/** Whether the last two attempts both failed. */
+/** Whether the last two attempts both failed: within the last episode, or in two episodes without a success between them. */
 function hasFailedAgain(episodes: NonEmpty<Failure>): boolean {
   return latestOf(episodes).runCount > 1 || episodes.at(-2)?.recovered === null;
 }
 
+/** The longest time in milliseconds that the error took to return, within an episode or between two. It is 0 without a relapse. */
 function longestRelapse(episodes: NonEmpty<Failure>): number {
-  const between = episodes.map(({ recovered, last }, index) => (recovered && elapsed(last, episodes[index + 1]?.first ?? null)) || 0);
-  return Math.max(
-    maxOf(between, (millis) => millis),
-    maxOf(episodes, ({ longestRelapseMillis }) => longestRelapseMillis),
-  );
+  const relapsesMillis = episodes.map(({ longestRelapseMillis }) => longestRelapseMillis);
+  for (const [index, { recovered, last }] of episodes.entries()) {
+    const nextEpisode = episodes[index + 1];
+    if (recovered && nextEpisode) relapsesMillis.push(elapsed(last, nextEpisode.first));
+  }
+  return maxOf(relapsesMillis, (millis) => millis);
 }
 
 function beforeEnd({ capture }: Model, last: Instant, end: Instant | null): Message {

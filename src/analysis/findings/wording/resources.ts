@@ -4,19 +4,24 @@ import { Topic } from '../../entities/topics.ts';
 import * as say from '../../wording/say.ts';
 
 /** The distinct resources that requests to one cluster named: topics, groups and others. */
-export function resourcesOf(all: readonly AnyResource[]) {
-  const topics = [...new Set(all.filter((each) => each instanceof Topic))];
-  const groups = [...new Set(all.filter((each) => each instanceof Group))];
-  const others = all.filter((each) => 'typeName' in each);
+export function resourcesOf(mixedResources: readonly AnyResource[]) {
+  const topics = [...new Set(mixedResources.filter((each) => each instanceof Topic))];
+  const groups = [...new Set(mixedResources.filter((each) => each instanceof Group))];
+  const others = mixedResources.filter((each) => 'typeName' in each);
   const resources = [...new Map(others.map((each) => [`${each.typeName} ${each.name}`, each])).values()];
-  const each = [...topics.map(say.topic), ...groups.map(say.group), ...resources.map(({ typeName, name }) => say.resource(typeName, name))];
-  const noun = commonNoun(each.length, topics, groups);
+
+  const names = [
+    ...topics.map(say.topic),
+    ...groups.map(say.group),
+    ...resources.map(({ typeName, name }) => say.resource(typeName, name)),
+  ];
+  const noun = commonNoun(names.length, topics, groups);
   return {
-    count: each.length,
+    count: names.length,
     /** `topics "a", "b", "c" and 7 more` */
-    listed: topics.length === each.length ? say.topics(topics) : say.list(each),
+    listed: topics.length === names.length ? say.topics(topics) : say.list(names),
     /** For titles: `topic "a" and 9 other topics`. */
-    brief: say.firstAndCount(each[0] ?? [], each.length, noun),
+    brief: say.firstAndCount(names[0] ?? [], names.length, noun),
     about: { topics, groups, resources },
   };
 }

@@ -6,10 +6,11 @@ import * as say from '../../wording/say.ts';
 export function shortIsrSentence(periods: readonly OutOfSyncPeriod[]): Message | null {
   const [shortest] = periods.map(({ state }) => state).sort((one, other) => one.isr.length - other.isr.length);
   if (shortest === undefined) return null;
+
   const { isr, replicas } = shortest;
-  const alike = periods.filter(({ state }) => state.isr.length === isr.length && state.replicas.length === replicas.length);
+  const worstPeriods = periods.filter(({ state }) => state.isr.length === isr.length && state.replicas.length === replicas.length);
   // AlterPartition doesn't list the replicas.
   const inSync =
     replicas.length === 0 ? say.pluralize(isr.length, 'replica') : message`${isr.length} of ${say.pluralize(replicas.length, 'replica')}`;
-  return message`${say.partitions(alike.map(({ partition }) => partition))} had only ${inSync} in sync`;
+  return message`${say.partitions(worstPeriods.map(({ partition }) => partition))} had only ${inSync} in sync`;
 }
