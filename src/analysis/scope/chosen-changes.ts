@@ -9,21 +9,34 @@ export function chosenChanges(scope: Scope): ConfigChange[] {
     .filter((change) => scope.hasConfig(change) && (hasMatchingCause(change, scope) || isInMatchingResponses(change, scope)));
 }
 
-function hasMatchingCause({ by, inherited, at, server, evidence }: ConfigChange, scope: Scope): boolean {
-  if (by !== null) return scope.hasRequest(by);
-  if (scope.hasPacket(at) || inherited.some(({ write }) => scope.hasRequest(write))) return true;
-  // A record of the metadata log has its own timestamp, which may be before the start of the capture.
-  const isFetched = scope.exchanges?.isTimeOnly || scope.matches.servers.has(server);
-  return evidence.includes('metadata-log') && isFetched && scope.overlaps(at);
+/** Whether the filter matches the request that made a change or, if that wasn't captured, another message that announces the change. */
+function hasMatchingCause({ by: request, inherited: changesOfDefault, at, server, evidence }: ConfigChange, scope: Scope): boolean {
+  if (request !== null) return scope.hasRequest(request);
+  if (scope.hasPacket(at) || changesOfDefault.some(({ write }) => scope.hasRequest(write))) return true;
+  if (!evidence.includes('metadata-log')) return false;
+
+  // A record of the metadata log has its own timestamp, which may be before the start of the capture. So it is matched by that time and
+  // by the server that sent it, instead of by its packet.
+  const matchesServer = scope.exchanges?.isTimeOnly || scope.matches.servers.has(server);
+  return matchesServer && scope.overlaps(at);
 }
 
 /** Whether matching responses show the config both before the change, and after it but before the next change. */
 function isInMatchingResponses({ resource, key, shownAt, next }: ConfigChange, scope: Scope): boolean {
   if (shownAt === null) return false;
-  const { descriptions = [] } = scope.model.configs.get(resource.type, resource.name) ?? {};
-  const chosen = descriptions.filter(
-    ({ last, configs, isComplete }) => scope.hasPacket(last) && (isComplete || configs.get(key) !== undefined),
-  );
-  const isBefore = chosen.some(({ first }) => isAfter(shownAt, first));
-  return isBefore && chosen.some(({ first, last }) => !isAfter(shownAt, last) && (next === null || isAfter(next.notAfter, first)));
+
+  // A description is a run of identical responses. A complete one shows a key even by omitting it.
+  const descriptions = scope.model.configs.get(resource.type, resource.name)?.descriptions ?? [];
+  const matchingDescriptions = descriptions
+    .filter(({ last }) => scope.hasPacket(last))
+    .filter(({ configs, isComplete }) => isComplete || configs.get(key) !== undefined);
+
+  // `shownAt` is the first response with the new value.
+  const showsOldValue = matchingDescriptions.some(({ first }) => isAfter(shownAt, first));
+  const showsNewValue = matchingDescriptions.some(({ first, last }) => {
+    const endsBeforeChange = isAfter(shownAt, last);
+    const beginsBeforeNextChange = next === null || isAfter(next.notAfter, first);
+    return !endsBeforeChange && beginsBeforeNextChange;
+  });
+  return showsOldValue && showsNewValue;
 }

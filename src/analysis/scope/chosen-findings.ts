@@ -12,86 +12,133 @@ import { Names, relatedNames, statedNames } from './names.ts';
 import type { Scope } from './scope.ts';
 
 /**
- * Whether a finding matches one filter option. `open` means that the finding names nothing of that kind: for example, a finding about a
+ * Whether a finding matches one filter option. It is `undecided` if the finding names nothing of that kind: for example, a finding about a
  * stopped broker names no client id.
  */
-type Verdict = 'yes' | 'no' | 'open';
+type Verdict = 'match' | 'mismatch' | 'undecided';
+
+/** The clients, servers, resources, config keys and errors by which a finding is compared with the filter. */
+interface ComparedNames {
+  /** What the finding is about. Only these can cause a mismatch. */
+  readonly stated: Names;
+  /** The stated names, and others that are connected with the finding. Any of these can cause a match. */
+  readonly related: Names;
+  /** What took part in the exchanges that the filter matched. */
+  readonly matched: Names;
+}
 
 /**
- * The findings that match the filter, with their causes. A finding with an `open` verdict is kept if its cause matches, or if something
- * that it names took part in a matching exchange. `all` must have each cause before its symptoms.
+ * The findings that match the filter, with their causes. An undecided finding is kept if its cause matches, or if something that it names
+ * took part in a matching exchange. `findings` must have each cause before its symptoms.
  */
-export function chosenFindings(all: readonly Linked[], scope: Scope): ReadonlySet<Linked> {
+export function chosenFindings(findings: readonly Linked[], scope: Scope): ReadonlySet<Linked> {
   const { filter } = scope;
-  if (filter === null) return new Set(all);
+  if (filter === null) return new Set(findings);
+
   const matched = matchedNames(scope, filter);
-  const asked = new Set<Linked | null>();
-  const kept = new Set<Linked>();
-  for (const linked of all) {
+  const matchingFindings = new Set<Linked>();
+  const keptFindings = new Set<Linked>();
+  for (const linked of findings) {
     const { finding, cause } = linked;
-    if (linked.rule.code === 'check-failed') kept.add(linked);
+    // A check that failed might have found something that matches.
+    if (linked.rule.code === 'check-failed') keptFindings.add(linked);
     if (!scope.overlaps(finding.first, endOf(finding))) continue;
-    const stated = statedNames(finding);
-    const related = withAliases(relatedNames(finding), finding.about.brokers ?? [], scope);
-    const verdicts = verdictsOn(finding, stated, related, matched, scope, filter);
-    if (verdicts.includes('no')) continue;
-    if (!verdicts.includes('open') || asked.has(cause)) asked.add(linked);
-    else if (!tookPart(stated, related, matched)) continue;
-    for (let each: Linked | null = linked; each !== null; each = each.cause) kept.add(each);
+
+    const names = { stated: statedNames(finding), related: relatedNames(finding), matched };
+    addAliases(names.related, finding.about.brokers ?? [], scope);
+    const verdicts = [...resourceVerdicts(names, scope, filter), ...exchangeVerdicts(finding, names, scope, filter)];
+    if (verdicts.includes('mismatch')) continue;
+
+    const isMatch = !verdicts.includes('undecided') || (cause !== null && matchingFindings.has(cause));
+    if (isMatch) matchingFindings.add(linked);
+    if (isMatch || tookPartInMatch(names)) addWithCauses(keptFindings, linked);
   }
-  return kept;
+  return keptFindings;
+}
+
+function addWithCauses(findings: Set<Linked>, linked: Linked): void {
+  findings.add(linked);
+  if (linked.cause !== null) addWithCauses(findings, linked.cause);
 }
 
 /** When a finding ends. Clients may stay blocked long after the last request that the finding counts. */
 function endOf({ first, last, until, harm }: Finding): PacketTime | null {
-  const waitEnd = first && harm?.kind === 'blocked' ? { seconds: first.seconds, nanos: first.nanos + harm.millis * 1e6 } : null;
-  return [until ?? null, waitEnd].reduce<PacketTime | null>((end, other) => (elapsed(end, other) > 0 ? other : end), last);
+  const end = until && elapsed(last, until) > 0 ? until : last;
+  if (first === null || harm?.kind !== 'blocked') return end;
+
+  const unblockedAt = { seconds: first.seconds, nanos: first.nanos + harm.millis * 1e6 };
+  return elapsed(end, unblockedAt) > 0 ? unblockedAt : end;
 }
 
-function verdictsOn(finding: Finding, stated: Names, related: Names, matched: Names, scope: Scope, filter: Filter): Verdict[] {
-  const { first, proof, principal } = finding;
-  const { head, error, options } = filter;
+/** The verdicts for `--topic`, `--group` and `--resource` together, and for `--key`. */
+function resourceVerdicts({ stated, related }: ComparedNames, scope: Scope, filter: Filter): Verdict[] {
   const verdicts: Verdict[] = [];
   if (filter.topics !== null) {
-    const isMet = related.allResources().some((each) => scope.hasResource(each));
-    const isStated = stated.allResources().some(({ type }) => filter.asksFor(type));
-    verdicts.push(verdict(isMet, isStated));
+    const hasMatch = related.allResources().some((resource) => scope.hasResource(resource));
+    const statesSuchName = stated.allResources().some(({ type }) => filter.asksFor(type));
+    verdicts.push(verdict(hasMatch, statesSuchName));
   }
-  const hasKey = (key: string) => filter.key(key);
-  if (options.key !== undefined) verdicts.push(verdict(some(related.keys, hasKey), stated.keys.size > 0));
-  if ([first, proof].some((at) => at && scope.hasPacket(at))) return verdicts;
+  if (filter.options.key !== undefined) {
+    const hasMatch = some(related.keys, (key) => filter.key(key));
+    verdicts.push(verdict(hasMatch, stated.keys.size > 0));
+  }
+  return verdicts;
+}
+
+/** The verdicts for the options that select exchanges. `filter.head` has a test for each option on a request's sender or server. */
+function exchangeVerdicts(
+  { first, proof, principal }: Finding,
+  { stated, related, matched }: ComparedNames,
+  scope: Scope,
+  filter: Filter,
+): Verdict[] {
+  const isInMatchingExchange = [first, proof].some((packet) => packet && scope.hasPacket(packet));
+  if (isInMatchingExchange) return ['match'];
+
+  const { head, error, options } = filter;
+  const verdicts: Verdict[] = [];
   if (head.clientId) verdicts.push(verdict(some(related.clientIds, head.clientId), stated.clientIds.size > 0));
   if (head.principal) {
     // A finding without a principal matches if one of its clients logged in as that user.
-    const isMet = principal ? head.principal(principal) : some(related.clientIds, (id) => matched.clientIds.has(id));
-    verdicts.push(verdict(isMet, Boolean(principal) || stated.clientIds.size > 0));
+    const hasMatch = principal ? head.principal(principal) : intersects(related.clientIds, matched.clientIds);
+    verdicts.push(verdict(hasMatch, Boolean(principal) || stated.clientIds.size > 0));
   }
   if (head.client) verdicts.push(verdict(some(related.clients, head.client), stated.clients.size > 0));
   if (head.server) verdicts.push(verdict([...related.servers].map(({ address }) => address).some(head.server), stated.servers.size > 0));
   if (error) verdicts.push(verdict(some(related.errors, error), stated.errors.size > 0));
-  if (options.stream || options.status || options.delayedBy || head.choosesRequests) verdicts.push('open');
+
+  // A finding names nothing that these options could test.
+  if (options.stream || options.status || options.delayedBy || head.choosesRequests) verdicts.push('undecided');
   return verdicts;
 }
 
-function verdict(isMet: boolean, isStated: boolean): Verdict {
-  if (isMet) return 'yes';
-  return isStated ? 'no' : 'open';
+function verdict(hasMatch: boolean, statesSuchName: boolean): Verdict {
+  if (hasMatch) return 'match';
+  return statesSuchName ? 'mismatch' : 'undecided';
 }
 
 /**
- * Whether something that a finding names took part in a matching exchange. The finding's most specific names decide. A finding without
- * names is about the whole capture, and always matches.
+ * Whether something that a finding names took part in a matching exchange. The finding's most specific names decide: clients and groups,
+ * then topics, then addresses.
  */
-function tookPart(stated: Names, related: Names, matched: Names): boolean {
-  const shares = <Name>(of: (names: Names) => ReadonlySet<Name>) => some(of(related), (name) => of(matched).has(name));
-  const hasTopics = stated.of(TOPIC).size > 0;
-  const sharesTopic = shares((names) => names.of(TOPIC));
-  if (stated.clientIds.size + stated.of(GROUP).size > 0) {
-    const sharesClient = shares(({ clientIds }) => clientIds) || shares((names) => names.of(GROUP));
-    if (sharesClient || stated.servers.size === 0) return sharesClient && (sharesTopic || !hasTopics || matched.of(TOPIC).size === 0);
-  } else if (hasTopics) return sharesTopic;
+function tookPartInMatch({ stated, related, matched }: ComparedNames): boolean {
+  const statesClientOrGroup = stated.clientIds.size > 0 || stated.of(GROUP).size > 0;
+  const statesTopic = stated.of(TOPIC).size > 0;
+  const sharesTopic = intersects(related.of(TOPIC), matched.of(TOPIC));
+
+  if (statesClientOrGroup) {
+    const sharesClientOrGroup = intersects(related.clientIds, matched.clientIds) || intersects(related.of(GROUP), matched.of(GROUP));
+    const isAboutOtherTopics = statesTopic && matched.of(TOPIC).size > 0 && !sharesTopic;
+    if (sharesClientOrGroup) return !isAboutOtherTopics;
+    // A finding about other clients can still be relevant, but only if it is also about a server.
+    if (stated.servers.size === 0) return false;
+  } else if (statesTopic) {
+    return sharesTopic;
+  }
+
+  const isAboutWholeCapture = related.servers.size === 0 && related.clients.size === 0;
   const sharesHost = some(related.clients, (client) => matched.clients.has(hostOf(client)));
-  return sharesTopic || sharesHost || shares(({ servers }) => servers) || related.servers.size + related.clients.size === 0;
+  return isAboutWholeCapture || sharesTopic || sharesHost || intersects(related.servers, matched.servers);
 }
 
 /** The clients, servers, topics and groups of the matching exchanges. A filter for only addresses and times also matches connections. */
@@ -105,8 +152,12 @@ function matchedNames(scope: Scope, filter: Filter): Names {
   for (const server of matches.servers.keys()) names.servers.add(server);
   for (const topic of matches.topics.keys()) names.of(TOPIC).add(model.topics.name(topic));
   for (const group of matches.groups.values()) names.of(GROUP).add(group);
+
+  // A Fetch names no group, so add the groups for which the matching clients read.
   for (const { request, group } of flowsOf(model)) if (group !== null && matches.clients.has(request.client)) names.of(GROUP).add(group.id);
-  for (const connection of filter.isNetworkOnly ? model.connections.watched.facts() : []) {
+  if (!filter.isNetworkOnly) return names;
+
+  for (const connection of model.connections.watched.facts()) {
     if (!scope.hasOccurrence(connection)) continue;
     names.clients.add(hostOf(connection.client));
     names.servers.add(serverAt(model, connection.server, connection.stream));
@@ -115,16 +166,20 @@ function matchedNames(scope: Scope, filter: Filter): Names {
 }
 
 /** Adds other names for the same things: a broker's node id and all its listeners, and a connection's addresses before and after NAT. */
-function withAliases(names: Names, brokers: readonly Broker[], { model, matches }: Scope): Names {
+function addAliases(names: Names, brokers: readonly Broker[], { model, matches }: Scope): void {
   const nodes = [...names.servers].map((server) => brokerAt(model, server));
   for (const { nodeId } of nodes) if (nodeId !== null) names.of(BROKER).add(String(nodeId));
   for (const { servers } of [...nodes, ...brokers]) for (const server of servers) names.servers.add(server);
-  for (const { duplicateOf, client, server } of matches.duplicateConnections.values()) {
-    if (duplicateOf && names.servers.has(serverAt(model, duplicateOf.server, duplicateOf.stream)))
-      names.servers.add(serverAt(model, server));
-    if (duplicateOf && (names.clients.has(duplicateOf.client) || names.clients.has(hostOf(duplicateOf.client)))) names.clients.add(client);
+
+  for (const { duplicateOf: original, client, server } of matches.duplicateConnections.values()) {
+    if (!original) continue;
+    if (names.servers.has(serverAt(model, original.server, original.stream))) names.servers.add(serverAt(model, server));
+    if (names.clients.has(original.client) || names.clients.has(hostOf(original.client))) names.clients.add(client);
   }
-  return names;
+}
+
+function intersects<Item>(one: ReadonlySet<Item>, other: ReadonlySet<Item>): boolean {
+  return some(one, (item) => other.has(item));
 }
 
 function some<Item>(items: Iterable<Item>, test: (item: Item) => boolean): boolean {

@@ -1,38 +1,48 @@
 import { unique } from '../../base/collections.ts';
 import { capturePointText } from '../../wording/capture-point.ts';
 import { literal, type Message, message } from '../../wording/message.ts';
-import { brokerAt, brokerWithId } from '../entities/brokers.ts';
+import { type Broker, brokerAt, brokerWithId } from '../entities/brokers.ts';
 import { capturedBroker, capturePoint, wouldShowAllBrokers } from '../inference/capture-point.ts';
 import type { Coordinator } from '../model/details/details.ts';
 import type { Model } from '../model/model.ts';
 import * as say from '../wording/say.ts';
 
 /**
- * Why a capture may lack a group: only its coordinator receives its heartbeats and commits. `named` are the coordinators that
- * FindCoordinator responses gave for it. Empty if the capture has all brokers.
+ * Lines that say why a capture may lack a group: only its coordinator receives its heartbeats and commits. `reportedCoordinators` are those
+ * that FindCoordinator responses gave for the group.
  */
-export function missingGroupHints(model: Model, named: readonly Coordinator[]): Message[] {
-  const point = capturePoint(model);
-  const here = point ? [literal(`This capture was taken ${capturePointText(point)}.`)] : [];
-  const captured = point ? [capturedBroker(model)] : Array.from(model.servers.states.keys(), (server) => brokerAt(model, server));
-  const coordinators = unique(named, ({ nodeId, server }) => brokerWithId(model, nodeId, server));
-  if (coordinators.length === 0) {
-    if (wouldShowAllBrokers(model)) return [];
-    return [
-      ...here,
-      literal(
-        "A capture shows a group only if it has the traffic of the group's coordinator. Capture at the broker that this command names:",
-      ),
-      literal('  kafka-consumer-groups.sh --bootstrap-server HOST:PORT --describe --state --group GROUP'),
-    ];
-  }
+export function missingGroupHints(model: Model, reportedCoordinators: readonly Coordinator[]): Message[] {
+  const coordinators = unique(reportedCoordinators, ({ nodeId, server }) => brokerWithId(model, nodeId, server));
+  if (coordinators.length === 0) return unknownCoordinatorHints(model);
+
   const response = message`A FindCoordinator response names ${say.brokers(coordinators)} as the group's coordinator`;
-  const [elsewhere] = coordinators.filter((broker) => !captured.includes(broker));
-  // Brokers name a coordinator for any id, whether or not the group exists.
-  if (elsewhere === undefined) return [message`${response}, but the capture shows no member or offset of the group there.`];
-  const [server] = elsewhere.servers;
+  const missedCoordinator = coordinators.find((broker) => !isCaptured(model, broker));
+  // The group may not exist at all, since brokers name a coordinator for any id.
+  if (missedCoordinator === undefined) return [message`${response}, but the capture shows no member or offset of the group there.`];
+
+  const [server] = missedCoordinator.servers;
+  const address = server ? message` (${say.server(server)})` : [];
+  return [...capturePointLines(model), message`${response}. To see the group, capture at ${say.broker(missedCoordinator)}${address}.`];
+}
+
+function unknownCoordinatorHints(model: Model): Message[] {
+  if (wouldShowAllBrokers(model)) return [];
   return [
-    ...here,
-    message`${response}. To see the group, capture at ${say.broker(elsewhere)}${server ? message` (${say.server(server)})` : []}.`,
+    ...capturePointLines(model),
+    literal(
+      "A capture shows a group only if it has the traffic of the group's coordinator. Capture at the broker that this command names:",
+    ),
+    literal('  kafka-consumer-groups.sh --bootstrap-server HOST:PORT --describe --state --group GROUP'),
   ];
+}
+
+/** A capture on one broker's host has the clients of only that broker. Any other capture covers the brokers that appear in it. */
+function isCaptured(model: Model, broker: Broker): boolean {
+  if (capturePoint(model) !== null) return broker === capturedBroker(model);
+  return [...model.servers.states.keys()].some((server) => brokerAt(model, server) === broker);
+}
+
+function capturePointLines(model: Model): Message[] {
+  const point = capturePoint(model);
+  return point === null ? [] : [literal(`This capture was taken ${capturePointText(point)}.`)];
 }

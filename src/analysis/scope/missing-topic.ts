@@ -9,14 +9,15 @@ const LISTED_IDS = 10;
 /** Why a capture may lack a topic's name: lists the topics that clients used only by id, the largest first. Empty if there are none. */
 export function missingTopicHints(model: Model): Message[] {
   const flows = flowsOf(model).filter(({ role, topic }) => role !== 'follower' && topic.isUnnamed);
-  const bytesOf = (same: readonly Flow[]) => sumOf(same, ({ bytes }) => bytes);
+  const bytesOf = (topicFlows: readonly Flow[]) => sumOf(topicFlows, ({ bytes }) => bytes);
   const topics = [...groupBy(flows, ({ topic }) => topic).values()].sort((one, other) => bytesOf(other) - bytesOf(one));
   if (topics.length === 0) return [];
-  const more = topics.length - LISTED_IDS;
+
+  const unlistedCount = topics.length - LISTED_IDS;
   return [
     message`The capture has ${say.pluralize(topics.length, 'topic')} only by id, so ${topics.length === 1 ? 'this' : 'one of these'} may be the one:`,
-    ...topics.slice(0, LISTED_IDS).map((same) => message`  ${say.topic(same[0].topic)}: ${usersOf(same)}`),
-    ...(more > 0 ? [message`  and ${say.number(more)} more, which the traffic command lists`] : []),
+    ...topics.slice(0, LISTED_IDS).map((topicFlows) => message`  ${say.topic(topicFlows[0].topic)}: ${usersOf(topicFlows)}`),
+    ...(unlistedCount > 0 ? [message`  and ${say.number(unlistedCount)} more, which the traffic command lists`] : []),
     literal('To look up the id of a topic, run kafka-topics --describe --topic NAME. Then give that id in place of the name.'),
     literal('To see the names here, run kafka-topics --describe while you capture.'),
   ];

@@ -20,6 +20,7 @@ export class Names {
   /** Names by resource type. */
   readonly resources = new Map<number, Set<string>>();
 
+  /** The modifiable set of the names of one resource type. */
   of(type: number): Set<string> {
     return getOrCreate(this.resources, type, () => new Set());
   }
@@ -39,7 +40,12 @@ const typesByName = new Map(Array.from(resourceTypes, ([type, typeName]) => [typ
 export function resourceOf(resource: NonNullable<PrioritizedEntry['resource']>): Resource {
   if ('type' in resource) return resource;
   const { typeName, name } = resource;
-  return { type: typesByName.get(typeName) ?? Number(/-?\d+/.exec(typeName)?.[0] ?? 0), name };
+  const type = typesByName.get(typeName);
+  if (type !== undefined) return { type, name };
+
+  // The name of a type that we don't know contains its code.
+  const codeInName = /-?\d+/.exec(typeName)?.[0];
+  return { type: Number(codeInName ?? 0), name };
 }
 
 /** The names that a finding is about. A filter for a different name of the same kind excludes the finding. */
@@ -49,6 +55,7 @@ export function statedNames({ about, clientId, resourceTypeName, resourceName }:
     if (nodeId !== null) names.of(BROKER).add(String(nodeId));
     else for (const server of servers) names.servers.add(server);
   }
+
   for (const server of about.servers ?? []) names.servers.add(server);
   for (const { name } of about.topics ?? []) names.of(TOPIC).add(name);
   for (const { id } of about.groups ?? []) names.of(GROUP).add(id);
@@ -58,6 +65,7 @@ export function statedNames({ about, clientId, resourceTypeName, resourceName }:
   for (const resource of about.resources ?? []) names.add(resource);
   for (const code of about.errors ?? []) names.errors.add(code);
   for (const key of about.configKeys ?? []) names.keys.add(key);
+
   if (clientId !== undefined) names.clientIds.add(clientId);
   if (resourceTypeName && typeof resourceName === 'string') names.add({ typeName: resourceTypeName, name: resourceName });
   return names;
@@ -76,18 +84,18 @@ export function relatedNames(finding: Finding): Names {
   return names;
 }
 
+/** A subject may be any object of the model. These are the members from which names are taken, if it has them. */
+type SubjectMembers = PrioritizedEntry & { readonly request?: RequestInfo; readonly key?: unknown };
+
 function addSubject(names: Names, subject: Subject): void {
-  const {
-    request,
-    resource,
-    key,
-    topic = subject,
-  }: PrioritizedEntry & { readonly request?: RequestInfo; readonly key?: unknown } = subject;
+  const { request, resource, key, topic }: SubjectMembers = subject;
   if (topic instanceof Topic) names.of(TOPIC).add(topic.name);
+  if (subject instanceof Topic) names.of(TOPIC).add(subject.name);
   if (subject instanceof Group) names.of(GROUP).add(subject.id);
   if (resource) names.add(resource);
   if (resource && typeof key === 'string') names.keys.add(key);
   if (!request) return;
+
   names.clientIds.add(request.client.id);
   names.clients.add(request.endpoint);
   names.servers.add(request.server);

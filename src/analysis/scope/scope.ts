@@ -19,16 +19,20 @@ import { missingGroupHints } from './missing-group.ts';
 import { resourceOf } from './names.ts';
 
 /** A network event that is not an exchange, such as a connection. A missing member matches any filter. */
-interface Occurrence {
+interface NetworkEvent {
   readonly client?: string;
   readonly server?: string;
   readonly first?: PacketTime | null;
   readonly last?: PacketTime | null;
 }
 
-/** The group or the user of a client is not known at its first request, so a filter for one of those may select any id. */
+/** Whether the filter singles out the clients with this id, or may turn out to. */
 export function selectsClientId(filter: Filter | null, id: string | null): boolean {
-  return filter !== null && (filter.head.clientId?.(id) ?? (filter.asksFor(GROUP) || filter.options.principal !== undefined));
+  if (filter === null) return false;
+  if (filter.head.clientId) return filter.head.clientId(id);
+
+  // The group or the user of a client is not known at its first request, so a filter for one of those may select any id.
+  return filter.asksFor(GROUP) || filter.options.principal !== undefined;
 }
 
 /**
@@ -63,11 +67,10 @@ export class Scope {
     this.matches = new Matches(this.model.limits, this.model.brokers);
     this.filter = filter;
     this.exchanges = filter?.withoutRows() ?? null;
-    const counts = (isNeeded: boolean) => (isNeeded ? emptyCounts(this.model) : this.model);
     this.filteredCounts = {
-      requests: counts(filter !== null),
-      volumes: counts(this.exchanges !== null),
-      offsets: counts(filter?.options.until !== undefined),
+      requests: filter === null ? this.model : emptyCounts(this.model),
+      volumes: this.exchanges === null ? this.model : emptyCounts(this.model),
+      offsets: filter?.options.until === undefined ? this.model : emptyCounts(this.model),
     };
     if (builtModel) return;
 
@@ -88,8 +91,10 @@ export class Scope {
     const start = elapsed(capture.start, since) > 0 ? since : capture.start;
     const end = elapsed(until, capture.end) > 0 ? until : capture.end;
     if (elapsed(start, end) >= 0) return { start, end };
-    // A file whose clock is ahead has times beyond the end of the aligned clock.
-    return end === capture.end && elapsed(end, start) <= maxShiftMillis(capture) ? { start: end, end } : { start: null, end: null };
+
+    // The clocks of several files are aligned. In a file whose clock is ahead, a `--since` after the aligned end can still select packets.
+    const startsWithinClockShift = end === capture.end && elapsed(end, start) <= maxShiftMillis(capture);
+    return startsWithinClockShift ? { start: end, end } : { start: null, end: null };
   }
 
   /** Whether the filter matched no packet, exchange or name. Call this after the queries, because they also match names. */
@@ -98,12 +103,15 @@ export class Scope {
     if (filter === null) return false;
     if (filter.window !== null && this.span.start === null) return true;
     if (filter.isNetworkOnly && model.connections.watched.facts().some((each) => this.hasOccurrence(each))) return false;
-    return (exchanges !== null && matches.servers.size === 0) || filter.misses.some(({ hasMatched }) => !hasMatched);
+
+    const matchesNoExchange = exchanges !== null && matches.servers.size === 0;
+    const hasUnmatchedOption = filter.misses.some(({ hasMatched }) => !hasMatched);
+    return matchesNoExchange || hasUnmatchedOption;
   }
 
-  /** For a filter whose group is not in the capture. A method, so that the main command doesn't load the analysis with its hints. */
-  missingGroupHints(named: readonly Coordinator[] = []): Message[] {
-    return missingGroupHints(this.model, named);
+  /** Why the filter's group may be missing. This is a method so that the CLI can call it without importing the analysis at startup. */
+  missingGroupHints(reportedCoordinators: readonly Coordinator[] = []): Message[] {
+    return missingGroupHints(this.model, reportedCoordinators);
   }
 
   /** Whether a packet position from the model belongs to a matching exchange. */
@@ -116,13 +124,15 @@ export class Scope {
     return this.filter?.choosesRows ? this.matches.namingPackets.has(at) : this.hasPacket(at);
   }
 
+  /** A request also matches if its connection was captured a second time after NAT, and the filter matches that copy. */
   hasRequest({ sentAt, endpoint, server }: RequestInfo): boolean {
     return this.hasPacket(sentAt) || (this.matches.duplicateConnections.has(`${endpoint} ${server}`) && this.overlaps(sentAt));
   }
 
-  hasOccurrence({ client, server, first = null, last = first }: Occurrence): boolean {
+  hasOccurrence({ client, server, first = null, last = first }: NetworkEvent): boolean {
     if (client !== undefined && this.filter?.head.client?.(client) === false) return false;
-    return (server === undefined || this.filter?.head.server?.(server) !== false) && this.overlaps(first, last);
+    if (server !== undefined && this.filter?.head.server?.(server) === false) return false;
+    return this.overlaps(first, last);
   }
 
   /** Whether a time span overlaps the selected time window. A null time is an open end. */
@@ -134,10 +144,11 @@ export class Scope {
   hasResource({ type, name }: Resource): boolean {
     if (!this.filter?.topics) return true;
     if (type !== TOPIC) return this.filter.resource(type, name);
-    const { topics } = this.model;
-    const known = topics.name(name);
     if (this.model.isUnnamedTopic(name)) return this.filter.topics.has(null, name);
-    return this.filter.topics.has(known, known === name ? topics.id(name) : name);
+
+    const topicName = this.model.topics.name(name);
+    const topicId = topicName === name ? this.model.topics.id(name) : name;
+    return this.filter.topics.has(topicName, topicId);
   }
 
   hasKey(key: string): boolean {
@@ -148,19 +159,35 @@ export class Scope {
     return this.hasKey(key) && this.hasResource(resource);
   }
 
-  #priorityOf({ request, topic, group, resource }: PrioritizedEntry): Priority {
-    const isOfChosen = request ? this.hasPacket(request.sentAt) : this.exchanges === null;
-    const priority = isOfChosen ? 'chosen' : 'context';
-    if (!this.filter?.topics) return request ? priority : 'context';
-    const named: Resource[] = [];
-    if (typeof topic === 'string') named.push({ type: TOPIC, name: topic });
-    if (typeof group === 'string') named.push({ type: GROUP, name: group });
-    if (resource) named.push(resourceOf(resource));
-    // Broker configs are the defaults of the selected resources, and a group's lag needs the topics that the group reads.
-    const isNeeded = ({ type, name }: Resource) => type === BROKER || (this.filter?.asksFor(GROUP) && this.matches.topics.has(name));
-    if (named.some((each) => this.hasResource(each) || isNeeded(each))) return priority;
-    const mayBeNeeded =
-      typeof topic === 'string' && (this.filter.asksFor(GROUP) || this.filter.topics.mayBeId(this.model.topics.name(topic)));
-    return named.length === 0 || mayBeNeeded ? 'context' : 'unrelated';
+  /** When a store is full, `chosen` entries are dropped last. Dropped `context` entries are reported, and `unrelated` ones are not. */
+  #priorityOf(entry: PrioritizedEntry): Priority {
+    const { request, topic } = entry;
+    const matchesExchange = request ? this.hasPacket(request.sentAt) : this.exchanges === null;
+    // `filter.topics` is null unless the filter selects resources of some type.
+    if (!this.filter?.topics) return request && matchesExchange ? 'chosen' : 'context';
+
+    const resources = resourcesOf(entry);
+    if (resources.length === 0) return 'context';
+    if (resources.some((resource) => this.#needsResource(resource))) return matchesExchange ? 'chosen' : 'context';
+    if (typeof topic !== 'string') return 'unrelated';
+
+    // The selected group may yet read this topic, or a topic id may yet turn out to have a selected name.
+    const mayMatchLater = this.filter.asksFor(GROUP) || this.filter.topics.mayBeId(this.model.topics.name(topic));
+    return mayMatchLater ? 'context' : 'unrelated';
   }
+
+  #needsResource(resource: Resource): boolean {
+    // Broker configs are the defaults of the selected resources.
+    if (this.hasResource(resource) || resource.type === BROKER) return true;
+    // A group's lag needs the topics that the group reads.
+    return this.filter?.asksFor(GROUP) === true && this.matches.topics.has(resource.name);
+  }
+}
+
+function resourcesOf({ topic, group, resource }: PrioritizedEntry): Resource[] {
+  const resources: Resource[] = [];
+  if (typeof topic === 'string') resources.push({ type: TOPIC, name: topic });
+  if (typeof group === 'string') resources.push({ type: GROUP, name: group });
+  if (resource) resources.push(resourceOf(resource));
+  return resources;
 }

@@ -1,8 +1,8 @@
 import { FilterError } from '../../errors.ts';
 import { Filter } from '../../filters/filter.ts';
 import type { FilterOptions } from '../../filters/filter-options.ts';
-import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
-import type { Client, RequestInfo } from '../../request/request-info.ts';
+import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import type { Client } from '../../request/request-info.ts';
 import type { PrioritizedEntry, Priority } from '../model/bounded.ts';
 import type { Model } from '../model/model.ts';
 import { resourceOf } from './names.ts';
@@ -12,7 +12,7 @@ import { resourceOf } from './names.ts';
  * group. It only decides whose details are collected.
  */
 export class SubjectChoice {
-  /** The options that name the subject; null for the index. */
+  /** The options that name the subject; null if `describe` was given none. */
   readonly filter: Filter | null;
   readonly isClient: boolean;
   readonly #model: Model;
@@ -27,6 +27,7 @@ export class SubjectChoice {
       throw new FilterError('describe takes one subject: a client (--client-id, --client) or a resource (--topic, --group, --resource)');
   }
 
+  /** Whether the subject may be a resource of this type. */
   asksFor(type: number): boolean {
     return this.filter?.asksFor(type) ?? false;
   }
@@ -36,7 +37,11 @@ export class SubjectChoice {
   }
 
   hasHost(host: string): boolean {
-    return this.isClient && this.filter?.head.client?.(`${host.includes(':') ? `[${host}]` : host}:0`) !== false;
+    if (!this.isClient) return false;
+
+    // `--client` tests an address with a port, so the host gets a dummy one. Without that option, every host matches.
+    const endpoint = host.includes(':') ? `[${host}]:0` : `${host}:0`;
+    return this.filter?.head.client?.(endpoint) ?? true;
   }
 
   hasClient(client: Client): boolean {
@@ -56,24 +61,33 @@ export class SubjectChoice {
     return id !== null && this.hasResource(TOPIC, id);
   }
 
-  /** Whether a page may need what a client did with a topic. Its other name or id, and the topics of a group, may appear later. */
+  /** Whether a page may need what a client did with a topic. This is asked while reading, so what is not known yet counts as a match. */
   mayNeed(client: Client, nameOrId: string, isId = false): boolean {
     if (this.isClient) return this.hasClient(client);
+    // Any topic may turn out to be read by the group.
     if (this.asksFor(GROUP) || this.hasTopic(nameOrId)) return true;
+
     const { topics } = this.#model;
-    if (isId) return this.asksFor(TOPIC) && topics.name(nameOrId) === nameOrId;
-    return this.filter?.topics?.hasIds === true && topics.id(nameOrId) === null;
+    if (isId) {
+      const isNameUnknown = topics.name(nameOrId) === nameOrId;
+      return isNameUnknown && this.asksFor(TOPIC);
+    }
+
+    const isSubjectGivenById = this.filter?.topics?.hasIds === true;
+    return isSubjectGivenById && topics.id(nameOrId) === null;
   }
 
   /** A full store of the model drops the entries of the subject last. */
-  priorityOf({ request, topic, group, resource }: PrioritizedEntry): Priority {
-    const { type = BROKER, name = null } = resource ? resourceOf(resource) : {};
-    const isChosen =
-      (this.isClient && request !== undefined && 'client' in request && this.hasClient((request as RequestInfo).client)) ||
-      (typeof topic === 'string' && this.hasTopic(topic)) ||
-      (typeof group === 'string' && this.hasResource(GROUP, group)) ||
-      (name !== null && this.hasResource(type, name));
-    return isChosen ? 'chosen' : 'context';
+  priorityOf(entry: PrioritizedEntry): Priority {
+    return this.#isAboutSubject(entry) ? 'chosen' : 'context';
+  }
+
+  #isAboutSubject({ request, topic, group, resource }: PrioritizedEntry): boolean {
+    if (this.isClient && request?.client && this.hasClient(request.client)) return true;
+    if (typeof topic === 'string' && this.hasTopic(topic)) return true;
+    if (typeof group === 'string' && this.hasResource(GROUP, group)) return true;
+    if (!resource) return false;
+    return this.hasResource(resourceOf(resource).type, resource.name);
   }
 }
 

@@ -8,24 +8,17 @@ import type { Finding } from '../findings/rule.ts';
 import { memoized } from '../model/model.ts';
 import type { Scope } from './scope.ts';
 
-/** An ACL may name a prefix, or a topic or group that doesn't exist. Those have no page. */
-const unusedAclTargets = memoized((model): ReadonlySet<unknown> => {
-  const targets = new Set<unknown>(operationsOf(model).flatMap((operation) => ('target' in operation ? [operation.target] : [])));
-  if (targets.size === 0) return targets;
-  const failed = failuresOf(model).flatMap(({ topic, group }) => [topic, group]);
-  for (const used of [...flowsOf(model).map(({ topic }) => topic), ...memberships(model).keys(), ...failed]) targets.delete(used);
-  return targets;
-});
-
 /** The page of `describe` for a finding's subject; null if it has no single subject. */
 export function suggestedPage(finding: Finding, scope: Scope): SuggestedPage | null {
   const { evidence, first, last } = finding;
   const subject = subjectOf(finding, unusedAclTargets(scope.model));
   if (subject === null) return null;
+
   // A page takes no other filter than a time window, which is kept if the whole finding lies within it.
   const { since, until, localTime } = scope.filter?.options ?? {};
   const isInWindow = scope.overlaps(first) && scope.overlaps(last);
   const options = filterWords({ ...subjectFilter(...subject), ...(isInWindow && { since, until }), localTime });
+
   // A page has the offsets and the config changes of its subject, but neither single exchanges nor packets.
   const hasEvidence = evidence?.page !== undefined || evidence?.view === 'traffic' || evidence?.view === 'timeline';
   return { command: { words: ['describe'], options }, hasEvidence };
@@ -40,11 +33,29 @@ function subjectOf({ title, about }: Finding, withoutPage: ReadonlySet<unknown>)
     client: clients.map(({ id }) => id),
     broker: brokers.map(({ nodeId }) => nodeId?.toString() ?? null),
   };
+
   for (const part of title) {
     if (typeof part === 'string') continue;
     const kind = SUBJECT_KINDS.find((each) => each === part.kind);
     const name = 'value' in part ? part.value : part.name;
-    if (kind && name !== '' && names[kind].length > 0 && names[kind].every((each) => each === name)) return [kind, name];
+    if (kind === undefined || name === '') continue;
+
+    const isOnlyOfKind = names[kind].length > 0 && names[kind].every((each) => each === name);
+    if (isOnlyOfKind) return [kind, name];
   }
   return null;
 }
+
+/** The resources that only ACLs name. Such a name may be a prefix, or a topic or group that doesn't exist, so it has no page. */
+const unusedAclTargets = memoized((model): ReadonlySet<unknown> => {
+  const targets = new Set<unknown>(operationsOf(model).flatMap((operation) => ('target' in operation ? [operation.target] : [])));
+  if (targets.size === 0) return targets;
+
+  for (const { topic } of flowsOf(model)) targets.delete(topic);
+  for (const group of memberships(model).keys()) targets.delete(group);
+  for (const { topic, group } of failuresOf(model)) {
+    targets.delete(topic);
+    targets.delete(group);
+  }
+  return targets;
+});

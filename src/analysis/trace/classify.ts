@@ -11,9 +11,13 @@ import { apiKeysOf, apiNames, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from
 import { isProtocolStep } from '../../protocol/schema/error-table.ts';
 import { type Entry, type MergeRule, mergeRules } from './step.ts';
 
+// `trace` merges similar exchanges into one step, which is one line of output. Exchanges can merge if they have the same key, and their
+// merge rule (see step.ts) says which other steps they end. A transfer is the summary of a Produce, Fetch, commit or acknowledgement.
+
 const apisNamed = (pattern: RegExp) => new Set([...apiNames].flatMap(([key, name]) => (pattern.test(name) ? key : [])));
 export const heartbeatApis = apisNamed(/Heartbeat$/);
 const lookupApis = apisNamed(/^(Describe|List|Read)|Describe$|^Offset(Fetch|ForLeaderEpoch)$|^FetchSnapshot$/);
+/** APIs that a working client sends continually. */
 const runApis = apisNamed(
   /Heartbeat$|OffsetCommit$|^(EndTxn|WriteTxnMarkers|ShareAcknowledge|WriteShareGroupState|BeginQuorumEpoch)$|ToTxn$/,
 );
@@ -28,25 +32,29 @@ export const stateApis = apisNamed(
   /^Describe(Configs|Groups|Acls|ClientQuotas|Cluster)$|GroupDescribe$|^(FindCoordinator|BrokerHeartbeat)$/,
 );
 
-/** Classifies an exchange: which other exchanges it can be folded with into one step, and which steps it ends. */
+/** Classifies an exchange: which other exchanges it can be merged with into one step, and which steps it ends. */
 export function entryOf(decoded: DecodedExchange, describer: Describer, clientKey: string): Entry {
-  const { exchange, reason } = decoded;
+  const { exchange } = decoded;
   const { apiKey, connection, request, response, responseState } = exchange;
-  const answered = decoded.forwarded?.response ?? decoded.response;
-  const error = answered === null ? NO_ENTRY : firstError(answered);
-  const errorCode = answered === null || error === NO_ENTRY ? 0 : auxAt(answered, error);
+  const isComplete = decoded.reason === null;
+  const errorCode = firstErrorCode(decoded);
+
+  // Most exchanges are successful transfers. To save time, they are not described one by one, but only once for their whole step.
   const transfer = describer.transfer(decoded, clientKey);
-  const description = transfer !== null && errorCode === 0 && reason === null ? null : describer.describe(decoded, transfer, clientKey);
-  const usual = mergeRuleOf(decoded, errorCode, transfer, description);
-  const isLate = reason === null && (usual.kind === 'routine' || usual.kind === 'setup') && serverDelayMillis(decoded) >= LATE_MILLIS;
-  const mergeRule = isLate ? mergeRules.anomaly : usual;
-  // Requests still pending at the end of the capture have waited for different times, so those of different connections don't fold.
-  const outcome = responseState === 'in-flight' ? connection.stream : reason;
-  const isPlain = transfer !== null && description === null && mergeRule === mergeRules.run;
+  const isSuccessfulTransfer = transfer !== null && errorCode === 0 && isComplete;
+  const description = isSuccessfulTransfer ? null : describer.describe(decoded, transfer, clientKey);
+
+  const ruleByContent = mergeRuleOf(decoded, errorCode, transfer, description);
+  const isLate = isComplete && isUneventful(ruleByContent) && serverDelayMillis(decoded) >= LATE_MILLIS;
+  const mergeRule = isLate ? mergeRules.anomaly : ruleByContent;
+
+  const isRoutineTransfer = isSuccessfulTransfer && mergeRule === mergeRules.run;
+  const key = isRoutineTransfer
+    ? transfer.group + transfer.settings
+    : `${mergeRule.kind} ${errorCode} ${outcomeKey(decoded)} ${contentKey(ruleByContent, transfer, description)}`;
+
   return {
-    key: isPlain
-      ? transfer.group + transfer.settings
-      : `${mergeRule.kind} ${errorCode} ${outcome} ${mergeKeyOf(usual, transfer, description)}`,
+    key,
     mergeRule,
     first: request.first,
     last: response?.last ?? request.last ?? request.first,
@@ -65,15 +73,40 @@ export function entryOf(decoded: DecodedExchange, describer: Describer, clientKe
   };
 }
 
+/** 0 if there is no response, or no error in it. For an Envelope, it is the error of the response inside. */
+function firstErrorCode({ forwarded, response }: DecodedExchange): number {
+  const body = forwarded?.response ?? response;
+  if (body === null) return 0;
+
+  const errorField = firstError(body);
+  return errorField === NO_ENTRY ? 0 : auxAt(body, errorField);
+}
+
+/** Whether the response has an error other than those that are a normal step of the protocol. */
+function hasRealError({ forwarded, response }: DecodedExchange, apiKey: number): boolean {
+  const body = forwarded?.response ?? response;
+  return body !== null && firstError(body, (code) => !isProtocolStep(apiKey, code)) !== NO_ENTRY;
+}
+
+function isUneventful({ kind }: MergeRule): boolean {
+  return kind === 'routine' || kind === 'setup';
+}
+
+/** Requests still pending at the end of the capture have waited for different times, so those of different connections don't merge. */
+function outcomeKey({ exchange, reason }: DecodedExchange): number | string | null {
+  return exchange.responseState === 'in-flight' ? exchange.connection.stream : reason;
+}
+
 /** Whether the end of the connection or of the capture interrupted an exchange. */
 function isInterrupted({ exchange, reason }: DecodedExchange): boolean {
   return isClosed(reason) || reason === 'capture-ended' || (wasLeftWaiting(exchange.responseState) && reason !== 'not-answered-in-order');
 }
 
-function mergeKeyOf({ kind }: MergeRule, transfer: Transfer | null, description: ExchangePhrases | null): string {
+function contentKey(mergeRule: MergeRule, transfer: Transfer | null, description: ExchangePhrases | null): string {
   if (transfer !== null)
     return `${transfer.group} ${transfer.settings} ${transfer.mark} ${transfer.overlap} ${transfer.isRefetch} ${transfer.throttleMillis > 0} ${transfer.errors?.text}`;
-  if (description === null || kind === 'routine' || kind === 'setup') return description?.api ?? '';
+  if (description === null) return '';
+  if (isUneventful(mergeRule)) return description.api;
   return `${description.api} ${phraseText(description.request)} ${description.response.text}`;
 }
 
@@ -85,27 +118,46 @@ function mergeRuleOf(
 ): MergeRule {
   const { exchange, reason, forwarded } = decoded;
   const { apiKey } = forwarded ?? exchange;
-  // Clients nearly always have a Fetch, Metadata or heartbeat request in flight, so losing it is no error. The close's step names it.
-  const isUsuallyInFlight = (transfer?.kind === 'fetch' && !isMarked(transfer)) || apiKey === METADATA || heartbeatApis.has(apiKey);
-  if (isInterrupted(decoded) && isUsuallyInFlight) return mergeRules.setup;
+  if (isInterrupted(decoded) && isUsuallyInFlight(apiKey, transfer)) return mergeRules.setup;
+
   if (exchange.responseState === 'unanswered' || exchange.responseState === 'cut-short' || reason === 'malformed') return mergeRules.error;
-  const answered = errorCode === 0 ? null : (forwarded?.response ?? decoded.response);
-  if (answered !== null && firstError(answered, (code) => !isProtocolStep(apiKey, code)) !== NO_ENTRY) return mergeRules.error;
-  if (transfer?.isRefetch) return mergeRules.refetch;
-  if (transfer !== null) return isMarked(transfer) || transfer.throttleMillis > 0 ? mergeRules.anomaly : mergeRules.run;
+  if (errorCode !== 0 && hasRealError(decoded, apiKey)) return mergeRules.error;
+
+  if (transfer !== null) return mergeRuleOfTransfer(transfer);
   if (errorCode !== 0 && negotiatedApis.has(apiKey)) return mergeRules.setup;
-  return description === null ? mergeRules.run : mergeRuleOfApi(apiKey, description, decoded);
+  return description === null ? mergeRules.run : mergeRuleOfApi(apiKey, exchange.apiVersion, description);
 }
 
-function mergeRuleOfApi(apiKey: number, { request, response, isBad }: ExchangePhrases, { exchange }: DecodedExchange): MergeRule {
+/** Clients nearly always have a Fetch, Metadata or heartbeat request in flight, so losing it is no error. The close's step names it. */
+function isUsuallyInFlight(apiKey: number, transfer: Transfer | null): boolean {
+  const isOrdinaryFetch = transfer?.kind === 'fetch' && !isMarked(transfer);
+  return isOrdinaryFetch || apiKey === METADATA || heartbeatApis.has(apiKey);
+}
+
+function mergeRuleOfTransfer(transfer: Transfer): MergeRule {
+  if (transfer.isRefetch) return mergeRules.refetch;
+
+  // A transfer is marked if something about it is unusual, such as a batch that was sent again.
+  return isMarked(transfer) || transfer.throttleMillis > 0 ? mergeRules.anomaly : mergeRules.run;
+}
+
+function mergeRuleOfApi(apiKey: number, apiVersion: number, { request, response, isBad }: ExchangePhrases): MergeRule {
   if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? mergeRules.change : mergeRules.anomaly;
   if (runApis.has(apiKey)) return mergeRules.run;
-  const setupIf = (isSetup: boolean | undefined) => (isSetup && !isBad ? mergeRules.setup : mergeRules.background);
-  if (setupApis.has(apiKey)) return setupIf(true);
+
+  const setupUnlessBad = isBad ? mergeRules.background : mergeRules.setup;
+  if (setupApis.has(apiKey)) return setupUnlessBad;
   if (lookupApis.has(apiKey)) return mergeRules.lookup;
-  if (apiKey === METADATA) return setupIf(request.isSetup);
-  // After SaslHandshake v0, the SASL tokens have no Kafka header, so the handshake is the only visible part of the login.
-  if (apiKey === SASL_HANDSHAKE) return setupIf(exchange.apiVersion > 0);
-  if (apiKey === SASL_AUTHENTICATE) return setupIf(response.isSetup);
-  return request.isSetup ? mergeRules.setup : mergeRules.change;
+
+  switch (apiKey) {
+    case METADATA:
+      return request.isSetup ? setupUnlessBad : mergeRules.background;
+    case SASL_HANDSHAKE:
+      // After SaslHandshake v0, the SASL tokens have no Kafka header, so the handshake is the only visible part of the login.
+      return apiVersion > 0 ? setupUnlessBad : mergeRules.background;
+    case SASL_AUTHENTICATE:
+      return response.isSetup ? setupUnlessBad : mergeRules.background;
+    default:
+      return request.isSetup ? mergeRules.setup : mergeRules.change;
+  }
 }

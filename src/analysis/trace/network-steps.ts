@@ -4,7 +4,7 @@ import { clauses, joined } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsAlert } from '../../pipeline/tls/tls-facts.ts';
-import { elapsed, inOrder, type PacketNames } from '../../request/instants.ts';
+import { elapsed, inOrder, type PacketNames, type Span } from '../../request/instants.ts';
 import { hasDroppedPeers } from '../entities/connection-counts.ts';
 import type { Connection, Stall } from '../entities/connections.ts';
 import { carriesKafka, isForKafka, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
@@ -48,45 +48,76 @@ export function networkEntries(
   model: Model,
   packets: PacketNames,
   alerts: Iterable<Ends & { alert: TlsAlert }>,
-  isRead: (stream: number) => boolean,
+  hasReadableRequest: (stream: number) => boolean,
 ): NetworkEntry[] {
-  const unread = tcpConnections(model).filter(
-    ({ stream, server, clientBytes }) => !isRead(stream) && (clientBytes === 0 ? isForKafka(model, server) : carriesKafka(model, server)),
+  const kafkaAlerts = [...alerts].filter(({ server }) => carriesKafka(model, server));
+  const unreadConnections = tcpConnections(model).filter(
+    (connection) => !hasReadableRequest(connection.stream) && mayBeKafka(model, connection),
   );
+  // If the requests are readable, their own steps already distinguish a late response from a long poll.
+  const shownStalls = stalls(model).filter(({ kind, stream }) => kind !== 'unanswered' || !hasReadableRequest(stream));
+  const episodes = pathFaults(model).flatMap((fault) => fault.episodes);
+
   return inOrder([
-    ...[...alerts].flatMap(({ alert, ...ends }) => {
-      const text = `TLS alert ${alert.name}: the ${alert.from} ${alert.words}`;
-      return carriesKafka(model, ends.server)
-        ? entry(ends, ['alert', alert.from, alert.name], mergeRules.fault, alert.at, alert.at, (count) => times(text, count))
-        : [];
-    }),
-    ...unread.flatMap(unreadEntries),
-    // If the requests are readable, their own steps already distinguish a late response from a long poll.
-    ...stalls(model).flatMap((stall) => {
-      if (stall.kind === 'unanswered' && isRead(stall.stream)) return [];
-      const mergeRule = stall.kind === 'unanswered' ? mergeRules.connect : mergeRules.fault;
-      const foldedText = stallText(stall, `at least ${durationText(Math.floor(stall.millis / 1000) * 1000)}`);
-      const exactText = stallText(stall, `${stall.outcome === 'recovered' ? '' : 'at least '}${durationText(stall.millis)}`);
-      const where = wireshark(packets, stall);
-      const text = (count: number) => (count === 1 ? `${exactText}; ${where}` : `${times(foldedText, count)}; the first in ${where}`);
-      const isStall = stall.kind === 'zero-window' || stall.kind === 'unacknowledged';
-      return {
-        ...entry(stall, stallFacts(stall), mergeRule, stall.first, stall.last, text),
-        connectionEvent: { text, notes: [], isStall },
-      };
-    }),
-    ...pathFaults(model).flatMap(({ episodes }) => episodes.flatMap((episode) => episodeEntries(packets, episode))),
+    ...kafkaAlerts.map(alertEntry),
+    ...unreadConnections.flatMap(unreadConnectionEntries),
+    ...shownStalls.map((stall) => stallEntry(packets, stall)),
+    ...episodes.flatMap((episode) => episodeEntries(packets, episode)),
   ]);
 }
 
-/** One step for the whole episode, and one for each of its first events. */
+/** If the client sent nothing, only the server's address can tell. */
+function mayBeKafka(model: Model, { server, clientBytes }: Connection): boolean {
+  return clientBytes === 0 ? isForKafka(model, server) : carriesKafka(model, server);
+}
+
+interface NetworkEvent {
+  /** Events in which all these values are equal may be merged into one step, which is one line of `trace`. */
+  readonly mergeKey: readonly unknown[];
+  readonly mergeRule: MergeRule;
+  readonly first: PacketPosition;
+  /** Absent for an event of one packet. */
+  readonly last?: PacketPosition;
+  readonly isStall?: boolean;
+  /** The text of a step with `count` such events. */
+  readonly text: (count: number) => string;
+}
+
+function entryOn(
+  { stream, client, server }: Ends,
+  { mergeKey, mergeRule, first, last, isStall = false, text }: NetworkEvent,
+): NetworkEntry {
+  const location = { client, server: server.address, first, last: last ?? first };
+  return { ...connectionEventEntry(mergeKey.join(' '), mergeRule, location, { text, notes: [], isStall }), stream };
+}
+
+function alertEntry({ alert, ...ends }: Ends & { alert: TlsAlert }): NetworkEntry {
+  return entryOn(ends, {
+    mergeKey: ['alert', alert.from, alert.name],
+    mergeRule: mergeRules.fault,
+    first: alert.at,
+    text: (count) => withCount(`TLS alert ${alert.name}: the ${alert.from} ${alert.words}`, count),
+  });
+}
+
+/** An episode is a series of short delays of one kind. It gets one step as a whole, and one for each of its first events. */
 function episodeEntries(packets: PacketNames, episode: PathEpisode): NetworkEntry[] {
-  const { kind, first, last, examples } = episode;
-  const step = (label: string, event: Ends, from: PacketPosition, to: PacketPosition, text: string) =>
-    entry(event, [label, kind, event.stream, from.number, to.number], mergeRules.fault, from, to, () => text);
+  const { kind, examples } = episode;
+  const [firstEvent] = examples;
+  if (firstEvent === undefined) return [];
+
+  // The packet numbers in the key keep these entries from being merged.
+  const separateEntry = (label: string, ends: Ends, { first, last }: Span, text: string) =>
+    entryOn(ends, {
+      mergeKey: [label, kind, ends.stream, first.number, last.number],
+      mergeRule: mergeRules.fault,
+      first,
+      last,
+      text: () => text,
+    });
   return [
-    ...examples.slice(0, 1).map((event) => step('episode', event, first, last, episodeText(episode))),
-    ...examples.map((event) => step('event', event, event.first, event.last, `${eventText(kind, event)}; ${wireshark(packets, event)}`)),
+    separateEntry('episode', firstEvent, episode, episodeText(episode)),
+    ...examples.map((event) => separateEntry('event', event, event, `${eventText(kind, event)}; ${wiresharkHint(packets, event)}`)),
   ];
 }
 
@@ -105,76 +136,120 @@ function eventText(kind: Episode['kind'], { sender, first, last }: EpisodeEvent)
 }
 
 /** The display filter for some packets of a connection. Wireshark numbers the packets of each file separately. */
-function wireshark(packets: PacketNames, { client, first, last }: Pick<Stall, 'client' | 'first' | 'last'>): string {
+function wiresharkHint(packets: PacketNames, { client, first, last }: Pick<Stall, 'client' | 'first' | 'last'>): string {
   const file = packets.captureOf(first) === null ? '' : `, capture ${first.capture + 1}`;
   return `Wireshark${file}: ${portPacketsFilter(client, first.number, first.capture === last.capture ? last.number : null)}`;
 }
 
-/** Entries with equal `facts` may fold into one step. */
-function entry(
-  { stream, client, server }: Ends,
-  facts: readonly unknown[],
-  mergeRule: MergeRule,
-  first: PacketPosition,
-  last: PacketPosition,
-  text: (count: number) => string,
-): NetworkEntry {
-  return {
-    ...connectionEventEntry(facts.join(' '), mergeRule, { client, server: server.address, first, last }, { text, notes: [] }),
-    stream,
-  };
-}
-
-function times(text: string, count: number): string {
+function withCount(text: string, count: number): string {
   return count === 1 ? text : `${text} (${pluralize(count, 'time')})`;
 }
 
-function unreadEntries(facts: Connection): NetworkEntry[] {
-  const { first, last, answer, attempts, clientBytes, serverBytes, clientFirstBytes, ended, outcome, isReset } = facts;
-  const counted = (count: number) => (hasDroppedPeers(facts) ? `at least ${pluralize(count, 'connection')}` : connectionsText(count));
-  if (outcome === 'refused') return [entry(facts, [outcome], mergeRules.fault, first, last, (count) => `server refused ${counted(count)}`)];
-  if (outcome === 'unanswered')
-    return [entry(facts, [outcome], mergeRules.fault, first, last, (count) => `no reply to the SYNs of ${counted(count)}`)];
-  const isEmpty = clientBytes + serverBytes === 0;
-  const verb = isReset ? 'reset' : 'closed';
-  const closer = outcome === 'open' ? '' : `${CLOSERS[outcome]} ${verb}`;
-  if (isEmpty && attempts > 0 && ended !== null) {
-    const mergeRule = outcome === 'closed-by-client' || outcome === 'closed' ? mergeRules.background : mergeRules.fault;
-    return [entry(facts, ['empty', outcome, isReset], mergeRule, first, ended, (count) => `${closer} ${counted(count)} before any data`)];
-  }
-  const unreadable = isTls(clientFirstBytes) ? 'TLS, no readable request' : 'no readable request';
-  const content = isEmpty ? 'no data' : unreadable;
-  const opening = (count: number) => `${attempts > 0 ? 'opened' : 'used'} ${counted(count)} (${content})`;
-  const entries: NetworkEntry[] = [];
-  if (attempts === 0 && !isEmpty)
-    entries.push(entry(facts, ['used', isTls(clientFirstBytes)], mergeRules.background, first, last, opening));
-  if (attempts > 0 && (!isEmpty || answer !== null))
-    entries.push(entry(facts, ['opened', isEmpty, isTls(clientFirstBytes)], mergeRules.connect, first, first, opening));
-  const stage = closingStageOf(facts);
-  if (ended !== null)
-    entries.push(
-      entry(facts, [outcome, isReset, stage], mergeRules.close, ended, ended, (count) =>
-        joined(' ', closer, counted(count), STAGES[stage]),
-      ),
-    );
-  return entries;
+/** The entries of a connection without a readable request. `attempts` counts its SYNs, so it is 0 if the capture lacks its start. */
+function unreadConnectionEntries(connection: Connection): NetworkEntry[] {
+  const { outcome, attempts, ended } = connection;
+  if (outcome === 'refused' || outcome === 'unanswered') return [failedAttemptEntry(connection)];
+
+  const opening = openingEntries(connection);
+  if (outcome === 'open' || ended === null) return opening;
+
+  const whoClosed = `${CLOSERS[outcome]} ${connection.isReset ? 'reset' : 'closed'}`;
+  if (attempts > 0 && isEmpty(connection)) return [emptyConnectionEntry(connection, ended, whoClosed)];
+  return [...opening, closingEntry(connection, ended, whoClosed)];
+}
+
+function isEmpty({ clientBytes, serverBytes }: Connection): boolean {
+  return clientBytes + serverBytes === 0;
+}
+
+/** The count is a lower bound if similar connections were dropped at the limit. */
+function connectionCountText(connection: Connection, count: number): string {
+  return hasDroppedPeers(connection) ? `at least ${pluralize(count, 'connection')}` : connectionsText(count);
+}
+
+function failedAttemptEntry(connection: Connection): NetworkEntry {
+  const { outcome, first, last } = connection;
+  const failure = outcome === 'refused' ? 'server refused' : 'no reply to the SYNs of';
+  const text = (count: number) => `${failure} ${connectionCountText(connection, count)}`;
+  return entryOn(connection, { mergeKey: [outcome], mergeRule: mergeRules.fault, first, last, text });
+}
+
+/** One entry for a connection that was opened and closed without data. */
+function emptyConnectionEntry(connection: Connection, ended: PacketPosition, whoClosed: string): NetworkEntry {
+  const { outcome, isReset, first } = connection;
+  const mayBeClosedByClient = outcome === 'closed-by-client' || outcome === 'closed';
+  return entryOn(connection, {
+    mergeKey: ['empty', outcome, isReset],
+    mergeRule: mayBeClosedByClient ? mergeRules.background : mergeRules.fault,
+    first,
+    last: ended,
+    text: (count) => `${whoClosed} ${connectionCountText(connection, count)} before any data`,
+  });
+}
+
+/** Says that a connection was opened, or used if it was open before. Empty if the capture has neither data nor a reply to a SYN. */
+function openingEntries(connection: Connection): NetworkEntry[] {
+  const { attempts, answer, first, last } = connection;
+  const hasHandshake = attempts > 0 && answer !== null;
+  if (isEmpty(connection) && !hasHandshake) return [];
+
+  const verb = attempts > 0 ? 'opened' : 'used';
+  const mergeKey = [verb, isEmpty(connection), isTls(connection.clientFirstBytes)];
+  const text = (count: number) => `${verb} ${connectionCountText(connection, count)} (${contentText(connection)})`;
+  if (verb === 'opened') return [entryOn(connection, { mergeKey, mergeRule: mergeRules.connect, first, text })];
+  return [entryOn(connection, { mergeKey, mergeRule: mergeRules.background, first, last, text })];
+}
+
+function contentText(connection: Connection): string {
+  if (isEmpty(connection)) return 'no data';
+  return isTls(connection.clientFirstBytes) ? 'TLS, no readable request' : 'no readable request';
+}
+
+function closingEntry(connection: Connection, ended: PacketPosition, whoClosed: string): NetworkEntry {
+  const stage = closingStageOf(connection);
+  return entryOn(connection, {
+    mergeKey: [connection.outcome, connection.isReset, stage],
+    mergeRule: mergeRules.close,
+    first: ended,
+    text: (count) => joined(' ', whoClosed, connectionCountText(connection, count), STAGES[stage]),
+  });
 }
 
 function closingStageOf(connection: Connection): keyof typeof STAGES {
-  const { attempts, clientBytes, serverBytes, outcome, first, ended } = connection;
-  if (clientBytes + serverBytes === 0) return 'empty';
+  const { attempts, serverBytes, outcome, first, ended } = connection;
+  if (isEmpty(connection)) return 'empty';
   if (attempts === 0) return 'other';
   if (serverBytes === 0 && outcome === 'closed-by-server') return 'unanswered';
   if (isHandshakeUnfinished(connection)) return 'handshake';
   return elapsed(first, ended) < BRIEF_MILLIS ? 'brief' : 'other';
 }
 
-/** Stalls fold into one step if they lasted the same number of whole seconds, and have the same evidence. */
-function stallFacts({ kind, sender, outcome, millis, retransmissions, ttls, evidence }: Stall): unknown[] {
+function stallEntry(packets: PacketNames, stall: Stall): NetworkEntry {
+  const { kind, first, last, millis, outcome } = stall;
+  const singleText = stallText(stall, `${outcome === 'recovered' ? '' : 'at least '}${durationText(millis)}`);
+  const mergedText = stallText(stall, `at least ${durationText(Math.floor(millis / 1000) * 1000)}`);
+  const hint = wiresharkHint(packets, stall);
+
+  return entryOn(stall, {
+    mergeKey: stallMergeKey(stall),
+    // Unanswered data may be a long poll, so it is shown as an event of the connection and not as a fault.
+    mergeRule: kind === 'unanswered' ? mergeRules.connect : mergeRules.fault,
+    first,
+    last,
+    isStall: kind === 'zero-window' || kind === 'unacknowledged',
+    text: (count) => (count === 1 ? `${singleText}; ${hint}` : `${withCount(mergedText, count)}; the first in ${hint}`),
+  });
+}
+
+/** Stalls are merged into one step if they lasted the same number of whole seconds, and have the same evidence. */
+function stallMergeKey({ kind, sender, outcome, millis, retransmissions, ttls, evidence }: Stall): unknown[] {
   const seconds = kind === 'foreign-reset' ? 0 : Math.floor(millis / 1000);
-  const sizes = evidence && evidence.lostBytes >= FULL_SIZE_BYTES && [evidence.lostBytes, evidence.sackedBytes, evidence.recoveryBytes];
-  const signs = evidence && [evidence.delivered === 'smaller-segments', evidence.repeatedSynAcks > 0, evidence.icmpMtu];
-  return [kind, sender, outcome === 'recovered', seconds, evidence && retransmissions, ttls, sizes, signs];
+  const key: unknown[] = [kind, sender, outcome === 'recovered', seconds, ttls];
+  if (evidence === null) return key;
+
+  key.push(retransmissions, evidence.delivered === 'smaller-segments', evidence.repeatedSynAcks > 0, evidence.icmpMtu);
+  if (evidence.lostBytes >= FULL_SIZE_BYTES) key.push(evidence.lostBytes, evidence.sackedBytes, evidence.recoveryBytes);
+  return key;
 }
 
 function stallText(stall: Stall, time: string): string {
@@ -183,6 +258,7 @@ function stallText(stall: Stall, time: string): string {
     return `the ${sender} got a reset from a firewall or proxy${ttls ? ` (TTL ${ttls[0]}, not ${ttls[1]})` : ''}`;
   if (kind === 'zero-window') return `stall: the ${otherSide(sender)} did not read for ${time} (zero window)`;
   if (kind === 'unanswered') return `the server acknowledged data, and sent none for ${time}`;
+
   return clauses(
     isUnconfirmed(stall)
       ? `network stall: a TCP segment of the ${sender} was lost, and the capture has no retransmission`
@@ -192,6 +268,7 @@ function stallText(stall: Stall, time: string): string {
   );
 }
 
+/** Signs of an MTU problem, in which full-size segments are lost while smaller ones arrive. */
 function evidenceTexts({ lostBytes, sackedBytes, recoveryBytes, delivered, repeatedSynAcks, icmpMtu }: StallEvidence): (string | false)[] {
   const isFullSize = lostBytes >= FULL_SIZE_BYTES;
   return [

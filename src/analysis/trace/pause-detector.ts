@@ -3,22 +3,38 @@ import { elapsed, isAfter } from '../../request/instants.ts';
 
 /** The shortest pause. It is longer than the 5 s at which consumers commit and send heartbeats by default. */
 export const PAUSE_MILLIS = 6000;
+/** A pause is more than this many times as long as the usual gap. */
 export const PAUSE_FACTOR = 3;
 
-/** Distinguishes pauses in a client's requests of one API from its usual intervals. An interval that has occurred twice counts as usual. */
+/**
+ * Distinguishes pauses in a client's requests of one API from its usual gaps. A length that was reached twice counts as usual, so the usual
+ * gap is the second longest so far, or the only one.
+ */
 export class PauseDetector {
-  #last: PacketPosition | null = null;
-  #longest = -1;
-  #secondLongest = -1;
+  #lastPacket: PacketPosition | null = null;
+  #longestMillis: number | null = null;
+  #secondLongestMillis: number | null = null;
 
-  /** The pause before an exchange in milliseconds, or 0. */
-  pauseBefore(first: PacketPosition, last: PacketPosition): number {
-    const gap = Math.max(0, elapsed(this.#last, first));
-    if (this.#last === null || isAfter(last, this.#last)) this.#last = last;
-    if (Number.isNaN(gap) || gap <= this.#secondLongest) return 0;
-    const usual = this.#secondLongest < 0 ? this.#longest : this.#secondLongest;
-    this.#secondLongest = Math.min(gap, this.#longest);
-    this.#longest = Math.max(gap, this.#longest);
-    return usual >= 0 && gap > Math.max(PAUSE_MILLIS, PAUSE_FACTOR * usual) ? gap : 0;
+  /** Records an exchange by its first and last packet. Returns the pause before it in milliseconds, or null if there was none. */
+  recordExchange(first: PacketPosition, last: PacketPosition): number | null {
+    const gapMillis = Math.max(0, elapsed(this.#lastPacket, first));
+    if (this.#lastPacket === null || isAfter(last, this.#lastPacket)) this.#lastPacket = last;
+    // There is no gap before the first exchange, or without timestamps.
+    if (Number.isNaN(gapMillis)) return null;
+
+    const usualMillis = this.#secondLongestMillis ?? this.#longestMillis;
+    this.#recordGap(gapMillis);
+
+    const isPause = usualMillis !== null && gapMillis > Math.max(PAUSE_MILLIS, PAUSE_FACTOR * usualMillis);
+    return isPause ? gapMillis : null;
+  }
+
+  #recordGap(millis: number): void {
+    if (this.#longestMillis === null || millis > this.#longestMillis) {
+      this.#secondLongestMillis = this.#longestMillis;
+      this.#longestMillis = millis;
+    } else if (this.#secondLongestMillis === null || millis > this.#secondLongestMillis) {
+      this.#secondLongestMillis = millis;
+    }
   }
 }

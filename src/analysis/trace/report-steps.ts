@@ -11,23 +11,36 @@ import type { Tracer } from './tracer.ts';
 /** The estimated length of a step row as JSON, without its text and client id. */
 const ROW_CHARACTERS = 300;
 
-/** The steps that fit in the report. They are taken from the clients round-robin, so that a busy client can't crowd out the others. */
+/** The steps of `trace` for the HTML report, with a note if some are left out. A step from a file whose clock was aligned has the shift. */
 export function reportSteps(tracer: Tracer, model: Model): ReportSteps {
   // Use one unnamed capture, because the report must not contain file paths.
-  const all = timedStepRows(tracer, model, new PacketNames([''])).map(({ row, first }) =>
+  const allSteps = timedStepRows(tracer, model, new PacketNames([''])).map(({ row, first }) =>
     first.shiftNanos ? Object.assign(row, { shiftMs: first.shiftNanos / 1e6 }) : row,
   );
-  const turns = [...groupBy(all, clientKey).values()].flatMap((steps) => steps.map((step, turn) => ({ step, turn })));
-  const kept = new Set<StepRow>();
-  let room = MAX_REPORT_STEP_TEXT;
-  for (const { step } of turns.sort((one, other) => one.turn - other.turn)) {
-    room -= ROW_CHARACTERS + step.text.length + (step.clientId?.length ?? 0);
-    if (room < 0) break;
-    kept.add(step);
+
+  const steps = stepsThatFit(allSteps);
+  const isComplete = steps.length === allSteps.length && tracer.stoppedAt === null;
+  return { steps, stepsNote: isComplete ? '' : omissionNote(tracer) };
+}
+
+/** Takes steps from the clients round-robin until the size limit is reached, so that a busy client can't crowd out the others. */
+function stepsThatFit(steps: readonly StepRow[]): StepRow[] {
+  const queue = [...groupBy(steps, clientKey).values()]
+    .flatMap((stepsOfClient) => stepsOfClient.map((step, round) => ({ step, round })))
+    .sort((one, other) => one.round - other.round);
+
+  const keptSteps = new Set<StepRow>();
+  let remainingCharacters = MAX_REPORT_STEP_TEXT;
+  for (const { step } of queue) {
+    remainingCharacters -= ROW_CHARACTERS + step.text.length + (step.clientId?.length ?? 0);
+    if (remainingCharacters < 0) break;
+    keptSteps.add(step);
   }
-  const isWhole = kept.size === all.length && tracer.stoppedAt === null;
-  const end = tracer.stoppedAt && isoTime(tracer.stoppedAt);
+  return steps.filter((step) => keptSteps.has(step));
+}
+
+function omissionNote({ stoppedAt }: Tracer): string {
+  const end = stoppedAt && isoTime(stoppedAt);
   const omission = `Later steps are left out to keep this page small${end ? `, and nothing after ${end} is counted` : ''}.`;
-  const note = `${omission} kafka-dissect trace --client-id ID shows the steps of one client.`;
-  return { steps: all.filter((step) => kept.has(step)), stepsNote: isWhole ? '' : note };
+  return `${omission} kafka-dissect trace --client-id ID shows the steps of one client.`;
 }

@@ -5,7 +5,6 @@ import { LATE_MILLIS } from '../../contract/exchange-timing.ts';
 import type { StepRow } from '../../contract/step-row.ts';
 import { isoEndTime, isoTime, millisBetween } from '../../contract/time.ts';
 import { phraseText } from '../../phrases/description.ts';
-import { joined } from '../../phrases/words.ts';
 import { apiKeysOf, apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
@@ -19,6 +18,7 @@ import { onlyBrokerOf } from '../inference/capture-point.ts';
 import { departuresWithoutLeaving } from '../inference/connections/departures.ts';
 import { lacksPackets } from '../inference/coverage.ts';
 import { stalls } from '../inference/network/paths.ts';
+import type { Member } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
 import { networkEntries } from './network-steps.ts';
 import { mergeRules, type Step } from './step.ts';
@@ -43,90 +43,144 @@ export function stepRows(tracer: Tracer, model: Model, packets: PacketNames): St
   return timedStepRows(tracer, model, packets).map(({ row }) => row);
 }
 
+/** What the whole trace shows, beyond a single step. */
+interface TraceContext {
+  readonly model: Model;
+  readonly packets: PacketNames;
+  /** The client hosts whose connections were reset by a firewall or proxy. */
+  readonly hostsWithForeignResets: ReadonlySet<string>;
+  /** The members that went away without leaving their group, by the TCP stream that they closed. */
+  readonly departedMembers: ReadonlyMap<number, Member>;
+  readonly stepsLackingOffsetAgain: ReadonlySet<Step>;
+  /** The text of the latest response to each request for topic metadata. It is updated as the rows are built, in order of time. */
+  readonly latestTopology: Map<string, string>;
+}
+
 /** Like {@link stepRows}, with the first packet of each step. */
 export function timedStepRows(tracer: Tracer, model: Model, packets: PacketNames): { row: StepRow; first: Step['first'] }[] {
-  const foreign = new Set(stalls(model).flatMap(({ kind, client }) => (kind === 'foreign-reset' ? hostOf(client) : [])));
-  const isOneCluster = !hasSeveralClusters(model);
-  const shown = new Map<string, string>();
-  const departed = new Map(departuresWithoutLeaving(model).map(({ connection, member }) => [connection.stream, member]));
-  const findingNoOffsetAgain = new Set(tracer.clients.flatMap(({ merger }) => stepsFindingNoOffsetAgain(merger.steps)));
-  const rowOf = ({ host, id: clientId }: ClientSteps['client'], step: Step): StepRow => {
-    const { entry, first, last, count, servers } = step;
-    const { client, server, apiKey, errorCode, isPending, transfer } = entry;
-    const waited = elapsed(first, model.capture.end);
-    const isLong = isPending && waited > (transfer?.waitMillis ?? 0) + LATE_MILLIS;
-    // A missing response is no error if the capture lacks packets.
-    const isOverdue = entry.isOverdue && !lacksPackets(model);
-    const traceFacts = {
-      hasForeignResets: foreign.has(hostOf(client)),
-      departed: step.memberStreams?.flatMap((stream) => departed.get(stream) ?? [])[0],
-      lacksOffsetAgain: findingNoOffsetAgain.has(step),
-      onlyBroker: step.pauseMillis > 0 ? (onlyBrokerOf(model, { host })?.nodeId ?? null) : null,
-    };
-    const text = joined(
-      '; ',
-      stepText(step, traceFacts),
-      isLong && !entry.description?.isBad && `sent ${durationText(waited)} before the end`,
-    );
-    const row: StepRow = {
-      type: 'step',
-      kind: isOverdue ? 'error' : kindOf(step, isLong || step.wasAbandoned, shown),
-      firstTime: isoTime(first),
-      lastTime: isoEndTime(first, last),
-      ...packets.ref(first),
-      count,
-      clientId,
-      client,
-      ...(host !== hostOf(client) && { clientHost: host }),
-      server,
-      brokers: unique([...servers], (each) => String((isOneCluster ? brokerAt(model, serverAt(model, each)).nodeId : null) ?? each)),
-      apiName: apiKey === null ? null : codeName(apiNames, apiKey),
-      errorName: errorCode === 0 ? null : codeName(errorNames, errorCode),
-      maxLatencyMs: step.maxLatencyMillis,
-      ...(entry.connectionEvent?.isStall && { isStall: true }),
-      text,
-      durationMs: millisBetween(first, last),
-    };
-    // `text` is already redacted: the describer has inserted the pseudonyms.
-    return withMessages(row, { text: literal(text) });
+  const foreignResets = stalls(model).filter(({ kind }) => kind === 'foreign-reset');
+  const context: TraceContext = {
+    model,
+    packets,
+    hostsWithForeignResets: new Set(foreignResets.map(({ client }) => hostOf(client))),
+    departedMembers: new Map(departuresWithoutLeaving(model).map(({ connection, member }) => [connection.stream, member])),
+    stepsLackingOffsetAgain: new Set(tracer.clients.flatMap(({ merger }) => stepsFindingNoOffsetAgain(merger.steps))),
+    latestTopology: new Map(),
   };
+
   // A reconnect comes before the step of its connection, which has the same time.
   const rank = ({ entry }: Step) => (entry.mergeRule === mergeRules.reconnect ? 0 : 1);
   return [...tracer.clients, ...networkClients(tracer, model, packets)]
     .flatMap(({ client, merger }) => merger.steps.map((step) => ({ client, step })))
     .sort((one, other) => compareTimes(one.step.first, other.step.first) || rank(one.step) - rank(other.step))
-    .map(({ client, step }) => ({ row: rowOf(client, step), first: step.first }));
+    .map(({ client, step }) => ({ row: rowOf(context, client, step), first: step.first }));
 }
 
 /** The steps of one client in which an OffsetFetch found no committed offset, as the same request had in an earlier step. */
 function stepsFindingNoOffsetAgain(steps: readonly Step[]): Step[] {
-  const withoutOffset = new Set<string>();
-  return steps.filter(({ entry, descriptions }) => {
-    if (!offsetFetchApis.has(entry.apiKey ?? -1)) return false;
-    const requests = [...descriptions].flatMap(([request, { response }]) => (response.lacksOffset ? request : []));
-    const isAgain = requests.some((request) => withoutOffset.has(request));
-    for (const request of requests) withoutOffset.add(request);
-    return isAgain;
-  });
+  const earlierRequests = new Set<string>();
+  const repeatingSteps: Step[] = [];
+  for (const step of steps) {
+    if (!isOfApi(step, offsetFetchApis)) continue;
+
+    const requests = [...step.descriptions].filter(([, { response }]) => response.lacksOffset).map(([request]) => request);
+    if (requests.some((request) => earlierRequests.has(request))) repeatingSteps.push(step);
+    for (const request of requests) earlierRequests.add(request);
+  }
+  return repeatingSteps;
 }
 
-/** The kind of a step, which is known only when the step is complete. `shown` has the last response to each request for topic metadata. */
-function kindOf(
-  { entry: { mergeRule, apiKey, transfer }, first, last, count, descriptions }: Step,
-  isLong: boolean,
-  shown: Map<string, string>,
-): StepRow['kind'] {
-  const { kind } = mergeRule;
-  if (isLong || count >= Math.max(STORM_REQUESTS, elapsed(first, last) / 1000)) return kind === 'setup' ? 'routine' : kind;
-  // The last Fetch of a consumer only closes its session.
-  if (kind === 'routine' && count === 1 && transfer?.kind === 'fetch' && transfer.partitions.all.length === 0) return 'setup';
-  if (!topologyApis.has(apiKey ?? -1)) return kind;
+function isOfApi({ entry: { apiKey } }: Step, apis: ReadonlySet<number>): boolean {
+  return apiKey !== null && apis.has(apiKey);
+}
+
+function rowOf(context: TraceContext, { host, id: clientId }: ClientSteps['client'], step: Step): StepRow {
+  const { entry, first, last, count, servers } = step;
+  const { client, server, apiKey, errorCode } = entry;
+  const text = textOf(context, host, step);
+
+  const row: StepRow = {
+    type: 'step',
+    kind: kindOf(context, step),
+    firstTime: isoTime(first),
+    lastTime: isoEndTime(first, last),
+    ...context.packets.ref(first),
+    count,
+    clientId,
+    client,
+    ...(host !== hostOf(client) && { clientHost: host }),
+    server,
+    brokers: unique([...servers], (address) => brokerLabel(context.model, address)),
+    apiName: apiKey === null ? null : codeName(apiNames, apiKey),
+    errorName: errorCode === 0 ? null : codeName(errorNames, errorCode),
+    maxLatencyMs: step.maxLatencyMillis,
+    ...(entry.connectionEvent?.isStall && { isStall: true }),
+    text,
+    durationMs: millisBetween(first, last),
+  };
+  // `text` is already redacted: the describer has inserted the pseudonyms.
+  return withMessages(row, { text: literal(text) });
+}
+
+/** The node id, or the address if the node id is unknown or could belong to several clusters. */
+function brokerLabel(model: Model, address: string): string {
+  if (hasSeveralClusters(model)) return address;
+  return String(brokerAt(model, serverAt(model, address)).nodeId ?? address);
+}
+
+function textOf(
+  { model, hostsWithForeignResets, departedMembers, stepsLackingOffsetAgain }: TraceContext,
+  host: string,
+  step: Step,
+): string {
+  // Only the text of a pause says at which broker the capture was taken.
+  const onlyBroker = step.pauseMillis === null ? null : onlyBrokerOf(model, { host });
+  const text = stepText(step, {
+    hasForeignResets: hostsWithForeignResets.has(hostOf(step.entry.client)),
+    departed: step.memberStreams?.map((stream) => departedMembers.get(stream)).find((member) => member !== undefined),
+    lacksOffsetAgain: stepsLackingOffsetAgain.has(step),
+    onlyBroker: onlyBroker?.nodeId ?? null,
+  });
+
+  if (!isLongPending(model, step) || step.entry.description?.isBad) return text;
+  return `${text}; sent ${durationText(elapsed(step.first, model.capture.end))} before the end`;
+}
+
+/** Whether a request was still waiting at the end of the capture, clearly longer than it allows the broker to hold it. */
+function isLongPending({ capture }: Model, { entry, first }: Step): boolean {
+  return entry.isPending && elapsed(first, capture.end) > (entry.transfer?.waitMillis ?? 0) + LATE_MILLIS;
+}
+
+/** The kind of a complete step. Notable setup is promoted to `routine`, and routine that says nothing new is demoted to `setup`. */
+function kindOf({ model, latestTopology }: TraceContext, step: Step): StepRow['kind'] {
+  const { entry, first, last, count } = step;
+  // A missing response is no error if the capture lacks packets.
+  if (entry.isOverdue && !lacksPackets(model)) return 'error';
+
+  const { kind } = entry.mergeRule;
+  const isStorm = count >= Math.max(STORM_REQUESTS, elapsed(first, last) / 1000);
+  if (isStorm || step.wasAbandoned || isLongPending(model, step)) return kind === 'setup' ? 'routine' : kind;
+
+  if (kind === 'routine' && onlyClosesFetchSession(step)) return 'setup';
+  if (!isOfApi(step, topologyApis)) return kind;
+
+  const hasChanged = updateTopology(latestTopology, step);
+  return kind === 'routine' && !hasChanged ? 'setup' : kind;
+}
+
+/** The last Fetch of a consumer has no partitions, and only closes its session. */
+function onlyClosesFetchSession({ count, entry: { transfer } }: Step): boolean {
+  return count === 1 && transfer?.kind === 'fetch' && transfer.partitions.all.length === 0;
+}
+
+/** Stores the responses of a step, and returns whether any differs from the previous response to the same request. */
+function updateTopology(latestTopology: Map<string, string>, { descriptions }: Step): boolean {
   let hasChanged = false;
   for (const { request, response } of descriptions.values()) {
-    hasChanged ||= shown.get(request.text) !== phraseText(response);
-    shown.set(request.text, phraseText(response));
+    if (latestTopology.get(request.text) !== phraseText(response)) hasChanged = true;
+    latestTopology.set(request.text, phraseText(response));
   }
-  return kind === 'routine' && !hasChanged ? 'setup' : kind;
+  return hasChanged;
 }
 
 /**
@@ -135,21 +189,28 @@ function kindOf(
  */
 function networkClients(tracer: Tracer, model: Model, packets: PacketNames): Iterable<ClientSteps> {
   const { clientByStream, stoppedAt, scope } = tracer;
-  const chosenHosts = new Set(tracer.clients.flatMap(({ client, merger }) => (merger.steps.length > 0 ? client.host : [])));
+  const hostsWithSteps = new Set(tracer.clients.flatMap(({ client, merger }) => (merger.steps.length > 0 ? client.host : [])));
   const clients = new Map<TracedClient | string, ClientSteps>();
   const alerts = tracer.alerts.map((each) => resolved(model, each));
-  const isRead = (stream: number) => clientByStream[stream] !== undefined || model.network.forwarded.has(stream);
-  for (const entry of networkEntries(model, packets, alerts, isRead)) {
+  const hasReadableRequest = (stream: number) => clientByStream[stream] !== undefined || model.network.forwarded.has(stream);
+
+  for (const entry of networkEntries(model, packets, alerts, hasReadableRequest)) {
     const { stream, client, server, first, last, mergeRule } = entry;
     if (stoppedAt !== null && isAfter(first, stoppedAt)) break;
-    const connection = { stream, client, server, fromStart: false };
+
+    // The owner is null if the filter excludes the connection's client, and undefined if no request identifies the client.
     const owner = clientByStream[stream];
-    const host = hostOf(client);
+    const connection = { stream, client, server, fromStart: false };
     if (owner === null || scope.filter?.admitsConnection(connection) === false || !scope.overlaps(first, last)) continue;
+
+    const host = hostOf(client);
     const clientId = owner?.client.id ?? null;
-    const isRelated = owner ? owner.merger.steps.length > 0 : mergeRule.kind === 'error' && chosenHosts.has(host);
-    if (!isRelated && !tracer.choosesAllOf(connection, clientId)) continue;
-    getOrCreate(clients, owner ?? host, () => ({ client: { id: clientId, host }, merger: new StepMerger() })).merger.add(entry);
+    const isFaultOfShownHost = mergeRule.kind === 'error' && hostsWithSteps.has(host);
+    const concernsShownClient = owner ? owner.merger.steps.length > 0 : isFaultOfShownHost;
+    if (!concernsShownClient && !tracer.selectsWholeConnection(connection, clientId)) continue;
+
+    const { merger } = getOrCreate(clients, owner ?? host, () => ({ client: { id: clientId, host }, merger: new StepMerger() }));
+    merger.add(entry);
   }
   return clients.values();
 }

@@ -22,6 +22,7 @@ const classicGroupApis = apiKeysOf('JoinGroup', 'SyncGroup', 'Heartbeat');
 
 /** Facts about a step that only the rest of the trace shows. */
 export interface TraceFacts {
+  /** A firewall or proxy reset connections of the client's host. */
   readonly hasForeignResets: boolean;
   /** For a close: a member that went away without leaving its group. */
   readonly departed: Member | undefined;
@@ -32,24 +33,48 @@ export interface TraceFacts {
 }
 
 /** `Fetch ×3 signups-0 → 5 records @0-4` */
-export function stepText(step: Step, { hasForeignResets, departed, lacksOffsetAgain, onlyBroker }: TraceFacts): string {
-  const { entry, count, first, last, notes, restarts, pauseMillis, isRecurring, maxLatencyMillis } = step;
-  const { connectionEvent, transfer, description, apiKey, isLate } = entry;
-  const head = joined(' ', description?.api ?? codeName(apiNames, apiKey ?? -1), count > 1 && `×${countText(count)}`);
-  const isSpread = entry.mergeRule.kind === 'connection' && count > 1 && elapsed(first, last) >= SAME_TIME_MILLIS;
+export function stepText(step: Step, facts: TraceFacts): string {
+  const { entry, isRecurring } = step;
   return joined(
     '; ',
-    connectionEvent === null
-      ? `${head} ${transfer === null ? requestsText(step, lacksOffsetAgain) : runText(step, transfer)}`
-      : clauses(connectionEvent.text(count, { notes: [...notes], restarts, hasForeignResets }), departed && departureText(departed)),
-    isSpread && `spread over ${durationText(elapsed(first, last))}`,
+    mainText(step, facts),
+    spreadText(step),
     step.aborts && abortsText(step.aborts),
-    step.timing?.text(transfer?.kind, isRecurring),
-    isLate && `slow: ${count > 1 ? 'up to ' : ''}${durationText(maxLatencyMillis ?? 0)}`,
-    pauseMillis > 0 && `after a pause of ${durationText(pauseMillis)}${onlyBroker === null ? '' : ` at broker ${onlyBroker}`}`,
+    step.timing?.text(entry.transfer?.kind, isRecurring),
+    slownessText(step),
+    pauseText(step, facts),
     entry.remark,
     isRecurring && 'recurring',
   );
+}
+
+function mainText(step: Step, { hasForeignResets, departed, lacksOffsetAgain }: TraceFacts): string {
+  const { entry, count, notes, restarts } = step;
+  if (entry.connectionEvent !== null) {
+    const eventText = entry.connectionEvent.text(count, { notes: [...notes], restarts, hasForeignResets });
+    return clauses(eventText, departed && departureText(departed));
+  }
+
+  const api = entry.description?.api ?? codeName(apiNames, entry.apiKey ?? -1);
+  const content = entry.transfer === null ? requestsText(step, lacksOffsetAgain) : transferText(step, entry.transfer);
+  return count > 1 ? `${api} ×${countText(count)} ${content}` : `${api} ${content}`;
+}
+
+/** For several connects or closes, which would otherwise seem simultaneous. */
+function spreadText({ entry, count, first, last }: Step): string | null {
+  const millis = elapsed(first, last);
+  const isSpread = entry.mergeRule.kind === 'connection' && count > 1 && millis >= SAME_TIME_MILLIS;
+  return isSpread ? `spread over ${durationText(millis)}` : null;
+}
+
+function slownessText({ entry, count, maxLatencyMillis }: Step): string | null {
+  if (!entry.isLate) return null;
+  return `slow: ${count > 1 ? 'up to ' : ''}${durationText(maxLatencyMillis ?? 0)}`;
+}
+
+function pauseText({ pauseMillis }: Step, { onlyBroker }: TraceFacts): string | null {
+  if (pauseMillis === null) return null;
+  return `after a pause of ${durationText(pauseMillis)}${onlyBroker === null ? '' : ` at broker ${onlyBroker}`}`;
 }
 
 /** Only the classic protocol has a LeaveGroup. The others leave with a heartbeat (KIP-848). */
@@ -65,26 +90,39 @@ function arrow(request: string, response: string): string {
 
 /** The requests of a step, grouped by response. A response's detail is left out if it repeats that of the first response. */
 function requestsText({ descriptions, hasVaried }: Step, lacksOffsetAgain: boolean): string {
-  const alike = groupByFields(descriptions.values(), ({ response }) => phraseText(response));
-  const shown = alike.slice(0, SHOWN_REQUESTS).map((same, index) => {
-    const [{ response }] = same;
-    const result = index > 0 && response.detail === alike[0]?.[0].response.detail ? response.text : phraseText(response);
-    const requests = shortList(same, ({ request }: ExchangePhrases) => phraseText(request), ' | ', SHOWN_REQUESTS);
-    return arrow(requests, joined(' ', hasVaried && 'last:', result, lacksOffsetAgain && response.lacksOffset && 'again'));
+  const byResponse = groupByFields(descriptions.values(), ({ response }) => phraseText(response));
+  const firstDetail = byResponse[0]?.[0].response.detail;
+
+  const texts = byResponse.slice(0, SHOWN_REQUESTS).map((exchanges, index) => {
+    const [{ response }] = exchanges;
+    const repeatsDetail = index > 0 && response.detail === firstDetail;
+    const result = repeatsDetail ? response.text : phraseText(response);
+    const isStillWithoutOffset = lacksOffsetAgain && response.lacksOffset;
+    const requests = shortList(exchanges, ({ request }: ExchangePhrases) => phraseText(request), ' | ', SHOWN_REQUESTS);
+    return arrow(requests, joined(' ', hasVaried && 'last:', result, isStillWithoutOffset && 'again'));
   });
-  const others = alike.slice(SHOWN_REQUESTS).flat().length;
-  return joined('; ', ...shown, others > 0 && pluralize(others, 'other request'));
+
+  const otherCount = byResponse.slice(SHOWN_REQUESTS).flat().length;
+  return joined('; ', ...texts, otherCount > 0 && pluralize(otherCount, 'other request'));
 }
 
-function runText({ entry, count, first, last, lastRecords, longestGapMillis, isRecurring }: Step, transfer: Transfer): string {
-  const { description, mergeRule } = entry;
-  const noRecordsMillis = elapsed(lastRecords, last);
-  const hasGaps = !isRecurring && longestGapMillis > Math.max(PAUSE_MILLIS, (PAUSE_FACTOR * elapsed(first, last)) / count);
+/** The text for a step of Produce, Fetch or commit requests, whose records and offsets are summed up in `transfer`. */
+function transferText(step: Step, transfer: Transfer): string {
+  const isRun = step.count > 1;
+  const noRecordsMillis = elapsed(step.lastRecords, step.last);
+  const endsWithoutRecords = transfer.kind === 'fetch' && noRecordsMillis > NO_RECORDS_MILLIS;
+
   const result = clauses(
-    phraseText(transferPhrase(transfer, count > 1)),
-    description?.shortfall,
-    transfer.kind === 'fetch' && noRecordsMillis > NO_RECORDS_MILLIS && `none in the last ${durationText(noRecordsMillis)}`,
-    mergeRule.kind === 'routine' && description === null && hasGaps && `up to ${durationText(longestGapMillis)} apart`,
+    phraseText(transferPhrase(transfer, isRun)),
+    step.entry.description?.shortfall,
+    endsWithoutRecords && `none in the last ${durationText(noRecordsMillis)}`,
+    hasNotableGap(step) && `up to ${durationText(step.longestGapMillis)} apart`,
   );
-  return arrow(phraseText(transferRequest(transfer, count > 1)), result);
+  return arrow(phraseText(transferRequest(transfer, isRun)), result);
+}
+
+/** Whether a routine run of successful requests has a gap that is much longer than their mean interval. */
+function hasNotableGap({ entry, count, first, last, longestGapMillis, isRecurring }: Step): boolean {
+  if (isRecurring || entry.mergeRule.kind !== 'routine' || entry.description !== null) return false;
+  return longestGapMillis > Math.max(PAUSE_MILLIS, (PAUSE_FACTOR * elapsed(first, last)) / count);
 }

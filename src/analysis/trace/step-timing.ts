@@ -1,6 +1,5 @@
 import { durationText } from '../../base/text/quantities.ts';
 import type { Transfer } from '../../phrases/transfer.ts';
-import { clauses } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
 import { Median } from './median.ts';
@@ -28,38 +27,43 @@ export class StepTiming {
   constructor(first: PacketPosition, latencyMillis: number | null) {
     this.#firstRequestAt = first;
     this.#lastRequestAt = first;
-    this.latencies.add(latencyMillis ?? Number.NaN);
+    if (latencyMillis !== null) this.latencies.add(latencyMillis);
   }
 
   add(first: PacketPosition, latencyMillis: number | null): void {
-    const interval = elapsed(this.#lastRequestAt, first);
-    if (interval > 0) this.#lastRequestAt = first;
-    this.#waitedMillis += latencyMillis ?? 0;
     // Exchanges arrive in order of completion, so a request on another connection may be older than the previous request.
-    this.intervals.add(Math.max(0, interval));
-    this.latencies.add(latencyMillis ?? Number.NaN);
+    const intervalMillis = Math.max(0, elapsed(this.#lastRequestAt, first));
+    if (intervalMillis > 0) this.#lastRequestAt = first;
+    this.intervals.add(intervalMillis);
+
+    if (latencyMillis === null) return;
+    this.#waitedMillis += latencyMillis;
+    this.latencies.add(latencyMillis);
   }
 
-  /** `every 1 s, answered in 16 ms`; empty if neither figure is informative. */
-  text(kind: Transfer['kind'] | undefined, isRecurring: boolean): string {
-    const span = elapsed(this.#firstRequestAt, this.#lastRequestAt);
-    const { count } = this.intervals;
-    if (count < MIN_INTERVALS || !(span >= SHORTEST_RUN_MILLIS)) return '';
-    const mean = span / count;
-    const median = this.intervals.millis;
-    const latency = this.latencies.millis;
-    const isRegular = median * REGULAR_FACTOR > mean && median < mean * REGULAR_FACTOR;
-    const interval = isRegular ? median : mean;
+  /** `every 1 s, answered in 16 ms`; null if neither figure is informative. A recurring step merges the rounds of a loop. */
+  text(kind: Transfer['kind'] | undefined, isRecurring: boolean): string | null {
+    const spanMillis = elapsed(this.#firstRequestAt, this.#lastRequestAt);
+    const isLongEnough = this.intervals.count >= MIN_INTERVALS && spanMillis >= SHORTEST_RUN_MILLIS;
+    if (!isLongEnough) return null;
+
+    const meanMillis = spanMillis / this.intervals.count;
+    const medianMillis = this.intervals.millis;
+    const isRegular = medianMillis * REGULAR_FACTOR > meanMillis && medianMillis < meanMillis * REGULAR_FACTOR;
     const movesRecords = kind === 'produce' || kind === 'fetch';
-    // The mean interval of a recurring step is misleading, because it includes the time between the repetitions.
-    if (!isRegular && (isRecurring || !movesRecords)) return '';
-    const answered = `answered in ${roundedText(latency)}`;
+    // The mean interval of a recurring step is misleading, because it includes the time between the rounds.
+    const isMeanInformative = movesRecords && !isRecurring;
+    if (!isRegular && !isMeanInformative) return null;
+
+    const latencyMillis = this.latencies.millis;
+    const latencyText = `answered in ${roundedText(latencyMillis)}`;
     // If a consumer is always waiting, its request interval only reflects the latency and the number of brokers, so leave it out.
-    if (kind === 'fetch' && this.#waitedMillis >= WAITING_SHARE * span) return latency < LONG_POLL_MILLIS ? '' : answered;
-    return clauses(
-      `every ${roundedText(interval)}${isRegular ? '' : ' on average'}`,
-      latency >= (movesRecords ? 0 : NOTABLE_MILLIS) && answered,
-    );
+    const isAlwaysWaiting = kind === 'fetch' && this.#waitedMillis >= WAITING_SHARE * spanMillis;
+    if (isAlwaysWaiting) return latencyMillis < LONG_POLL_MILLIS ? null : latencyText;
+
+    const intervalText = isRegular ? `every ${roundedText(medianMillis)}` : `every ${roundedText(meanMillis)} on average`;
+    const minShownLatencyMillis = movesRecords ? 0 : NOTABLE_MILLIS;
+    return latencyMillis >= minShownLatencyMillis ? `${intervalText}, ${latencyText}` : intervalText;
   }
 }
 

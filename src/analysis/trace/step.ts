@@ -5,7 +5,10 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Aborts } from './aborts.ts';
 import type { StepTiming } from './step-timing.ts';
 
-/** Which of a client's other steps an event ends. Each level also ends the steps that the lower levels end. */
+// An entry is one exchange or connection event, and a step is one line of `trace`. A step absorbs a client's similar entries until another
+// entry ends it. For example, 500 Fetches are one step, but after a JoinGroup the next Fetch begins a new one.
+
+/** How disruptive an entry is. An entry ends each step of its client whose `endedBy` level is at most the entry's `ends` level. */
 export const BreakLevel = { none: 0, lookups: 1, runs: 2, session: 3 } as const;
 export type BreakLevel = (typeof BreakLevel)[keyof typeof BreakLevel];
 
@@ -20,18 +23,27 @@ export interface MergeRule {
 }
 
 export const mergeRules = {
+  /** Preparation, such as ApiVersions or FindCoordinator. */
   setup: { kind: 'setup', ends: BreakLevel.none, endedBy: BreakLevel.session },
+  /** Housekeeping, such as a refresh of metadata. */
   background: { kind: 'routine', ends: BreakLevel.none, endedBy: BreakLevel.session },
+  /** Steady work: writes, fetches, commits and heartbeats. */
   run: { kind: 'routine', ends: BreakLevel.none, endedBy: BreakLevel.runs },
+  /** A query, such as ListOffsets or DescribeConfigs. */
   lookup: { kind: 'routine', ends: BreakLevel.none, endedBy: BreakLevel.lookups },
+  /** An exchange that was slow, throttled or otherwise unusual. */
   anomaly: { kind: 'change', ends: BreakLevel.lookups, endedBy: BreakLevel.runs },
+  /** A Fetch that got the previous response's records again. */
   refetch: { kind: 'change', ends: BreakLevel.lookups, endedBy: BreakLevel.runs, repeatsRoutinely: true },
   error: { kind: 'error', ends: BreakLevel.lookups, endedBy: BreakLevel.runs },
+  /** A request that changes state, such as JoinGroup. */
   change: { kind: 'change', ends: BreakLevel.runs, endedBy: BreakLevel.lookups },
   connect: { kind: 'connection', ends: BreakLevel.none, endedBy: BreakLevel.session },
   close: { kind: 'connection', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
+  /** The routine close of a connection that had only admin requests. */
   adminClose: { kind: 'setup', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
   reconnect: { kind: 'change', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
+  /** A fault of TCP or TLS. */
   fault: { kind: 'error', ends: BreakLevel.none, endedBy: BreakLevel.session },
 } as const satisfies Record<string, MergeRule>;
 
@@ -66,6 +78,7 @@ export interface Entry {
   /** Text on any other anomaly, such as a response out of order; usually empty. */
   readonly remark: string;
   readonly aborts?: Aborts;
+  /** The records or offsets of a Produce, Fetch, commit or acknowledgement; null for other APIs. */
   readonly transfer: Transfer | null;
   /** Null for a transfer that succeeded. */
   readonly description: ExchangePhrases | null;
@@ -87,8 +100,9 @@ export interface Step {
   hasVaried: boolean;
   /** Whether the step continues past events that would have ended it, because those events repeat in a loop. */
   isRecurring: boolean;
-  /** The pause that ended the previous step. `longestGapMillis` is the longest gap inside this step. */
-  readonly pauseMillis: number;
+  /** The pause that ended the previous step; null if there was none. */
+  readonly pauseMillis: number | null;
+  /** The longest gap between two entries of this step. */
   longestGapMillis: number;
   lastRecords: PacketPosition | null;
   aborts: Aborts | null;

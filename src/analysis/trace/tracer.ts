@@ -1,6 +1,7 @@
 // This folder folds each client's exchanges and connection events into the steps of `trace`. A step is one line of output, such as a run of
 // fetches. `classify.ts` decides what an exchange folds with and which steps it ends, `step-merger.ts` does the folding, and `phrases/`
-// supplies the words. Who a client is, when it restarted and whether it left its group come from the model.
+// supplies the words. Who a client is, when it restarted and whether it left its group come from the model. An entry is one exchange or
+// event before folding, and a transfer is the records or offsets of a Produce, Fetch or commit.
 //
 // For speed, the texts are plain strings instead of `Message`s. Every text from the capture must therefore go through `NameFormatter`
 // (`phrases/words.ts`), and a test over all APIs checks that `--redact` covers it.
@@ -10,7 +11,8 @@ import { scaledToHeap } from '../../base/platform/heap.ts';
 import { pluralize } from '../../base/text/quantities.ts';
 import { MAX_CLIENTS, MAX_TRACE_BYTES } from '../../limits.ts';
 import { Describer, type DescriberOptions } from '../../phrases/describer.ts';
-import { phraseText } from '../../phrases/description.ts';
+import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
+import type { PartitionTransfer } from '../../phrases/transfer.ts';
 import { copyPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, ConnectionName, KafkaConnection, ResponseState } from '../../pipeline/kafka/exchange.ts';
@@ -61,12 +63,13 @@ export interface TracedClient {
 
 class TracedConnection extends ConnectionHistory {
   client: TracedClient | null = null;
-  isChosen = false;
-  /** The step of {@link pending}. */
+  /** Whether the filter has matched an exchange of this connection. */
+  hasMatched = false;
+  /** The step of the oldest request that the close left without a response. */
   pendingStep: Step | undefined;
 }
 
-/** With its profile in the model. */
+/** Estimates of memory use. That of a client includes its profile in the model. */
 const CLIENT_BYTES = 2000;
 const ALERT_BYTES = 400;
 const STREAM_BYTES = 16;
@@ -87,10 +90,12 @@ export class Tracer {
   stoppedAt: PacketPosition | null = null;
   readonly #describer: Describer;
   readonly #tracedConnections = new WeakMap<KafkaConnection, TracedConnection>();
-  readonly #states = Recent.ofBytes<string>();
+  /** The text of the latest response to each request that asks for the cluster's state. */
+  readonly #latestStates = Recent.ofBytes<string>();
   readonly #byClient: PerCluster<Client, TracedClient>;
-  /** The step of each reconnect that may yet turn out to be a restart; null for the other reconnects that have been traced. */
-  readonly #reconnectSteps = new WeakMap<Reconnect, Step | null>();
+  readonly #tracedReconnects = new WeakSet<Reconnect>();
+  /** The step of each reconnect that may yet turn out to be a restart. */
+  readonly #possibleRestarts = new WeakMap<Reconnect, Step>();
   readonly scope: Scope;
   #bytesLeft: number;
 
@@ -105,31 +110,38 @@ export class Tracer {
 
   exchange(decoded: DecodedExchange, request: RequestInfo, aborted: Transaction | null): void {
     if (this.stoppedAt !== null) return;
+
     const { exchange } = decoded;
     const { connection } = exchange;
-    const chosen = this.#chosenPart(decoded);
+    const matchingPart = this.#matchingPart(decoded);
     const traced = this.#tracedConnectionOf(connection);
-    const client = this.#clientOn(traced, connection, request);
-    if (client.lifeCycle?.lastReconnect) this.#reconnect(client, connection, client.lifeCycle, client.lifeCycle.lastReconnect);
-    let entry = entryOf(chosen ?? decoded, this.#describer, client.key);
+    const client = this.#assignClient(traced, connection, request);
+    this.#traceReconnect(client, connection);
+
+    let entry = entryOf(matchingPart ?? decoded, this.#describer, client.key);
     if (aborted !== null) entry = { ...entry, aborts: abortsOf(aborted) };
-    const overtaker = traced.overtakerOf(exchange);
-    if (overtaker !== null) {
-      const remark = `out of order: correlation id ${exchange.correlationId} was answered after ${overtaker}`;
-      entry = { ...entry, key: `${entry.key} overtaken`, mergeRule: mergeRules.error, remark };
-    }
-    const reason = this.#breakBefore(entry, client, traced, connection);
-    traced.note(entry, exchange);
-    if (chosen === null) return;
-    if (!traced.isChosen) this.#connect(client, connection, traced);
+    const overtakerId = traced.overtakerOf(exchange);
+    if (overtakerId !== null) entry = asOutOfOrder(entry, exchange.correlationId, overtakerId);
+
+    // These two calls keep state for later exchanges, so they must also see the exchanges that the filter rejects.
+    const breakReason = this.#detectBreak(entry, client, traced, connection);
+    traced.recordExchange(entry, exchange);
+    if (matchingPart === null) return;
+
+    if (!traced.hasMatched) this.#traceConnect(client, connection, traced);
+    traced.hasMatched = true;
     if (entry.transfer !== null) client.lastTransfer = entry.first;
-    if (reason === 'changed' && entry.mergeRule === mergeRules.setup) entry = { ...entry, mergeRule: mergeRules.background };
-    this.#add(client, entry, reason);
-    if (traced.pending === traced.last) traced.pendingStep = client.merger.latest(entry);
+
+    // A changed response, such as a new coordinator, is more than setup.
+    if (breakReason === 'changed' && entry.mergeRule === mergeRules.setup) entry = { ...entry, mergeRule: mergeRules.background };
+    this.#add(client, entry, breakReason);
+
+    const isOldestUnanswered = traced.pending === traced.last;
+    if (isOldestUnanswered) traced.pendingStep = client.merger.latestStepFor(entry);
   }
 
   /** What `--api` and the filter leave of an exchange. */
-  #chosenPart(decoded: DecodedExchange): DecodedExchange | null {
+  #matchingPart(decoded: DecodedExchange): DecodedExchange | null {
     if (this.#apis !== 'all' && !this.#apis.has(decoded.exchange.apiKey)) return null;
     const { filter } = this.scope;
     return filter === null ? decoded : filter.apply(decoded);
@@ -138,9 +150,11 @@ export class Tracer {
   /** A request of an API that Apache Kafka doesn't have. */
   unknown({ connection, responseState }: Call, request: RequestInfo): void {
     if (this.stoppedAt !== null) return;
+
     const { apiKey, sentAt, answeredAt } = request;
-    const client = this.#clientOn(this.#tracedConnectionOf(connection), connection, request);
-    if (!this.#isInWindow(sentAt) || !this.choosesAllOf(connection, client.client.id)) return;
+    const client = this.#assignClient(this.#tracedConnectionOf(connection), connection, request);
+    if (!this.#isInWindow(sentAt) || !this.selectsWholeConnection(connection, client.client.id)) return;
+
     const text = (count: number) => `${pluralize(count, 'request')} of the unknown API ${apiKey} → ${resultOfUnknown[responseState]}`;
     const entry = connectionEventEntry(
       responseState,
@@ -164,52 +178,72 @@ export class Tracer {
   closed(connection: KafkaConnection, closing: Closing): void {
     const traced = this.#tracedConnections.get(connection);
     if (!traced?.client || this.stoppedAt !== null) return;
-    const kept = { ...closing, at: copyPosition(closing.at) };
-    if (traced.pendingStep && elapsed(traced.pending?.first ?? null, kept.at) >= TIMEOUT_MILLIS) traced.pendingStep.wasAbandoned = true;
-    if (this.#isInWindow(kept.at) && (traced.isChosen || this.choosesAllOf(connection, traced.client.client.id)))
-      this.#add(traced.client, closeEntry(connection, kept, traced, traced.client.lifeCycle));
+
+    const { client, pending, pendingStep } = traced;
+    const at = copyPosition(closing.at);
+    if (pending && pendingStep && elapsed(pending.first, at) >= TIMEOUT_MILLIS) pendingStep.wasAbandoned = true;
+
+    const isShown = this.#isInWindow(at) && (traced.hasMatched || this.selectsWholeConnection(connection, client.client.id));
+    if (isShown) this.#add(client, closeEntry(connection, { ...closing, at }, traced, client.lifeCycle));
   }
 
-  /** Whether the steps may need a client's life cycle. After the memory limit, what a client does can still change its earlier steps. */
+  /** Whether the model should track a client's life cycle for the trace. */
   follows(client: Client): boolean {
     const { filter, model } = this.scope;
-    return this.stoppedAt === null ? filter?.head.clientId?.(client.id) !== false : model.profiles.of(client) !== undefined;
+    // After the memory limit no client is added, but what a known one does can still change its earlier steps.
+    if (this.stoppedAt !== null) return model.profiles.of(client) !== undefined;
+    return filter?.head.clientId?.(client.id) ?? true;
   }
 
   /** Whether the filter selects this connection as a whole: it tests only who connects and when, and the connection passes. */
-  choosesAllOf(connection: KafkaConnection, clientId: string | null): boolean {
+  selectsWholeConnection(connection: KafkaConnection, clientId: string | null): boolean {
     const { filter } = this.scope;
-    const isOfUser = filter?.head.principal?.(connection.principal ?? null) !== false;
-    return this.#isByClient && isOfUser && filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(clientId) !== false;
+    if (filter === null) return this.#apis === 'all';
+
+    const matchesPrincipal = filter.head.principal?.(connection.principal ?? null) ?? true;
+    const testsSingleRequests = this.#apis !== 'all' || !filter.isHeadOnly || filter.head.choosesRequests;
+    return !testsSingleRequests && matchesPrincipal && this.#admitsClient(connection, clientId);
   }
 
-  get #isByClient(): boolean {
+  #admitsClient(connection: KafkaConnection, clientId: string | null): boolean {
     const { filter } = this.scope;
-    return this.#apis === 'all' && (filter === null || (filter.isHeadOnly && !filter.head.choosesRequests));
+    if (filter === null) return true;
+    return filter.admitsConnection(connection) && (filter.head.clientId?.(clientId) ?? true);
   }
 
-  /** Adds the step for a client's latest reconnect, and counts it as a restart as soon as the model does. */
-  #reconnect(client: TracedClient, connection: KafkaConnection, lifeCycle: LifeCycle, reconnect: Reconnect): void {
-    let step = this.#reconnectSteps.get(reconnect);
-    if (step === undefined) {
-      const entry = reconnectEntry(connection, reconnect, lifeCycle);
-      const isChosen = this.#isInWindow(reconnect.at) && this.choosesAllOf(connection, client.client.id);
-      if (isChosen) this.#add(client, entry, 'jump');
-      step = (isChosen && client.merger.latest(entry)) || null;
-      this.#reconnectSteps.set(reconnect, step);
+  /** Adds the step for a client's latest reconnect once, and counts it as a restart as soon as the model does. */
+  #traceReconnect(client: TracedClient, connection: KafkaConnection): void {
+    const { lifeCycle } = client;
+    if (!lifeCycle?.lastReconnect) return;
+
+    const reconnect = lifeCycle.lastReconnect;
+    if (!this.#tracedReconnects.has(reconnect)) this.#addReconnect(client, connection, lifeCycle, reconnect);
+
+    const step = this.#possibleRestarts.get(reconnect);
+    if (step !== undefined && reconnect.isRestart) {
+      step.restarts++;
+      this.#possibleRestarts.delete(reconnect);
     }
-    if (step === null || !reconnect.isRestart) return;
-    step.restarts++;
-    this.#reconnectSteps.set(reconnect, null);
+  }
+
+  #addReconnect(client: TracedClient, connection: KafkaConnection, lifeCycle: LifeCycle, reconnect: Reconnect): void {
+    this.#tracedReconnects.add(reconnect);
+    if (!this.#isInWindow(reconnect.at) || !this.selectsWholeConnection(connection, client.client.id)) return;
+
+    const entry = reconnectEntry(connection, reconnect, lifeCycle);
+    this.#add(client, entry, 'jump');
+    const step = client.merger.latestStepFor(entry);
+    if (step !== undefined) this.#possibleRestarts.set(reconnect, step);
   }
 
   /** Adds the step for an opened connection. If the client has transferred data since its last connect step, a new step begins. */
-  #connect(client: TracedClient, connection: KafkaConnection, traced: TracedConnection): void {
-    traced.isChosen = true;
+  #traceConnect(client: TracedClient, connection: KafkaConnection, traced: TracedConnection): void {
     if (!connection.opened || !this.#isInWindow(connection.opened)) return;
+
     const entry = connectEntry(connection, connection.opened, traced);
-    const before = client.merger.latest(entry);
-    this.#add(client, entry, before && client.lastTransfer && isAfter(client.lastTransfer, before.last) ? 'jump' : null);
+    const previousConnect = client.merger.latestStepFor(entry);
+    const hasTransferredSince = previousConnect && client.lastTransfer && isAfter(client.lastTransfer, previousConnect.last);
+    this.#add(client, entry, hasTransferredSince ? 'jump' : null);
   }
 
   #isInWindow(at: PacketPosition): boolean {
@@ -234,17 +268,38 @@ export class Tracer {
     return traced;
   }
 
-  #clientOn(traced: TracedConnection, connection: KafkaConnection, { client: sender, server, sentAt }: RequestInfo): TracedClient {
+  /** Finds or creates the client that sent a request, and makes it the connection's current client. */
+  #assignClient(traced: TracedConnection, connection: KafkaConnection, { client: sender, server, sentAt }: RequestInfo): TracedClient {
     const previous = traced.client;
     // A request that was truncated before its client id has no id. It belongs to the connection's previous client.
     const client = sender.id === null && previous !== null ? previous.client : sender;
-    const { filter, model } = this.scope;
-    if (previous?.client === client && !hasSeveralClusters(model)) return previous;
-    const known = this.#byClient.get(server, client);
-    if (known === previous) return known;
-    const isWanted = filter?.admitsConnection(connection) !== false && filter?.head.clientId?.(client.id) !== false;
-    if (!isWanted && previous?.client === client) return previous;
-    const current = known ?? {
+    const { model } = this.scope;
+    const isSameClient = previous?.client === client;
+    if (isSameClient && !hasSeveralClusters(model)) return previous;
+
+    const registered = this.#byClient.get(server, client);
+    if (registered === previous) return registered;
+
+    // A client that the filter excludes is never registered, so only its connection refers to it.
+    const isAdmitted = this.#admitsClient(connection, client.id);
+    if (isSameClient && !isAdmitted) return previous;
+
+    const current = registered ?? this.#newClient(client);
+    current.lifeCycle ??= model.profiles.of(client)?.lifeCycle ?? null;
+    if (isAdmitted && registered === undefined) {
+      this.#byClient.set(server, client, current);
+      this.clients.push(current);
+      this.#countMemory(CLIENT_BYTES + 2 * (client.id?.length ?? 0), sentAt);
+    }
+
+    if (previous === null) this.#countMemory(STREAM_BYTES, sentAt);
+    this.clientByStream[connection.stream] = isAdmitted ? current : null;
+    traced.client = current;
+    return current;
+  }
+
+  #newClient(client: Client): TracedClient {
+    return {
       client,
       key: `${client.serial} ${this.#byClient.allOf(client).length}`,
       lifeCycle: null,
@@ -252,60 +307,81 @@ export class Tracer {
       pauseDetectors: new Map(),
       lastTransfer: null,
     };
-    current.lifeCycle ??= model.profiles.of(client)?.lifeCycle ?? null;
-    if (isWanted && known === undefined) {
-      this.#byClient.set(server, client, current);
-      this.clients.push(current);
-      this.#countMemory(CLIENT_BYTES + 2 * (client.id?.length ?? 0), sentAt);
-    }
-    if (previous === null) this.#countMemory(STREAM_BYTES, sentAt);
-    this.clientByStream[connection.stream] = isWanted ? current : null;
-    traced.client = current;
-    return current;
   }
 
-  #breakBefore(
-    entry: Entry,
-    { key: clientKey, pauseDetectors, merger }: TracedClient,
-    { followsGap }: TracedConnection,
-    { opened }: KafkaConnection,
-  ): BreakReason {
+  /** Records an entry's response and time, and returns why it should begin a new step, if it should. */
+  #detectBreak(entry: Entry, client: TracedClient, traced: TracedConnection, connection: KafkaConnection): BreakReason {
     const { apiKey, transfer, description } = entry;
     if (apiKey === null) return null;
-    if (description !== null && !description.isBad && stateApis.has(apiKey)) {
-      const key = `${clientKey} ${entry.server} ${apiKey} ${description.request.text}`;
-      const before = this.#states.get(key);
-      const now = phraseText(description.response);
-      if (before !== now) this.#states.set(key, now, now.length);
-      if (before !== now && before !== undefined) return 'changed';
-    }
-    if (transfer === null && !heartbeatApis.has(apiKey)) return null;
-    const pauseMillis = getOrCreate(pauseDetectors, apiKey, newPauseDetector).pauseBefore(entry.first, entry.last);
-    if (followsGap) return null;
-    if (pauseMillis > 0) return pauseMillis;
-    const run = description === null && entry.mergeRule === mergeRules.run ? merger.latest(entry) : undefined;
-    if (run === undefined) return null;
-    // The close of the old connection is reported only once both sides have closed it, so detect a reconnect from the new connection.
-    const hasReconnected = opened !== undefined && isAfter(opened, run.last) && run.servers.has(entry.server);
-    return hasReconnected || jumps(run.entry, entry) ? 'jump' : null;
+
+    const reportsState = description !== null && !description.isBad && stateApis.has(apiKey);
+    if (reportsState && this.#updateState(client, entry, description)) return 'changed';
+
+    const isPeriodic = transfer !== null || heartbeatApis.has(apiKey);
+    if (!isPeriodic) return null;
+
+    const pauseMillis = getOrCreate(client.pauseDetectors, apiKey, newPauseDetector).recordExchange(entry.first, entry.last);
+    // Requests that are missing from the capture would look like a pause or a jump.
+    if (traced.followsGap) return null;
+    if (pauseMillis !== null) return pauseMillis;
+    return breaksRun(entry, client, connection) ? 'jump' : null;
+  }
+
+  /** Stores a response, and returns whether the same request had got a different one before. */
+  #updateState(client: TracedClient, { server, apiKey }: Entry, { request, response }: ExchangePhrases): boolean {
+    const key = `${client.key} ${server} ${apiKey} ${request.text}`;
+    const previousState = this.#latestStates.get(key);
+    const state = phraseText(response);
+    if (state === previousState) return false;
+
+    this.#latestStates.set(key, state, state.length);
+    return previousState !== undefined;
   }
 }
 
-/**
- * Whether the offsets jump: a Fetch starts beyond the run's position or before its start, or produced records get lower offsets than
- * earlier records did.
- */
-function jumps(run: Entry, { transfer, client }: Entry): boolean {
+function asOutOfOrder(entry: Entry, correlationId: number, overtakerId: number): Entry {
+  const remark = `out of order: correlation id ${correlationId} was answered after ${overtakerId}`;
+  return { ...entry, key: `${entry.key} overtaken`, mergeRule: mergeRules.error, remark };
+}
+
+/** Whether a routine transfer doesn't continue the run of those before it, because its connection is new or its offsets jump. */
+function breaksRun(entry: Entry, { merger }: TracedClient, { opened }: KafkaConnection): boolean {
+  const isRoutineTransfer = entry.description === null && entry.mergeRule === mergeRules.run;
+  if (!isRoutineTransfer) return false;
+
+  const run = merger.latestStepFor(entry);
+  if (run === undefined) return false;
+
+  // The close of the old connection is reported only once both sides have closed it, so detect a reconnect from the new connection.
+  const hasReconnected = opened !== undefined && isAfter(opened, run.last) && run.servers.has(entry.server);
+  return hasReconnected || hasOffsetJump(run.entry, entry);
+}
+
+function hasOffsetJump(run: Entry, { transfer, client }: Entry): boolean {
+  // Transfers that name a group, such as commits, are not checked.
   if (run.transfer === null || transfer === null || transfer.group !== '') return false;
-  for (const { topic, partition, offset, first } of transfer.partitions.all) {
-    const sum = run.transfer.partitions.find(topic, partition);
-    if (sum === undefined) continue;
-    if (transfer.kind === 'produce' && client === run.client && first >= 0 && first < sum.next) return true;
-    const position = Math.max(sum.offset, sum.next);
-    // An offset between the start and the position is no jump: the records are marked as fetched again, or another consumer with the same
-    // client id reads them.
-    if (offset >= 0 && position >= 0 && (offset > position || offset < Math.min(sum.first < 0 ? position : sum.first, sum.offset)))
-      return true;
+
+  const isSameProducer = transfer.kind === 'produce' && client === run.client;
+  for (const part of transfer.partitions.all) {
+    const runTotal = run.transfer.partitions.find(part.topic, part.partition);
+    if (runTotal === undefined) continue;
+
+    // Records have the offsets from `first` up to, but not including, `next`. An unknown offset is -1.
+    const hasLowerOffsets = part.first >= 0 && part.first < runTotal.next;
+    if (isSameProducer && hasLowerOffsets) return true;
+    if (isOutsideRun(part.offset, runTotal)) return true;
   }
   return false;
+}
+
+/**
+ * Whether a Fetch starts before the start of the run or beyond its position. An offset between the two is no jump: the records are marked
+ * as fetched again, or another consumer with the same client id reads them.
+ */
+function isOutsideRun(fetchOffset: number, run: PartitionTransfer): boolean {
+  const position = Math.max(run.offset, run.next);
+  if (fetchOffset < 0 || position < 0) return false;
+
+  const start = run.first < 0 ? run.offset : Math.min(run.first, run.offset);
+  return fetchOffset < start || fetchOffset > position;
 }

@@ -1,0 +1,78 @@
+import type { OptionWords } from '../../base/text/filter-words.ts';
+import { isoTime } from '../../contract/time.ts';
+import { asCaptured, type PacketTime } from '../../pipeline/capture/packet.ts';
+import { elapsed, spanOf } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import { RECOVERY_MILLIS } from '../../request/timings.ts';
+import type { Evidence } from '../findings/evidence.ts';
+import type { Finding } from '../findings/rule.ts';
+import { QUICK_MILLIS } from '../model/connections.ts';
+import { type Model, maxShiftMillis } from '../model/model.ts';
+import type { Scope } from './scope.ts';
+
+/** A time without a date, such as `--since 18:15`, is unambiguous in a capture of at most this length. */
+const UNAMBIGUOUS_MILLIS = 22 * 3_600_000;
+
+/** In milliseconds since 1970; `until` is exclusive. */
+type TimeRange = Record<'since' | 'until', number>;
+
+/** The `--since` and `--until` options. A bound that lies outside the capture is left out. */
+export function timeOptions(finding: Finding, evidence: Evidence, scope: Scope): OptionWords[] {
+  const { start, end } = scope.model.capture;
+  const provenAt = finding.proof ?? finding.first;
+  if (provenAt === null || start === null || end === null || isoTime(provenAt) === null) return [];
+
+  let { since, until } = evidence.counted ? rangeOfRequests(evidence.counted) : contextRange(finding, evidence, provenAt, scope.model);
+
+  // Stay within the user's own time window, unless that would cut off the packet that proves the finding.
+  const userWindow = scope.span;
+  if (userWindow.start !== null && scope.hasPacket(provenAt)) since = Math.max(since, Math.floor(epochMillis(userWindow.start)));
+  if (userWindow.end !== null && scope.overlaps(provenAt, null)) until = Math.min(until, Math.ceil(epochMillis(userWindow.end)));
+
+  const options: OptionWords[] = [];
+  if (since > epochMillis(start)) options.push(['--since', timeText(since, scope)]);
+  if (until > epochMillis(start) && until < epochMillis(end)) options.push(['--until', timeText(until, scope)]);
+  return options;
+}
+
+/** From the first request that was sent to the last, each by the clock of its own capture. */
+export function rangeOfRequests(requests: readonly RequestInfo[]): TimeRange {
+  const { first, last } = spanOf(requests.map(({ sentAt }) => asCaptured(sentAt)));
+  return { since: Math.floor(epochMillis(first)), until: Math.floor(epochMillis(last)) + 1 };
+}
+
+/** From shortly before the request that proves the finding until clients have had time to recover, widened to round times. */
+function contextRange(finding: Finding, evidence: Evidence, provenAt: PacketTime, model: Model): TimeRange {
+  // `--since` selects exchanges by their requests, so a response is included only if the range begins before its request. The model has
+  // the request of each slow response, and any other request was sent at most `QUICK_MILLIS` before its response.
+  const start = contextStart(finding, evidence, provenAt);
+  const sinceMillis = epochMillis(model.connections.requestOfSlowResponse.get(start) ?? start) - QUICK_MILLIS;
+
+  // `--until` selects by the time that a file has, which is later than ours if the file's clock is ahead.
+  const end = finding.last ?? model.capture.end ?? provenAt;
+  const untilMillis = Math.max(epochMillis(end), epochMillis(provenAt)) + maxShiftMillis(model.capture) + RECOVERY_MILLIS;
+
+  return { since: Math.floor(sinceMillis / QUICK_MILLIS) * QUICK_MILLIS, until: Math.ceil(untilMillis / 1000) * 1000 };
+}
+
+function contextStart({ first }: Finding, evidence: Evidence, provenAt: PacketTime): PacketTime {
+  if (evidence.since) return evidence.since;
+
+  // A trace also shows the steps that led up to the proof.
+  const beganBeforeProof = first !== null && elapsed(first, provenAt) > 0;
+  return evidence.view === 'trace' && beganBeforeProof ? first : provenAt;
+}
+
+/** Formats a time for `--since` or `--until`, without trailing zeros. The date is left out if the time is unambiguous without it. */
+export function timeText(millis: number, { model, filter }: Scope): string {
+  const iso = new Date(millis).toISOString().replace(/\.?0{1,3}Z$/, 'Z');
+  if (elapsed(model.capture.start, model.capture.end) > UNAMBIGUOUS_MILLIS) return iso;
+
+  // With `--local`, a time without its `Z` would be read as local time.
+  const utcTime = iso.slice(iso.indexOf('T') + 1);
+  return filter?.options.localTime ? utcTime : utcTime.replace('Z', '');
+}
+
+export function epochMillis({ seconds, nanos }: PacketTime): number {
+  return seconds * 1000 + nanos / 1e6;
+}
