@@ -57,7 +57,7 @@ interface Announcement {
 }
 
 /** A period in which a follower fetched from no leader in the capture. `to` is null if it lasts to the end of the capture. */
-interface FollowerSilence {
+export interface FollowerSilence {
   readonly nodeId: number;
   lastFetch: RequestInfo;
   readonly to: PacketPosition | null;

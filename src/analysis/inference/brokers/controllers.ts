@@ -8,14 +8,18 @@ import type { Outage } from './outages.ts';
 /** A quorum elects a leader within seconds (`controller.quorum.fetch.timeout.ms`). A later change may have another reason. */
 const FAILOVER_MILLIS = 60_000;
 
+/** The times at which a controller was seen to have become the active one, in order. */
 const activations = memoized(({ servers }) => servers.activations.all().sort((one, other) => compareTimes(one.at, other.at)));
 
 /** If an outage was that of the active controller: the controller that took over, and when it first accepted a heartbeat. */
-export function successorOf(model: Model, { servers, seenAt, first }: Outage): { node: Broker; at: PacketPosition } | undefined {
-  const all = activations(model).filter(({ server }) => mayBeOneCluster(model, server, seenAt));
-  const index = countWhile(all, ({ at }) => !isAfter(at, first));
-  const before = all[index - 1];
-  const next = all[index];
-  if (before === undefined || next === undefined || !servers.includes(before.server) || servers.includes(next.server)) return undefined;
-  return elapsed(first, next.at) < FAILOVER_MILLIS ? { node: brokerAt(model, next.server), at: next.at } : undefined;
+export function successorOf(model: Model, outage: Outage): { node: Broker; at: PacketPosition } | undefined {
+  const clusterActivations = activations(model).filter(({ server }) => mayBeOneCluster(model, server, outage.seenAt));
+  const nextIndex = countWhile(clusterActivations, ({ at }) => !isAfter(at, outage.first));
+  const previous = clusterActivations[nextIndex - 1];
+  const next = clusterActivations[nextIndex];
+  if (previous === undefined || next === undefined) return undefined;
+
+  const wasReplaced = outage.servers.includes(previous.server) && !outage.servers.includes(next.server);
+  const isFailover = wasReplaced && elapsed(outage.first, next.at) < FAILOVER_MILLIS;
+  return isFailover ? { node: brokerAt(model, next.server), at: next.at } : undefined;
 }

@@ -32,30 +32,46 @@ export function partitionFor(id: string, partitions: number): number {
   return hash === MIN_INT32 ? 0 : Math.abs(hash) % partitions;
 }
 
-/** When each partition had no leader. `from` is null if no leader was seen before. */
+/** The periods in which each partition had no leader. `from` is null if no leader was seen before, and `to` if none was seen afterwards. */
 const offlinePeriods = memoized((model) => {
-  const fromTheStart = offlineFromTheStart(model).map(({ partition, state, back }) => ({ partition, state, from: null, back }));
-  const later = leaderMoves(model).flatMap(({ partition, to, back }) =>
-    to.leader < 0 ? { partition, state: to, from: to.since, back } : [],
-  );
-  return groupBy([...fromTheStart, ...later], ({ partition }) => partition);
+  const initialPeriods = offlineFromTheStart(model).map(({ partition, state, back }) => ({
+    partition,
+    state,
+    from: null,
+    to: back ?? null,
+  }));
+  const laterPeriods = leaderMoves(model)
+    .filter(({ newLeader }) => newLeader === null)
+    .map((move) => ({ partition: move.partition, state: move.to, from: move.first, to: move.back ?? null }));
+  return groupBy([...initialPeriods, ...laterPeriods], ({ partition }) => partition);
 });
 
 /** Null unless the capture shows the partition count of the internal topic, and the partition without a leader during the errors. */
 export function missingCoordinator(model: Model, failure: Failure): MissingCoordinator | null {
-  const { code, request, group, first, last } = failure;
-  const id = group?.id ?? transactionalIdOf(failure);
-  // The hash of a pseudonym differs from that of the id.
-  if (!coordinatorErrors.has(code) || id === null || isPseudonym(id, 'group', 'text')) return null;
-  const topic = topicAt(model, group ? '__consumer_offsets' : '__transaction_state', request.server);
-  if (topic.partitionCount === null) return null;
-  const partition = topic.partition(partitionFor(id, topic.partitionCount));
-  const { state } =
-    offlinePeriods(model)
-      .get(partition)
-      ?.find(({ from, back = null }) => !(elapsed(last, from) > PROPAGATION_MILLIS || elapsed(back, first) > 0)) ?? {};
-  if (state === undefined) return null;
+  if (!coordinatorErrors.has(failure.code)) return null;
+
+  const partition = coordinatorPartitionOf(model, failure);
+  if (partition === null) return null;
+
+  const periods = offlinePeriods(model).get(partition) ?? [];
+  const period = periods.find(({ from, to }) => {
+    const beganAfterErrors = from !== null && elapsed(failure.last, from) > PROPAGATION_MILLIS;
+    const endedBeforeErrors = to !== null && elapsed(to, failure.first) > 0;
+    return !beganAfterErrors && !endedBeforeErrors;
+  });
+  if (period === undefined) return null;
+
+  const { state } = period;
   return { failure, partition, state, replicas: state.replicas.map((nodeId) => brokerWithId(model, nodeId, state.server)) };
+}
+
+function coordinatorPartitionOf(model: Model, failure: Failure): Partition | null {
+  const id = failure.group?.id ?? transactionalIdOf(failure);
+  // In a redacted capture the id is a pseudonym, whose hash differs from that of the real id.
+  if (id === null || isPseudonym(id, 'group', 'text')) return null;
+
+  const topic = topicAt(model, failure.group ? '__consumer_offsets' : '__transaction_state', failure.request.server);
+  return topic.partitionCount === null ? null : topic.partition(partitionFor(id, topic.partitionCount));
 }
 
 export function transactionalIdOf({ resource, details }: Failure): string | null {

@@ -1,17 +1,16 @@
-import { countWhile, getOrCreate, groupBy, maxOf } from '../../../base/collections.ts';
+import { countWhile, groupBy } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
-import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
-import { type Broker, brokerAt, brokerCount, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
-import { knownPartitions, partitionHistories } from '../../entities/replicas.ts';
-import { flowsByClient, type Partition, type Topic } from '../../entities/topics.ts';
+import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
+import { partitionHistories } from '../../entities/replicas.ts';
+import type { Partition } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { ListedState, PartitionState } from '../../model/topics.ts';
 import { type Interval, Intervals, interval } from '../intervals.ts';
+import { replicaCountRange, replicasByBroker } from './replica-counts.ts';
 
 /** A time in which a replica was not in the ISR. */
 export interface OutOfSyncPeriod {
@@ -26,21 +25,25 @@ export interface OutOfSyncPeriod {
   hadLeader: boolean;
   /** The last listing without the replica in the ISR. */
   lastSeen: PacketPosition;
+  /** When the replica was in the ISR again; null if the capture doesn't show that. */
   back: PacketPosition | null;
 }
 
 export const outOfSyncPeriods = memoized((model): OutOfSyncPeriod[] =>
-  Array.from(partitionHistories(model), ({ partition, states, leaders }) => {
+  partitionHistories(model).flatMap(({ partition, states, leaders }) => {
     const nodeIds = new Set(states.flatMap(({ replicas, isr }) => [...replicas, ...isr]));
     const periods = [...nodeIds].flatMap((nodeId) => periodsOf(model, nodeId, partition, states));
-    for (const period of periods) {
-      // A leader is always in the ISR, and may be seen at work before the next listing.
-      const next = leaders[countWhile(leaders, ({ since }) => !isAfter(since, period.lastSeen))];
-      if (next?.leader === period.nodeId && (period.back === null || isAfter(period.back, next.since))) period.back = next.since;
-    }
+    for (const period of periods) endIfElected(period, leaders);
     return periods;
-  }).flat(),
+  }),
 );
+
+/** A leader is always in the ISR, and a replica may be seen to lead before the ISR is listed again. */
+function endIfElected(period: OutOfSyncPeriod, leaders: readonly PartitionState[]): void {
+  const nextState = leaders[countWhile(leaders, ({ since }) => !isAfter(since, period.lastSeen))];
+  if (nextState?.leader !== period.nodeId) return;
+  if (period.back === null || isAfter(period.back, nextState.since)) period.back = nextState.since;
+}
 
 /**
  * The periods in which a node was out of the ISR. A replica that a reassignment adds doesn't count until it has been in the ISR once, and a
@@ -49,18 +52,21 @@ export const outOfSyncPeriods = memoized((model): OutOfSyncPeriod[] =>
 function periodsOf(model: Model, nodeId: number, partition: Partition, states: readonly ListedState[]): OutOfSyncPeriod[] {
   const periods: OutOfSyncPeriod[] = [];
   for (const [index, state] of states.entries()) {
-    const before = states[index - 1] ?? null;
-    const latest = periods.at(-1);
+    const latestPeriod = periods.at(-1);
     if (state.isr.includes(nodeId)) {
-      if (latest !== undefined) latest.back ??= state.since;
-    } else if (
-      before === null ? !isNew(model, nodeId, partition, states) : before.isr.includes(nodeId) && !isRemoved(nodeId, states, index)
-    ) {
+      if (latestPeriod !== undefined) latestPeriod.back ??= state.since;
+      continue;
+    }
+
+    const before = states[index - 1] ?? null;
+    const isMissingFromStart = before === null && !isBeingAdded(model, nodeId, partition, states);
+    const hasDroppedOut = before?.isr.includes(nodeId) === true && !isBeingRemoved(nodeId, states, index);
+    if (isMissingFromStart || hasDroppedOut) {
       const broker = brokerWithId(model, nodeId, state.server);
       periods.push({ nodeId, broker, partition, state, before, hadLeader: state.leader >= 0, lastSeen: state.seen, back: null });
-    } else if (latest?.back === null) {
-      latest.hadLeader ||= state.leader >= 0;
-      latest.lastSeen = state.seen;
+    } else if (latestPeriod?.back === null) {
+      latestPeriod.hadLeader ||= state.leader >= 0;
+      latestPeriod.lastSeen = state.seen;
     }
   }
   return periods;
@@ -70,99 +76,85 @@ function periodsOf(model: Model, nodeId: number, partition: Partition, states: r
  * Whether a node that is missing from the first captured ISR was added by a reassignment. Metadata lists the old and the new replicas
  * together, so a partition that has a full ISR by the topic's replication factor is not under-replicated.
  */
-function isNew(model: Model, nodeId: number, partition: Partition, states: readonly ListedState[]): boolean {
-  const first = states.find(({ replicas }) => replicas.length > 0);
-  if (!first?.replicas.includes(nodeId)) return true;
-  if (first.offlineReplicas?.includes(nodeId)) return false;
-  if (model.operations.isAdding(first.server, partition.topic.name, partition.index, nodeId)) return true;
+function isBeingAdded(model: Model, nodeId: number, partition: Partition, states: readonly ListedState[]): boolean {
+  const firstWithReplicas = states.find(({ replicas }) => replicas.length > 0);
+  if (!firstWithReplicas?.replicas.includes(nodeId)) return true;
+  if (firstWithReplicas.offlineReplicas?.includes(nodeId)) return false;
+  if (model.operations.isAdding(firstWithReplicas.server, partition.topic.name, partition.index, nodeId)) return true;
+
   // A reassignment that removes this node says nothing about the replication factor before it.
   const staysReplica = partition.topic.stateOf(partition.index)?.replicas.includes(nodeId) === true;
-  return staysReplica && (states[0] ?? first).isr.length >= (replicaCounts(model, partition.topic)?.least ?? Number.POSITIVE_INFINITY);
-}
+  if (!staysReplica) return false;
 
-const knownCounts = memoized(() => new Map<Topic, { readonly least: number; readonly most: number } | null>());
-
-/** The range of the number of replicas over a topic's partitions; null if the capture lists none. */
-function replicaCounts(model: Model, topic: Topic) {
-  return getOrCreate(knownCounts(model), topic, () => {
-    const counts = topic.replicaLists.map(({ length }) => length).filter((count) => count > 0);
-    return counts.length === 0
-      ? null
-      : { least: counts.reduce((one, other) => Math.min(one, other)), most: maxOf(counts, (count) => count) };
-  });
-}
-
-const followedProducers = memoized(() => new Map<Client, boolean | null>());
-
-/** Whether the partitions to which a request writes have followers; null if the capture doesn't show that. */
-export function hasFollowers(model: Model, { apiKey, client }: RequestInfo): boolean | null {
-  // Kafka's own topics are rarely listed, and have three replicas by default.
-  if (apiKey !== PRODUCE) return brokerCount(model) > 1 || null;
-  return getOrCreate(followedProducers(model), client, () => {
-    const topics = (flowsByClient(model).get(client) ?? []).flatMap(({ role, topic }) => (role === 'producer' ? topic : []));
-    const isFollowed = (topic: Topic) => (replicaCounts(model, topic)?.most ?? 0) > 1 || topic.hasFollowerFetches;
-    if (topics.some(isFollowed)) return true;
-    return topics.length > 0 && topics.every((topic) => replicaCounts(model, topic) !== null) ? false : null;
-  });
+  const replicationFactor = replicaCountRange(model, partition.topic)?.least;
+  const firstIsr = (states[0] ?? firstWithReplicas).isr;
+  return replicationFactor !== undefined && firstIsr.length >= replicationFactor;
 }
 
 /**
  * Whether a node that left the ISR in this state was being removed from the replicas. A ZooKeeper controller shrinks the ISR first, and
  * AlterPartition does not list replicas, so a later state may be the first to show the removal.
  */
-function isRemoved(nodeId: number, states: readonly PartitionState[], index: number): boolean {
-  const left = states[index]?.since ?? null;
+function isBeingRemoved(nodeId: number, states: readonly PartitionState[], index: number): boolean {
+  const leftIsrAt = states[index]?.since ?? null;
   for (let later = index; later < states.length; later++) {
     const { replicas, isr, since } = states[later] as PartitionState;
-    if (isr.includes(nodeId) || elapsed(left, since) > PROPAGATION_MILLIS) return false;
+    if (isr.includes(nodeId) || elapsed(leftIsrAt, since) > PROPAGATION_MILLIS) return false;
     if (replicas.length > 0 && !replicas.includes(nodeId)) return true;
   }
   return false;
 }
 
-const byBeginning = memoized((model) => new Intervals(outOfSyncPeriods(model), ({ state: { since } }) => interval(since, since)));
+const periodsByStart = memoized((model) => new Intervals(outOfSyncPeriods(model), ({ state: { since } }) => interval(since, since)));
 
 /** The out-of-sync periods in a server's cluster that were first seen within `span`. */
 export function outOfSyncPeriodsWithin(model: Model, server: Server, span: Interval): OutOfSyncPeriod[] {
-  return byBeginning(model)
+  return periodsByStart(model)
     .overlapping(span)
     .filter(({ state }) => mayBeOneCluster(model, server, state.server));
 }
 
 /** The partition states that show the broker at `server` leaving an ISR between two times, or soon afterwards. */
 export function isrExits(model: Model, server: Server, first: Instant, last: Instant | null): PartitionState[] {
-  const own = brokerAt(model, server).nodeId;
-  const all = own === null ? [] : outOfSyncPeriodsWithin(model, server, interval(first, last, 0, PROPAGATION_MILLIS));
-  return all.flatMap(({ nodeId, before, state }) => (before !== null && nodeId === own ? state : []));
+  const { nodeId } = brokerAt(model, server);
+  if (nodeId === null) return [];
+
+  return outOfSyncPeriodsWithin(model, server, interval(first, last, 0, PROPAGATION_MILLIS))
+    .filter((period) => period.nodeId === nodeId && period.before !== null)
+    .map(({ state }) => state);
+}
+
+export function hadRejoinedBefore({ back }: OutOfSyncPeriod, at: Instant): boolean {
+  return back !== null && elapsed(back, at) > 0;
+}
+
+/**
+ * When a broker that stopped replicating was first seen to have left most of its ISRs, which may be before it stopped. Null if the capture
+ * doesn't show that. Each partition is listed at a different time, so the earliest exit counts.
+ */
+export function exitFromMostIsrs(model: Model, broker: Broker, stoppedAt: Instant): PacketPosition | null {
+  const periods = periodsOfStop(model, broker, stoppedAt);
+  const replicaCount = replicasByBroker(model).get(broker) ?? 0;
+  if (periods.length <= replicaCount / 2) return null;
+
+  // A partition that was under-replicated while most others were still listed as in sync is not part of this exit.
+  const mostInSyncAt = lastTimeMostWereInSync(periods);
+  const exits = periods.map(({ state }) => state.since).filter((since) => mostInSyncAt === null || isAfter(since, mostInSyncAt));
+  return exits.sort(compareTimes)[0] ?? null;
 }
 
 const periodsByBroker = memoized((model) => groupBy(outOfSyncPeriods(model), ({ broker }) => broker));
 
-/** The number of listed partitions of which each broker holds a replica. */
-const replicasHeld = memoized((model) => {
-  const counts = new Map<Broker, number>();
-  for (const { topic, index } of knownPartitions(model, 'all')) {
-    const state = topic.stateOf(index);
-    for (const broker of state?.replicas.map((nodeId) => brokerWithId(model, nodeId, state.server)) ?? [])
-      counts.set(broker, (counts.get(broker) ?? 0) + 1);
-  }
-  return counts;
-});
-
-/**
- * For a broker that stopped replicating at `stopped`: when it was first seen to have left most of its ISRs, which may be before it stopped.
- * Null if the capture doesn't show that. Clients list each partition at another time, so the first sign counts.
- */
-export function exitFromMostIsrs(model: Model, broker: Broker, stopped: Instant): PacketPosition | null {
-  const lasting = (periodsByBroker(model).get(broker) ?? []).filter(
-    ({ lastSeen, back }) => elapsed(lastSeen, stopped) < PROPAGATION_MILLIS && !(elapsed(back, stopped) > 0),
+/** For each partition, the broker's first period that was not over when it stopped. Later periods belong to later outages. */
+function periodsOfStop(model: Model, broker: Broker, stoppedAt: Instant): OutOfSyncPeriod[] {
+  const periods = (periodsByBroker(model).get(broker) ?? []).filter(
+    (period) => elapsed(period.lastSeen, stoppedAt) < PROPAGATION_MILLIS && !hadRejoinedBefore(period, stoppedAt),
   );
-  // A partition's later periods belong to later outages.
-  const periods = Array.from(groupBy(lasting, ({ partition }) => partition).values(), ([first]) => first);
-  if (periods.length === 0 || 2 * periods.length <= (replicasHeld(model).get(broker) ?? 0)) return null;
-  // A partition that was under-replicated while most others were still listed as in sync is not part of this exit.
-  const lastInSync = periods.flatMap(({ before }) => before?.seen ?? []).sort((one, other) => compareTimes(other, one));
-  const mostInSync = lastInSync[periods.length >> 1];
-  const exits = periods.map(({ state }) => state.since).filter((since) => mostInSync === undefined || isAfter(since, mostInSync));
-  return exits.sort(compareTimes)[0] ?? null;
+  return Array.from(groupBy(periods, ({ partition }) => partition).values(), ([firstPeriod]) => firstPeriod);
+}
+
+/** The median of the times at which the replica was last listed in each ISR; null unless most of the periods have such a listing. */
+function lastTimeMostWereInSync(periods: readonly OutOfSyncPeriod[]): PacketPosition | null {
+  const latestFirst = periods.flatMap(({ before }) => before?.seen ?? []).sort((one, other) => compareTimes(other, one));
+  return latestFirst[Math.floor(periods.length / 2)] ?? null;
 }

@@ -6,6 +6,8 @@ import { partitionHistories } from '../../entities/replicas.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Model } from '../../model/model.ts';
 
+// As in Kafka's metadata, a `leader` of -1 means that the partition has none, and a `leaderEpoch` of -1 is unknown.
+
 /** A partition got another leader, or lost its leader. */
 export interface LeaderMove {
   readonly partition: Partition;
@@ -21,29 +23,77 @@ export interface LeaderMove {
 
 /** In order of time. */
 export function leaderMoves(model: Model): LeaderMove[] {
-  return inOrder(
-    partitionHistories(model).flatMap(({ partition, leaders: states }) =>
-      states.slice(1).flatMap((to, index) => {
-        const from = states[index] as LeaderState;
-        if (!isMove(from, to)) return [];
-        const oldLeader = brokerWithId(model, from.leader, from.server);
-        const newLeader = to.leader < 0 ? null : brokerWithId(model, to.leader, to.server);
-        return { partition, from, to, oldLeader, newLeader, first: to.since, back: nextLeader(states, index + 1) };
-      }),
-    ),
-  );
+  return inOrder(partitionHistories(model).flatMap(({ partition, leaders }) => movesOf(model, partition, leaders)));
+}
+
+function movesOf(model: Model, partition: Partition, states: readonly LeaderState[]): LeaderMove[] {
+  return states.flatMap((to, index) => {
+    const from = states[index - 1];
+    if (from === undefined || !isMove(from, to)) return [];
+
+    const oldLeader = brokerWithId(model, from.leader, from.server);
+    const newLeader = hasLeader(to) ? brokerWithId(model, to.leader, to.server) : null;
+    return { partition, from, to, oldLeader, newLeader, first: to.since, back: firstTimeWithLeader(states, index) };
+  });
+}
+
+/** Whether the leader really changed between two consecutive states. */
+function isMove(from: LeaderState, to: LeaderState): boolean {
+  if (!hasLeader(from) || from.leader === to.leader) return false;
+
+  // All agents of WarpStream accept records, so a Produce shows a move only between replicas of the partition.
+  const isBetweenReplicas = [from, to].filter(hasLeader).every(({ leader }) => to.replicas.includes(leader));
+  if (restsOnlyOnProduce(from, to) && !isBetweenReplicas) return false;
+
+  // Epoch 0 is that of a new topic's first leader, so an earlier leader that was only inferred can't have led this topic.
+  if (from.sign && to.leaderEpoch === 0) return false;
+  if (!hasLeader(to)) return true;
+
+  // Kafka gives each new leader a new epoch, whereas WarpStream names a different leader to each client under the same epoch.
+  const isSameEpoch = to.leaderEpoch >= 0 && to.leaderEpoch === from.leaderEpoch;
+  return !isSameEpoch;
+}
+
+/**
+ * A state that was inferred instead of listed in metadata has a `sign`, which is its evidence: the broker accepted a Produce, it served a
+ * follower, or a message named it as the leader.
+ */
+function restsOnlyOnProduce(from: LeaderState, to: LeaderState): boolean {
+  const evidence = [from.sign?.kind, to.sign?.kind];
+  const hasProduce = evidence.includes('acks=1') || evidence.includes('acks=all');
+  const hasStrongerEvidence = evidence.includes('follower') || evidence.includes('named');
+  return hasProduce && !hasStrongerEvidence;
+}
+
+function hasLeader({ leader }: LeaderState): boolean {
+  return leader >= 0;
+}
+
+function firstTimeWithLeader(states: readonly LeaderState[], startIndex: number): PacketPosition | undefined {
+  for (let index = startIndex; index < states.length; index++) {
+    const state = states[index] as LeaderState;
+    if (hasLeader(state)) return state.since;
+  }
+  return undefined;
 }
 
 /** The partitions that had no leader, and no in-sync replica that could lead, when they were first listed. */
 export function offlineFromTheStart(model: Model) {
   return partitionHistories(model).flatMap(({ partition, leaders: states }) => {
     const [state] = states;
-    if (state === undefined || state.leader >= 0 || state.replicas.length === 0) return [];
-    // A new partition is also without a leader for a moment, but its replicas are online.
-    if (!state.isr.every((nodeId) => state.offlineReplicas?.includes(nodeId)) || state.offlineReplicas?.length === 0) return [];
+    if (state === undefined || !isOffline(state)) return [];
+
     const replicas = state.replicas.map((nodeId) => brokerWithId(model, nodeId, state.server));
-    return { partition, state, replicas, first: state.since, back: nextLeader(states, 0) };
+    return { partition, state, replicas, first: state.since, back: firstTimeWithLeader(states, 0) };
   });
+}
+
+function isOffline(state: LeaderState): boolean {
+  if (hasLeader(state) || state.replicas.length === 0) return false;
+
+  // A new partition is also without a leader for a moment, but its replicas are online.
+  if (state.offlineReplicas?.length === 0) return false;
+  return state.isr.every((nodeId) => state.offlineReplicas?.includes(nodeId));
 }
 
 export type OfflinePeriod = Pick<LeaderMove, 'partition' | 'first' | 'back'>;
@@ -52,26 +102,4 @@ export type OfflinePeriod = Pick<LeaderMove, 'partition' | 'first' | 'back'>;
 export function lastSeenOffline({ partition, first }: OfflinePeriod): PacketPosition {
   const latest = partition.topic.stateOf(partition.index);
   return latest !== undefined && latest.leader < 0 ? latest.seen : first;
-}
-
-/**
- * Whether the leader really changed. Kafka gives each new leader a new epoch, whereas WarpStream names a different leader to each client
- * under the same epoch. All its agents accept records, so a Produce shows a move only between replicas.
- */
-function isMove(from: LeaderState, to: LeaderState): boolean {
-  const kinds = [from.sign?.kind, to.sign?.kind];
-  const restsOnProduce =
-    kinds.some((kind) => kind === 'acks=1' || kind === 'acks=all') && !kinds.includes('follower') && !kinds.includes('named');
-  if (restsOnProduce && ![from, to].every(({ leader }) => leader < 0 || to.replicas.includes(leader))) return false;
-  // Epoch 0 is that of a new topic's first leader.
-  if (from.sign && to.leaderEpoch === 0) return false;
-  const isSameEpoch = to.leaderEpoch >= 0 && to.leaderEpoch === from.leaderEpoch;
-  return from.leader >= 0 && from.leader !== to.leader && (to.leader < 0 || !isSameEpoch);
-}
-
-/** When the partition first had a leader, searching from the state at index `from`. */
-function nextLeader(states: readonly LeaderState[], from: number): PacketPosition | undefined {
-  let index = from;
-  while ((states[index]?.leader ?? 0) < 0) index++;
-  return states[index]?.since;
 }

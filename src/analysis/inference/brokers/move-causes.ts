@@ -3,7 +3,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import type { Partition } from '../../entities/topics.ts';
-import type { Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { Intervals, interval } from '../intervals.ts';
 import { adminOperations } from '../requests/operations.ts';
 import { type LeaderMove, leaderMoves } from './leader-moves.ts';
@@ -12,41 +12,67 @@ import { type Outage, outageAt, outageBehind } from './outages.ts';
 /** A restarted broker catches up, and then waits for the next election of preferred leaders (`leader.imbalance.check.interval.seconds`). */
 const RETURN_MILLIS = 2 * 300_000;
 
-/** All leader moves in order of time, each with the outage or the position of the admin request that explains it. */
-export function causesOfMoves(model: Model): Map<LeaderMove, Outage | PacketPosition | undefined> {
-  const planned = groupBy(adminOperations(model), (each) =>
-    each.kind === 'reassigned' || each.kind === 'preferred-election' ? each.topic : null,
-  );
-  const causes = new Map<LeaderMove, Outage | PacketPosition | undefined>();
-  const previous = new Map<Partition, LeaderMove>();
-  const returns = new Map<LeaderMove, Outage>();
+/** The outage that explains a leader move, or the packet of the admin request that asked for it. Undefined if nothing explains it. */
+export type MoveCause = Outage | PacketPosition | undefined;
+
+/** All leader moves in order of time, each with its cause. */
+export function causesOfMoves(model: Model): Map<LeaderMove, MoveCause> {
+  const causes = new Map<LeaderMove, MoveCause>();
+  // A failback gives a partition back to a broker that has recovered from an outage.
+  const possibleFailbacks = new Map<LeaderMove, Outage>();
+  const unexplainedMoves: LeaderMove[] = [];
+  const previousMoves = new Map<Partition, LeaderMove>();
+
   for (const move of leaderMoves(model)) {
-    const { partition, from, to } = move;
-    const outage = outageBehind(model, from.leader, to);
-    const requested = planned.get(partition.topic)?.findLast(({ request }) => isAfter(to.since, request.sentAt))?.request.sentAt;
-    // An outage that began after the move doesn't explain it, if an operator had just asked for the move.
-    const wasAskedFirst = outage && requested && isAfter(outage.first, to.since) && elapsed(requested, to.since) < PROPAGATION_MILLIS;
-    const cause = wasAskedFirst ? requested : (outage ?? requested);
+    const cause = directCauseOf(model, move);
     causes.set(move, cause);
-    const ended = cause === undefined && outageBeforeReturn(model, move, previous.get(partition));
-    if (ended) returns.set(move, ended);
-    previous.set(partition, move);
+    if (cause === undefined) {
+      const outage = outageBeforeFailback(model, move, previousMoves.get(move.partition));
+      if (outage === undefined) unexplainedMoves.push(move);
+      else possibleFailbacks.set(move, outage);
+    }
+    previousMoves.set(move.partition, move);
   }
-  // A broker that loses other leaderships at the same time has a fault of its own, even if the capture doesn't show which.
-  const unexplained = [...causes].flatMap(([move, cause]) => (cause === undefined && !returns.has(move) ? move : []));
-  const byTime = new Intervals(unexplained, ({ first }) => interval(first, first, PROPAGATION_MILLIS, PROPAGATION_MILLIS));
-  for (const [move, outage] of returns)
-    if (!byTime.findLast(interval(move.first, move.first), ({ oldLeader }) => oldLeader === move.oldLeader)) causes.set(move, outage);
+
+  // A move is no failback if its old leader lost other partitions for no known reason at the same time. That broker has a fault of its own.
+  const unexplainedByTime = new Intervals(unexplainedMoves, ({ first }) => interval(first, first, PROPAGATION_MILLIS, PROPAGATION_MILLIS));
+  for (const [move, outage] of possibleFailbacks) {
+    const simultaneousLoss = unexplainedByTime.findLast(interval(move.first, move.first), ({ oldLeader }) => oldLeader === move.oldLeader);
+    if (simultaneousLoss === undefined) causes.set(move, outage);
+  }
   return causes;
 }
 
+/** The reassignments and preferred elections of each topic. All other operations are under null. */
+const moveRequestsByTopic = memoized((model) =>
+  groupBy(adminOperations(model), (operation) =>
+    operation.kind === 'reassigned' || operation.kind === 'preferred-election' ? operation.topic : null,
+  ),
+);
+
+/** An outage of the old leader, or else the latest admin request for the topic. */
+function directCauseOf(model: Model, { partition, from, to, first: movedAt }: LeaderMove): MoveCause {
+  const outage = outageBehind(model, from.leader, to);
+  const operations = moveRequestsByTopic(model).get(partition.topic) ?? [];
+  const requestedAt = operations.findLast(({ request }) => isAfter(movedAt, request.sentAt))?.request.sentAt;
+  if (outage === undefined || requestedAt === undefined) return outage ?? requestedAt;
+
+  // An outage that began after the move doesn't explain it, if an operator had just asked for the move.
+  const wasRequestedFirst = isAfter(outage.first, movedAt) && elapsed(requestedAt, movedAt) < PROPAGATION_MILLIS;
+  return wasRequestedFirst ? requestedAt : outage;
+}
+
 /** The outage of the new leader, if the move may give it back a partition that it led before. */
-function outageBeforeReturn(model: Model, { to }: LeaderMove, previous: LeaderMove | undefined): Outage | undefined {
-  const lost = previous?.from.leader === to.leader ? outageBehind(model, to.leader, previous.to) : undefined;
-  if (lost !== undefined) return lost;
-  if (to.replicas.length === 0) return outageBehind(model, to.leader, to);
-  // The first replica is the preferred leader.
-  if (to.replicas[0] !== to.leader) return undefined;
+function outageBeforeFailback(model: Model, { to }: LeaderMove, previousMove: LeaderMove | undefined): Outage | undefined {
+  if (previousMove?.from.leader === to.leader) {
+    const outageAtPreviousMove = outageBehind(model, to.leader, previousMove.to);
+    if (outageAtPreviousMove !== undefined) return outageAtPreviousMove;
+  }
+
+  const [preferredLeader] = to.replicas;
+  if (preferredLeader === undefined) return outageBehind(model, to.leader, to);
+  if (preferredLeader !== to.leader) return undefined;
+
   const isRestart = ({ nodeId, kind }: Outage) => nodeId === to.leader && kind !== 'unresponsive';
   return outageAt(model, to.server, to.since, isRestart, RETURN_MILLIS) ?? outageBehind(model, to.leader, to);
 }

@@ -1,4 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Broker } from '../../entities/brokers.ts';
@@ -25,16 +26,19 @@ const firstServedByBroker = memoized((model) =>
 /** Whether a server may be the same listener as another at a new address: it began to serve only after the other's last response. */
 export function mayReplace(model: Model, server: Server, old: Server): boolean {
   if (server.host === old.host || server.port !== old.port || server.isIpv6 !== old.isIpv6) return false;
-  const began = servedConnections(model).get(server)?.[0].first ?? null;
-  return elapsed(lastServedAt(model).get(old) ?? null, began) > 0;
+
+  const firstServedAt = servedConnections(model).get(server)?.[0].first ?? null;
+  return elapsed(lastServedAt(model).get(old) ?? null, firstServedAt) > 0;
 }
 
 /** Without decoded responses, as under TLS, the start of the last connection is the latest certain sign that a server worked. */
 const lastServedAt = memoized((model) => {
-  const all = Array.from(servedConnections(model), ([server, own]) => {
-    return [server, model.servers.of(server).lastResponse ?? spanOf(own.map(({ first }) => first)).last] as const;
-  });
-  return new Map(all);
+  const times = new Map<Server, PacketPosition>();
+  for (const [server, connections] of servedConnections(model)) {
+    const { lastResponse } = model.servers.of(server);
+    times.set(server, lastResponse ?? spanOf(connections.map(({ first }) => first)).last);
+  }
+  return times;
 });
 
 /** The first connection to each server of a broker that may have replaced `old`, in order of time. */

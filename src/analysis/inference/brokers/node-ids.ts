@@ -9,14 +9,18 @@ import { outages } from './outages.ts';
  * Metadata omits a broker that is down. Call this before a query takes any entity from the cluster.
  */
 export function withInferredNodeIds(model: Model): Model {
-  const revealing = outages(model).filter(
+  const revealingOutages = outages(model).filter(
     ({ nodeId, servers, seenAt }) => nodeId !== null && servers.includes(seenAt) && brokerAt(model, seenAt).nodeId === null,
   );
+
   const nodeIds = new Map<Server, number>();
-  // A server that failed with several nodes is a proxy.
-  for (const [server, [{ nodeId }, ...others]] of groupBy(revealing, ({ seenAt }) => seenAt))
-    if (nodeId !== null && others.every((other) => other.nodeId === nodeId) && !model.brokers.isOfSeveralNodes(server))
-      nodeIds.set(server, nodeId);
+  for (const [server, outagesOfServer] of groupBy(revealingOutages, (outage) => outage.seenAt)) {
+    const { nodeId } = outagesOfServer[0];
+    // A server that failed together with different nodes is a proxy.
+    const isProxy = outagesOfServer.some((outage) => outage.nodeId !== nodeId) || model.brokers.isOfSeveralNodes(server);
+    if (nodeId !== null && !isProxy) nodeIds.set(server, nodeId);
+  }
+
   if (nodeIds.size > 0) identifyServers(model, nodeIds);
   return model;
 }

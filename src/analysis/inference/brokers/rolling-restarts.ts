@@ -6,8 +6,9 @@ import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { Intervals, interval } from '../intervals.ts';
 import { dataPathApis } from '../requests/triage.ts';
-import { brokerOf, type Outage, outages, waitsByCause } from './outages.ts';
-import { SHUTDOWN_MILLIS } from './stops.ts';
+import { SHUTDOWN_MILLIS } from './closures.ts';
+import { brokerOf, type Outage, stoppedAt } from './outage.ts';
+import { outages, waitsByCause } from './outages.ts';
 import { type Delayed, withQueued } from './waits.ts';
 
 /** The next broker is stopped when the previous one has caught up. Stops that are further apart are taken for separate events. */
@@ -40,8 +41,8 @@ function continues(model: Model, sequence: NonEmpty<Outage>, next: Outage): bool
   if (previous.back === null || !mayBePlanned(model, previous) || !mayBePlanned(model, next)) return false;
   if (sequence.some((outage) => brokerOf(model, outage) === brokerOf(model, next))) return false;
 
-  // A client may return to a restarted broker only when the next one hands its partitions over.
-  const pauseMillis = elapsed(previous.back, next.stops[0]?.at ?? next.first);
+  // The outages may seem to overlap a little: a client may return to a restarted broker only when the next one hands its partitions over.
+  const pauseMillis = elapsed(previous.back, stoppedAt(next));
   return pauseMillis > -EARLY_MILLIS && pauseMillis < MAX_PAUSE_MILLIS;
 }
 
@@ -53,11 +54,11 @@ function mayBePlanned(model: Model, outage: Outage): boolean {
 
 /** The requests of producers and consumers that had to wait for a broker, by the time at which they were sent. */
 const clientWaits = memoized((model) => {
-  const own = [...waitsByCause(model).values()]
+  const dataPathWaits = [...waitsByCause(model).values()]
     .flat()
     .filter(({ request }) => request.client.nodeId === null && dataPathApis.has(request.apiKey));
-  const late = own.filter(({ outcome, millis }) => outcome === 'late' || millis >= LATE_MILLIS);
-  return new Intervals(withQueued(model, late), ({ request }) => interval(request.sentAt, request.sentAt));
+  const longWaits = dataPathWaits.filter(({ outcome, millis }) => outcome === 'late' || millis >= LATE_MILLIS);
+  return new Intervals(withQueued(model, longWaits), ({ request }) => interval(request.sentAt, request.sentAt));
 });
 
 /** The longest wait of a client at any broker during these outages, whether or not they caused it. */

@@ -1,6 +1,6 @@
 import { groupBy, type NonEmpty } from '../../../base/collections.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { isTls, type Stall, tcpConnections } from '../../entities/connections.ts';
+import { type Connection, isTls, type Stall, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';
 import { runsOf } from '../episodes.ts';
@@ -11,35 +11,52 @@ import { outageAt } from './outages.ts';
 /** A connection with fewer responses may have done no more than log in and join its group. */
 export const MIN_RESPONSES = 10;
 
+/** Stalls count as simultaneous if they overlap by this much. */
+export const MIN_OVERLAP_MILLIS = EARLY_MILLIS;
+
 /**
- * Groups of stalls at addresses whose Kafka traffic can't be decoded, and that sent nothing to any client while several connections waited.
+ * Finds frozen servers by TCP alone, where their Kafka traffic can't be decoded. An unanswered stall is a period in which a client had sent
+ * data on a connection and got none back. Each result is a group of simultaneous such stalls at one address.
  */
 export const serverSilences = memoized((model): NonEmpty<Stall>[] => {
+  const candidates = stalls(model)
+    .filter((stall) => stall.kind === 'unanswered' && isUndecoded(model, stall))
+    .filter((stall) => !isInKnownOutage(model, stall) && isServerAtFault(model, stall));
+  if (candidates.length === 0) return [];
+
+  // `runsOf` takes the longest allowed gap between two stalls, so a negative value demands an overlap.
+  const stallsByAddress = groupBy(candidates, ({ server }) => server.address);
+  const simultaneousStalls = [...stallsByAddress.values()].flatMap((stallsOfAddress) => runsOf(stallsOfAddress, -MIN_OVERLAP_MILLIS));
+
+  const connectionsByStream = new Map(tcpConnections(model).map((connection) => [connection.stream, connection]));
+  return simultaneousStalls
+    .filter((group) => group.length > 1 && group.some(({ millis }) => millis >= SILENCE_MILLIS))
+    .filter((group) => group.some((stall) => isResponseDue(stall, connectionsByStream.get(stall.stream))));
+});
+
+function isUndecoded(model: Model, { server }: Stall): boolean {
   // If the snapshot length truncated a request, we don't know how long it allows the broker to wait.
   const isTruncated = model.capture.record?.lost['tcp-snaplen'] !== undefined;
-  const isKnownOutage = ({ server, last }: Stall) =>
-    outageAt(model, server, last, ({ kind, servers }) => kind === 'unresponsive' && servers.includes(server), RECOVERY_MILLIS);
-  const isUndecoded = ({ server }: Stall) => isTruncated || model.servers.of(server).apis.size === 0;
-  const undecoded = stalls(model).filter((stall) => stall.kind === 'unanswered' && isUndecoded(stall) && !isKnownOutage(stall));
-  if (undecoded.length === 0) return [];
-  const connections = new Map(tcpConnections(model).map((connection) => [connection.stream, connection]));
-  const isWaiting = ({ stream, expectsResponse }: Stall) => {
-    const connection = connections.get(stream);
-    return (
-      connection !== undefined &&
-      ((expectsResponse && connection.responses >= MIN_RESPONSES) || (connection.serverBytes === 0 && isTls(connection.clientFirstBytes)))
-    );
-  };
-  const unexplained = undecoded.filter((stall) => isServerAtFault(model, stall));
-  return [...groupBy(unexplained, ({ server }) => server.address).values()]
-    .flatMap((all) => runsOf(all, -EARLY_MILLIS))
-    .filter((run) => run.length > 1 && run.some(({ millis }) => millis >= SILENCE_MILLIS) && run.some(isWaiting));
-});
+  return isTruncated || model.servers.of(server).apis.size === 0;
+}
+
+function isInKnownOutage(model: Model, { server, last }: Stall): boolean {
+  const outage = outageAt(model, server, last, ({ kind, servers }) => kind === 'unresponsive' && servers.includes(server), RECOVERY_MILLIS);
+  return outage !== undefined;
+}
+
+function isResponseDue({ expectsResponse }: Stall, connection: Connection | undefined): boolean {
+  if (connection === undefined) return false;
+
+  const awaitsTlsHandshake = connection.serverBytes === 0 && isTls(connection.clientFirstBytes);
+  return awaitsTlsHandshake || (expectsResponse === true && connection.responses >= MIN_RESPONSES);
+}
 
 /** A response that the network dropped looks like one that was never sent, so a wait doesn't count if a network fault explains it. */
 export function isServerAtFault(
   model: Model,
   { client, server, first, millis }: Pick<Stall, 'client' | 'server' | 'first' | 'millis'>,
 ): boolean {
-  return faultBehind(model, { endpoint: client, server }, { seconds: first.seconds + millis / 1000, nanos: first.nanos }, millis) === null;
+  const stallEnd = { seconds: first.seconds + millis / 1000, nanos: first.nanos };
+  return faultBehind(model, { endpoint: client, server }, stallEnd, millis) === null;
 }

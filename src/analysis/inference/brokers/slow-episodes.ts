@@ -5,8 +5,8 @@ import { elapsed } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import type { Model } from '../../model/model.ts';
 import { isFrequent, runsOf } from '../episodes.ts';
+import { SHUTDOWN_MILLIS } from './closures.ts';
 import { brokerOf, type Outage, outageAt } from './outages.ts';
-import { SHUTDOWN_MILLIS } from './stops.ts';
 import type { Wait } from './waits.ts';
 
 /** Fewer slow responses within a minute may come from a broker that was busy for a moment. */
@@ -16,7 +16,7 @@ const WINDOW_MILLIS = 60_000;
 
 export interface SlowEpisode {
   readonly waits: NonEmpty<Wait>;
-  /** The controlled shutdown of another broker, to whose handover the waits were confined. */
+  /** The controlled shutdown of another broker, if all the waits happened while it handed over its partitions. */
   readonly shutdown: Outage | null;
 }
 
@@ -28,11 +28,11 @@ export function slowEpisodes(model: Model, waits: readonly Wait[]): SlowEpisode[
     .sort((one, other) => longestMillis(other.waits) - longestMillis(one.waits));
 }
 
-/** The shutdown to whose handover `some` of the waits at a server were confined; null if there is none. */
-export function shutdownBehind(model: Model, some: NonEmpty<Wait>, all: readonly Wait[]): Outage | null {
-  const episode = slowEpisodes(model, all).find(({ waits }) => waits.includes(some[0]));
+/** The shutdown that explains all of `selectedWaits`, which are some of the waits at a server; null if there is none. */
+export function shutdownBehind(model: Model, selectedWaits: NonEmpty<Wait>, serverWaits: readonly Wait[]): Outage | null {
+  const episode = slowEpisodes(model, serverWaits).find(({ waits }) => waits.includes(selectedWaits[0]));
   const inEpisode = new Set(episode?.waits);
-  return episode && some.every((wait) => inEpisode.has(wait)) ? episode.shutdown : null;
+  return episode && selectedWaits.every((wait) => inEpisode.has(wait)) ? episode.shutdown : null;
 }
 
 /** Whether the waits of an episode are more than a few. Long waits in a row count even if they don't fit into one window. */
@@ -60,8 +60,8 @@ function splitAtPauses(model: Model, waits: readonly Wait[]): NonEmpty<Wait>[] {
 
 /** A broker that is down sends no slow responses, so an outage that follows a wait doesn't end the episode. */
 function millisWithDowntime(model: Model, { broker, request: { server, sentAt, answeredAt }, delayMillis }: Wait): number {
-  const back = outageAt(model, server, answeredAt, (outage) => brokerOf(model, outage) === broker)?.back;
-  return back ? Math.max(delayMillis, elapsed(sentAt, back)) : delayMillis;
+  const recoveredAt = outageAt(model, server, answeredAt, (outage) => brokerOf(model, outage) === broker)?.back;
+  return recoveredAt ? Math.max(delayMillis, elapsed(sentAt, recoveredAt)) : delayMillis;
 }
 
 function splitAtShutdowns(model: Model, run: NonEmpty<Wait>): SlowEpisode[] {

@@ -10,6 +10,9 @@ import { Intervals, interval } from '../intervals.ts';
 import { type Path, pathKey, paths, pathsTo } from '../network/paths.ts';
 import type { Wait } from './waits.ts';
 
+// A follower confirms the records of a Fetch response by sending its next Fetch. A write with acks=all waits for that confirmation from
+// each follower in the ISR. A link is one follower's replication from one listener of a leader.
+
 /** On a busy host, followers take turns at being slow for a few seconds. */
 const MIN_PERIOD_MILLIS = 10_000;
 /** A follower stands out if it takes this many times as long as another. */
@@ -29,6 +32,7 @@ export interface FollowerPace {
 export interface SlowFollower extends FollowerPace, Span {
   readonly leader: Broker;
   readonly link: ReplicationLink;
+  /** The number of slow confirmations. */
   readonly count: number;
   /** The follower was slow for all the time in which it was seen to confirm records. */
   readonly isThroughout: boolean;
@@ -36,28 +40,43 @@ export interface SlowFollower extends FollowerPace, Span {
   readonly others: readonly FollowerPace[];
 }
 
-export const slowFollowers = memoized((model): SlowFollower[] => {
-  const periods = model.confirmations.slowPeriods.all();
-  const byTime = new Intervals(periods, ({ first, last }) => interval(first, last));
-  const links = groupBy(model.confirmations.links.values(), ({ request }) => request.server);
-  return periods.flatMap(({ link, first, last, delays, slowCount }) => {
-    const own = paceOf(model, link, delays);
-    if (!(elapsed(first, last) >= MIN_PERIOD_MILLIS && own.delayMillis >= SLOW_FOLLOWER_MILLIS)) return [];
-    const { server } = link.request;
-    const simultaneous = groupBy(byTime.overlapping(interval(first, last)), (period) => period.link);
-    const others = (links.get(server) ?? [])
-      .filter((other) => other.nodeId !== link.nodeId && !other.delays.isEmpty)
-      .map((other) => paceOf(model, other, delaysDuring({ first, last }, other, simultaneous.get(other) ?? [])))
-      .sort((one, other) => one.delayMillis - other.delayMillis);
-    const leader = brokerAt(model, server);
-    // If all followers are slow, or the only one is no further away than the clients, the cause may be the leader's own network.
-    const usualMillis = others[0]?.delayMillis ?? shortestRoundTrip(model, leader);
-    const isThroughout = link.current?.first === first && elapsed(link.request.answeredAt, first) < EARLY_MILLIS;
-    return own.delayMillis >= TIMES_SLOWER * usualMillis
-      ? { ...own, leader, link, first, last, count: slowCount, isThroughout, others }
-      : [];
-  });
-});
+export const slowFollowers = memoized((model): SlowFollower[] =>
+  model.confirmations.slowPeriods.all().flatMap((period) => slowFollowerIn(model, period) ?? []),
+);
+
+/** Null unless the follower was slow for long enough, and much slower than is usual at its leader. */
+function slowFollowerIn(model: Model, period: SlowPeriod): SlowFollower | null {
+  const { link, first, last, delays, slowCount } = period;
+  const pace = paceOf(model, link, delays);
+  const isSlowForLong = elapsed(first, last) >= MIN_PERIOD_MILLIS && pace.delayMillis >= SLOW_FOLLOWER_MILLIS;
+  if (!isSlowForLong) return null;
+
+  // If all followers are slow, or the only one is no further away than the clients, the cause may be the leader's own network.
+  const others = pacesOfOtherFollowers(model, period);
+  const leader = brokerAt(model, link.request.server);
+  const usualMillis = others[0]?.delayMillis ?? shortestRoundTrip(model, leader);
+  const standsOut = pace.delayMillis >= TIMES_SLOWER * usualMillis;
+  if (!standsOut) return null;
+
+  const wasSlowFromStart = elapsed(link.request.answeredAt, first) < EARLY_MILLIS;
+  const isStillSlow = link.current?.first === first;
+  return { ...pace, leader, link, first, last, count: slowCount, isThroughout: wasSlowFromStart && isStillSlow, others };
+}
+
+const slowPeriodsByTime = memoized(
+  (model) => new Intervals(model.confirmations.slowPeriods.all(), ({ first, last }) => interval(first, last)),
+);
+const linksByLeader = memoized((model) => groupBy(model.confirmations.links.values(), ({ request }) => request.server));
+
+/** The fastest comes first. */
+function pacesOfOtherFollowers(model: Model, { link, first, last }: SlowPeriod): FollowerPace[] {
+  const simultaneousPeriods = groupBy(slowPeriodsByTime(model).overlapping(interval(first, last)), (period) => period.link);
+  const linksOfLeader = linksByLeader(model).get(link.request.server) ?? [];
+  return linksOfLeader
+    .filter((other) => other.nodeId !== link.nodeId && !other.delays.isEmpty)
+    .map((other) => paceOf(model, other, delaysDuring({ first, last }, other, simultaneousPeriods.get(other) ?? [])))
+    .sort((one, other) => one.delayMillis - other.delayMillis);
+}
 
 function paceOf(model: Model, { nodeId, request }: ReplicationLink, delays: CoarseLatency): FollowerPace {
   return {
@@ -69,15 +88,18 @@ function paceOf(model: Model, { nodeId, request }: ReplicationLink, delays: Coar
 
 /** The delays of a follower's slow periods if these cover most of a span, and otherwise all its delays. */
 function delaysDuring({ first, last }: Span, link: ReplicationLink, periods: readonly SlowPeriod[]): CoarseLatency {
-  const millis = elapsed(first, last);
-  const covered = sumOf(periods, (period) => Math.min(millis, elapsed(first, period.last)) - Math.max(0, elapsed(first, period.first)));
-  return covered < millis / 2 ? link.delays : periods.map(({ delays }) => delays).reduce((one, other) => one.joined(other));
+  const spanMillis = elapsed(first, last);
+  const overlapMillis = (period: SlowPeriod) =>
+    Math.min(spanMillis, elapsed(first, period.last)) - Math.max(0, elapsed(first, period.first));
+  if (sumOf(periods, overlapMillis) < spanMillis / 2) return link.delays;
+
+  return periods.map(({ delays }) => delays).reduce((one, other) => one.joined(other));
 }
 
 /** Infinite if no round trip to the broker is known. */
 function shortestRoundTrip(model: Model, { servers }: Broker): number {
-  const all = servers.flatMap((server) => pathsTo(model, server)).flatMap(({ rttMillis }) => rttMillis ?? []);
-  return all.reduce((one, other) => Math.min(one, other), Number.POSITIVE_INFINITY);
+  const roundTrips = servers.flatMap((server) => pathsTo(model, server)).flatMap(({ rttMillis }) => rttMillis ?? []);
+  return roundTrips.reduce((one, other) => Math.min(one, other), Number.POSITIVE_INFINITY);
 }
 
 /** Whether a server is a listener of the leader. The listener for followers may never be advertised, which leaves only its host to go by. */
@@ -90,20 +112,32 @@ export function hasSlowNetwork({ path, delayMillis }: FollowerPace): boolean {
   return (path?.rttMillis ?? 0) >= delayMillis / 2;
 }
 
-const slowByTime = memoized((model) => new Intervals(slowFollowers(model), ({ first, last }) => interval(first, last, EARLY_MILLIS)));
-
 /**
  * Groups the waits at one server by the slow follower that explains them, or by null. A follower explains the waits for the ISR during its
  * slow periods if its delay accounts for at least half of their median.
  */
 export function waitsByFollower(model: Model, waits: readonly Wait[]) {
-  const periodOf = ({ needsIsr, request, until }: Wait) =>
-    needsIsr ? slowByTime(model).findLast(interval(request.sentAt, until), (period) => isLeader(period, request.server)) : undefined;
-  const explained = new Map<Wait, Broker>();
-  for (const [period, during] of groupBy(waits, periodOf)) {
-    const median = during.map(({ millis }) => millis).sort((one, other) => one - other)[during.length >> 1] ?? 0;
-    if (period === undefined || CONFIRMATIONS_PER_WRITE * period.delayMillis < median / 2) continue;
-    for (const wait of during) explained.set(wait, period.broker);
+  const followerByWait = new Map<Wait, Broker>();
+  for (const [period, waitsInPeriod] of groupBy(waits, (wait) => slowFollowerDuring(model, wait))) {
+    if (period === undefined) continue;
+
+    const explainedMillis = CONFIRMATIONS_PER_WRITE * period.delayMillis;
+    if (explainedMillis < medianMillis(waitsInPeriod) / 2) continue;
+    for (const wait of waitsInPeriod) followerByWait.set(wait, period.broker);
   }
-  return groupBy(waits, (wait) => explained.get(wait) ?? null);
+  return groupBy(waits, (wait) => followerByWait.get(wait) ?? null);
+}
+
+const slowFollowersByTime = memoized(
+  (model) => new Intervals(slowFollowers(model), ({ first, last }) => interval(first, last, EARLY_MILLIS)),
+);
+
+function slowFollowerDuring(model: Model, { needsIsr, request, until }: Wait): SlowFollower | undefined {
+  if (!needsIsr) return undefined;
+  return slowFollowersByTime(model).findLast(interval(request.sentAt, until), (period) => isLeader(period, request.server));
+}
+
+function medianMillis(waits: readonly Wait[]): number {
+  const durations = waits.map(({ millis }) => millis).sort((one, other) => one - other);
+  return durations[Math.floor(durations.length / 2)] ?? 0;
 }

@@ -18,14 +18,16 @@ export function writtenPartitions(model: Model, topic: Topic, first: number, end
 /** The partitions that an operation added, and to which a producer has written. */
 export function addedPartitionsInUse(model: Model, operation: Operation): Partition[] {
   if (operation.kind !== 'partitions-added') return [];
+
   const { topic, count, request } = operation;
-  const wasListed = (partition: Partition) => {
-    const since = historiesOf(model, partition).at(-1)?.states[0]?.since;
-    return since !== undefined && isAfter(request.sentAt, since);
+  const wasListedBefore = (partition: Partition) => {
+    const firstListedAt = historiesOf(model, partition).at(-1)?.states[0]?.since;
+    return firstListedAt !== undefined && isAfter(request.sentAt, firstListedAt);
   };
+
   // The request has only the new total. Without an earlier listing, only the last partition is known to be new.
-  const isOldCountKnown = wasListed(topic.partition(0));
+  const isOldCountKnown = wasListedBefore(topic.partition(0));
   return writtenPartitions(model, topic, 0, count).filter(
-    (partition) => partition.index === count - 1 || (isOldCountKnown && !wasListed(partition)),
+    (partition) => partition.index === count - 1 || (isOldCountKnown && !wasListedBefore(partition)),
   );
 }

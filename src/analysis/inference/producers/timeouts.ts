@@ -14,22 +14,27 @@ export interface Timeouts {
 }
 
 export const timeoutsOf = memoized((model): Timeouts[] => {
-  const all = model.transactions.timedOut().sort((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
-  const groups = groupByFields(all, ({ client, request }) => [client.serial, clusterIdOf(model, request.server)]);
+  const timedOutTransactions = model.transactions.timedOut().sort((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
+  const groups = groupByFields(timedOutTransactions, ({ client, request }) => [client.serial, clusterIdOf(model, request.server)]);
   return groups.map((transactions) => ({ client: transactions[0].client, transactions }));
 });
 
 const byClient = memoized((model) => groupBy(timeoutsOf(model), ({ client }) => client));
 
 /** The group of timed-out transactions that includes the one that caused this error, if any. */
-export function timeoutsBehind(model: Model, { code, request, details }: Failure): Timeouts | undefined {
-  if (!abortedErrors.has(code)) return undefined;
-  const isCause = ({ producer, refusals }: Transaction) =>
-    refusals !== null &&
-    producer.transactionalId === (details.transactionalId ?? producer.transactionalId) &&
-    !isAfter(refusals.firstRequest.answeredAt, request.answeredAt) &&
-    !isAfter(request.answeredAt, refusals.lastRequest.answeredAt);
-  return byClient(model)
-    .get(request.client)
-    ?.find(({ transactions }) => transactions.some(isCause));
+export function timeoutsBehind(model: Model, failure: Failure): Timeouts | undefined {
+  if (!abortedErrors.has(failure.code)) return undefined;
+
+  const timeoutsOfClient = byClient(model).get(failure.request.client) ?? [];
+  return timeoutsOfClient.find(({ transactions }) => transactions.some((transaction) => isAmongRefusals(failure, transaction)));
+}
+
+/** Whether a failed request is one of those that were refused after a transaction had timed out. */
+function isAmongRefusals({ request, details }: Failure, { producer, refusals }: Transaction): boolean {
+  if (refusals === null) return false;
+  if (details.transactionalId !== null && details.transactionalId !== producer.transactionalId) return false;
+
+  const isEarlier = isAfter(refusals.firstRequest.answeredAt, request.answeredAt);
+  const isLater = isAfter(request.answeredAt, refusals.lastRequest.answeredAt);
+  return !isEarlier && !isLater;
 }

@@ -1,3 +1,4 @@
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Period } from '../../entities/entry-history.ts';
@@ -9,22 +10,35 @@ type State = boolean | number | null;
 
 /** What became of an ACL or a quota after an operation on it. Null for other operations. */
 export function accessOutcome(model: Model, operation: Operation) {
-  const { request } = operation;
-  const outcome = <Entry>(periods: readonly Period<unknown, Entry>[], own: State, stateOf: (entry: Entry | null) => State) => {
-    const end = stateOf(periods.at(-1)?.entry ?? null);
-    return {
-      /** The same object for all operations on one ACL or quota. */
-      target: periods,
-      end,
-      stillHolds: end === own,
-      /** The first later period with another state. */
-      replacement: () => periods.find(({ first, entry }) => isAfter(first, request.sentAt) && stateOf(entry) !== own),
-    };
-  };
+  const { server, sentAt } = operation.request;
   if ('acl' in operation) {
-    const periods = accessControlAt(model, request.server).acls.periodsOf(operation.acl);
-    return outcome(periods, operation.kind === 'acl-created', (acl) => acl !== null);
+    const history = accessControlAt(model, server).acls.periodsOf(operation.acl);
+    const change = { at: sentAt, newState: operation.kind === 'acl-created' };
+    return outcomeOf(change, history, (acl) => acl !== null);
   }
-  if (operation.kind !== 'quota') return null;
-  return outcome(accessControlAt(model, request.server).quotas.periodsOf(operation), operation.value, (quota) => quota?.value ?? null);
+
+  if (operation.kind === 'quota') {
+    const history = accessControlAt(model, server).quotas.periodsOf(operation);
+    const change = { at: sentAt, newState: operation.value };
+    return outcomeOf(change, history, (quota) => quota?.value ?? null);
+  }
+  return null;
+}
+
+/** `history` has the successive versions of one ACL or quota. A period's entry is null while it doesn't exist. */
+function outcomeOf<Entry>(
+  change: { readonly at: PacketPosition; readonly newState: State },
+  history: readonly Period<unknown, Entry>[],
+  stateOf: (entry: Entry | null) => State,
+) {
+  const finalState = stateOf(history.at(-1)?.entry ?? null);
+  return {
+    /** Identifies the ACL or quota: it is the same object for all operations on it. */
+    target: history,
+    /** The state at the end of the capture. */
+    end: finalState,
+    stillHolds: finalState === change.newState,
+    /** The first later period with another state. */
+    replacement: () => history.find(({ first, entry }) => isAfter(first, change.at) && stateOf(entry) !== change.newState),
+  };
 }

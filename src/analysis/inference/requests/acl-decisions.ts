@@ -1,10 +1,10 @@
-import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Access, type Acl, authorize, coversResource, filterSelectsAllOn, mismatchesOf } from '../../../protocol/schema/acls.ts';
 import { INIT_PRODUCER_ID } from '../../../protocol/schema/api-keys.ts';
 import { CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
 import type { Server } from '../../../request/server.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
+import type { Moment } from '../../entities/entry-history.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import type { Operation } from '../../entities/operations.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -12,6 +12,8 @@ import { hadAccess } from './earlier-use.ts';
 
 /** How an ACL change removed access: a DENY was created, an ALLOW was deleted, or an open resource got its first ACL. */
 export type AclEffect = 'denied' | 'revoked' | 'first-acl';
+
+type AclChange = Extract<Operation, { acl: Acl }>;
 
 export interface MissingAcl {
   readonly operation: string;
@@ -25,7 +27,7 @@ function requesterAndTopic({ request: { principal, client }, topic }: Failure): 
 }
 
 /** The pairs of requester and topic that got an unknown-topic error. That error proves that the requester may describe the topic. */
-const knownMissing = memoized(
+const toldTopicIsUnknown = memoized(
   (model) => new Set(failuresOf(model).flatMap((each) => (each.code === UNKNOWN_TOPIC ? requesterAndTopic(each) : []))),
 );
 
@@ -34,14 +36,24 @@ export function missingAcl(model: Model, failure: Failure): MissingAcl | null {
   const { request, code, resource, details } = failure;
   const required = requiredAcl(request.apiKey, code, circumstanceOf(model, failure));
   if (required === null) return null;
+
   const { operation, resourceType: typeName } = required;
-  const ofRequest = { CLUSTER: 'kafka-cluster', GROUP: details.group, TRANSACTIONAL_ID: details.transactionalId, TOPIC: null, USER: null };
-  if (resource?.typeName !== typeName) return { operation, typeName, name: ofRequest[typeName] };
-  return { operation, typeName, name: failure.topic?.name ?? resource.name };
+  if (resource?.typeName === typeName) return { operation, typeName, name: failure.topic?.name ?? resource.name };
+
+  // The error was not reported for a resource of the required type, so only the request can have its name.
+  const namesInRequest = {
+    CLUSTER: 'kafka-cluster',
+    GROUP: details.group,
+    TRANSACTIONAL_ID: details.transactionalId,
+    TOPIC: null,
+    USER: null,
+  };
+  return { operation, typeName, name: namesInRequest[typeName] };
 }
 
+/** The same API requires another ACL if it creates a topic automatically, or if a follower sends it. */
 function circumstanceOf(model: Model, failure: Failure) {
-  if (failure.details.mayCreate && knownMissing(model).has(requesterAndTopic(failure))) return 'auto-create';
+  if (failure.details.mayCreate && toldTopicIsUnknown(model).has(requesterAndTopic(failure))) return 'auto-create';
   const isBroker = failure.request.client.nodeId !== null;
   return isBroker ? 'follower' : 'operator';
 }
@@ -67,9 +79,12 @@ export function needsAnyTopic({ request, code }: Failure): boolean {
 function alternativeAccesses(model: Model, failure: Failure, acls: readonly Acl[]): Access[] {
   const sender = { principal: principalOf(model, failure.request), host: failure.request.client.host };
   const onCluster = (operation: string) => ({ typeName: 'CLUSTER', name: 'kafka-cluster', operation, ...sender });
-  if (!needsAnyTopic(failure)) return missingAcl(model, failure)?.operation === 'CREATE' ? [onCluster('CREATE')] : [];
-  const topics = acls.filter(({ typeName }) => typeName === 'TOPIC');
-  return [onCluster('IDEMPOTENT_WRITE'), ...topics.map(({ typeName, name }) => ({ typeName, name, operation: 'WRITE', ...sender }))];
+
+  if (needsAnyTopic(failure)) {
+    const topicAcls = acls.filter(({ typeName }) => typeName === 'TOPIC');
+    return [onCluster('IDEMPOTENT_WRITE'), ...topicAcls.map(({ typeName, name }) => ({ typeName, name, operation: 'WRITE', ...sender }))];
+  }
+  return missingAcl(model, failure)?.operation === 'CREATE' ? [onCluster('CREATE')] : [];
 }
 
 /** Whether the capture has all ACLs that cover a resource, because a listing included them all and no change was dropped. */
@@ -81,33 +96,68 @@ export function showsAllAclsOn(model: Model, server: Server, resource: Access): 
 }
 
 /** How an ACL change caused a failure. Null unless the request would have been allowed before the change, and is refused after it. */
-export function aclEffect(model: Model, change: Extract<Operation, { acl: Acl }>, failure: Failure): AclEffect | null {
-  const { acl, kind, request } = change;
-  const control = accessControlAt(model, request.server);
-  const own = refusedAccess(model, failure);
-  // A DENY or a first ACL blocks only the resource that it covers, but a deleted ALLOW may have been any of those that permit the request.
-  const refused = [own ?? [], kind === 'acl-deleted' ? alternativeAccesses(model, failure, [acl]) : []]
-    .flat()
-    .find((each) => coversResource(acl, each));
-  if (refused === undefined) return null;
-  const outcomeOf = (access: Access, at: PacketPosition, isBefore = false) =>
-    authorize(control.aclsOn(access, { at, isBefore }), access).outcome;
-  const isComplete = showsAllAclsOn(model, request.server, refused);
-  const workedBefore = (operation = refused.operation) => hadAccess(model, failure.request, { ...refused, operation }, request.answeredAt);
-  const isRestriction = (kind === 'acl-created') === (acl.permission === 'DENY');
-  // If the capture lacks the login of a client that stops working, assume that it is the principal that the ACL names.
-  const access = isRestriction && refused.principal === null && workedBefore() ? { ...refused, principal: acl.principal } : refused;
-  const before = outcomeOf(access, request.sentAt, true);
-  const isAllowed = (each: Access) =>
-    [request.sentAt, failure.request.sentAt].some((at) => outcomeOf({ ...each, principal: access.principal }, at) === 'allowed');
-  if (before === 'denied' || isAllowed(access)) return null;
-  if (isRestriction && mismatchesOf(acl, access).length === 0) {
-    if ([own ?? [], alternativeAccesses(model, failure, control.acls.targets)].flat().some(isAllowed)) return null;
-    if (kind === 'acl-deleted') return 'revoked';
-    return before === 'unmatched' && isComplete && !workedBefore() ? null : 'denied';
+export function aclEffect(model: Model, change: AclChange, failure: Failure): AclEffect | null {
+  const access = affectedAccess(model, change, failure);
+  if (access === null) return null;
+
+  const outcomeBefore = authorizationAt(model, change.request.server, access, { at: change.request.sentAt, isBefore: true });
+  if (outcomeBefore === 'denied' || isAllowedAfter(model, change, failure, access)) return null;
+
+  const knowsAllAcls = showsAllAclsOn(model, change.request.server, access);
+  const restrictsClient = isRestriction(change) && mismatchesOf(change.acl, access).length === 0;
+  if (restrictsClient) {
+    if (isAllowedInAnotherWay(model, change, failure, access.principal)) return null;
+    if (change.kind === 'acl-deleted') return 'revoked';
+
+    const wasRefusedAnyway = outcomeBefore === 'unmatched' && knowsAllAcls && !workedBefore(model, change, failure, access);
+    return wasRefusedAnyway ? null : 'denied';
   }
+
+  const isFirstAcl = change.kind === 'acl-created' && outcomeBefore === 'no-acls';
+  if (!isFirstAcl) return null;
+
   // With `allow.everyone.if.no.acl.found`, a resource is open until it gets an ACL. Brokers don't describe that config's value, so only the
-  // client's earlier success reveals it. If the resource certainly had no ACL, a success with any operation is enough.
-  const provingOperation = isComplete ? 'DESCRIBE' : refused.operation;
-  return kind === 'acl-created' && before === 'no-acls' && workedBefore(provingOperation) ? 'first-acl' : null;
+  // client's earlier success reveals it. If the resource certainly had no ACL, any success is enough, and each one implies DESCRIBE.
+  const provingAccess = knowsAllAcls ? { ...access, operation: 'DESCRIBE' } : access;
+  return workedBefore(model, change, failure, provingAccess) ? 'first-acl' : null;
+}
+
+/** The access that would have permitted the failed request, and whose resource the changed ACL covers. */
+function affectedAccess(model: Model, change: AclChange, failure: Failure): Access | null {
+  const { acl, kind } = change;
+  // A DENY or a first ACL blocks only the resource that it covers, but a deleted ALLOW may have been any of those that permit the request.
+  const alternatives = kind === 'acl-deleted' ? alternativeAccesses(model, failure, [acl]) : [];
+  const candidates = [refusedAccess(model, failure), ...alternatives].filter((candidate) => candidate !== null);
+  const access = candidates.find((candidate) => coversResource(acl, candidate));
+  if (access === undefined) return null;
+
+  // If the capture lacks the login of a client that stops working, assume that it is the principal that the ACL names.
+  const isPrincipalAssumed = access.principal === null && isRestriction(change) && workedBefore(model, change, failure, access);
+  return isPrincipalAssumed ? { ...access, principal: acl.principal } : access;
+}
+
+/** Whether a DENY was created or an ALLOW was deleted. */
+function isRestriction({ kind, acl }: AclChange): boolean {
+  return kind === 'acl-created' ? acl.permission === 'DENY' : acl.permission !== 'DENY';
+}
+
+function workedBefore(model: Model, change: AclChange, failure: Failure, access: Access): boolean {
+  return hadAccess(model, failure.request, access, change.request.answeredAt);
+}
+
+/** What the authorizer would have decided, given the ACLs that the capture shows for that moment. */
+function authorizationAt(model: Model, server: Server, access: Access, moment: Moment) {
+  return authorize(accessControlAt(model, server).aclsOn(access, moment), access).outcome;
+}
+
+/** Whether the known ACLs allowed an access right after the change, or when the request failed. */
+function isAllowedAfter(model: Model, change: AclChange, failure: Failure, access: Access): boolean {
+  const times = [change.request.sentAt, failure.request.sentAt];
+  return times.some((at) => authorizationAt(model, change.request.server, access, { at }) === 'allowed');
+}
+
+function isAllowedInAnotherWay(model: Model, change: AclChange, failure: Failure, principal: string | null): boolean {
+  const knownAcls = accessControlAt(model, change.request.server).acls.targets;
+  const accesses = [refusedAccess(model, failure), ...alternativeAccesses(model, failure, knownAcls)].filter((access) => access !== null);
+  return accesses.some((access) => isAllowedAfter(model, change, failure, { ...access, principal }));
 }

@@ -8,7 +8,7 @@ import { isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { offsetsByCommitter } from '../../entities/offsets.ts';
-import { flowsByClient } from '../../entities/topics.ts';
+import { type Flow, flowsByClient } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 
@@ -20,7 +20,7 @@ const creationsByClient = memoized(({ configs }) =>
   ),
 );
 
-/** The flows that the sender of a request had started in the same cluster before the given time. */
+/** The flows (a client's writes to a topic, or its reads) that the sender of a request had begun in the same cluster before a time. */
 export function flowsBefore(model: Model, { client, server }: RequestInfo, before: PacketPosition) {
   const flows = flowsByClient(model).get(client) ?? [];
   return flows.filter(({ first, request }) => isAfter(before, first) && mayBeOneCluster(model, request.server, server));
@@ -30,49 +30,52 @@ export function flowsBefore(model: Model, { client, server }: RequestInfo, befor
 export function hadAccess(model: Model, requester: RequestInfo, access: Access, before: PacketPosition): boolean {
   const { typeName, name, operation } = access;
   if (operation.startsWith('DESCRIBE') && describedConfigsBefore(model, requester, access, before)) return true;
-  const { client, server } = requester;
-  if (operation === 'CREATE')
-    return (creationsByClient(model).get(client) ?? []).some(
-      (each) => isAfter(before, each.sentAt) && mayBeOneCluster(model, each.server, server),
-    );
-  const flows = flowsBefore(model, requester, before);
+  if (operation === 'CREATE') return createdTopicBefore(model, requester, before);
   if (typeName === 'TRANSACTIONAL_ID')
-    return (
-      flows.length > 0 &&
-      writersById(model)
-        .get(name)
-        ?.some(({ request }) => request.client === client && mayBeOneCluster(model, request.server, server)) === true
-    );
-  const otherRole = otherRoleOf(operation);
-  const committed = (offsetsByCommitter(model).get(client) ?? []).filter(
-    (lag) => operation !== 'WRITE' && mayBeOneCluster(model, lag.server, server) && lag.committed.at(secondsOf(before)) !== null,
-  );
-  const used = flows.filter(({ role }) => role !== otherRole);
-  return [...committed, ...used].some(({ topic, group }) => (typeName === 'GROUP' ? group?.id : topic.name) === name);
+    return flowsBefore(model, requester, before).length > 0 && usesTransactionalId(model, requester, name);
+
+  const flows = flowsBefore(model, requester, before).filter(({ role }) => provesOperation(role, operation));
+  const commits = provesOperation('consumer', operation) ? commitsBefore(model, requester, before) : [];
+  const uses = [...commits, ...flows];
+  return typeName === 'GROUP' ? uses.some(({ group }) => group?.id === name) : uses.some(({ topic }) => topic.name === name);
 }
 
-/** The role whose traffic doesn't prove that an operation was allowed. */
-function otherRoleOf(operation: string) {
-  if (operation === 'WRITE') return 'consumer';
-  if (operation === 'READ') return 'producer';
-  return null;
+function createdTopicBefore(model: Model, { client, server }: RequestInfo, before: PacketPosition): boolean {
+  const creations = creationsByClient(model).get(client) ?? [];
+  return creations.some((creation) => isAfter(before, creation.sentAt) && mayBeOneCluster(model, creation.server, server));
+}
+
+function usesTransactionalId(model: Model, { client, server }: RequestInfo, transactionalId: string): boolean {
+  const writers = writersById(model).get(transactionalId) ?? [];
+  return writers.some(({ request }) => request.client === client && mayBeOneCluster(model, request.server, server));
+}
+
+/** Whether successful traffic in a role shows that an operation was allowed. */
+function provesOperation(role: Flow['role'], operation: string): boolean {
+  if (operation === 'WRITE') return role !== 'consumer';
+  if (operation === 'READ') return role !== 'producer';
+  return true;
+}
+
+function commitsBefore(model: Model, { client, server }: RequestInfo, before: PacketPosition) {
+  const offsets = offsetsByCommitter(model).get(client) ?? [];
+  return offsets.filter((offset) => mayBeOneCluster(model, offset.server, server) && offset.committed.at(secondsOf(before)) !== null);
 }
 
 /**
  * Whether the client had described the resource's configs before. For ACLs, broker configs belong to the cluster resource (`ConfigHelper`).
  */
 function describedConfigsBefore(model: Model, { client, server }: RequestInfo, access: Access, before: PacketPosition): boolean {
-  // A description has only the ids of its clients, and other hosts may use the same id.
-  const served = model.profiles.of(client)?.served;
-  return configResourcesOf(model, access)
-    .flatMap((resource) => resource?.descriptions ?? [])
-    .some(
-      (each) =>
-        isAfter(before, each.first) &&
-        (each.clientId === client.id || each.otherClients?.has(client.id)) &&
-        served?.get(each.server)?.has(DESCRIBE_CONFIGS) &&
-        mayBeOneCluster(model, each.server, server),
-    );
+  const descriptions = configResourcesOf(model, access).flatMap((resource) => resource?.descriptions ?? []);
+  const apisByServer = model.profiles.of(client)?.served;
+
+  return descriptions.some((description) => {
+    if (!isAfter(before, description.first) || !mayBeOneCluster(model, description.server, server)) return false;
+
+    // A description has only the ids of its clients, and other hosts may use the same id. So this client must also have used the API.
+    const hasClientId = description.clientId === client.id || description.otherClients?.has(client.id);
+    return hasClientId && apisByServer?.get(description.server)?.has(DESCRIBE_CONFIGS);
+  });
 }
 
 function configResourcesOf({ configs }: Model, { typeName, name }: Access) {

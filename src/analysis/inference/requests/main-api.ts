@@ -18,10 +18,12 @@ export interface ApiCounts extends Pick<RequestCounts, 'requests' | 'requestByte
 /** The API with which a client caused more requests and more bytes than with all its writing and reading, if there is one. */
 export function apiOutweighingRecords(apis: readonly ApiCounts[]): ApiCounts | undefined {
   const bytesOf = ({ requestBytes, responseBytes }: ApiCounts) => requestBytes + responseBytes;
-  const ofRecords = apis.filter(({ apiKey }) => recordApis.has(apiKey));
-  const requests = sumOf(ofRecords, (api) => api.requests);
-  const bytes = sumOf(ofRecords, bytesOf);
+  const recordTraffic = apis.filter(({ apiKey }) => recordApis.has(apiKey));
+  const recordRequests = sumOf(recordTraffic, (api) => api.requests);
+  const recordBytes = sumOf(recordTraffic, bytesOf);
+
   return apis
-    .filter((api) => !memberApis.has(api.apiKey) && api.requests >= MIN_REQUESTS && api.requests > requests && bytesOf(api) > bytes)
+    .filter((api) => !memberApis.has(api.apiKey) && api.requests >= MIN_REQUESTS)
+    .filter((api) => api.requests > recordRequests && bytesOf(api) > recordBytes)
     .sort((one, other) => bytesOf(other) - bytesOf(one))[0];
 }

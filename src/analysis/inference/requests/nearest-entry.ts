@@ -20,12 +20,14 @@ export function nearestBy<Entry>(entries: readonly Entry[], compare: (entry: Ent
 /** From 0 to 1: the fraction of the longer name that is in neither the common prefix nor the common suffix, ignoring case. */
 function differenceOf(one: string | null, other: string | null): number {
   if (one === null || other === null || one === other) return 0;
+
   const left = one.toLowerCase();
   const right = other.toLowerCase();
-  const shorter = Math.min(left.length, right.length);
-  let start = 0;
-  let end = 0;
-  while (start < shorter && left[start] === right[start]) start++;
-  while (start + end < shorter && left.at(-1 - end) === right.at(-1 - end)) end++;
-  return 1 - (start + end) / Math.max(left.length, right.length);
+  const shorterLength = Math.min(left.length, right.length);
+
+  let prefixLength = 0;
+  let suffixLength = 0;
+  while (prefixLength < shorterLength && left[prefixLength] === right[prefixLength]) prefixLength++;
+  while (prefixLength + suffixLength < shorterLength && left.at(-1 - suffixLength) === right.at(-1 - suffixLength)) suffixLength++;
+  return 1 - (prefixLength + suffixLength) / Math.max(left.length, right.length);
 }

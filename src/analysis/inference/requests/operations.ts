@@ -1,61 +1,69 @@
 import { groupBy, groupByFields } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
-import type { Client, RequestInfo } from '../../../request/request-info.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import type { Group } from '../../entities/groups.ts';
 import { isMemberOf, membersOf } from '../../entities/memberships.ts';
 import { type Operation, operationsOf } from '../../entities/operations.ts';
 import { positionsByClient } from '../../entities/positions.ts';
-import type { Topic } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { NonMemberClient } from '../../model/offsets.ts';
 import { countBefore } from './partition-increases.ts';
 
-/** The admin operations, sorted by time, without the commits of consumers that are not members of their group. */
+/**
+ * The admin operations, sorted by time. Each OffsetCommit from outside a group is recorded as an `offsets-set` operation, but only those
+ * that are offset resets are kept here.
+ */
 export const adminOperations = memoized((model) => {
-  const seen = new Set<object | undefined>();
+  const earlierCommitters = new Set<NonMemberClient>();
   return operationsOf(model).flatMap((operation): Operation[] => {
-    const { request } = operation;
     if (operation.kind === 'partitions-added') return [{ ...operation, countBefore: countBefore(model, operation) }];
     if (operation.kind !== 'offsets-set') return [operation];
+
+    const committer = model.offsets.nonMember(operation.request.client, operation.group.id, operation.request.server);
+    if (committer === undefined) return [{ ...operation, moved: null }];
+
     // How far the offsets moved is known only for a client's first commit to a group.
-    const nonMember = model.offsets.nonMember(request.client, operation.group.id, request.server);
-    const moved = seen.has(nonMember) ? null : (nonMember?.moved ?? null);
-    seen.add(nonMember);
-    return isReset(model, request, operation.group, operation.topics) ? [{ ...operation, moved }] : [];
+    const moved = earlierCommitters.has(committer) ? null : committer.moved;
+    earlierCommitters.add(committer);
+    return isReset(model, operation, committer) ? [{ ...operation, moved }] : [];
   });
 });
+
+type NonMemberCommit = Extract<Operation, { kind: 'offsets-set' | 'offsets-deleted' }>;
 
 /**
  * Whether a non-member's commit is an offset reset by an operator. Consumers that assign their own partitions, and MirrorMaker, commit in
  * the same way, but regularly and only forward. A tool first describes the group, to make sure that it is empty
  * (`ConsumerGroupCommand.resetOffsets`).
  */
-function isReset(model: Model, request: RequestInfo, group: Group, topics: readonly Topic[]): boolean {
-  const { client, endpoint, server } = request;
-  const nonMember = model.offsets.nonMember(client, group.id, server);
-  if (nonMember === undefined) return true;
-  if (!isMemberOf(model, client, group) && commitsWhatItRead(model, request, topics, nonMember)) return false;
-  const members = membersOf(model, group);
-  if (nonMember.isRegular) return members.length > 0 && members.every(({ request }) => request.client !== client);
-  if (nonMember.hasDescribed || nonMember.moved?.back) return true;
-  return members.length > 0 && members.every(({ lastRequest }) => lastRequest.endpoint !== endpoint);
+function isReset(model: Model, commit: NonMemberCommit, committer: NonMemberClient): boolean {
+  const { client, endpoint } = commit.request;
+  if (!isMemberOf(model, client, commit.group) && commitsWhatItRead(model, commit, committer)) return false;
+
+  const actsLikeTool = !committer.isRegular && (committer.hasDescribed || committer.moved?.back);
+  if (actsLikeTool) return true;
+
+  // Any other commit is a reset only if the group has members, and the committer is none of them.
+  const members = membersOf(model, commit.group);
+  if (members.length === 0) return false;
+  if (committer.isRegular) return members.every(({ request }) => request.client !== client);
+  return members.every(({ lastRequest }) => lastRequest.endpoint !== endpoint);
 }
 
-/** A script that resets offsets may fetch too. But it commits only once, and not an offset that it has read up to. */
-function commitsWhatItRead(model: Model, request: RequestInfo, topics: readonly Topic[], { moved, isRegular }: NonMemberClient): boolean {
-  const earlier = (positionsByClient(model).get(request.client) ?? []).filter(
-    (position) => topics.includes(position.topic) && isAfter(request.sentAt, position.request.sentAt),
-  );
-  return earlier.some(
-    ({ firstOffset, furthest }) => furthest >= 0 && (isRegular || moved === null || (firstOffset < moved.to && moved.to <= furthest)),
-  );
+function commitsWhatItRead(model: Model, { request, topics }: NonMemberCommit, { moved, isRegular }: NonMemberClient): boolean {
+  const earlierReads = (positionsByClient(model).get(request.client) ?? [])
+    .filter((position) => topics.includes(position.topic) && position.furthest >= 0)
+    .filter((position) => isAfter(request.sentAt, position.request.sentAt));
+  if (isRegular || moved === null) return earlierReads.length > 0;
+
+  // A script that resets offsets may fetch too. But it commits only once, and not an offset that it has read up to.
+  return earlierReads.some(({ firstOffset, furthest }) => firstOffset < moved.to && moved.to <= furthest);
 }
 
 /** The CreateTopics operations of each topic. */
 export const creations = memoized((model) =>
   groupBy(
-    adminOperations(model).flatMap((each) => (each.kind === 'topic-created' ? each : [])),
+    adminOperations(model).flatMap((operation) => (operation.kind === 'topic-created' ? operation : [])),
     ({ topic }) => topic,
   ),
 );
@@ -65,11 +73,17 @@ export const creations = memoized((model) =>
  * target.
  */
 export const adjacentOperations = memoized((model) => {
-  const series = groupByFields(
+  const histories = groupByFields(
     adminOperations(model).filter((each) => targetOf(each) !== null),
     (each) => [clusterIdOf(model, each.request.server), targetOf(each)],
   );
-  return new Map(series.flatMap((all) => all.map((each, index) => [each, { previous: all[index - 1], next: all[index + 1] }] as const)));
+
+  const neighbors = new Map<Operation, { readonly previous: Operation | undefined; readonly next: Operation | undefined }>();
+  for (const history of histories) {
+    for (const [index, operation] of history.entries())
+      neighbors.set(operation, { previous: history[index - 1], next: history[index + 1] });
+  }
+  return neighbors;
 });
 
 function targetOf(operation: Operation): unknown {

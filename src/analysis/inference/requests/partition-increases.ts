@@ -14,19 +14,20 @@ export interface PartitionIncrease extends Omit<CountIncrease, 'topic'> {
 
 /** By topic, without the topics that were deleted or created in between. */
 const increasesByTopic = memoized((model) => {
-  const increases = model.topics.countIncreases.all();
-  const operations = groupBy(increases.length > 0 ? operationsOf(model) : [], (each) => ('topic' in each ? each.topic : null));
-  const all = increases.flatMap(({ topic: name, from, to }): PartitionIncrease[] => {
+  const increases = model.topics.countIncreases.all().flatMap(({ topic: name, from, to }): PartitionIncrease[] => {
     const topic = topicAt(model, name, to.request.server);
-    const earlier = (operations.get(topic) ?? []).filter(({ request }) => isAfter(to.request.answeredAt, request.sentAt));
-    const isReplaced = earlier.some(
-      ({ kind, request }) => (kind === 'topic-deleted' || kind === 'topic-created') && isAfter(request.sentAt, from.request.answeredAt),
-    );
-    const isRequested = earlier.some((each) => each.kind === 'partitions-added' && each.count === to.count);
-    return isReplaced ? [] : [{ topic, from, to, isRequested }];
+    const operations = operationsByTopic(model).get(topic) ?? [];
+    const operationsBeforeNewCount = operations.filter(({ request }) => isAfter(to.request.answeredAt, request.sentAt));
+    const operationsInBetween = operationsBeforeNewCount.filter(({ request }) => isAfter(request.sentAt, from.request.answeredAt));
+    if (operationsInBetween.some(({ kind }) => kind === 'topic-deleted' || kind === 'topic-created')) return [];
+
+    const isRequested = operationsBeforeNewCount.some((operation) => operation.kind === 'partitions-added' && operation.count === to.count);
+    return [{ topic, from, to, isRequested }];
   });
-  return groupBy(all, ({ topic }) => topic);
+  return groupBy(increases, ({ topic }) => topic);
 });
+
+const operationsByTopic = memoized((model) => groupBy(operationsOf(model), (operation) => ('topic' in operation ? operation.topic : null)));
 
 /** The increases that only responses show. The others are admin operations. */
 export function unrequestedIncreases(model: Model): PartitionIncrease[] {
@@ -35,6 +36,7 @@ export function unrequestedIncreases(model: Model): PartitionIncrease[] {
 
 /** The partition count before a CreatePartitions request, which has only the new total. Null unless responses show both. */
 export function countBefore(model: Model, { topic, count, request }: Extract<Operation, { kind: 'partitions-added' }>): number | null {
-  const increases = increasesByTopic(model).get(topic);
-  return increases?.find(({ to }) => to.count === count && isAfter(to.request.answeredAt, request.sentAt))?.from.count ?? null;
+  const increases = increasesByTopic(model).get(topic) ?? [];
+  const increase = increases.find(({ to }) => to.count === count && isAfter(to.request.answeredAt, request.sentAt));
+  return increase?.from.count ?? null;
 }

@@ -14,16 +14,20 @@ import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 
+// A quota is set for an entity: a user, a client id, both, or the default of either. Of the entities that match a client and have a quota,
+// the one with the highest precedence applies. `quotas.entryAt` is null if an entity has no quota, and undefined if that is unknown.
+
 const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEEDED')]);
 /** A broker measures a rate over 10 to 11 s (`quota.window.num`). */
 const WINDOW_SECONDS = 11;
 /** Producers that sent less than this fraction of a quota can't have caused the throttling. */
 const FAR_BELOW = 0.1;
-/** A bucket that is wider than the window counts in proportion, but at least with this share: as one burst it must still fit the quota. */
-const MIN_BUCKET_SHARE = FAR_BELOW / 0.8;
+/** Producers whose traffic may have been a single burst can't have caused the throttling if it fits into this fraction of the quota. */
+const MAX_BURST_FRACTION = 0.8;
 /** No quota has this user (`ClientQuotaControlManager.validateEntity`), so only a listing of all users includes it. */
 const UNNAMED_USER = '';
 
+/** The user is the principal without its type: `alice` for `User:alice`. */
 export function quotaClientOf(model: Model, request: RequestInfo): QuotaClient {
   return { user: principalOf(model, request)?.replace(/^[^:]*:/, '') ?? null, clientId: request.client.id };
 }
@@ -38,12 +42,14 @@ export function quotasFor(model: Model, request: RequestInfo, key: string): Quot
 export function quotasOfPossibleUsers(model: Model, request: RequestInfo): Quota[] {
   const { user, clientId } = quotaClientOf(model, request);
   if (user !== null) return [];
+
   const { quotas } = accessControlAt(model, request.server);
   const users = unique(quotas.targets, userOfQuota).filter((name) => name !== null);
-  const applied = (name: string, key: string) =>
-    quotasInOrder({ user: name, clientId }, key, (target) => quotas.entryAt(target, { at: request.answeredAt })).slice(0, 1);
+  const quotaOfUser = (name: string, key: string) =>
+    quotasInOrder({ user: name, clientId }, key, (target) => quotas.entryAt(target, { at: request.answeredAt }))[0];
+
   return quotaKeysOf(request.apiKey)
-    .flatMap((key) => users.flatMap((name) => applied(name, key)))
+    .flatMap((key) => users.flatMap((name) => quotaOfUser(name, key) ?? []))
     .filter((quota) => userOfQuota(quota) !== null);
 }
 
@@ -62,8 +68,10 @@ export function showsAllQuotasBefore(model: Model, request: RequestInfo, key: st
   const entries = quotaEntitiesOf({ user: user ?? UNNAMED_USER, clientId }).map((entity) =>
     quotas.entryAt({ entity, key }, { at: request.answeredAt }),
   );
-  const preceding = quota === undefined ? entries : entries.slice(0, entries.indexOf(quota));
-  return model.operations.hasAllChanges && !preceding.includes(undefined);
+
+  const precedingEntries = quota === undefined ? entries : entries.slice(0, entries.indexOf(quota));
+  const areAllKnown = precedingEntries.every((entry) => entry !== undefined);
+  return model.operations.hasAllChanges && areAllKnown;
 }
 
 /**
@@ -73,19 +81,32 @@ export function showsAllQuotasBefore(model: Model, request: RequestInfo, key: st
 export function loweredQuota(model: Model, change: Extract<Operation, { kind: 'quota' }>, failure: Failure): Quota | null {
   const { key, value, request } = change;
   if (!quotaErrors.has(failure.code) || !quotaKeysOf(failure.request.apiKey).includes(key)) return null;
+
   const { user, clientId } = quotaClientOf(model, failure.request);
   // A client whose login the capture lacks may be the user that the change names.
   const client = { user: user ?? userOfQuota(change), clientId };
   const { quotas } = accessControlAt(model, request.server);
-  const applied = (moment: Moment) => quotasInOrder(client, key, (target) => quotas.entryAt(target, moment))[0];
-  const rankOf = (target: Pick<Quota, 'entity'>) =>
-    quotaEntitiesOf(client).findIndex((each) => quotaId({ entity: each, key }) === quotaId({ entity: target.entity, key }));
-  const after = applied({ at: request.sentAt });
-  if (after === undefined || rankOf(change) < 0 || rankOf(after) < rankOf(change) || applied({ at: failure.first }) !== after) return null;
+  const effectiveQuotaAt = (moment: Moment) => quotasInOrder(client, key, (target) => quotas.entryAt(target, moment))[0];
+
+  const newQuota = effectiveQuotaAt({ at: request.sentAt });
+  if (newQuota === undefined || effectiveQuotaAt({ at: failure.first }) !== newQuota) return null;
+  if (!affectsClient(change, client, newQuota)) return null;
+
   // After a quota is removed, the next one in order of precedence applies. If the removed value is unknown, it may have been higher.
-  if (value === null && quotas.entryAt(change, { at: request.sentAt, isBefore: true }) === undefined) return after;
-  const before = applied({ at: request.sentAt, isBefore: true });
-  return before === undefined || after.value < before.value ? after : null;
+  const beforeChange = { at: request.sentAt, isBefore: true };
+  const removesUnknownValue = value === null && quotas.entryAt(change, beforeChange) === undefined;
+  if (removesUnknownValue) return newQuota;
+
+  const oldQuota = effectiveQuotaAt(beforeChange);
+  return oldQuota === undefined || newQuota.value < oldQuota.value ? newQuota : null;
+}
+
+/** Whether the changed entity matches a client, and is not overridden by the quota that applies to it. */
+function affectsClient({ entity: changedEntity, key }: Pick<Quota, 'entity' | 'key'>, client: QuotaClient, effectiveQuota: Quota): boolean {
+  const idsByPrecedence = quotaEntitiesOf(client).map((entity) => quotaId({ entity, key }));
+  const changedIndex = idsByPrecedence.indexOf(quotaId({ entity: changedEntity, key }));
+  const effectiveIndex = idsByPrecedence.indexOf(quotaId({ entity: effectiveQuota.entity, key }));
+  return changedIndex >= 0 && changedIndex <= effectiveIndex;
 }
 
 const producerFlows = memoized((model) => flowsOf(model).filter(({ role }) => role === 'producer'));
@@ -93,17 +114,31 @@ const producerFlows = memoized((model) => flowsOf(model).filter(({ role }) => ro
 /** Whether the captured producers that may share a quota sent far too little to exceed it, before one of them was throttled. */
 export function sentFarLessThan(model: Model, { entity, key, value }: Quota, { request, first }: Failure): boolean {
   if (key !== 'producer_byte_rate' || request.apiKey !== PRODUCE) return false;
+
   const isByClientId = entity.some(({ type }) => type === 'client-id');
-  const end = secondsOf(first);
+  const windowEnd = secondsOf(first);
   const capturedSeconds = Math.min(WINDOW_SECONDS, elapsed(model.capture.start, first) / 1000);
+
   let bytesLeft = FAR_BELOW * value * capturedSeconds;
-  for (const { request: sender, principal, volume } of producerFlows(model)) {
-    if (!mayBeOneCluster(model, sender.server, request.server)) continue;
-    if (isByClientId ? sender.client.id !== request.client.id : principal !== request.principal) continue;
-    const start = volume.resolution.bucketOf(end - WINDOW_SECONDS);
-    const share = Math.max(MIN_BUCKET_SHARE, Math.min(1, WINDOW_SECONDS / volume.resolution.seconds));
-    for (const { time, bytes } of volume.buckets()) if (time >= start && time <= end) bytesLeft -= share * bytes;
+  for (const { request: produce, principal, volume } of producerFlows(model)) {
+    const sharesQuota = isByClientId ? produce.client.id === request.client.id : principal === request.principal;
+    if (!sharesQuota || !mayBeOneCluster(model, produce.server, request.server)) continue;
+
+    const windowStart = volume.resolution.bucketOf(windowEnd - WINDOW_SECONDS);
+    const weight = bucketWeight(volume.resolution.seconds);
+    for (const { time, bytes } of volume.buckets()) {
+      if (time >= windowStart && time <= windowEnd) bytesLeft -= weight * bytes;
+    }
     if (bytesLeft <= 0) break;
   }
   return bytesLeft > 0;
+}
+
+/**
+ * Traffic is known only as sums over buckets of time, and a bucket that is wider than the window counts in proportion. But its bytes may
+ * have been one burst. With the minimum weight, a bucket that holds MAX_BURST_FRACTION of the quota counts as FAR_BELOW of it.
+ */
+function bucketWeight(bucketSeconds: number): number {
+  const fractionInWindow = Math.min(1, WINDOW_SECONDS / bucketSeconds);
+  return Math.max(FAR_BELOW / MAX_BURST_FRACTION, fractionInWindow);
 }

@@ -4,35 +4,47 @@ import { elapsed } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { brokersOf, type Failure, failuresOf, mayBeCoordinatorError } from '../../entities/failures.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { type OutOfSyncPeriod, outOfSyncPeriods } from '../brokers/isr.ts';
-import { minIsrErrors } from './blame.ts';
+import { hadRejoinedBefore, type OutOfSyncPeriod, outOfSyncPeriods } from '../brokers/isr.ts';
+import { minIsrErrors } from './change-effects.ts';
 
 /** For each NOT_ENOUGH_REPLICAS, the replicas of its topic that were out of sync at the refusing leader. */
 export const shortIsrs = memoized((model): ReadonlyMap<Failure, OutOfSyncPeriod[]> => {
   const failures = failuresOf(model).filter(({ effectiveCode }) => minIsrErrors.has(effectiveCode));
-  const byTopic = groupBy(failures.length === 0 ? [] : outOfSyncPeriods(model), ({ partition }) => partition.topic);
-  return new Map(
-    failures.map((failure) => {
-      const periods = (failure.topic && byTopic.get(failure.topic)) ?? [];
-      return [failure, periods.filter((period) => mayCoincide(period, failure) && mayBeTooShort(model, period, failure))];
-    }),
-  );
+  return new Map(failures.map((failure) => [failure, periodsBehind(model, failure)]));
 });
+
+const periodsByTopic = memoized((model) => groupBy(outOfSyncPeriods(model), ({ partition }) => partition.topic));
+
+function periodsBehind(model: Model, failure: Failure): OutOfSyncPeriod[] {
+  if (failure.topic === null) return [];
+
+  const periods = periodsByTopic(model).get(failure.topic) ?? [];
+  return periods.filter((period) => mayCoincide(period, failure) && mayBeTooShort(model, period, failure));
+}
 
 /**
  * The ISR is known only when a response lists it, so a replica may have left it at any time since the previous listing. If there was none,
  * it may have left before the capture began.
  */
-function mayCoincide({ state, before, back }: OutOfSyncPeriod, { first, last, recovered }: Failure): boolean {
-  const isLater = elapsed(last, before?.seen ?? null) > PROPAGATION_MILLIS || elapsed(recovered, state.since) > PROPAGATION_MILLIS;
-  return !isLater && !(elapsed(back, first) > 0);
+function mayCoincide(period: OutOfSyncPeriod, failure: Failure): boolean {
+  if (hadRejoinedBefore(period, failure.first)) return false;
+
+  const wasInSyncAfterErrors = period.before !== null && elapsed(failure.last, period.before.seen) > PROPAGATION_MILLIS;
+  const leftAfterRecovery = elapsed(failure.recovered, period.state.since) > PROPAGATION_MILLIS;
+  return !wasInSyncAfterErrors && !leftAfterRecovery;
 }
 
-/** If min.insync.replicas exceeds the replication factor, a full ISR would not have helped. */
 function mayBeTooShort(model: Model, { partition, state }: OutOfSyncPeriod, failure: Failure): boolean {
-  if (!brokersOf(model, [failure]).some(({ nodeId }) => (nodeId ?? state.leader) === state.leader)) return false;
+  const mayBeFromLeader = brokersOf(model, [failure]).some(({ nodeId }) => nodeId === null || nodeId === state.leader);
+  if (!mayBeFromLeader) return false;
+
   const topic = { type: TOPIC, name: partition.topic.name };
-  const required = Number(model.configs.undisputedValueAt(topic, 'min.insync.replicas', failure.first, state.server)?.value ?? Number.NaN);
-  if (Number.isNaN(required) && mayBeCoordinatorError(failure)) return false;
-  return !(state.isr.length >= required) && !(state.replicas.length > 0 && state.replicas.length < required);
+  const configValue = model.configs.undisputedValueAt(topic, 'min.insync.replicas', failure.first, state.server)?.value ?? null;
+  const minIsr = Number(configValue);
+  const isMinIsrUnknown = configValue === null || Number.isNaN(minIsr);
+  if (isMinIsrUnknown) return !mayBeCoordinatorError(failure);
+
+  // If min.insync.replicas exceeds the replication factor, a full ISR would not have helped.
+  const hasTooFewReplicas = state.replicas.length > 0 && state.replicas.length < minIsr;
+  return state.isr.length < minIsr && !hasTooFewReplicas;
 }

@@ -21,16 +21,16 @@ export const answerOverdue: Rule = {
   causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses, 'answers-slow'],
   *find(model) {
     for (const { cause, server, words, fields } of unansweredWaits(model, 'overdue')) {
-      const isNetwork = 'paths' in cause;
+      const isNetworkFault = 'paths' in cause;
       yield {
         ...fields,
         title: message`the capture ended with ${say.pluralize(fields.count, 'request')} to ${words.titleBrokers} unanswered for ${words.duration}`,
         text: [
           message`${words.requests} had no response by the end of the capture`,
-          isNetwork
+          isNetworkFault
             ? message`the wait had lasted ${words.duration}`
             : message`the wait for ${words.listeners} had lasted ${words.duration}`,
-          !isNetwork && lacksTcpEvidence(model, server) && NO_TCP_EVIDENCE,
+          !isNetworkFault && lacksTcpEvidence(model, server) && NO_TCP_EVIDENCE,
         ],
       };
     }

@@ -2,7 +2,7 @@ import { type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { KAFKA_STORAGE_ERROR } from '../../../protocol/schema/error-codes.ts';
 import { isAfter, spanOf } from '../../../request/instants.ts';
-import { message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import { type Broker, offlineLogDirsOf } from '../../entities/brokers.ts';
 import { failuresOf } from '../../entities/failures.ts';
 import { partitionHistories } from '../../entities/replicas.ts';
@@ -34,28 +34,25 @@ export const logDirOffline: Rule = {
 
 function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): Finding {
   const [{ request }] = dirs;
-  const paths = unique(dirs, ({ path }) => path);
-  const isOne = paths.length === 1;
-  const names = message`log ${isOne ? 'directory' : 'directories'} ${say.list(paths.map(say.quoted))}`;
-  const back = dirs.every((dir) => dir.back !== null) ? spanOf(dirs.flatMap((dir) => dir.back ?? [])).last : null;
-  const states = statesWithOfflineReplica(model, broker).filter(({ state }) => back === null || isAfter(back, state.since));
+  const isRepaired = dirs.every((dir) => dir.back !== null);
+  const repairedAt = isRepaired ? spanOf(dirs.flatMap((dir) => dir.back ?? [])).last : null;
+
+  const states = statesWithOfflineReplica(model, broker).filter(({ state }) => repairedAt === null || isAfter(repairedAt, state.since));
   const partitions = new Set(states.map(({ partition }) => partition));
   const outOfSync = outOfSyncPeriods(model).filter((period) => period.broker === broker && partitions.has(period.partition));
   const errors = failuresOf(model).filter((failure) => failure.code === KAFKA_STORAGE_ERROR && failure.broker === broker);
+
+  const paths = unique(dirs, ({ path }) => path);
+  const names = message`log ${paths.length === 1 ? 'directory' : 'directories'} ${say.list(paths.map(say.quoted))}`;
   return {
-    title: message`${names} of ${say.broker(broker)} ${say.be(paths.length, back === null ? 'present' : 'past')} offline`,
+    title: message`${names} of ${say.broker(broker)} ${say.be(paths.length, isRepaired ? 'past' : 'present')} offline`,
     text: [
       message`in DescribeLogDirs, ${say.listener(model, request.server)} reported ${say.error(KAFKA_STORAGE_ERROR)} for its ${names}`,
       partitions.size > 0 && message`the broker is listed as an offline replica of ${say.partitions([...partitions])}`,
-      back === null
-        ? message`the broker is running, but a failed directory stays offline until the broker is restarted`
-        : message`a later response had no error for ${isOne ? 'it' : 'them'}`,
-      message`the capture does not show why ${isOne ? 'the directory' : 'they'} failed`,
+      outcomeSentence(paths.length, isRepaired),
+      message`the capture does not show why ${paths.length === 1 ? 'the directory' : 'they'} failed`,
     ],
-    action:
-      back === null
-        ? message`fix the I/O error that ${say.broker(broker)} logged, and restart it. Do not wipe a failed disk until every partition has a leader elsewhere. In KRaft mode, a new disk needs kafka-storage format --ignore-formatted with this cluster's id`
-        : message`find the I/O error in the log of ${say.broker(broker)}, and check the disk's health and free space`,
+    action: adviceFor(broker, isRepaired),
     about: { brokers: [broker], topics: unique(states, ({ partition }) => partition.topic), errors: [KAFKA_STORAGE_ERROR] },
     count: sumOf(dirs, ({ count }) => count),
     ...spanOf(dirs.map((dir) => ({ first: dir.request.answeredAt, last: dir.last }))),
@@ -73,4 +70,17 @@ function statesWithOfflineReplica(model: Model, { nodeId, clusterId }: Broker) {
     .filter(({ partition }) => partition.topic.clusterId === clusterId)
     .flatMap(({ partition, states }) => states.map((state) => ({ partition, state })))
     .filter(({ state }) => state.offlineReplicas?.includes(nodeId) && outageBehind(model, nodeId, state) === undefined);
+}
+
+function outcomeSentence(dirCount: number, isRepaired: boolean): Message {
+  if (isRepaired) return message`a later response had no error for ${dirCount === 1 ? 'it' : 'them'}`;
+  return message`the broker is running, but a failed directory stays offline until the broker is restarted`;
+}
+
+function adviceFor(broker: Broker, isRepaired: boolean): Message {
+  if (isRepaired) return message`find the I/O error in the log of ${say.broker(broker)}, and check the disk's health and free space`;
+
+  const warning = message`Do not wipe a failed disk until every partition has a leader elsewhere`;
+  const newDisk = message`In KRaft mode, a new disk needs kafka-storage format --ignore-formatted with this cluster's id`;
+  return message`fix the I/O error that ${say.broker(broker)} logged, and restart it. ${warning}. ${newDisk}`;
 }

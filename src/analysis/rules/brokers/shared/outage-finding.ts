@@ -1,69 +1,109 @@
-import { unique } from '../../../../base/collections.ts';
+import { isNonEmpty, unique } from '../../../../base/collections.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../../request/instants.ts';
-import { message } from '../../../../wording/message.ts';
+import { type Message, message } from '../../../../wording/message.ts';
 import { committedOffsetsOf } from '../../../entities/offsets.ts';
+import type { Topic } from '../../../entities/topics.ts';
 import { countClients } from '../../../findings/harm.ts';
 import { lastRequestAt } from '../../../findings/rule.ts';
 import { successorOf } from '../../../inference/brokers/controllers.ts';
-import {
-  brokerOf,
-  cutOffOnlyOneFetch,
-  ISR_MILLIS,
-  mayHost,
-  newAddressOf,
-  type Outage,
-  waitsByCause,
-} from '../../../inference/brokers/outages.ts';
-import { withQueued } from '../../../inference/brokers/waits.ts';
+import { ISR_MILLIS } from '../../../inference/brokers/outage-delays.ts';
+import { brokerOf, cutOffOnlyOneFetch, mayHost, newAddressOf, type Outage, waitsByCause } from '../../../inference/brokers/outages.ts';
+import { type Wait, withQueued } from '../../../inference/brokers/waits.ts';
 import { capturedUntil } from '../../../inference/coverage.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';
 import * as say from '../../../wording/say.ts';
 import { describeWaits } from './wait-finding.ts';
 
-const consumedTopics = memoized((model) => unique(committedOffsetsOf(model), ({ topic }) => topic));
+export type OutageDescription = ReturnType<typeof describeOutage>;
 
 /** Returns the phrases for an outage, its impact on clients, and the fields that all findings about outages share. */
 export function describeOutage(model: Model, outage: Outage) {
   const { first, back } = outage;
   const broker = brokerOf(model, outage);
   const server = outage.servers[0] ?? broker.servers[0];
+
   const waits = waitsByCause(model).get(outage) ?? [];
-  const ofRecords = waits.filter(({ request }) => request.apiKey === PRODUCE);
-  const described = ofRecords.length > 0 ? ofRecords : waits;
-  const [wait, ...others] = described.filter(({ millis }) => millis >= SILENCE_MILLIS);
-  const hasDelayed = wait !== undefined && !cutOffOnlyOneFetch(model, outage);
-  const delay = hasDelayed ? describeWaits(model, [wait, ...others], withQueued(model, described)).fields.harm : null;
-  const cutOff = outage.stops.flatMap((stop) => stop.cutOff);
   const waitingClients = unique(waits, ({ request }) => request.client);
-  const topics =
-    outage.kind === 'shutdown'
-      ? []
-      : consumedTopics(model).filter((topic) => topic.clusterId === broker.clusterId && mayHost(outage, topic));
-  const successor = successorOf(model, outage);
-  const moved = newAddressOf(model, outage)?.server;
+  const cutOffRequests = outage.stops.flatMap((stop) => stop.cutOff);
+  const delayHarm = harmOfWaits(model, outage, waits);
+
   return {
     broker: say.broker(broker),
-    /** `the broker` or `the controller`. */
-    theNode: message`the ${broker.role}`,
-    succession:
-      successor &&
-      message`it was the active controller, and ${say.broker(successor.node)} had taken over that role ${say.duration(elapsed(first, successor.at))} later`,
-    newAddress: moved && message`it came back at another address, ${say.server(moved)}`,
     /** The broker with its address. */
     listener: server && broker.nodeId !== null ? message`${say.broker(broker)} (${say.server(server)})` : say.broker(broker),
-    clientCount: countClients([...waits.map(({ request }) => request), ...cutOff]),
+    /** `the broker` or `the controller`. */
+    theNode: message`the ${broker.role}`,
+    successorSentence: successorSentence(model, outage),
+    newAddressSentence: newAddressSentence(model, outage),
+    clientCount: countClients([...waits.map(({ request }) => request), ...cutOffRequests]),
+    /** How long the outage lasted within the capture. */
     millis: elapsed(first, back ?? capturedUntil(model, outage.seenAt)),
-    delay,
+    /** Null unless clients had to wait for so long that they may have timed out. */
+    delayHarm,
     fields: {
       first,
       last: back ?? first,
+      // A broker that stays down can cause other findings until it has been removed from the ISR.
       until: back ?? { ...first, seconds: first.seconds + ISR_MILLIS / 1000 },
-      proof: outage.kind === 'shutdown' ? null : (lastRequestAt(cutOff) ?? (wait ?? waits[0])?.request.sentAt ?? null),
+      proof: provingPacket(outage, waits),
       ...(server && { server }),
-      about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: delay ? waitingClients : [] },
-      subjects: [outage, ...outage.servers, ...topics, ...waitingClients],
+      about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: delayHarm ? waitingClients : [] },
+      subjects: [outage, ...outage.servers, ...affectedTopics(model, outage), ...waitingClients],
     },
   };
+}
+
+function harmOfWaits(model: Model, outage: Outage, waits: readonly Wait[]) {
+  const reportedWaits = preferProduce(waits);
+  const longWaits = reportedWaits.filter(isLong);
+  if (!isNonEmpty(longWaits) || cutOffOnlyOneFetch(model, outage)) return null;
+
+  return describeWaits(model, longWaits, withQueued(model, reportedWaits)).fields.harm;
+}
+
+/** If Produce requests had to wait, a finding names only those. */
+function preferProduce(waits: readonly Wait[]): readonly Wait[] {
+  const produceWaits = waits.filter(({ request }) => request.apiKey === PRODUCE);
+  return produceWaits.length > 0 ? produceWaits : waits;
+}
+
+function isLong({ millis }: Wait): boolean {
+  return millis >= SILENCE_MILLIS;
+}
+
+function successorSentence(model: Model, outage: Outage): Message | null {
+  const successor = successorOf(model, outage);
+  if (successor === undefined) return null;
+
+  const failoverTime = say.duration(elapsed(outage.first, successor.at));
+  return message`it was the active controller, and ${say.broker(successor.node)} had taken over that role ${failoverTime} later`;
+}
+
+function newAddressSentence(model: Model, outage: Outage): Message | null {
+  const connection = newAddressOf(model, outage);
+  return connection ? message`it came back at another address, ${say.server(connection.server)}` : null;
+}
+
+/** A request that the outage cut off or delayed. A controlled shutdown needs none, since its first packet shows it. */
+function provingPacket(outage: Outage, waits: readonly Wait[]): PacketPosition | null {
+  if (outage.kind === 'shutdown') return null;
+
+  const lastCutOffAt = lastRequestAt(outage.stops.flatMap((stop) => stop.cutOff));
+  if (lastCutOffAt) return lastCutOffAt;
+
+  const wait = preferProduce(waits).find(isLong) ?? waits[0];
+  return wait?.request.sentAt ?? null;
+}
+
+const consumedTopics = memoized((model) => unique(committedOffsetsOf(model), ({ topic }) => topic));
+
+/** The topics whose consumers the outage may have held up. */
+function affectedTopics(model: Model, outage: Outage): Topic[] {
+  if (outage.kind === 'shutdown') return [];
+
+  const { clusterId } = brokerOf(model, outage);
+  return consumedTopics(model).filter((topic) => topic.clusterId === clusterId && mayHost(outage, topic));
 }

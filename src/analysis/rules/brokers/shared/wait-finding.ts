@@ -5,8 +5,8 @@ import { Server } from '../../../../request/server.ts';
 import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type Subject, sentBy } from '../../../findings/rule.ts';
-import { hasFollowers } from '../../../inference/brokers/isr.ts';
 import { cutOffOnlyOneFetch, outageAt, waitsByCause } from '../../../inference/brokers/outages.ts';
+import { hasFollowers } from '../../../inference/brokers/replica-counts.ts';
 import { shutdownBehind } from '../../../inference/brokers/slow-episodes.ts';
 import { type Delayed, type Wait, waitsByFault } from '../../../inference/brokers/waits.ts';
 import { lacksTcpEvidence } from '../../../inference/coverage.ts';
@@ -30,75 +30,117 @@ const controllerApis = apiKeysOf(
   'AlterPartitionReassignments',
 );
 
-/** Returns the phrases for a group of waits, and the fields of their finding. `counted` adds other responses that the finding counts. */
-export function describeWaits(model: Model, group: NonEmpty<Wait>, counted: readonly Delayed[] = group) {
-  const requests = group.map(({ request }) => request);
-  const servers = unique(requests, ({ server }) => server);
-  const brokers = unique(group, ({ broker }) => broker);
-  const clients = unique(requests, ({ client }) => client);
-  const millis = maxOf(group, (wait) => wait.millis);
-  const apiNames = unique(requests, ({ apiKey }) => apiKey).map(say.api);
+/**
+ * Returns the phrases for a group of waits, and the fields of their finding. `counted` has all responses that the finding counts, which may
+ * include those that queued behind the waits.
+ */
+export function describeWaits(model: Model, waits: NonEmpty<Wait>, counted: readonly Delayed[] = waits) {
+  const about = partiesOf(waits);
+  const words = wordsFor(model, waits, counted);
+  const millis = maxOf(waits, (wait) => wait.millis);
+
+  const fields = {
+    count: waits.length,
+    ...spanOf(waits.map(({ request }) => request.sentAt)),
+    ...sentBy(waits[0].request),
+    about,
+    evidence: evidenceOf(waits, counted),
+    harm: millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: about.clients.length, millis, effect: words.effect } as const) : null,
+  };
+  return { words, fields };
+}
+
+function partiesOf(waits: readonly Wait[]) {
+  return {
+    brokers: unique(waits, ({ broker }) => broker),
+    servers: unique(waits, ({ request }) => request.server),
+    clients: unique(waits, ({ request }) => request.client),
+  };
+}
+
+function wordsFor(model: Model, waits: NonEmpty<Wait>, counted: readonly Delayed[]) {
+  const { brokers, servers, clients } = partiesOf(waits);
+  const clientIdCount = unique(clients, ({ id }) => id).length;
+  const senders = clientIdCount > CLIENTS_WITH_HOSTS ? say.clientIds(clients) : say.clients(clients);
+
+  const apiNames = unique(waits, ({ request }) => request.apiKey).map(say.api);
   const apis = say.list(apiNames);
   const isOne = counted.length === 1;
-  const ids = unique(clients, ({ id }) => id);
-  const senders = ids.length > CLIENTS_WITH_HOSTS ? say.clientIds(clients) : say.clients(clients);
-  const words = {
+  const longestDelay = say.duration(maxOf(counted, ({ delayMillis }) => delayMillis));
+  const duration = isOne ? longestDelay : message`up to ${longestDelay}`;
+
+  return {
     /** `3 Produce requests of client "shop"` */
-    requests: message`${isOne ? 'one' : say.number(group.length)} ${apis} ${say.plural(group.length, 'request')} of ${senders}`,
+    requests: message`${isOne ? 'one' : say.number(waits.length)} ${apis} ${say.plural(waits.length, 'request')} of ${senders}`,
+    /** `Produce requests of client "shop" waited up to 10 s` */
+    effect: message`${isOne ? 'one ' : ''}${apis} ${say.plural(counted.length, 'request')} of ${senders} waited ${duration}`,
     apis: say.list(apiNames, undefined, 'other APIs'),
     clients: senders,
     /** The brokers with their addresses. */
     listeners: say.list(servers.map((server) => say.listener(model, server))),
     /** `10 s`; `up to 10 s` for several waits. */
-    duration: message`${isOne ? '' : 'up to '}${say.duration(maxOf(counted, ({ delayMillis }) => delayMillis))}`,
+    duration,
     titleBrokers: brokers.length > 1 ? say.pluralize(brokers.length, 'broker') : say.brokers(brokers),
     titleClients: say.clientOrCount(clients),
   };
-  const effect = message`${isOne ? 'one ' : ''}${apis} ${say.plural(counted.length, 'request')} of ${words.clients} waited ${words.duration}`;
-  const harm = millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: clients.length, millis, effect } as const) : null;
-  const [{ outcome }] = group;
-  // The status `unanswered` also selects every Produce with acks=0, so the command needs the APIs and clients.
-  const selection = outcome === 'given-up' && { apis: unique(requests, ({ apiKey }) => apiKey), clients };
+}
+
+function evidenceOf(waits: NonEmpty<Wait>, counted: readonly Delayed[]) {
+  const [{ outcome }] = waits;
+  const { servers, clients } = partiesOf(waits);
   const server = servers.length === 1 ? servers[0] : undefined;
-  const fields = {
-    count: group.length,
-    ...spanOf(requests.map(({ sentAt }) => sentAt)),
-    ...sentBy(group[0].request),
-    about: { brokers, servers, clients },
-    evidence: { view: 'lines', server, outcome, counted: counted.map(({ request }) => request), ...selection } as const,
-    harm,
-  };
-  return { words, fields };
+  const evidence = { view: 'lines', server, outcome, counted: counted.map(({ request }) => request) } as const;
+  if (outcome !== 'given-up') return evidence;
+
+  // The suggested command filters by the status `unanswered`. That also selects every Produce with acks=0, so it needs the APIs and clients.
+  return { ...evidence, apis: unique(waits, ({ request }) => request.apiKey), clients };
 }
 
 /** Where to look if no outage or network fault explains the waits: at whatever all their requests depend on. */
-export function waitAdvice(model: Model, group: NonEmpty<Wait>): Message {
-  const brokers = say.brokers(group.map(({ broker }) => broker));
-  if (group.every(({ request, broker }) => controllerApis.has(request.apiKey) && !broker.isController))
+export function waitAdvice(model: Model, waits: NonEmpty<Wait>): Message {
+  const brokers = say.brokers(waits.map(({ broker }) => broker));
+
+  const allNeedController = waits.every(({ request, broker }) => controllerApis.has(request.apiKey) && !broker.isController);
+  if (allNeedController)
     return message`check that the controller is running and that ${brokers} can reach it, since such a request waits for the controller`;
-  if (group.every(({ needsIsr, request }) => needsIsr && hasFollowers(model, request) !== false))
-    return message`check the disks and CPU of ${brokers}, and whether a follower is slow or down`;
-  return message`check the disks, CPU and request queue of ${brokers}${lacksTcpEvidence(model, group[0].request.server) ? ', and the network to it' : ''}`;
+
+  const allMayNeedFollowers = waits.every(({ needsIsr, request }) => needsIsr && hasFollowers(model, request) !== false);
+  if (allMayNeedFollowers) return message`check the disks and CPU of ${brokers}, and whether a follower is slow or down`;
+
+  const mayBeNetwork = lacksTcpEvidence(model, waits[0].request.server);
+  return message`check the disks, CPU and request queue of ${brokers}${mayBeNetwork ? ', and the network to it' : ''}`;
 }
 
-/** Describes the waits that got no response within TIMEOUT_MILLIS, grouped by outage, network fault or server. */
+/** Describes the waits that got no response within TIMEOUT_MILLIS, grouped by cause: an outage, a network fault, or else their server. */
 export function* unansweredWaits(model: Model, outcome: 'overdue' | 'given-up') {
-  for (const [cause, all] of [...waitsByCause(model), ...waitsByFault(model)]) {
-    const group = all.filter((each) => each.millis >= TIMEOUT_MILLIS && each.outcome === outcome);
+  for (const [cause, waitsOfCause] of [...waitsByCause(model), ...waitsByFault(model)]) {
+    const waits = waitsOfCause.filter((wait) => wait.millis >= TIMEOUT_MILLIS && wait.outcome === outcome);
+    if (!isNonEmpty(waits)) continue;
     // A Fetch that is still pending at the end proves nothing by itself: the capture of its server may simply have ended.
-    if (!isNonEmpty(group) || (outcome === 'overdue' && group.every(({ request }) => request.apiKey === FETCH))) continue;
-    const { words, fields } = describeWaits(model, group);
-    // A server is not an event, so only a fault that it had during the waits explains them.
-    const end = instantAt(maxOf(group, ({ request, millis }) => secondsOf(request.sentAt) + millis / 1000));
-    const event = cause instanceof Server ? shutdownBehind(model, group, all) : cause;
-    const link = event === null ? { subjects: suspectsOf(model, group[0]), beganBy: end } : { explainedBy: [event] };
-    const harm = 'stops' in cause && cutOffOnlyOneFetch(model, cause) ? null : fields.harm;
-    yield { cause, server: group[0].request.server, words, fields: { ...fields, ...link, harm, action: waitAdvice(model, group) } };
+    if (outcome === 'overdue' && waits.every(({ request }) => request.apiKey === FETCH)) continue;
+
+    const { words, fields } = describeWaits(model, waits);
+    const isOutage = 'stops' in cause;
+    const harm = isOutage && cutOffOnlyOneFetch(model, cause) ? null : fields.harm;
+    const links = cause instanceof Server ? linksAtServer(model, waits, waitsOfCause) : { explainedBy: [cause] };
+    yield { cause, server: waits[0].request.server, words, fields: { ...fields, ...links, harm, action: waitAdvice(model, waits) } };
   }
 }
 
-/** Errors may follow an outage for a while, but an outage doesn't hold up a request that was sent after the broker was back. */
-function suspectsOf(model: Model, { request: { server, sentAt }, broker }: Wait): Subject[] {
-  const back = outageAt(model, server, sentAt, ({ servers }) => servers.includes(server), RECOVERY_MILLIS)?.back;
-  return back && isAfter(sentAt, back) ? [broker] : [server, broker];
+/**
+ * The fields that link waits without a known cause to other findings. Unless the shutdown of another broker explains them, any finding
+ * about their server may, if it began before they ended.
+ */
+function linksAtServer(model: Model, waits: NonEmpty<Wait>, allWaitsAtServer: readonly Wait[]) {
+  const shutdown = shutdownBehind(model, waits, allWaitsAtServer);
+  if (shutdown !== null) return { explainedBy: [shutdown] };
+
+  const endOfWaits = instantAt(maxOf(waits, ({ request, millis }) => secondsOf(request.sentAt) + millis / 1000));
+  return { subjects: subjectsOf(model, waits[0]), beganBy: endOfWaits };
+}
+
+/** The server as a subject would link the wait to its recent outage. That is wrong for a request that was sent after the broker was back. */
+function subjectsOf(model: Model, { request: { server, sentAt }, broker }: Wait): Subject[] {
+  const recentOutage = outageAt(model, server, sentAt, ({ servers }) => servers.includes(server), RECOVERY_MILLIS);
+  return recentOutage?.back && isAfter(sentAt, recentOutage.back) ? [broker] : [server, broker];
 }

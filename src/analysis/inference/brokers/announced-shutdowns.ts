@@ -1,0 +1,59 @@
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import { EARLY_MILLIS } from '../../../request/timings.ts';
+import { type Broker, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
+import type { Model } from '../../model/model.ts';
+import { Intervals, interval } from '../intervals.ts';
+import { SHUTDOWN_MILLIS } from './closures.ts';
+import type { Outage } from './outage.ts';
+
+/**
+ * Adds the controlled shutdowns that brokers requested from the controller. If `outages` already has the stop that followed a request, that
+ * outage is marked as a shutdown instead.
+ */
+export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
+  const closings = outages.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
+  const closingsByTime = new Intervals(closings, ({ at }) => interval(at, at, SHUTDOWN_MILLIS, EARLY_MILLIS));
+
+  function beginShutdown(nodeId: number, controller: Server, at: PacketPosition): Outage {
+    const closing = closingsByTime.overlapping(interval(at, at)).find(({ outage }) => mayBeOfNode(model, outage, nodeId, controller));
+    if (closing !== undefined) {
+      closing.outage.kind = 'shutdown';
+      closing.outage.nodeId = nodeId;
+      closing.outage.first = at;
+      return closing.outage;
+    }
+
+    const shutdown: Outage = { kind: 'shutdown', nodeId, servers: [], seenAt: controller, first: at, back: null, stops: [] };
+    outages.push(shutdown);
+    return shutdown;
+  }
+
+  // A request without a response is recorded late, so the list is not in time order.
+  const announcements = model.servers.announcements.all().sort((one, other) => compareTimes(one.at, other.at));
+  const currentShutdowns = new Map<Broker, Outage>();
+  for (const { kind, nodeId, server, at } of announcements) {
+    const broker = brokerWithId(model, nodeId, server);
+    let shutdown = currentShutdowns.get(broker);
+
+    if (kind === 'start') {
+      // If the capture has listeners of the broker, they show when it was back.
+      if (shutdown?.servers.length === 0) shutdown.back = at;
+      currentShutdowns.delete(broker);
+      continue;
+    }
+
+    // A broker repeats its request until the controller has moved its leaderships (KIP-631). So a further request begins a new shutdown
+    // only if the broker was back in between.
+    if (shutdown === undefined || elapsed(shutdown.back, at) > 0) {
+      shutdown = beginShutdown(nodeId, server, at);
+      currentShutdowns.set(broker, shutdown);
+    }
+    if (shutdown.announced !== 'handed-over') shutdown.announced = kind;
+  }
+}
+
+function mayBeOfNode(model: Model, outage: Outage, nodeId: number, controller: Server): boolean {
+  return (outage.nodeId === null || outage.nodeId === nodeId) && mayBeOneCluster(model, outage.seenAt, controller);
+}

@@ -1,0 +1,195 @@
+import { groupBy, lastWhere } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import { type Connection, connectionOf } from '../../entities/connections.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import type { Silence } from '../../model/servers.ts';
+import { lacksPackets } from '../coverage.ts';
+import { isDroppedByProxy, isNotAccepted, isServed, showsWork } from './connection-outcomes.ts';
+
+/** A broker that stops closes all its connections within this time (`SocketServer.shutdown`). */
+export const STOP_MILLIS = 2000;
+/** Fewer connections may have been closed at the same time by coincidence. */
+export const MIN_CONNECTIONS = 3;
+/** A proxy that drops fewer new connections may be enforcing a connection limit. */
+const MIN_DROPPED_ATTEMPTS = 2;
+/** No broker starts faster. */
+export const RESTART_MILLIS = 3000;
+/** The longest time from the handover of a broker's leaderships to the closing of its listeners. */
+export const SHUTDOWN_MILLIS = 30_000;
+
+/** A listener closed all its connections. stops.ts judges whether its broker stopped, and how. */
+export interface Closure {
+  readonly at: PacketPosition;
+  readonly closed: readonly Connection[];
+  /** Connections that the listener never served as it went down. The kernel keeps accepting them until the listening socket is closed. */
+  readonly backlog: readonly Connection[];
+  /** The connection attempts that failed before the listener was back. */
+  readonly failed: readonly Connection[];
+  /** When the listener next served a new connection; null if it never did. */
+  readonly back: PacketPosition | null;
+}
+
+/** Finds the moments at which a server closed connections and no open connection survived. `connections` must be sorted by start time. */
+export function* closuresOf(model: Model, server: Server, connections: readonly Connection[]): Generator<Closure> {
+  const closedByServer = connections
+    .filter((connection) => connection.endedBy === 'server' && isServed(connection))
+    .sort((one, other) => compareTimes(endOf(one), endOf(other)));
+  const listener = new ListenerState(connections, endedWithLateResponse(model));
+
+  // Each round examines one burst: the connections that were closed within STOP_MILLIS of the first.
+  let burstEnd = 0;
+  while (burstEnd < closedByServer.length) {
+    const burstStart = burstEnd;
+    const firstCloseAt = endOf(closedByServer[burstStart] as Connection);
+    burstEnd = skipWhile(closedByServer, burstStart + 1, (connection) => elapsed(firstCloseAt, endOf(connection)) < STOP_MILLIS);
+    const lastCloseAt = endOf(closedByServer[burstEnd - 1] as Connection);
+
+    listener.advanceTo(lastCloseAt);
+    if (listener.isStopped) continue;
+
+    // A connection may only seem to survive a stop, because its FIN came late or is missing from the capture.
+    const isLargeBurst = burstEnd - burstStart >= MIN_CONNECTIONS;
+    const hasLateFins = isLargeBurst && listener.hasLateFins(firstCloseAt);
+    const lacksFins = isLargeBurst && lacksPackets(model) && fellSilent(model, server, firstCloseAt);
+    const isClosure = listener.hasClosedAll(firstCloseAt) || hasLateFins || lacksFins;
+    if (!isClosure) continue;
+
+    listener.markStopped();
+    // The connections with late FINs belong to the burst: they are those that were already open during it.
+    if (hasLateFins) burstEnd = skipWhile(closedByServer, burstEnd, ({ first }) => !isAfter(first, lastCloseAt));
+    yield closureAt(firstCloseAt, closedByServer.slice(burstStart, burstEnd), listener);
+  }
+}
+
+/** The connections that ended with a late response. When a cut path is restored, the client's FIN may arrive before the server's. */
+const endedWithLateResponse = memoized((model) => {
+  const connections = new Set<Connection>();
+  for (const { request, until } of model.connections.late.all()) {
+    const connection = connectionOf(model, request);
+    if (connection && Math.abs(elapsed(until, connection.ended)) < STOP_MILLIS) connections.add(connection);
+  }
+  return connections;
+});
+
+/** Whether a server that had been responding fell silent for longer than a restart takes. */
+function fellSilent(model: Model, server: Server, at: PacketPosition): boolean {
+  const silence = silenceAt(model, server, at);
+  if (silence === undefined || silence.from === null) return false;
+  return elapsed(at, silence.to ?? model.capture.end) >= STOP_MILLIS + RESTART_MILLIS;
+}
+
+const silencesByServer = memoized((model) => groupBy(model.servers.silences(), ({ server }) => server));
+
+/** The server's latest period without responses that began no later than STOP_MILLIS after `at`. */
+export function silenceAt(model: Model, server: Server, at: PacketPosition): Silence | undefined {
+  return lastWhere(silencesByServer(model).get(server) ?? [], ({ from }) => from === null || elapsed(at, from) < STOP_MILLIS);
+}
+
+function closureAt(at: PacketPosition, closed: readonly Connection[], listener: ListenerState): Closure {
+  // Attempts that began well before the closure did not fail because of it.
+  const attempts = listener.unservedAttempts().filter(({ first }) => elapsed(first, at) < STOP_MILLIS);
+  const backlog = attempts.filter(({ first }) => elapsed(at, first) < STOP_MILLIS);
+  const back = listener.nextWorkingAt;
+
+  const wasUnreachable = attempts.some(isNotAccepted) || attempts.filter(isDroppedByProxy).length >= MIN_DROPPED_ATTEMPTS;
+  if (wasUnreachable) return { at, closed, backlog, failed: attempts, back };
+
+  // Connections that were both opened and closed after `at` were closed individually, not by the stop.
+  return { at, closed: closed.filter(({ first }) => isAfter(at, first)), backlog, failed: [], back };
+}
+
+/** What the connections of a listener show about it at one time. That time only moves forward, so all closures are found in one pass. */
+class ListenerState {
+  /** Sorted by start time. */
+  readonly #connections: readonly Connection[];
+  readonly #refused: readonly Connection[];
+  readonly #endedLate: ReadonlySet<Connection>;
+  /** The number of connections that have begun. */
+  #begunCount = 0;
+  /** The last and the next connection that show the listener at work. */
+  #lastWorkingIndex = -1;
+  #nextWorkingIndex = 0;
+  /** The latest end of the served connections that have begun. */
+  #servedUntil: PacketPosition | null = null;
+  /** The same, but only of the connections that the server didn't close. */
+  #keptOpenUntil: PacketPosition | null = null;
+  #isStopped = false;
+
+  constructor(connections: readonly Connection[], endedLate: ReadonlySet<Connection>) {
+    this.#connections = connections;
+    this.#refused = connections.filter(({ outcome }) => outcome === 'refused');
+    this.#endedLate = endedLate;
+  }
+
+  advanceTo(time: PacketPosition): void {
+    const begunCount = skipWhile(this.#connections, this.#begunCount, ({ first }) => !isAfter(first, time));
+    for (let index = this.#begunCount; index < begunCount; index++) {
+      const connection = this.#connections[index] as Connection;
+      if (!isServed(connection)) continue;
+
+      if (showsWork(connection)) {
+        this.#lastWorkingIndex = index;
+        this.#isStopped = false;
+      }
+
+      this.#servedUntil = later(this.#servedUntil, endOf(connection));
+      const mayBeClosedByServer = connection.endedBy === 'server' || this.#endedLate.has(connection);
+      if (!mayBeClosedByServer) this.#keptOpenUntil = later(this.#keptOpenUntil, endOf(connection));
+    }
+
+    this.#begunCount = begunCount;
+    this.#nextWorkingIndex = skipWhile(this.#connections, Math.max(this.#nextWorkingIndex, begunCount), (each) => !showsWork(each));
+  }
+
+  markStopped(): void {
+    this.#isStopped = true;
+  }
+
+  /** The listener has not worked since its last closure, so it can't stop again. */
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
+  get nextWorkingAt(): PacketPosition | null {
+    return this.#connections[this.#nextWorkingIndex]?.first ?? null;
+  }
+
+  /** Whether no connection survived a stop that began at this time. */
+  hasClosedAll(stop: PacketPosition): boolean {
+    return elapsed(stop, this.#servedUntil) < STOP_MILLIS;
+  }
+
+  /**
+   * Whether the listener refused new connections at once, and closed the remaining ones before it was back. On a path that is cut, the FIN
+   * of a process that has ended is sent only after the data before it has been acknowledged.
+   */
+  hasLateFins(stop: PacketPosition): boolean {
+    const refusal = lastWhere(this.#refused, ({ first }) => elapsed(stop, first) < STOP_MILLIS)?.first ?? null;
+    const isRefusing = elapsed(stop, refusal) >= 0;
+    const keptOneOpen = elapsed(stop, this.#keptOpenUntil) >= STOP_MILLIS;
+    const wasBackFirst = elapsed(this.nextWorkingAt, this.#servedUntil) > 0;
+    return isRefusing && !keptOneOpen && !wasBackFirst && elapsed(stop, this.#servedUntil) < SHUTDOWN_MILLIS;
+  }
+
+  /** The connections that were not served between the last and the next time at which the listener worked. */
+  unservedAttempts(): Connection[] {
+    return this.#connections.slice(this.#lastWorkingIndex + 1, this.#nextWorkingIndex).filter((each) => !isServed(each));
+  }
+}
+
+/** The index of the first connection from `start` on that fails the test, or else the length of the list. */
+function skipWhile(connections: readonly Connection[], start: number, test: (connection: Connection) => boolean): number {
+  let index = start;
+  while (index < connections.length && test(connections[index] as Connection)) index++;
+  return index;
+}
+
+function endOf({ ended, last }: Connection): PacketPosition {
+  return ended ?? last;
+}
+
+function later(one: PacketPosition | null, other: PacketPosition): PacketPosition {
+  return one === null || isAfter(other, one) ? other : one;
+}

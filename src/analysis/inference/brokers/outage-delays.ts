@@ -1,0 +1,68 @@
+import { getOrCreate } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { connectionOf } from '../../entities/connections.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { instantAt, secondsOf } from '../../model/series.ts';
+import { lacksPackets, wouldShowResponse } from '../coverage.ts';
+import { type Intervals, interval } from '../intervals.ts';
+import { exitFromMostIsrs } from './isr.ts';
+import { brokerOf, isDuring, type Outage } from './outage.ts';
+import { hasFollowers } from './replica-counts.ts';
+import type { Wait } from './waits.ts';
+
+/** A follower that stops fetching is removed from the ISR within 1.5 times `replica.lag.time.max.ms`. */
+export const ISR_MILLIS = 45_000;
+
+/** The outage that explains a wait for a response. An outage of the server itself is preferred to that of a follower. */
+export function outageDelaying(model: Model, outages: Intervals<Outage>, wait: Wait): Outage | undefined {
+  const duringWait = interval(wait.request.sentAt, wait.until);
+  const explainsWait = (outage: Outage) => isDelayedBy(model, outage, wait);
+
+  const outageOfServer = outages.findLast(duringWait, (outage) => outage.servers.includes(wait.request.server) && explainsWait(outage));
+  return outageOfServer ?? outages.findLast(duringWait, explainsWait);
+}
+
+/** Whether an outage delayed a response, because the broker that was down was either the server or a follower in its ISR. */
+export function isDelayedBy(model: Model, outage: Outage, { request, needsIsr, until, millis }: Wait): boolean {
+  const { server, sentAt } = request;
+  // A request that was sent before the outage may have been queued behind others on its connection until the outage began.
+  const processingStart = until === null ? sentAt : instantAt(secondsOf(until) - millis / 1000);
+  if (![sentAt, processingStart].some((at) => isDuring(model, outage, server, at))) return false;
+  if (outage.servers.includes(server)) return true;
+
+  return needsIsr && mayStillBeInIsr(model, outage, sentAt) && hasFollowers(model, request) !== false;
+}
+
+function mayStillBeInIsr(model: Model, outage: Outage, at: PacketPosition): boolean {
+  // A controlled shutdown first removes the broker from every ISR.
+  if (outage.kind === 'shutdown') return false;
+
+  const isWithinLagTime = elapsed(outage.first, at) < ISR_MILLIS;
+  if (!isWithinLagTime) return false;
+
+  const exit = isrExitOf(model, outage);
+  const hadLeftIsr = exit !== null && (elapsed(exit, outage.first) > 0 || elapsed(exit, at) > 0);
+  return !hadLeftIsr;
+}
+
+const isrExitCache = memoized(() => new Map<Outage, PacketPosition | null>());
+
+/** When the broker of an outage was first seen outside the ISR. From then on no write waits for it. */
+export function isrExitOf(model: Model, outage: Outage): PacketPosition | null {
+  return getOrCreate(isrExitCache(model), outage, () => exitFromMostIsrs(model, brokerOf(model, outage), outage.first));
+}
+
+/**
+ * Whether the capture alone proves a wait. Other waits count only if an outage confirms them: the request may have been queued behind a
+ * long poll that was not captured, and a response that is missing at the start or end of a stream leaves no TCP gap.
+ */
+export function isProvenByCapture(model: Model, { outcome, request, until }: Wait): boolean {
+  const connection = connectionOf(model, request);
+  // Neither a SYN nor any byte from the server was captured.
+  const isAtStartOfStream = connection?.attempts === 0 && connection.serverBytes === 0;
+  const isAtEndOfStream = outcome === 'overdue';
+  if (isAtStartOfStream || isAtEndOfStream) return !lacksPackets(model);
+
+  return wouldShowResponse(model, request, until);
+}

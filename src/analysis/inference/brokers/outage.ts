@@ -1,0 +1,53 @@
+import type { Instant } from '../../../contract/time.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import { EARLY_MILLIS } from '../../../request/timings.ts';
+import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
+import type { Model } from '../../model/model.ts';
+import type { AnnouncementKind } from '../../model/servers.ts';
+import { Intervals, interval } from '../intervals.ts';
+import type { Stop } from './stops.ts';
+
+/** A period in which a broker did not work, across all its listeners. */
+export interface Outage {
+  /**
+   * `shutdown`: a controlled shutdown. `stopped`: the process ended in another or an unknown way. `unresponsive`: it was silent, but kept
+   * its connections open.
+   */
+  kind: 'shutdown' | 'stopped' | 'unresponsive';
+  nodeId: number | null;
+  /** The affected listeners. Empty if the capture shows the broker only as a client of other brokers. */
+  readonly servers: Server[];
+  /** Any server of the broker's cluster, which identifies that cluster. */
+  readonly seenAt: Server;
+  /** The first sign of the outage. In a controlled shutdown, that is the start of the handover of partitions. */
+  first: PacketPosition;
+  /** When the broker was running again; null if the capture doesn't show that. */
+  back: PacketPosition | null;
+  /** How each listener closed its connections, if the capture shows that. */
+  readonly stops: Stop[];
+  /** What the broker and the controller said about a controlled shutdown. Without this, such a shutdown is only inferred. */
+  announced?: Exclude<AnnouncementKind, 'start'>;
+}
+
+export function brokerOf(model: Model, { nodeId, seenAt }: Outage): Broker {
+  return nodeId === null ? brokerAt(model, seenAt) : brokerWithId(model, nodeId, seenAt);
+}
+
+/** When the broker closed its connections or, if that was not seen, when the outage began. */
+export function stoppedAt({ stops, first }: Outage): PacketPosition {
+  return stops[0]?.at ?? first;
+}
+
+/** Whether an event at a server of the outage's cluster happened during the outage, or at most `graceMillis` after it. */
+export function isDuring(model: Model, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
+  const hadBegun = elapsed(outage.first, at) > -EARLY_MILLIS;
+  const hadEnded = outage.back !== null && elapsed(outage.back, at) > graceMillis;
+  return hadBegun && !hadEnded && mayBeOneCluster(model, outage.seenAt, server);
+}
+
+/** In the index each outage begins a little early, because a symptom may precede its first sign. */
+export function indexByTime(outages: readonly Outage[]): Intervals<Outage> {
+  return new Intervals(outages, ({ first, back }) => interval(first, back, EARLY_MILLIS));
+}

@@ -1,0 +1,71 @@
+import { groupBy, sumOf } from '../../../base/collections.ts';
+import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { EARLY_MILLIS } from '../../../request/timings.ts';
+import { brokerCount, isController, mayBeOneCluster } from '../../entities/brokers.ts';
+import { lossesOf } from '../../entities/losses.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { stoppedAt } from './outage.ts';
+import { ISR_MILLIS } from './outage-delays.ts';
+import { brokerOf, type Outage, waitsByCause } from './outages.ts';
+import { HANDOVER_MILLIS, type Stop } from './stops.ts';
+
+const lossesByServer = memoized((model) => groupBy(lossesOf(model), ({ request }) => request.server));
+
+/** The records that the broker acknowledged shortly before it stopped, and that the log lacked afterwards. */
+export function recordsLostIn(model: Model, outage: Outage): number {
+  const losses = listenersOf(model, outage).flatMap((server) => lossesByServer(model).get(server) ?? []);
+  const lossesAtStop = losses.filter(({ request, proof }) => {
+    const wasWrittenShortlyBefore =
+      elapsed(request.sentAt, stoppedAt(outage)) >= 0 && elapsed(request.answeredAt, outage.first) < ISR_MILLIS;
+    const wasMissedOnlyAfterwards = elapsed(proof.answeredAt, outage.first) < EARLY_MILLIS;
+    return wasWrittenShortlyBefore && wasMissedOnlyAfterwards;
+  });
+  return sumOf(lossesAtStop, ({ records }) => records);
+}
+
+function listenersOf(model: Model, outage: Outage) {
+  return [...new Set([...outage.servers, ...brokerOf(model, outage).servers])];
+}
+
+/** Whether any listener of the broker responded after the stop, or the broker registered with the controller. */
+export function isSeenAgain(model: Model, outage: Outage): boolean {
+  const registrationTimes = model.servers.announcements
+    .all()
+    .filter(({ kind, nodeId, server }) => kind === 'start' && nodeId === outage.nodeId && mayBeOneCluster(model, server, outage.seenAt))
+    .map(({ at }) => at);
+  const responseTimes = listenersOf(model, outage).map((server) => model.servers.of(server).lastResponse);
+  return [...registrationTimes, ...responseTimes].some((at) => elapsed(stoppedAt(outage), at) > EARLY_MILLIS);
+}
+
+/** Whether a stop may have been harmless: other brokers took over after a handover, or other voters took over from a controller. */
+export function mayHaveFailedOver(model: Model, outage: Outage, failedAttemptCount: number): boolean {
+  if (isController(model, outage)) return true;
+  if (failedAttemptCount > 0 && brokerCount(model) === 1) return false;
+  if (outage.kind === 'shutdown') return true;
+
+  const isSeenOnlyAsFollower = outage.stops.length === 0;
+  if (isSeenOnlyAsFollower) return !waitsByCause(model).has(outage);
+
+  const hasSignOfHarm = failedAttemptCount > 0 || outage.stops.some(({ isAbrupt }) => isAbrupt);
+  if (!hasSignOfHarm) return true;
+
+  const wasIdle = !outage.stops.some(({ wasBusy }) => wasBusy);
+  return (wasIdle && otherBrokerKeptServing(model, outage)) || mayHaveMissedHandover(model, outage);
+}
+
+/** The servers that transferred records. */
+const recordServers = memoized((model) => [...model.servers.states.values()].filter(({ apis }) => apis.has(PRODUCE) || apis.has(FETCH)));
+
+function otherBrokerKeptServing(model: Model, outage: Outage): boolean {
+  return recordServers(model)
+    .filter(({ server }) => mayBeOneCluster(model, server, outage.seenAt) && !outage.servers.includes(server))
+    .some(({ lastResponse }) => elapsed(outage.first, lastResponse) > 0);
+}
+
+/** The broker was already idle when the capture began, shortly before it stopped. It may have handed over its partitions earlier. */
+export function mayHaveMissedHandover({ capture }: Model, { stops, first }: Outage): boolean {
+  // A connection without a captured SYN (`attempts`) is older than the capture.
+  const wasIdleFromTheStart = ({ wasBusy, closed }: Stop) => !wasBusy && closed.some(({ attempts }) => attempts === 0);
+  return elapsed(capture.start, first) < HANDOVER_MILLIS && stops.some(wasIdleFromTheStart);
+}

@@ -1,0 +1,113 @@
+import type { ConfigChange } from '../../../configs/facts.ts';
+import { isPseudonym } from '../../../contract/pseudonym.ts';
+import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
+import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { Failure } from '../../entities/failures.ts';
+import type { Operation } from '../../entities/operations.ts';
+import type { Model } from '../../model/model.ts';
+import { aclEffect } from './acl-decisions.ts';
+import { loweredQuota } from './quota-decisions.ts';
+
+/** Errors must begin within this time after a change to count as immediate. A quota is measured over 11 s (`quota.window.num`). */
+export const ONSET_MILLIS = 15_000;
+/** Fewer errors after the deletion of a topic may be those of a client that was about to stop anyway. */
+const MIN_UNKNOWN_TOPIC_ERRORS = 3;
+
+export const minIsrErrors = errorCodesOf('NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND');
+const loginErrors = errorCodesOf('SASL_AUTHENTICATION_FAILED');
+export const unknownTopicErrors = errorCodesOf('UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID', 'INCONSISTENT_TOPIC_ID');
+
+/** How a change of one topic config makes requests fail. */
+interface Mechanism {
+  readonly errors: ReadonlySet<number>;
+  /** Whether the new value refuses a request that the old one accepted. `oldValue` is null if it is unknown. */
+  breaks(oldValue: string | null, newValue: string, failure: Failure): boolean;
+}
+
+const timestampLimit: Mechanism = { errors: errorCodesOf('INVALID_TIMESTAMP'), breaks: mayBeLowered };
+
+/** By the key of the topic config (`UnifiedLog`, `LogValidator`, `Partition`). */
+const mechanisms = new Map<string, Mechanism>([
+  ['max.message.bytes', { errors: errorCodesOf('MESSAGE_TOO_LARGE'), breaks: newLimitExcludesBatch }],
+  ['segment.bytes', { errors: errorCodesOf('RECORD_LIST_TOO_LARGE'), breaks: newLimitExcludesBatch }],
+  ['min.insync.replicas', { errors: minIsrErrors, breaks: (oldValue, newValue) => Number(newValue) > Number(oldValue ?? 1) }],
+  ['cleanup.policy', { errors: errorCodesOf('INVALID_RECORD'), breaks: compactionRefusesRecord }],
+  ['message.timestamp.before.max.ms', timestampLimit],
+  ['message.timestamp.after.max.ms', timestampLimit],
+  ['message.timestamp.difference.max.ms', timestampLimit],
+]);
+
+function mayBeLowered(oldValue: string | null, newValue: string): boolean {
+  return oldValue === null || Number(newValue) < Number(oldValue);
+}
+
+function newLimitExcludesBatch(oldLimit: string | null, newLimit: string, { smallestBatchBytes }: Failure): boolean {
+  const isSizeUnknown = smallestBatchBytes === 0;
+  const mayFitOldLimit = oldLimit === null || smallestBatchBytes <= Number(oldLimit);
+  const mayExceedNewLimit = isSizeUnknown || smallestBatchBytes > Number(newLimit);
+  return mayBeLowered(oldLimit, newLimit) && mayFitOldLimit && mayExceedNewLimit;
+}
+
+/** A compacted topic refuses records without a key. */
+function compactionRefusesRecord(oldPolicy: string | null, newPolicy: string, { details }: Failure): boolean {
+  const isNewlyCompacted = !oldPolicy?.includes('compact') && newPolicy.includes('compact');
+  const mayBeAboutKey = details.message === null || /key/i.test(details.message);
+  return isNewlyCompacted && mayBeAboutKey;
+}
+
+/** Whether some value of the changed config makes requests fail. */
+export function canBreakRequests(change: ConfigChange): boolean {
+  const key = topicKeyIn(change);
+  return key !== null && mechanisms.has(key);
+}
+
+/** The topic config that a change sets, or gives a default to. */
+function topicKeyIn({ resource, key }: ConfigChange): string | null {
+  return resource.type === BROKER ? (topicKeyOf(key) ?? null) : key;
+}
+
+/** Whether a config change produces the error of a failure. The caller checks that they concern the same topic and time. */
+export function configCauses(model: Model, change: ConfigChange, failure: Failure): boolean {
+  const key = topicKeyIn(change);
+  if (key === null || !newValueCauses(change, key, failure)) return false;
+
+  const { type, name } = change.resource;
+  if (type === BROKER) return brokerValueApplies(model, name, key, failure);
+  return type === TOPIC;
+}
+
+function newValueCauses({ from, to, at, isUndo }: ConfigChange, key: string, failure: Failure): boolean {
+  const mechanism = mechanisms.get(key);
+  if (!mechanism?.errors.has(failure.effectiveCode) || to.value === null) return false;
+
+  // A redacted extract has pseudonyms instead of values, which can't be compared. There the errors must begin right after the change.
+  if (isPseudonym(to.value, 'value')) return !isUndo && elapsed(at, failure.first) < ONSET_MILLIS;
+  return mechanism.breaks(from.value, to.value, failure);
+}
+
+/** `brokerName` is a node id, or empty for the default of all brokers. */
+function brokerValueApplies(model: Model, brokerName: string, key: string, failure: Failure): boolean {
+  const { nodeId } = failure.broker;
+  const mayBeRefusingBroker = brokerName === '' || nodeId === null || brokerName === String(nodeId);
+  if (!mayBeRefusingBroker) return false;
+
+  // A topic's own value overrides the broker's.
+  const topic = { type: TOPIC, name: failure.topic?.name ?? '' };
+  return model.configs.valueAt(topic, key, failure.first, failure.request.server)?.source !== DYNAMIC_TOPIC_CONFIG;
+}
+
+/** The same as {@link configCauses}, for a change of an ACL, a password or a quota, or the deletion of a topic. */
+export function operationCauses(model: Model, operation: Operation, failure: Failure): boolean {
+  const { code, request, details } = failure;
+  if ('acl' in operation) return aclEffect(model, operation, failure) !== null;
+  if ('user' in operation)
+    return loginErrors.has(code) && details.login?.user === operation.user && details.login.mechanism === operation.mechanism;
+  if (operation.kind === 'quota') return loweredQuota(model, operation, failure) !== null;
+  if (operation.kind !== 'topic-deleted') return false;
+
+  // Ignore the client that deleted the topic, which checks that it is gone, and followers, which fetch until they learn of the deletion.
+  const isUninvolvedClient = request.client !== operation.request.client && request.client.nodeId === null;
+  return isUninvolvedClient && unknownTopicErrors.has(code) && failure.count >= MIN_UNKNOWN_TOPIC_ERRORS;
+}

@@ -1,0 +1,126 @@
+import { groupBy } from '../../../base/collections.ts';
+import { apiKeysOf, DESCRIBE_CONFIGS, FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { CLUSTER_AUTHORIZATION_FAILED, errorCodesOf, isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
+import { errorFacts } from '../../../protocol/schema/error-table.ts';
+import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { type Failure, failuresOf } from '../../entities/failures.ts';
+import { THROTTLED } from '../../model/errors.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { isAfterSessionTimeout } from '../groups/removals.ts';
+import { causingChanges, remedies, unknownTopicErrors } from './blame.ts';
+
+/** How serious a failure is. A `minor` one gets no finding of its own. */
+export type ErrorVerdict = 'minor' | 'notable' | 'harmful';
+
+// A retriable error is harmful once this many retries in a row have failed, over at least one of the following times.
+export const MIN_FAILED_RETRIES = 5;
+/** The time if a producer or consumer depends on the request, and no retry succeeded. */
+const BLOCKING_MILLIS = 5000;
+/** The time for a Produce in other cases. */
+const TOLERATED_PRODUCE_MILLIS = 10_000;
+/** The time for everything else. */
+const TOLERATED_MILLIS = 30_000;
+
+/** Retriable errors that a healthy cluster never returns, unlike those that redirect a client to another leader or coordinator. */
+const unhealthyClusterErrors = errorCodesOf(
+  ...['NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND', 'REQUEST_TIMED_OUT', 'KAFKA_STORAGE_ERROR', 'CORRUPT_MESSAGE'],
+  ...['THROTTLING_QUOTA_EXCEEDED', 'LISTENER_NOT_FOUND', 'REBOOTSTRAP_REQUIRED'],
+);
+/** The rules about consumers report these. */
+const fetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH');
+const notFoundErrors = new Set([...unknownTopicErrors, ...errorCodesOf('GROUP_ID_NOT_FOUND')]);
+/** A producer recovers from these only by resending earlier batches or by taking a new epoch (KIP-360). Some libraries give up instead. */
+const sequenceErrors = errorCodesOf('OUT_OF_ORDER_SEQUENCE_NUMBER', 'UNKNOWN_PRODUCER_ID');
+/** The APIs that producers and consumers need in order to work. */
+export const dataPathApis = apiKeysOf(
+  ...[
+    'Produce',
+    'Fetch',
+    'ShareFetch',
+    'ListOffsets',
+    'Metadata',
+    'FindCoordinator',
+    'JoinGroup',
+    'SyncGroup',
+    'Heartbeat',
+    'ConsumerGroupHeartbeat',
+    'ShareGroupHeartbeat',
+  ],
+  ...['OffsetCommit', 'OffsetFetch', 'InitProducerId', 'AddPartitionsToTxn', 'AddOffsetsToTxn', 'TxnOffsetCommit', 'EndTxn'],
+);
+export const configWriteApis = apiKeysOf('CreateTopics', 'AlterConfigs', 'IncrementalAlterConfigs');
+
+export function verdictOf(model: Model, failure: Failure): ErrorVerdict {
+  if (failure.isResent) return 'notable';
+  if (causingChanges(model).has(failure)) return 'harmful';
+
+  // The rule `clients-fenced` reports these.
+  if ([failure.request, failure.lastRequest].every((request) => model.exclusiveIds.repeatedCommits.has(request))) return 'minor';
+  if (sequenceErrors.has(failure.code) && isFatalToProducer(model, failure)) return 'harmful';
+
+  // An error that somebody had to end by changing a config would have gone on.
+  const verdict = verdictByError(remedies(model).has(failure) ? { ...failure, recovered: null } : failure);
+  return verdict === 'minor' && isAfterSessionTimeout(model, failure) ? 'notable' : verdict;
+}
+
+/** Judges by the error code, the API, and the longest run of failed retries. */
+function verdictByError(failure: Failure): ErrorVerdict {
+  const { effectiveCode: code, recovered, longestCount, longestMillis } = failure;
+  const { apiKey } = failure.request;
+  if (code === THROTTLED) return 'notable';
+  if (apiKey === FETCH && fetchErrors.has(code)) return 'minor';
+
+  const isRepeated = longestCount >= MIN_FAILED_RETRIES;
+  const isAboutConfigs = apiKey === DESCRIBE_CONFIGS || configWriteApis.has(apiKey);
+  // For an admin client, "not found" is usually the result of a mistyped name, or of a check whether something exists.
+  if (notFoundErrors.has(code) && !dataPathApis.has(apiKey)) return isAboutConfigs || isRepeated ? 'notable' : 'minor';
+
+  const isRetriable = errorFacts(apiKey, code).kind !== 'failure';
+  if (!isRetriable) return verdictOnFailedRequest(failure);
+  if (isRepeated && longestMillis >= harmfulAfterMillis(failure)) return 'harmful';
+
+  const isUnusual = unhealthyClusterErrors.has(code) || isAboutConfigs;
+  if (recovered !== null) return isUnusual ? 'notable' : 'minor';
+  if (isUnusual) return verdictOnFailedRequest(failure);
+  return isRepeated && notFoundErrors.has(code) ? 'notable' : 'minor';
+}
+
+/** Brokers retry all their requests to each other, until a session or an election has timed out. So a few such failures do no harm. */
+function verdictOnFailedRequest({ request, longestCount, effectiveCode }: Failure): ErrorVerdict {
+  const mayPassOnRetry = isBetweenBrokers(request) && longestCount < MIN_FAILED_RETRIES && !isAuthorizationError(effectiveCode);
+  return mayPassOnRetry ? 'notable' : 'harmful';
+}
+
+function harmfulAfterMillis({ request, recovered }: Failure): number {
+  const blocksClient = recovered === null && dataPathApis.has(request.apiKey) && !isBetweenBrokers(request);
+  if (blocksClient) return BLOCKING_MILLIS;
+  return request.apiKey === PRODUCE ? TOLERATED_PRODUCE_MILLIS : TOLERATED_MILLIS;
+}
+
+function isBetweenBrokers({ client, apiKey }: RequestInfo): boolean {
+  if (client.nodeId !== null) return true;
+  // The APIs that only brokers use are those that require CLUSTER_ACTION.
+  return !dataPathApis.has(apiKey) && requiredAcl(apiKey, CLUSTER_AUTHORIZATION_FAILED)?.operation === 'CLUSTER_ACTION';
+}
+
+/** Whether a producer can't retry a Produce that failed, or didn't although the capture went on. */
+export function isFatalToProducer(model: Model, failure: Failure): boolean {
+  const { request, code, recovered, last, topic } = failure;
+  if (request.apiKey !== PRODUCE || recovered !== null) return false;
+  if (!sequenceErrors.has(code)) return errorFacts(PRODUCE, code).kind === 'failure';
+
+  // If another error came with it, the producer may have retried at a new leader that isn't captured.
+  const hasOtherError = (produceFailures(model).get(request.client) ?? []).some(
+    (other) => other.topic === topic && !sequenceErrors.has(other.code) && other.recovered === null,
+  );
+  return !hasOtherError && elapsed(last, model.capture.end) >= BLOCKING_MILLIS;
+}
+
+const produceFailures = memoized((model) =>
+  groupBy(
+    failuresOf(model).filter(({ request, code }) => request.apiKey === PRODUCE && code !== THROTTLED),
+    ({ request }) => request.client,
+  ),
+);
