@@ -3,7 +3,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
 import { type Broker, brokerAt, mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { Outage } from './outages.ts';
+import type { Outage } from './outage.ts';
 
 /** A quorum elects a leader within seconds (`controller.quorum.fetch.timeout.ms`). A later change may have another reason. */
 const FAILOVER_MILLIS = 60_000;

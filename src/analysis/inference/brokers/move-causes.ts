@@ -7,7 +7,8 @@ import { type Model, memoized } from '../../model/model.ts';
 import { Intervals, interval } from '../intervals.ts';
 import { adminOperations } from '../requests/operations.ts';
 import { type LeaderMove, leaderMoves } from './leader-moves.ts';
-import { type Outage, outageAt, outageBehind } from './outages.ts';
+import type { Outage } from './outage.ts';
+import { outageAt, outageBehind } from './outages.ts';
 
 /** A restarted broker catches up, and then waits for the next election of preferred leaders (`leader.imbalance.check.interval.seconds`). */
 const RETURN_MILLIS = 2 * 300_000;

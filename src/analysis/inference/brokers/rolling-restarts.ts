@@ -5,7 +5,7 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { Intervals, interval } from '../intervals.ts';
-import { dataPathApis } from '../requests/triage.ts';
+import { dataPathApis } from '../requests/error-verdicts.ts';
 import { SHUTDOWN_MILLIS } from './closures.ts';
 import { brokerOf, type Outage, stoppedAt } from './outage.ts';
 import { outages, waitsByCause } from './outages.ts';

@@ -6,7 +6,8 @@ import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import type { Model } from '../../model/model.ts';
 import { isFrequent, runsOf } from '../episodes.ts';
 import { SHUTDOWN_MILLIS } from './closures.ts';
-import { brokerOf, type Outage, outageAt } from './outages.ts';
+import { brokerOf, type Outage } from './outage.ts';
+import { outageAt } from './outages.ts';
 import type { Wait } from './waits.ts';
 
 /** Fewer slow responses within a minute may come from a broker that was busy for a moment. */

@@ -5,9 +5,9 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { brokerCount, isController, mayBeOneCluster } from '../../entities/brokers.ts';
 import { lossesOf } from '../../entities/losses.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { stoppedAt } from './outage.ts';
+import { brokerOf, type Outage, stoppedAt } from './outage.ts';
 import { ISR_MILLIS } from './outage-delays.ts';
-import { brokerOf, type Outage, waitsByCause } from './outages.ts';
+import { waitsByCause } from './outages.ts';
 import { HANDOVER_MILLIS, type Stop } from './stops.ts';
 
 const lossesByServer = memoized((model) => groupBy(lossesOf(model), ({ request }) => request.server));

@@ -14,12 +14,12 @@ import { topicOfConfig } from '../../entities/resources.ts';
 import { PAUSE_MILLIS, THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { needsAnyTopic } from './acl-decisions.ts';
-import { canBreakRequests, configCauses, minIsrErrors, ONSET_MILLIS, operationCauses, unknownTopicErrors } from './change-effects.ts';
+import { canBreakRequests, configCauses, ONSET_MILLIS, operationCauses, unknownTopicErrors } from './change-effects.ts';
 import { flowsBefore } from './earlier-use.ts';
 import { adjacentOperations } from './operations.ts';
 import { loweredQuota, sentFarLessThan } from './quota-decisions.ts';
 
-export { minIsrErrors, unknownTopicErrors };
+export { unknownTopicErrors };
 
 /** At most this many of the latest changes are examined for one failure. */
 const MAX_SUSPECTS = 1000;

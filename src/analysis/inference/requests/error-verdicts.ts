@@ -9,7 +9,8 @@ import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isAfterSessionTimeout } from '../groups/removals.ts';
-import { causingChanges, remedies, unknownTopicErrors } from './blame.ts';
+import { causingChanges, remedies } from './blame.ts';
+import { unknownTopicErrors } from './change-effects.ts';
 
 /** How serious a failure is. A `minor` one gets no finding of its own. */
 export type ErrorVerdict = 'minor' | 'notable' | 'harmful';

@@ -7,15 +7,17 @@ import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { type Failure, failuresOf, seriesOf } from '../../entities/failures.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { mayHost, type Outage, outageAt } from '../brokers/outages.ts';
+import type { Outage } from '../brokers/outage.ts';
+import { mayHost, outageAt } from '../brokers/outages.ts';
 import { isFrequent } from '../episodes.ts';
 import { isForAwaitedInternalTopic } from '../groups/streams.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
-import { type CausingChange, causingChanges, unknownTopicErrors } from './blame.ts';
-import { configWriteApis, dataPathApis, isFatalToProducer, MIN_FAILED_RETRIES, verdictOf } from './error-verdicts.ts';
+import { type CausingChange, causingChanges } from './blame.ts';
+import { unknownTopicErrors } from './change-effects.ts';
+import { dataPathApis, MIN_FAILED_RETRIES, verdictOf } from './error-verdicts.ts';
 import { creations } from './operations.ts';
 
-export { configWriteApis, dataPathApis, isFatalToProducer };
+export { dataPathApis };
 
 /** The number of findings that the table of `summary` shows. */
 const MAX_GROUPS = 20;

@@ -3,7 +3,7 @@ import { message } from '../../../wording/message.ts';
 import { type Loss, possibleLossesOf } from '../../entities/losses.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
-import { byPartition, factsOf, lossEvents, lossFinding, recordsAtOffsets } from './shared/loss-events.ts';
+import { factsOf, lossEvents, lossFinding, recordsAtOffsets, sentencesByPartition } from './shared/loss-events.ts';
 
 export const offsetsWentBack: Rule = {
   code: 'offsets-went-back',
@@ -26,17 +26,16 @@ export const offsetsWentBack: Rule = {
 };
 
 function mayBeNewTopic(losses: NonEmpty<Loss>): Finding {
-  const { subject, acknowledged, continued } = factsOf(losses);
+  const { topicNames, acknowledgmentSentence, continuationSentence } = factsOf(losses);
   return lossFinding(losses, {
-    title: message`the offsets of ${subject} went back`,
+    title: message`the offsets of ${topicNames} went back`,
     text: [
-      acknowledged,
-      ...byPartition(
+      acknowledgmentSentence,
+      ...sentencesByPartition(
         losses,
-        ([{ partition, leadership, truncatedAt }]) =>
-          message`${say.partitions([partition])} went back from offset ${leadership.to} to ${truncatedAt}`,
+        (partition, [{ leadership, truncatedAt }]) => message`${partition} went back from offset ${leadership.to} to ${truncatedAt}`,
       ),
-      continued,
+      continuationSentence,
       message`the capture does not prove that a restart or an unclean election caused this`,
       message`the topic may have been deleted and created again, or the records may have been lost`,
     ],
@@ -44,13 +43,13 @@ function mayBeNewTopic(losses: NonEmpty<Loss>): Finding {
 }
 
 function mayBeRetried(losses: NonEmpty<Loss>): Finding {
-  const { subject, count, setting, acknowledged, continued } = factsOf(losses);
+  const { topicNames, count, acksSetting, acknowledgmentSentence, continuationSentence } = factsOf(losses);
   return lossFinding(losses, {
-    title: message`${subject} may have lost ${say.pluralize(count, 'record')} written with ${setting}`,
+    title: message`${topicNames} may have lost ${say.pluralize(count, 'record')} written with ${acksSetting}`,
     text: [
-      acknowledged,
-      ...byPartition(losses, (own) => message`${say.partitions([own[0].partition])} was truncated below ${recordsAtOffsets(own)}`),
-      continued,
+      acknowledgmentSentence,
+      ...sentencesByPartition(losses, (partition, itsLosses) => message`${partition} was truncated below ${recordsAtOffsets(itsLosses)}`),
+      continuationSentence,
       message`the response was late, so the producer may have written them again in traffic that the capture lacks`,
     ],
   });

@@ -1,8 +1,9 @@
 import { groupBy, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import { elapsed, spanOf } from '../../../request/instants.ts';
+import { elapsed, type Span, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
-import { logsOf, type PartitionLog, type Topic } from '../../entities/topics.ts';
+import { type Flow, logsOf, type PartitionLog, type Topic } from '../../entities/topics.ts';
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 
@@ -13,6 +14,7 @@ const WINDOW_SECONDS = 60;
 const FACTOR = 3;
 /** Records without a key stick to one partition for `batch.size` bytes (KIP-794). This is many times the default `batch.size`. */
 const STICKY_BYTES = 256 * 1024;
+/** Writes over a shorter time say nothing about how records are spread. */
 const MIN_SECONDS = 5;
 
 export const partitionHot: Rule = {
@@ -31,56 +33,79 @@ export const partitionHot: Rule = {
       'with more values. Adding partitions does not spread the records of one key.',
   },
   *find(model) {
-    const all = [...logsOf(model).values()];
-    const busy = new Set(all.filter((log) => written(log) >= MIN_RECORDS).map(({ topic }) => topic));
-    if (busy.size === 0) return;
-    const servers = unique(all, ({ server }) => server);
-    const captured = new Set(atServers(model, servers).brokers);
-    const candidates = all.filter(({ topic }) => busy.has(topic));
-    for (const logs of groupBy(candidates, ({ topic }) => topic).values()) {
-      const finding = hotPartitionAmong(logs, captured);
-      if (finding !== null) yield finding;
+    const logs = [...logsOf(model).values()];
+    const busyTopics = new Set(logs.filter((log) => recordsWritten(log) >= MIN_RECORDS).map(({ topic }) => topic));
+    if (busyTopics.size === 0) return;
+
+    const servers = unique(logs, ({ server }) => server);
+    const capturedBrokers = new Set(atServers(model, servers).brokers);
+    const candidates = logs.filter(({ topic }) => busyTopics.has(topic));
+    for (const logsOfTopic of groupBy(candidates, ({ topic }) => topic).values()) {
+      const hotPartition = hotPartitionAmong(logsOfTopic, capturedBrokers);
+      if (hotPartition !== null) yield describe(hotPartition);
     }
   },
 };
 
-/** `logs` are those of one topic, and `captured` are the brokers whose traffic the capture shows. */
-function hotPartitionAmong(logs: NonEmpty<PartitionLog>, captured: ReadonlySet<Broker>): Finding | null {
-  const [hot, ...others] = logs.sort((one, other) => written(other) - written(one));
-  const { producer, partition, topic } = hot;
+interface HotPartition {
+  readonly log: PartitionLog;
+  /** A Produce request to the partition. */
+  readonly produce: RequestInfo;
+  /** The traffic of each producer of the topic. */
+  readonly flows: readonly Flow[];
+  readonly span: Span;
+  readonly topicRecords: number;
+  /** The number of the topic's partitions whose writes the capture would show. */
+  readonly visiblePartitions: number;
+  /** The sticky partitioner may explain the imbalance. */
+  readonly mayBeSticky: boolean;
+}
+
+function hotPartitionAmong(logs: NonEmpty<PartitionLog>, capturedBrokers: ReadonlySet<Broker>): HotPartition | null {
+  const [busiest, ...others] = logs.sort((one, other) => recordsWritten(other) - recordsWritten(one));
+  const { producer: produce, topic } = busiest;
   const flows = topic.flows.filter(({ role, records }) => role === 'producer' && records > 0);
-  if (producer === null || flows.length === 0 || !isHot(hot, others)) return null;
-  const records = written(hot);
-  const totalRecords = sumOf(logs, written);
-  const bytes = (records * sumOf(flows, (flow) => flow.bytes)) / sumOf(flows, (flow) => flow.records);
-  const mayBeSticky = !isWrittenAlongside(hot, others);
-  if (mayBeSticky && bytes <= STICKY_BYTES) return null;
-  const used = logs.filter((log) => (log.recordsProduced ?? log.bytesConsumed) !== null).length;
-  const seenPartitions = Math.max(used, countLedBy(topic, captured));
+  if (produce === null || flows.length === 0 || !isHot(busiest, others)) return null;
+
+  const estimatedBytes = (recordsWritten(busiest) * sumOf(flows, (flow) => flow.bytes)) / sumOf(flows, (flow) => flow.records);
+  const isWrittenAlone = !isWrittenAlongside(busiest, others);
+  if (isWrittenAlone && estimatedBytes <= STICKY_BYTES) return null;
+
+  const usedLogs = logs.filter((log) => log.recordsProduced !== null || log.bytesConsumed !== null);
+  const visiblePartitions = Math.max(usedLogs.length, countLedBy(topic, capturedBrokers));
+  if (visiblePartitions < 2) return null;
+
   const span = spanOf(flows.flatMap(({ first, request }) => [first, request.answeredAt]));
   const seconds = elapsed(span.first, span.last) / 1000;
-  if (seenPartitions < 2 || !(seconds >= MIN_SECONDS) || !hasBusyMinute(hot, seconds)) return null;
+  const isRealLoad = seconds >= MIN_SECONDS && hasBusyMinute(busiest, seconds);
+  if (!isRealLoad) return null;
 
-  // A producer that sent more records than all other partitions received must have written to the hot one.
-  const certain = flows.filter((flow) => flow.records > totalRecords - records).map(({ request }) => request);
-  const [request = producer] = certain;
-  const clients = [request, ...certain].map(({ client }) => client);
-  const among =
-    seenPartitions === topic.partitionCount
-      ? message`the topic's ${seenPartitions} partitions`
-      : message`the ${seenPartitions} partitions in the capture`;
+  // Each of several producers can stick to another partition at the same time.
+  const mayBeSticky = isWrittenAlone || flows.length > 1;
+  return { log: busiest, produce, flows, span, topicRecords: sumOf(logs, recordsWritten), visiblePartitions, mayBeSticky };
+}
+
+function describe(hotPartition: HotPartition): Finding {
+  const { log, flows, span, topicRecords, visiblePartitions, mayBeSticky } = hotPartition;
+  const { partition, topic } = log;
+  const records = recordsWritten(log);
+  const { clients, exampleRequest } = producersOf(hotPartition);
+
   const name = say.partitions([partition]);
-  return findingFrom([request.client === producer.client ? producer : request], {
-    title: message`${name} received ${Math.floor((100 * records) / totalRecords)} % of the records`,
+  const allPartitions =
+    visiblePartitions === topic.partitionCount
+      ? message`the topic's ${visiblePartitions} partitions`
+      : message`the ${visiblePartitions} partitions in the capture`;
+
+  return findingFrom([exampleRequest], {
+    title: message`${name} received ${Math.floor((100 * records) / topicRecords)} % of the records`,
     text: [
-      message`${name} took ${say.number(records)} of the ${say.pluralize(totalRecords, 'record')} written to ${among}`,
+      message`${name} took ${say.number(records)} of the ${say.pluralize(topicRecords, 'record')} written to ${allPartitions}`,
       flows.length === 1 ? message`all came from ${say.clients(clients)}` : message`its producers include ${say.clients(clients)}`,
     ],
-    // Each of several producers can stick to another partition at the same time.
-    doubt:
-      mayBeSticky || flows.length > 1
-        ? message`this can be normal for records without a key, which stick to one partition for batch.size bytes; the keys were not examined`
-        : null,
+    doubt: mayBeSticky
+      ? message`this can be normal for records without a key, which stick to one partition for batch.size bytes; the keys were not examined`
+      : null,
     about: { topics: [topic], clients },
     count: records,
     ...span,
@@ -90,38 +115,59 @@ function hotPartitionAmong(logs: NonEmpty<PartitionLog>, captured: ReadonlySet<B
   });
 }
 
-function written({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
+/** Clients that certainly wrote to the hot partition, and a request of the first of them, preferably one to that partition. */
+function producersOf({ log, produce, flows, topicRecords }: HotPartition) {
+  // A producer that sent more records than all other partitions received must have written to the hot one.
+  const recordsElsewhere = topicRecords - recordsWritten(log);
+  const requestsOfLargeProducers = flows.filter((flow) => flow.records > recordsElsewhere).map(({ request }) => request);
+  const firstRequest = requestsOfLargeProducers[0] ?? produce;
+  return {
+    clients: [firstRequest, ...requestsOfLargeProducers].map(({ client }) => client),
+    exampleRequest: firstRequest.client === produce.client ? produce : firstRequest,
+  };
+}
+
+function recordsWritten({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
   return (recordsProduced ?? 0) + (recordsUnconfirmed ?? 0);
 }
 
 /** The average rate is known even with acks=0. The high watermark also shows a busy period among quiet hours. */
 function hasBusyMinute(log: PartitionLog, seconds: number): boolean {
-  if (written(log) / seconds >= MIN_RECORDS / WINDOW_SECONDS) return true;
+  if (recordsWritten(log) / seconds >= MIN_RECORDS / WINDOW_SECONDS) return true;
 
   const { highWatermark } = log;
-  return highWatermark.points().some(({ time, value }) => (highWatermark.at(time + WINDOW_SECONDS) ?? value) - value >= MIN_RECORDS);
+  return highWatermark.points().some(({ time, value: offset }) => {
+    const offsetAfterWindow = highWatermark.at(time + WINDOW_SECONDS) ?? offset;
+    return offsetAfterWindow - offset >= MIN_RECORDS;
+  });
 }
 
 function isHot(hot: PartitionLog, others: readonly PartitionLog[]): boolean {
-  // The high watermark also shows what was written through a broker that isn't in the capture.
-  const grown = (log: PartitionLog) => Math.max(written(log), (log.highWatermark.value ?? 0) - (log.highWatermark.first?.value ?? 0));
-  return written(hot) >= Math.max(MIN_RECORDS, FACTOR * maxOf(others, grown));
+  return recordsWritten(hot) >= Math.max(MIN_RECORDS, FACTOR * maxOf(others, growthOf));
+}
+
+/** The high watermark also shows what was written through a broker that isn't in the capture. */
+function growthOf(log: PartitionLog): number {
+  const firstOffset = log.highWatermark.first?.value ?? 0;
+  const lastOffset = log.highWatermark.value ?? 0;
+  return Math.max(recordsWritten(log), lastOffset - firstOffset);
 }
 
 /**
  * Whether another partition was written at the same time. That rules out the sticky partitioner, which writes to one partition at a time.
  */
 function isWrittenAlongside(hot: PartitionLog, others: readonly PartitionLog[]): boolean {
-  const active = ({ highWatermark }: PartitionLog) =>
-    new Set(
-      highWatermark
-        .points()
-        .slice(1)
-        .map(({ time }) => Math.floor(time)),
-    );
-  const hotSeconds = active(hot);
-  const isConcurrent = (log: PartitionLog) => [...active(log)].filter((second) => hotSeconds.has(second)).length >= MIN_SECONDS;
-  return others.some(isConcurrent);
+  const hotSeconds = secondsWithWrites(hot);
+  return others.some((log) => {
+    const sharedSeconds = [...secondsWithWrites(log)].filter((second) => hotSeconds.has(second));
+    return sharedSeconds.length >= MIN_SECONDS;
+  });
+}
+
+function secondsWithWrites({ highWatermark }: PartitionLog): Set<number> {
+  // The first point is only the initial value.
+  const changes = highWatermark.points().slice(1);
+  return new Set(changes.map(({ time }) => Math.floor(time)));
 }
 
 /** How many partitions of a topic these brokers lead. */

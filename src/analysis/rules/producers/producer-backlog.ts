@@ -1,16 +1,21 @@
-import { groupByFields, maxOf, unique } from '../../../base/collections.ts';
+import { groupByFields, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import { findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type OwnFields, type Rule } from '../../findings/rule.ts';
 import { isStreamsClient } from '../../inference/groups/streams.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import { exceedsError, heightOf, MIN_RISE_SECONDS, type Rise, riseOf, risesIn } from '../../inference/trend.ts';
+import type { Model } from '../../model/model.ts';
 import type { Sender } from '../../model/producers.ts';
 import { instantAt, type Point, secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { byService } from '../../wording/services.ts';
+
+// The age of a record is the time from its timestamp to its Produce request. In a point of the series of ages, `time` is in seconds and
+// `value` in milliseconds. A rise goes `from` a low point to a `peak`, and has an `end` if the age fell back.
 
 const MIN_GROWTH_MILLIS = 3000;
 const MIN_STEP_MILLIS = 2000;
@@ -39,95 +44,129 @@ export const producerBacklog: Rule = {
   *find(model) {
     const backlogs = [...model.producers.senders.values()]
       .flatMap((sender) => backlogOf(sender) ?? [])
-      .sort((one, other) => other.growth - one.growth);
-    for (const same of groupByFields(backlogs, ({ request }) => [clusterIdOf(model, request.server), request.client.id])) {
-      const [{ request, growth, from, onset, peak, end, latest }] = same;
-      const requests = same.map((each) => each.request);
-      const clients = unique(requests, ({ client }) => client);
-      const effect = message`${say.clients(clients)} built up a backlog`;
-      yield findingFrom(requests, {
-        title: titleFor(say.client(request.client)),
-        text: [
-          effect,
-          message`the age of the records when they were sent grew by ${say.duration(growth)} within ${say.duration((peak.time - from.time) * 1000)}`,
-          end && same.every(hasCleared) && message`the backlog cleared ${say.duration((end.time - peak.time) * 1000)} after its peak`,
-        ],
-        action: message`send larger batches (batch.size and linger.ms, or your library's equivalents) or compress them, before records expire in the producer. Keep batches below the topic's max.message.bytes`,
-        peak: growth,
-        first: instantAt(from.time),
-        beganBy: instantAt(onset.time),
-        last: instantAt((end ?? latest).time),
-        proof: request.sentAt,
-        evidence: { view: 'lines', apis: [PRODUCE], clients, since: instantAt(onset.time) },
-        harm: end || growth < TIMEOUT_MILLIS ? null : { kind: 'blocked', clients: same.length, millis: growth, effect },
-        subjects: [...clients, ...unique(requests, ({ server }) => server)],
-      });
-    }
+      .sort((one, other) => other.growthMillis - one.growthMillis);
+    for (const backlogsOfClientId of groupByFields(backlogs, ({ request }) => [clusterIdOf(model, request.server), request.client.id]))
+      yield describe(backlogsOfClientId);
   },
-  sumUp(findings, model) {
-    const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => model.clients.of(id, host));
-    const services = byService(model, clients, (client) => client);
-    const [first, ...others] = services;
-    const who = first && others.length === 0 ? first.id : say.pluralize(new Set(clients).size, 'producer');
-    const names = say.clientList(
-      services.map((service) => service.clients),
-      (_, index) => services[index]?.name ?? [],
-      MAX_NAMED_SERVICES,
-    );
-    const growth = say.duration(maxOf(findings, ({ peak = 0 }) => peak));
-    return {
-      title: titleFor(who),
-      text: [message`the age of the records when they were sent grew by up to ${growth}`, message`this affected ${names}`],
-    };
-  },
+  sumUp: describeTogether,
 };
+
+interface Backlog extends Rise {
+  readonly request: RequestInfo;
+  readonly growthMillis: number;
+  /** The first point at which the growth was large enough to count. */
+  readonly onset: Point;
+}
+
+/** The figures are those of the first backlog, which is the largest. */
+function describe(backlogs: NonEmpty<Backlog>): Finding {
+  const [{ request, growthMillis, from, onset, peak, end, latest }] = backlogs;
+  const requests = backlogs.map((backlog) => backlog.request);
+  const clients = unique(requests, ({ client }) => client);
+  const haveAllCleared = end !== null && backlogs.every(hasCleared);
+  const isHarmless = end !== null || growthMillis < TIMEOUT_MILLIS;
+
+  const effect = message`${say.clients(clients)} built up a backlog`;
+  return findingFrom(requests, {
+    title: titleFor(say.client(request.client)),
+    text: [
+      effect,
+      message`the age of the records when they were sent grew by ${say.duration(growthMillis)} within ${timeBetween(from, peak)}`,
+      haveAllCleared && message`the backlog cleared ${timeBetween(peak, end)} after its peak`,
+    ],
+    action: message`send larger batches (batch.size and linger.ms, or your library's equivalents) or compress them, before records expire in the producer. Keep batches below the topic's max.message.bytes`,
+    peak: growthMillis,
+    first: instantAt(from.time),
+    beganBy: instantAt(onset.time),
+    last: instantAt((end ?? latest).time),
+    proof: request.sentAt,
+    evidence: { view: 'lines', apis: [PRODUCE], clients, since: instantAt(onset.time) },
+    harm: isHarmless ? null : { kind: 'blocked', clients: backlogs.length, millis: growthMillis, effect },
+    subjects: [...clients, ...unique(requests, ({ server }) => server)],
+  });
+}
+
+function timeBetween(from: Point, to: Point): Message {
+  return say.duration((to.time - from.time) * 1000);
+}
+
+/** One entry for the findings of several producers. */
+function describeTogether(findings: readonly Finding[], model: Model): OwnFields {
+  const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => model.clients.of(id, host));
+  const services = byService(model, clients, (client) => client);
+  const soleService = services.length === 1 ? services[0] : undefined;
+
+  const clientsByService = services.map((service) => service.clients);
+  const serviceNames = say.clientList(clientsByService, (_, index) => services[index]?.name ?? [], MAX_NAMED_SERVICES);
+  const growth = say.duration(maxOf(findings, ({ peak }) => peak ?? 0));
+  return {
+    title: titleFor(soleService ? soleService.id : say.pluralize(new Set(clients).size, 'producer')),
+    text: [message`the age of the records when they were sent grew by up to ${growth}`, message`this affected ${serviceNames}`],
+  };
+}
 
 function titleFor(producers: Message): Message {
   return message`${producers} fell behind: records waited longer and longer to be sent`;
 }
 
-/** Whether the age fell back, and stayed low. */
+/** Whether the age fell back, and was still below half the height of the rise when it was last measured. */
 function hasCleared({ from, peak, end, latest }: Rise): boolean {
   return end !== null && latest.value < (from.value + peak.value) / 2;
 }
 
-/**
- * Detects that records are older and older when they are sent. Only growth counts, because clocks differ. A producer that hardly
- * waits for the broker has no queue; their age grows because it copies timestamps from its input.
- */
-function backlogOf(sender: Sender) {
+/** Detects that records are older and older when they are sent. Only growth counts, because clocks differ. */
+function backlogOf(sender: Sender): Backlog | null {
   const { request, age } = sender;
   // Kafka Streams gives its output the timestamps of its input, so their age is not the time in the producer's queue.
   if (isStreamsClient(request.client)) return null;
 
   const ages = age.samples();
-  const rise = risesIn(ages, (points) => riseOf(points) ?? riseInSteps(points)).find(
-    (each) =>
-      heightOf(each) >= MIN_GROWTH_MILLIS &&
-      Math.abs(each.from.value) <= MAX_QUEUED_MILLIS &&
-      exceedsError(each, age.error(each.from.time, each.peak.time)) &&
-      wasBusy(sender, each),
-  );
+  const rises = risesIn(ages, (points) => riseOf(points) ?? riseInSteps(points));
+  const rise = rises.find((candidate) => showsQueue(sender, candidate));
   if (rise === undefined) return null;
+
   const onset = ages.find(({ time, value }) => time > rise.from.time && value - rise.from.value >= MIN_GROWTH_MILLIS) ?? rise.peak;
-  return { ...rise, request, growth: heightOf(rise), onset };
+  return { ...rise, request, growthMillis: heightOf(rise), onset };
 }
 
-/** Whether the producer waited for the broker for half as long as the rise took, while the records of the rise may have been queued. */
-function wasBusy({ waited, waitedMillis, lastRequest }: Sender, rise: Rise): boolean {
+function showsQueue(sender: Sender, rise: Rise): boolean {
+  const isPlausible = heightOf(rise) >= MIN_GROWTH_MILLIS && Math.abs(rise.from.value) <= MAX_QUEUED_MILLIS;
+  if (!isPlausible) return false;
+
+  const samplingError = sender.age.error(rise.from.time, rise.peak.time);
+  return exceedsError(rise, samplingError) && waitedForBroker(sender, rise);
+}
+
+/**
+ * Whether the producer waited for the broker for at least half as long as the rise took. One that hardly waits has no queue; the age of its
+ * records grows because it copies timestamps from its input.
+ */
+function waitedForBroker(sender: Sender, rise: Rise): boolean {
   const { from, peak } = rise;
-  const waitedUntil = (time: number) => (time >= secondsAt(lastRequest?.answeredAt) ? waitedMillis : (waited?.at(time) ?? 0));
-  const margin = heightOf(rise) / 1000;
-  return (waitedUntil(peak.time + margin) - waitedUntil(from.time - margin)) / 1000 >= (peak.time - from.time) / 2;
+  // The records of the rise may have been in the queue for this long before or after it.
+  const marginSeconds = heightOf(rise) / 1000;
+  const waitedMillis = totalWaitMillisAt(sender, peak.time + marginSeconds) - totalWaitMillisAt(sender, from.time - marginSeconds);
+  return waitedMillis / 1000 >= (peak.time - from.time) / 2;
 }
 
-/** A throttled producer sends too rarely to show a gradual rise. Two large steps in a row are still more than one pause. */
+/** How long the producer had waited for the broker in total, up to a time in seconds. */
+function totalWaitMillisAt({ waited, waitedMillis, lastRequest }: Sender, time: number): number {
+  if (time >= secondsAt(lastRequest?.answeredAt)) return waitedMillis;
+  return waited?.at(time) ?? 0;
+}
+
+/** A throttled producer sends too rarely to show a gradual rise. One large step may be a mere pause, but two in a row count as a rise. */
 function riseInSteps(points: readonly Point[]): Rise | null {
-  const highest = maxOf(points, ({ value }) => value);
-  const at = points.findIndex(({ value }) => value === highest);
-  const [from, middle, peak] = at < 2 ? [] : points.slice(at - 2);
-  if (from === undefined || middle === undefined || peak === undefined || peak.time - from.time < MIN_RISE_SECONDS) return null;
-  if (Math.min(middle.value - from.value, peak.value - middle.value) < MIN_STEP_MILLIS) return null;
-  const end = points.slice(at).find(({ value }) => value <= from.value) ?? null;
+  const highestAge = maxOf(points, ({ value }) => value);
+  const peakIndex = points.findIndex(({ value }) => value === highestAge);
+  const from = points[peakIndex - 2];
+  const middle = points[peakIndex - 1];
+  const peak = points[peakIndex];
+  if (from === undefined || middle === undefined || peak === undefined) return null;
+
+  const smallerStepMillis = Math.min(middle.value - from.value, peak.value - middle.value);
+  if (peak.time - from.time < MIN_RISE_SECONDS || smallerStepMillis < MIN_STEP_MILLIS) return null;
+
+  const end = points.slice(peakIndex).find(({ value }) => value <= from.value) ?? null;
   return { from, peak, end, latest: points.at(-1) ?? peak };
 }

@@ -1,13 +1,15 @@
-import { groupBy, groupByFields, maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { REQUEST_TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { message } from '../../../wording/message.ts';
-import { type Flow, flowsOf } from '../../entities/topics.ts';
-import { findingFrom, type Rule } from '../../findings/rule.ts';
+import type { Failure } from '../../entities/failures.ts';
+import { type Flow, flowsOf, type Topic } from '../../entities/topics.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import { hasDropped } from '../../inference/blind-spots.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { usualSilenceSeconds } from '../../inference/rare-pauses.ts';
-import { isFatalToProducer, reportedErrors } from '../../inference/requests/triage.ts';
+import { isFatalToProducer } from '../../inference/requests/error-verdicts.ts';
+import { reportedErrors } from '../../inference/requests/triage.ts';
 import type { Model } from '../../model/model.ts';
 import { MIN_PAUSE_SECONDS } from '../../model/thinning.ts';
 import * as say from '../../wording/say.ts';
@@ -29,70 +31,99 @@ export const producerStopped: Rule = {
   },
   outlastsCause: true,
   causedBy: ['clients-fenced', 'change-broke-requests', 'records-refused', 'right-missing'],
-  *find(model) {
-    for (const group of groupByFields(silencesAfterErrors(model), ({ failure, topic }) => [
-      topic.clusterId,
-      failure.request.client.id,
-      failure.code,
-    ])) {
-      const [{ failure, topic }] = group;
-      const millis = group.reduce((shortest, each) => Math.min(shortest, each.millis), Number.POSITIVE_INFINITY);
-      const pause = maxOf(group, (each) => each.pause);
-      const requests = group.map((each) => each.failure.lastRequest);
-      const clients = unique(requests, ({ client }) => client);
-      const topics = unique(group, (each) => each.topic);
-      const effect = message`${say.clients(clients)} did not resume writing to ${say.topics(topics)}`;
-      yield findingFrom(requests, {
-        title: message`${say.client(failure.lastRequest.client)} stopped producing after ${say.error(failure.code)}`,
-        text: [
-          message`${effect} after ${say.error(failure.code)}`,
-          message`the last ${say.duration(millis)} of the capture show no further write`,
-          message`before the error, the longest pause between writes was about ${say.duration(pause)}`,
-        ],
-        action: message`once the cause is removed, restart ${say.clientsInBrief(clients)} if writing should go on: some libraries fail every send after such an error`,
-        about: { topics, errors: [failure.code] },
-        first: failure.last,
-        last: model.capture.end,
-        resource: topic,
-        harm: { kind: 'blocked', clients: clients.length, millis, effect },
-        subjects: clients,
-      });
-    }
+  find(model) {
+    const identityOf = ({ failure, topic }: ProducerStop) => [topic.clusterId, failure.request.client.id, failure.code];
+    return groupByFields(producerStops(model), identityOf).map((stops) => describe(model, stops));
   },
 };
 
-function* silencesAfterErrors(model: Model) {
+/** A producer wrote nothing more to a topic after an error. */
+interface ProducerStop {
+  readonly failure: Failure;
+  readonly topic: Topic;
+  /** From the error to the end of the capture. */
+  readonly silentMillis: number;
+  /** The longest pause between its writes before the error. */
+  readonly longestPauseMillis: number;
+}
+
+function* producerStops(model: Model): Generator<ProducerStop> {
   // After a retriable error the producer may continue at a broker that isn't captured, so only other errors count.
   const failures = reportedErrors(model)
     .map(({ failure }) => failure)
     .filter((failure) => isFatalToProducer(model, failure));
   if (failures.length === 0 || hasDropped(model, 'writes')) return;
+
+  // A flow is the traffic of one client to one topic, and has its latest request.
   const hosts = new Set(failures.map(({ request }) => request.client.host));
   const flows = flowsOf(model).filter(({ role, request }) => role === 'producer' && hosts.has(request.client.host));
-  const byRequest = groupBy(flows, ({ request }) => request);
-  // A restarted producer may have another client id.
-  const newest = new Map<string, Flow>();
-  for (const flow of flows) newest.set(`${flow.request.client.host} ${flow.topic.serial}`, flow);
+  const flowsByLastRequest = groupBy(flows, ({ request }) => request);
+  const newestFlows = new Map(flows.map((flow) => [hostAndTopic(flow), flow]));
+
   for (const failure of failures) {
-    const { lastRequest, last, topic } = failure;
-    if (topic === null) continue;
-    const flow = byRequest.get(lastRequest)?.find((each) => each.topic === topic);
-    if (flow === undefined || isAfter((newest.get(`${lastRequest.client.host} ${topic.serial}`) ?? flow).first, last)) continue;
-    const millis = elapsed(last, model.capture.end);
-    const pauses = pausesOf(flow);
-    const isSilent = pauses !== null && millis >= Math.max(REQUEST_TIMEOUT_MILLIS, FACTOR * pauses.usualMillis);
-    if (isSilent && wouldShow(model, { server: lastRequest.server }, last, null))
-      yield { failure, topic, millis, pause: pauses.longestMillis };
+    const endedFlow = flowsByLastRequest.get(failure.lastRequest)?.find(({ topic }) => topic === failure.topic);
+    if (endedFlow === undefined) continue;
+
+    // A restarted producer may have another client id, so any later flow from its host counts as a restart.
+    const newestFlow = newestFlows.get(hostAndTopic(endedFlow)) ?? endedFlow;
+    if (isAfter(newestFlow.first, failure.last)) continue;
+
+    const stop = stopOf(model, failure, endedFlow);
+    if (stop !== null) yield stop;
   }
+}
+
+function hostAndTopic({ request, topic }: Flow): string {
+  return `${request.client.host} ${topic.serial}`;
+}
+
+/** Null unless the silence after the error is too long for a pause, and the capture would have shown further writes. */
+function stopOf(model: Model, failure: Failure, flow: Flow): ProducerStop | null {
+  const pauses = pausesOf(flow);
+  if (pauses === null) return null;
+
+  const silentMillis = elapsed(failure.last, model.capture.end);
+  const isUnusuallyLong = silentMillis >= Math.max(REQUEST_TIMEOUT_MILLIS, FACTOR * pauses.usualMillis);
+  if (!isUnusuallyLong || !wouldShow(model, { server: failure.lastRequest.server }, failure.last, null)) return null;
+
+  return { failure, topic: flow.topic, silentMillis, longestPauseMillis: pauses.longestMillis };
 }
 
 /** The longest pause between writes, and the longest usual one; null for a producer that did not write steadily. */
 function pausesOf({ volume }: Flow): { longestMillis: number; usualMillis: number } | null {
   const periods = volume.activePeriods();
-  const { seconds, innerGapSeconds } = periods;
-  if (seconds * 1000 < MIN_STEADY_MILLIS) return null;
+  if (periods.seconds * 1000 < MIN_STEADY_MILLIS) return null;
+
+  // `gaps` lie between the periods of activity, and `innerGapSeconds` is the longest pause that may lie within one.
   const gaps = periods.gaps();
-  const longest = maxOf([innerGapSeconds, ...gaps], (gap) => gap);
-  const paused = sumOf(gaps, (gap) => (gap >= MIN_PAUSE_SECONDS ? gap : 0));
-  return { longestMillis: longest * 1000, usualMillis: Math.max(innerGapSeconds, usualSilenceSeconds(longest, paused, seconds)) * 1000 };
+  const longestSeconds = maxOf([periods.innerGapSeconds, ...gaps], (gap) => gap);
+  const pausedSeconds = sumOf(gaps, (gap) => (gap >= MIN_PAUSE_SECONDS ? gap : 0));
+  const usualSeconds = Math.max(periods.innerGapSeconds, usualSilenceSeconds(longestSeconds, pausedSeconds, periods.seconds));
+  return { longestMillis: longestSeconds * 1000, usualMillis: usualSeconds * 1000 };
+}
+
+function describe(model: Model, stops: NonEmpty<ProducerStop>): Finding {
+  const [{ failure, topic }] = stops;
+  const silentMillis = stops.reduce((shortest, stop) => Math.min(shortest, stop.silentMillis), Number.POSITIVE_INFINITY);
+  const longestPauseMillis = maxOf(stops, (stop) => stop.longestPauseMillis);
+  const requests = stops.map((stop) => stop.failure.lastRequest);
+  const clients = unique(requests, ({ client }) => client);
+  const topics = unique(stops, (stop) => stop.topic);
+
+  const effect = message`${say.clients(clients)} did not resume writing to ${say.topics(topics)}`;
+  return findingFrom(requests, {
+    title: message`${say.client(failure.lastRequest.client)} stopped producing after ${say.error(failure.code)}`,
+    text: [
+      message`${effect} after ${say.error(failure.code)}`,
+      message`the last ${say.duration(silentMillis)} of the capture show no further write`,
+      message`before the error, the longest pause between writes was about ${say.duration(longestPauseMillis)}`,
+    ],
+    action: message`once the cause is removed, restart ${say.clientsInBrief(clients)} if writing should go on: some libraries fail every send after such an error`,
+    about: { topics, errors: [failure.code] },
+    first: failure.last,
+    last: model.capture.end,
+    resource: topic,
+    harm: { kind: 'blocked', clients: clients.length, millis: silentMillis, effect },
+    subjects: clients,
+  });
 }

@@ -1,9 +1,9 @@
-import { groupByFields, sumOf, unique } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { duplicatesOf } from '../../entities/producers.ts';
-import { findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import { clientSetting, lacksSetting } from '../../findings/wording/client-settings.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
@@ -21,43 +21,58 @@ export const recordsDuplicated: Rule = {
       'max.in.flight.requests.per.connection above 5. With acks=all, writes fail while the ISR is smaller than min.insync.replicas.',
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', ...networkCauses],
-  *find(model) {
-    for (const group of groupByFields(duplicatesOf(model), ({ retry, isProven }) => [
-      retry.topic.clusterId,
-      retry.request.client.id,
-      isProven,
-    ])) {
-      const [{ original, retry, isProven }] = group;
-      const { request, errorCode } = original;
-      const topics = unique(group, (each) => each.retry.topic);
-      const requests = group.flatMap((each) => [each.original.request, each.lastRequest]);
-      const clients = requests.map(({ client }) => client);
-      const records = sumOf(group, (each) => each.records);
-      const distinct = sumOf(group, (each) => each.distinctRecords);
-      const batches = sumOf(group, (each) => each.batches);
-      const effect = message`${say.clients(clients)} ${isProven ? 'wrote' : 'may have written'} ${say.pluralize(distinct, 'record')} ${distinct < records ? 'more than once' : 'twice'} to ${say.topics(topics)}`;
-      const after = errorCode ? say.error(errorCode) : say.duration(elapsed(request.sentAt, retry.request.sentAt));
-      const partition = topics.length > 1 ? say.partitions([retry.partition]) : message`partition ${retry.partition.index}`;
-      const where = topics.length > 1 ? say.pluralize(topics.length, 'topic') : say.topics(topics);
-      yield findingFrom(requests, {
-        title: message`${where} ${isProven ? 'received' : 'may have received'} ${say.pluralize(records, 'duplicate record')}`,
-        text: [
-          effect,
-          message`the producer is not idempotent, and sent ${say.pluralize(batches, 'batch')} again${batches > 1 ? ', the first' : ''} after ${after}`,
-          isProven
-            ? message`in ${partition}, the ${batches > 1 ? 'first such ' : ''}batch and its duplicate begin at offsets ${original.baseOffset} and ${retry.baseOffset}`
-            : whyUnproven(errorCode),
-        ],
-        action: adviceFor(model, clients),
-        about: { topics, errors: errorCode ? [errorCode] : [] },
-        count: records,
-        resource: retry.topic,
-        harm: isProven ? { kind: 'data-at-risk', count: records, effect } : null,
-        subjects: [request.client, request.server],
-      });
-    }
+  find(model) {
+    const identityOf = ({ retry, isProven }: Duplicate) => [retry.topic.clusterId, retry.request.client.id, isProven];
+    return groupByFields(duplicatesOf(model), identityOf).map((duplicates) => describe(model, duplicates));
   },
 };
+
+/** Batches that a producer sent again, with the `original` and the `retry` of the first one. */
+type Duplicate = ReturnType<typeof duplicatesOf>[number];
+
+function describe(model: Model, duplicates: NonEmpty<Duplicate>): Finding {
+  const [{ original, retry, isProven }] = duplicates;
+  const topics = unique(duplicates, (duplicate) => duplicate.retry.topic);
+  const requests = duplicates.flatMap((duplicate) => [duplicate.original.request, duplicate.lastRequest]);
+  const clients = requests.map(({ client }) => client);
+  const extraCopies = sumOf(duplicates, ({ records }) => records);
+  const distinctRecords = sumOf(duplicates, (duplicate) => duplicate.distinctRecords);
+  const batchCount = sumOf(duplicates, ({ batches }) => batches);
+
+  const topicNames = topics.length > 1 ? say.pluralize(topics.length, 'topic') : say.topics(topics);
+  const wrote = isProven ? 'wrote' : 'may have written';
+  const howOften = extraCopies > distinctRecords ? 'more than once' : 'twice';
+  const effect = message`${say.clients(clients)} ${wrote} ${say.pluralize(distinctRecords, 'record')} ${howOften} to ${say.topics(topics)}`;
+
+  return findingFrom(requests, {
+    title: message`${topicNames} ${isProven ? 'received' : 'may have received'} ${say.pluralize(extraCopies, 'duplicate record')}`,
+    text: [
+      effect,
+      retrySentence(duplicates[0], batchCount),
+      isProven ? offsetSentence(duplicates[0], batchCount, topics.length) : whyUnproven(original.errorCode),
+    ],
+    action: adviceFor(model, clients),
+    about: { topics, errors: original.errorCode ? [original.errorCode] : [] },
+    count: extraCopies,
+    resource: retry.topic,
+    harm: isProven ? { kind: 'data-at-risk', count: extraCopies, effect } : null,
+    subjects: [original.request.client, original.request.server],
+  });
+}
+
+function retrySentence({ original, retry }: Duplicate, batchCount: number): Message {
+  const errorOrWait = original.errorCode
+    ? say.error(original.errorCode)
+    : say.duration(elapsed(original.request.sentAt, retry.request.sentAt));
+  const sentAgain = message`the producer is not idempotent, and sent ${say.pluralize(batchCount, 'batch')} again`;
+  return batchCount > 1 ? message`${sentAgain}, the first after ${errorOrWait}` : message`${sentAgain} after ${errorOrWait}`;
+}
+
+function offsetSentence({ original, retry }: Duplicate, batchCount: number, topicCount: number): Message {
+  const partition = topicCount > 1 ? say.partitions([retry.partition]) : message`partition ${retry.partition.index}`;
+  const batch = batchCount > 1 ? 'the first such batch' : 'the batch';
+  return message`in ${partition}, ${batch} and its duplicate begin at offsets ${original.baseOffset} and ${retry.baseOffset}`;
+}
 
 function adviceFor(model: Model, clients: readonly Client[]): Message {
   const setting = 'enable.idempotence=true';

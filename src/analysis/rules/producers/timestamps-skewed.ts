@@ -1,14 +1,14 @@
-import { groupByFields, sumOf, unique } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { skewedRecordsOf } from '../../entities/producers.ts';
-import { findingFrom, type Rule } from '../../findings/rule.ts';
-import { ageWhenSentMillis, isSkewed, type SkewedRecords } from '../../model/producers.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { ageWhenSentMillis, isSkewed } from '../../model/producers.ts';
 import * as say from '../../wording/say.ts';
 
 const WRONG_UNITS = [
-  ['seconds', 1e3],
-  ['microseconds', 1e-3],
-  ['nanoseconds', 1e-6],
+  { name: 'seconds', millis: 1e3 },
+  { name: 'microseconds', millis: 1e-3 },
+  { name: 'nanoseconds', millis: 1e-6 },
 ] as const;
 
 export const timestampsSkewed: Rule = {
@@ -26,52 +26,65 @@ export const timestampsSkewed: Rule = {
     routineWhen: "Old events are replayed or mirrored, the topic uses LogAppendTime, or the capturing host's clock is wrong.",
     action: "Check the producer's clock, and check that the producer sets timestamps in milliseconds.",
   },
-  *find(model) {
-    for (const group of groupByFields(skewedRecordsOf(model), (each) => [
-      each.topic.clusterId,
-      each.request.client.id,
-      unitOf(each),
-      isAhead(each),
-    ])) {
-      const [first] = group;
-      const { request, timestamp } = first;
-      const unit = unitOf(first);
-      const records = sumOf(group, (each) => each.records);
-      const topics = unique(group, (each) => each.topic);
-      const requests = group.flatMap((each) => [each.request, each.lastRequest]);
-      const clients = requests.map(({ client }) => client);
-      const wrote = message`${say.clients(clients)} wrote ${say.pluralize(records, 'record')} to ${say.topics(topics)}`;
-      const skew = say.duration(Math.abs(ageWhenSentMillis(request, timestamp)));
-      const wrongDate = isAhead(first) ? 'far in the future' : 'in 1970';
-      const skewedDate = message`${skew} in the ${isAhead(first) ? 'future' : 'past'}`;
-      const relation = isAhead(first) ? 'after' : 'before';
-      // Only timestamps in seconds count as loss, since Kafka Streams deletes old events from its repartition topics on purpose.
-      const isLost = unit === 'seconds' && group.some(({ isDeleted }) => isDeleted);
-      yield findingFrom(requests, {
-        title: message`${say.client(request.client)} wrote records with timestamps ${unit ? wrongDate : skewedDate}`,
-        text: [
-          unit
-            ? message`${wrote} with timestamps such as ${timestamp}, which is ${wrongDate}`
-            : message`${wrote} with skewed timestamps, the first of them ${skew} ${relation} the capture's clock`,
-          isLost &&
-            message`retention counts from the timestamp, and the log start offset shows that some of these records are already deleted`,
-        ],
-        probableCause: unit && message`the timestamps are in ${unit} instead of milliseconds`,
-        action: unit
-          ? message`make ${say.clientsInBrief(clients)} set timestamps in milliseconds instead of ${unit}, or leave them to its library`
-          : message`unless these timestamps are intended, check the clocks of ${say.clientsInBrief(clients)} and of the capturing host`,
-        about: { topics },
-        count: records,
-        resource: first.topic,
-        harm: isLost ? { kind: 'records-lost', count: records } : null,
-      });
-    }
+  find(model) {
+    const identityOf = (writes: SkewedWrites) => [
+      writes.topic.clusterId,
+      writes.request.client.id,
+      wrongUnitOf(writes),
+      isInFuture(writes),
+    ];
+    return groupByFields(skewedRecordsOf(model), identityOf).map(describe);
   },
 };
 
-const isAhead = ({ request, timestamp }: Pick<SkewedRecords, 'request' | 'timestamp'>) => ageWhenSentMillis(request, timestamp) < 0;
+/** The skewed records that one client wrote to one topic, with the `request` and the `timestamp` of the first. */
+type SkewedWrites = ReturnType<typeof skewedRecordsOf>[number];
+
+function describe(writes: NonEmpty<SkewedWrites>): Finding {
+  const [example] = writes;
+  const records = sumOf(writes, (each) => each.records);
+  const topics = unique(writes, (each) => each.topic);
+  const requests = writes.flatMap((each) => [each.request, each.lastRequest]);
+  const clients = requests.map(({ client }) => client);
+
+  const commonFields = { about: { topics }, count: records, resource: example.topic };
+  const titleStart = message`${say.client(example.request.client)} wrote records with timestamps`;
+  const wrote = message`${say.clients(clients)} wrote ${say.pluralize(records, 'record')} to ${say.topics(topics)}`;
+
+  const unit = wrongUnitOf(example);
+  if (unit === null) {
+    const skew = say.duration(Math.abs(ageWhenSentMillis(example.request, example.timestamp)));
+    const relation = isInFuture(example) ? 'after' : 'before';
+    return findingFrom(requests, {
+      ...commonFields,
+      title: message`${titleStart} ${skew} in the ${isInFuture(example) ? 'future' : 'past'}`,
+      text: [message`${wrote} with skewed timestamps, the first of them ${skew} ${relation} the capture's clock`],
+      action: message`unless these timestamps are intended, check the clocks of ${say.clientsInBrief(clients)} and of the capturing host`,
+      harm: null,
+    });
+  }
+
+  // Only timestamps in seconds count as loss, since Kafka Streams deletes old events from its repartition topics on purpose.
+  const isLost = unit === 'seconds' && writes.some(({ isDeleted }) => isDeleted);
+  const wrongDate = isInFuture(example) ? 'far in the future' : 'in 1970';
+  return findingFrom(requests, {
+    ...commonFields,
+    title: message`${titleStart} ${wrongDate}`,
+    text: [
+      message`${wrote} with timestamps such as ${example.timestamp}, which is ${wrongDate}`,
+      isLost && message`retention counts from the timestamp, and the log start offset shows that some of these records are already deleted`,
+    ],
+    probableCause: message`the timestamps are in ${unit} instead of milliseconds`,
+    action: message`make ${say.clientsInBrief(clients)} set timestamps in milliseconds instead of ${unit}, or leave them to its library`,
+    harm: isLost ? { kind: 'records-lost', count: records } : null,
+  });
+}
 
 /** The time unit in which the timestamp would be plausible, if there is one. */
-function unitOf({ request, timestamp }: Pick<SkewedRecords, 'request' | 'timestamp'>) {
-  return WRONG_UNITS.find(([, millis]) => !isSkewed(request, timestamp * millis))?.[0];
+function wrongUnitOf({ request, timestamp }: SkewedWrites) {
+  return WRONG_UNITS.find(({ millis }) => !isSkewed(request, timestamp * millis))?.name ?? null;
+}
+
+function isInFuture({ request, timestamp }: SkewedWrites): boolean {
+  return ageWhenSentMillis(request, timestamp) < 0;
 }

@@ -1,11 +1,13 @@
 import { sumOf } from '../../../base/collections.ts';
-import { elapsed, spanOf } from '../../../request/instants.ts';
-import { message } from '../../../wording/message.ts';
+import { elapsed, type Span, spanOf } from '../../../request/instants.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import { topicsWrittenBy } from '../../entities/producers.ts';
-import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import type { Topic } from '../../entities/topics.ts';
+import { type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { type Timeouts, timeoutsOf } from '../../inference/producers/timeouts.ts';
 import type { Model } from '../../model/model.ts';
+import type { Transaction } from '../../model/transaction.ts';
 import * as say from '../../wording/say.ts';
 
 export const transactionTimedOut: Rule = {
@@ -23,49 +25,78 @@ export const transactionTimedOut: Rule = {
   find: (model) => timeoutsOf(model).map((timeouts) => describe(model, timeouts)),
 };
 
-/** The durations in the text are those of one transaction: the first that caused an error, or else the first of all. */
 function describe(model: Model, timeouts: Timeouts): Finding {
   const { client, transactions } = timeouts;
-  const { producer, request, lastRequest, ended, refusals, timeoutMillis } = transactions.find((each) => each.refusals) ?? transactions[0];
-  const writes = transactions.flatMap((each) => [...each.writes.values()].flatMap((same) => same.slice(0, 1)));
-  const topics = [...new Set(transactions.flatMap((each) => topicsWrittenBy(model, each)))];
-  const records = sumOf(writes, (each) => each.records);
   const count = transactions.length;
-  const until = refusals?.firstRequest.sentAt ?? ended;
-  const millis = elapsed(request.sentAt, until);
-  const pause = elapsed(lastRequest.answeredAt, until);
+  const topics = [...new Set(transactions.flatMap((transaction) => topicsWrittenBy(model, transaction)))];
+  const records = sumOf(transactions, recordsIn);
 
-  const timeout = say.duration(timeoutMillis ?? 0);
-  const transaction = message`${count === 1 ? 'the' : 'one'} transaction of ${say.client(client)} (transactional.id ${say.quoted(producer.transactionalId)})`;
-  const setting = message`${say.configKey('transaction.timeout.ms')} is ${timeout}`;
-  const held = records > 0 ? message`, with ${say.pluralize(records, 'record')} in ${say.topics(topics)}` : '';
-  const abort = message`the coordinator aborted ${count === 1 ? 'the transaction' : message`all ${count} transactions`}${held}`;
+  // The text describes one transaction, preferably one whose later requests were refused.
+  const example = transactions.find(({ refusals }) => refusals !== null) ?? transactions[0];
+  const { request, refusals } = example;
   // Without an abort marker, a producer outside the capture may have taken over the transactional id first.
-  const isAbortSeen = transactions.every((each) => each.hasMarker);
-  const error = refusals && message`${say.api(refusals.firstRequest.apiKey)} then failed with ${say.error(refusals.errorCode)}`;
+  const isAbortSeen = transactions.every(({ hasMarker }) => hasMarker);
+
+  const subject = count === 1 ? 'a transaction' : say.pluralize(count, 'transaction');
+  const abort = abortSentence(count, records, topics);
+  const setting = clientSetting(model, [client], 'transaction.timeout.ms');
   return {
-    title: message`${count === 1 ? 'a transaction' : say.pluralize(count, 'transaction')} of ${say.client(client)} ran past the timeout of ${timeout}`,
-    text: [
-      message`${transaction} got no commit or abort from the client for ${say.duration(millis)}, and ${setting}`,
-      pause > millis / 2 && message`the capture shows nothing added to it in the last ${say.duration(pause)}`,
-      isAbortSeen && abort,
-      error && message`${isAbortSeen ? 'that is why ' : ''}${error}`,
-    ],
+    title: message`${subject} of ${say.client(client)} ran past the timeout of ${timeoutOf(example)}`,
+    text: [...durationSentences(timeouts, example), isAbortSeen && abort, errorSentence(example, isAbortSeen)],
     probableCause: !isAbortSeen && abort,
-    action: message`make ${say.client(client)} commit sooner, or raise its ${clientSetting(model, [client], 'transaction.timeout.ms')}, at most to the broker's transaction.max.timeout.ms. Check that it sent the aborted records again`,
+    action: message`make ${say.client(client)} commit sooner, or raise its ${setting}, at most to the broker's transaction.max.timeout.ms. Check that it sent the aborted records again`,
     about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [], configKeys: ['transaction.timeout.ms'] },
     count,
-    ...spanOf(
-      transactions.map((each) => ({
-        first: each.request.sentAt,
-        last: each.refusals?.lastRequest.answeredAt ?? each.ended ?? each.lastRequest.answeredAt,
-      })),
-    ),
+    ...spanOf(transactions.map(spanOfTransaction)),
     ...(request.client === client && sentBy(request)),
     evidence: { view: 'trace', clients: [client] },
     // Without an error, the producer may just have been stopped.
-    harm: refusals && { kind: records > 0 ? 'records-refused' : 'blocked', clients: 1, millis },
+    harm: refusals && { kind: records > 0 ? 'records-refused' : 'blocked', clients: 1, millis: timesOf(example).openMillis },
     // The client is not a subject: if it is fenced later, that has another cause.
     subjects: [timeouts],
   };
+}
+
+/** The first write of each partition has the full count. Any others repeat it for a filter. */
+function recordsIn({ writes }: Transaction): number {
+  return sumOf([...writes.values()], ([write]) => write?.records ?? 0);
+}
+
+function timeoutOf({ timeoutMillis }: Transaction): Message {
+  return say.duration(timeoutMillis ?? 0);
+}
+
+/** For how long a transaction had been open, and for how long idle, when its timeout became visible. */
+function timesOf({ request, lastRequest, ended, refusals }: Transaction) {
+  const noticedAt = refusals?.firstRequest.sentAt ?? ended;
+  return { openMillis: elapsed(request.sentAt, noticedAt), idleMillis: elapsed(lastRequest.answeredAt, noticedAt) };
+}
+
+function durationSentences({ client, transactions }: Timeouts, example: Transaction): Sentences {
+  const { openMillis, idleMillis } = timesOf(example);
+  const id = say.quoted(example.producer.transactionalId);
+  const transaction = message`${transactions.length === 1 ? 'the' : 'one'} transaction of ${say.client(client)} (transactional.id ${id})`;
+  const setting = message`${say.configKey('transaction.timeout.ms')} is ${timeoutOf(example)}`;
+
+  return [
+    message`${transaction} got no commit or abort from the client for ${say.duration(openMillis)}, and ${setting}`,
+    idleMillis > openMillis / 2 && message`the capture shows nothing added to it in the last ${say.duration(idleMillis)}`,
+  ];
+}
+
+function abortSentence(transactionCount: number, records: number, topics: readonly Topic[]): Message {
+  const transactions = transactionCount === 1 ? 'the transaction' : message`all ${transactionCount} transactions`;
+  const abort = message`the coordinator aborted ${transactions}`;
+  return records > 0 ? message`${abort}, with ${say.pluralize(records, 'record')} in ${say.topics(topics)}` : abort;
+}
+
+function errorSentence({ refusals }: Transaction, isAbortSeen: boolean): Message | null {
+  if (refusals === null) return null;
+
+  const failure = message`${say.api(refusals.firstRequest.apiKey)} then failed with ${say.error(refusals.errorCode)}`;
+  return isAbortSeen ? message`that is why ${failure}` : failure;
+}
+
+function spanOfTransaction({ request, lastRequest, ended, refusals }: Transaction): Span {
+  return { first: request.sentAt, last: refusals?.lastRequest.answeredAt ?? ended ?? lastRequest.answeredAt };
 }

@@ -19,7 +19,7 @@ import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { changedConfigs, replacementFinding } from './shared/replacement-finding.ts';
 
-const OF_OTHER_RULES = new Set<Operation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);
+const REPORTED_BY_OTHER_RULES = new Set<Operation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);
 
 export const clusterChanged: Rule = {
   code: 'cluster-changed',
@@ -35,29 +35,32 @@ export const clusterChanged: Rule = {
     // Replacing a temporary topic loses nothing, but the change of its configs may still matter.
     for (const replacement of replacements(model))
       if (replacement.wasTemporary && changedConfigs(model, replacement).length > 0) yield replacementFinding(model, replacement);
-    const isShown = (each: Operation) => !OF_OTHER_RULES.has(each.kind) && !blamedChanges(model).has(each);
-    yield* operationFindings(model, adminOperations(model).filter(isShown));
-    for (const alike of alikeIncreases(unrequestedIncreases(model))) yield increaseFinding(model, alike);
+
+    const isReportedHere = (each: Operation) => !REPORTED_BY_OTHER_RULES.has(each.kind) && !blamedChanges(model).has(each);
+    yield* operationFindings(model, adminOperations(model).filter(isReportedHere));
+
+    for (const increases of alikeIncreases(unrequestedIncreases(model))) yield increaseFinding(model, increases);
   },
 };
 
 /** The clients that got the responses had no part in the change, so the finding names none. */
-function increaseFinding(model: Model, alike: NonEmpty<PartitionIncrease>): Finding {
-  const [{ topic, from, to }] = alike;
-  const topics = alike.map((each) => each.topic);
-  const { first, last } = spanOf(alike.flatMap((each) => [each.from.request.answeredAt, each.to.request.answeredAt]));
+function increaseFinding(model: Model, increases: NonEmpty<PartitionIncrease>): Finding {
+  const [{ topic, from, to }] = increases;
+  const topics = increases.map((each) => each.topic);
+  const { first, last } = spanOf(increases.flatMap((each) => [each.from.request.answeredAt, each.to.request.answeredAt]));
+
   return {
-    title: increaseMessage(alike),
+    title: increaseMessage(increases),
     text: [
       message`brokers listed ${say.pluralize(from.count, 'partition')} for ${say.topics(topics)}, and later ${say.number(to.count)}`,
-      ...increaseSourceSentences(alike),
+      ...increaseSourceSentences(increases),
       newPartitionsSentence(topics.flatMap((each) => writtenPartitions(model, each, from.count, to.count))),
     ],
     action:
       'If the order of each key matters, check the records around that time: a key may continue in another partition. Partitions cannot be removed.',
     about: { topics },
     ...aboutResource(topic),
-    count: alike.length,
+    count: increases.length,
     first,
     last,
     proof: to.request.sentAt,

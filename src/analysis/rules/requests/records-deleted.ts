@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/collections.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
@@ -25,10 +24,13 @@ export const recordsDeleted: Rule = {
   },
   *find(model) {
     const losses = adminOperations(model).filter((each) => losesRecords(model, each));
-    const byDoubt = groupBy(losses, (each) => mayBeTemporaryTopic(model, each));
-    for (const finding of operationFindings(model, byDoubt.get(false) ?? []))
+    const certainLosses = losses.filter((operation) => !mayBeTemporaryTopic(model, operation));
+    const doubtfulLosses = losses.filter((operation) => mayBeTemporaryTopic(model, operation));
+
+    for (const finding of operationFindings(model, certainLosses))
       yield { ...finding, harm: { kind: 'records-lost', count: finding.count } };
-    for (const finding of operationFindings(model, byDoubt.get(true) ?? [])) {
+
+    for (const finding of operationFindings(model, doubtfulLosses)) {
       const topics = finding.count === 1 ? 'the topic' : 'the topics';
       yield { ...finding, doubt: message`the capture begins too late to tell whether the client had just created ${topics} itself` };
     }
@@ -43,6 +45,7 @@ const replacingDeletions = memoized((model) => new Set(replacements(model).map((
  */
 function losesRecords(model: Model, operation: Operation): boolean {
   if (operation.kind !== 'topic-deleted') return operation.kind === 'records-deleted' || operation.kind === 'unclean-election';
+
   const isReplaced = adjacentOperations(model).get(operation)?.next !== undefined || replacingDeletions(model).has(operation);
   const isReportedElsewhere = blamedChanges(model).has(operation) || isReplaced;
   return !isReportedElsewhere && !isTemporaryTopic(model, operation);
@@ -55,6 +58,8 @@ function losesRecords(model: Model, operation: Operation): boolean {
 function mayBeTemporaryTopic(model: Model, operation: Operation): boolean {
   const { request } = operation;
   if (operation.kind !== 'topic-deleted' || adjacentOperations(model).get(operation)?.previous !== undefined) return false;
-  const isEarly = elapsed(model.capture.start, request.sentAt) < TEMPORARY_TOPIC_MILLIS && connectionOf(model, request)?.attempts === 0;
-  return isEarly && earlierUsers(operation).every((client) => client === request.client);
+
+  const isEarly = elapsed(model.capture.start, request.sentAt) < TEMPORARY_TOPIC_MILLIS;
+  const wasAlreadyConnected = connectionOf(model, request)?.attempts === 0;
+  return isEarly && wasAlreadyConnected && earlierUsers(operation).every((client) => client === request.client);
 }

@@ -1,9 +1,9 @@
-import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
+import { groupByFields, isNonEmpty, type NonEmpty, unique } from '../../../base/collections.ts';
 import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { aclResourceMessage } from '../../../wording/access.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { Finding, Rule, Sentences, Slots } from '../../findings/rule.ts';
+import type { Finding, Rule, Slots } from '../../findings/rule.ts';
 import {
   aclMessage,
   explainRefusal,
@@ -55,91 +55,163 @@ export const rightMissing: Rule = {
 
 /** Joins the errors of clients that lack the same ACLs. */
 function bySameAcls(model: Model, errors: readonly ReportableError[]): NonEmpty<ReportableError>[] {
-  const byClient = groupByFields(errors, ({ failure: { request } }) => [request.client.serial, request.principal]);
-  const joinedBy = (identity: (acl: MissingAcl | null) => unknown) =>
-    groupByFields(byClient, (own) => unique(own, ({ failure }) => JSON.stringify(identity(missingAcl(model, failure)))).sort());
-  const byAcl = joinedBy((acl) => acl);
-  const groups = byAcl.length <= MAX_FINDINGS ? byAcl : joinedBy((acl) => [acl?.operation, acl?.typeName]);
-  return groups.map((clients) => clients.flat() as NonEmpty<ReportableError>);
+  const errorsByClient = groupByFields(errors, ({ failure: { request } }) => [request.client.serial, request.principal]);
+  const groupClients = (identityOf: (acl: MissingAcl | null) => unknown) => {
+    const keyOf = ({ failure }: ReportableError) => JSON.stringify(identityOf(missingAcl(model, failure)));
+    const clientGroups = groupByFields(errorsByClient, (errorsOfClient) => unique(errorsOfClient, keyOf).sort());
+    return clientGroups.map((clients) => clients.flat()).filter(isNonEmpty);
+  };
+
+  const groupsByAcl = groupClients((acl) => acl);
+  return groupsByAcl.length <= MAX_FINDINGS ? groupsByAcl : groupClients((acl) => [acl?.operation, acl?.typeName]);
+}
+
+/** What the capture shows about the authorization errors of one finding. */
+interface Diagnosis {
+  readonly summary: ErrorSummary;
+  readonly principals: readonly string[];
+  /** The distinct ACLs that the requests needed. */
+  readonly neededAcls: readonly MissingAcl[];
+  /** Another ALLOW would not help: for each request, a DENY matches or may match, or an ALLOW already exists. */
+  readonly isDenied: boolean;
+  /** The refusal that the finding explains. One with a matching DENY is preferred. */
+  readonly refusal: Refusal | null;
+  /** How the captured ACLs relate to that refusal. Its `acl` is the one that decided, or that almost matches. */
+  readonly explanation: ReturnType<typeof explainRefusal> | null;
+}
+
+function diagnose(model: Model, summary: ErrorSummary): Diagnosis {
+  const { failures, errors } = summary;
+  const neededAcls = failures.flatMap((failure) => missingAcl(model, failure) ?? []);
+  const refusals = failures.flatMap((failure) => refusalOf(model, failure) ?? []);
+  const deniedRefusals = refusals.filter((each) => each.acl !== undefined || possibleDenials(each).length > 0);
+  const refusal = refusals.find(({ outcome }) => outcome === 'denied') ?? refusals[0] ?? null;
+  // A change that caused the errors has a finding of its own, which names the ACL.
+  const isExplainedElsewhere = errors[0].cause !== undefined;
+
+  return {
+    summary,
+    principals: unique(failures, ({ request }) => request.principal).filter((name) => name !== null),
+    neededAcls: groupByFields(neededAcls, (acl) => acl).map(([acl]) => acl),
+    isDenied: deniedRefusals.length === failures.length,
+    refusal,
+    explanation: refusal === null || isExplainedElsewhere ? null : explainRefusal(model, refusal),
+  };
 }
 
 function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const summary = summarize(errors);
-  const { failures, failure, clients, apis, codes } = summary;
-  const needed = failures.flatMap((each) => missingAcl(model, each) ?? []);
-  const acls = groupByFields(needed, (acl) => acl).map(([acl]) => acl);
-  const principals = unique(failures, ({ request }) => request.principal).filter((name) => name !== null);
-  const refusals = failures.map((each) => refusalOf(model, each));
-  // Another ALLOW would not help a client that a DENY blocks or may block, or for which an ALLOW exists.
-  const hasAcl = refusals.every((each) => each !== null && (each.acl !== undefined || possibleDenials(each).length > 0));
-  const refusal = refusals.find((each) => each?.outcome === 'denied') ?? refusals.find(Boolean);
-  // A change that caused the errors has a finding of its own, which names the ACL.
-  const {
-    sentences = [],
-    probableCause,
-    action,
-    acl: named,
-  } = refusal && errors[0].cause === undefined ? explainRefusal(model, refusal) : {};
-  const further = acls[0] && acls.length === 1 ? furtherAclSentence(failure.request.apiKey, acls[0]) : null;
-  const mayNeedCreate = failures.every(({ details }) => details.mayCreate) && acls[0]?.operation === 'DESCRIBE';
-  const resources = [...acls, ...(named ? [named] : [])].flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
-  const isInTitle = principals.length === 0 && acls.length === 1 && further === null;
-  const refused = (count: number) => verbOf(hasAcl, summary.hasRecovered, count);
-  const creation = mayNeedCreate && message`if the topic does not exist, the missing operation may be CREATE instead`;
-  // An ACL that almost matches is the better lead.
-  const lack = inSentences(!isInTitle && refusalSentence(principals, clients.length, acls, refused), !named && creation);
-  const explanation = inSentences(
-    ...(refusal && (acls.length > 1 || principals.length > 1) ? aboutOneOfSeveral(refusal, sentences) : sentences),
-  );
-  const peers = inSentences(...peerSentences(model, summary));
+  const diagnosis = diagnose(model, summary);
+  const { principals, neededAcls, isDenied, explanation } = diagnosis;
+  const namedAcls = explanation?.acl ? [...neededAcls, explanation.acl] : neededAcls;
+
   return errorFinding(summary, {
-    title: message`${say.clientsInBrief(clients)} ${refused(unique(clients, ({ id }) => id).length)} ${briefAccess(acls, !hasAcl && further !== null)}${hasAcl ? '' : ' (ACL)'}`,
-    ...(hasAcl
-      ? denialSlots(refusals, lack, explanation, peers)
-      : { cause: lack, seen: [explanation, peers], more: [further, named && creation] }),
-    impact: message`${say.list(apis.map(say.api))}${clients.length > 1 ? message` from ${say.clients(clients)}` : ''} failed ${frequencyMessage(summary)} with ${say.list(codes.map(say.error))}`,
-    outcome: successSentence(model, failures),
-    action: action ?? (hasAcl ? undefined : grantAdvice(model, summary, principals)),
-    probableCause,
-    about: { resources },
-    client: failure.request.client.host,
+    title: titleOf(diagnosis),
+    ...causeAndObservations(model, diagnosis),
+    impact: impactOf(summary),
+    outcome: successSentence(model, summary.failures),
+    action: explanation?.action ?? (isDenied ? undefined : grantAdvice(model, summary, principals)),
+    probableCause: explanation?.probableCause,
+    about: { resources: namedAcls.flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name })) },
+    client: summary.failure.request.client.host,
   });
 }
 
-function refusalSentence(
-  principals: readonly string[],
-  clientCount: number,
-  acls: readonly MissingAcl[],
-  verb: (count: number) => Message,
-): Message {
-  const who = principals.length > 0 ? principalsMessage(principals) : message`the ${say.plural(clientCount, 'client')}`;
-  const access = acls.length > 0 ? say.list(acls.map(aclMessage)) : 'these requests';
-  return message`${who} ${verb(principals.length || clientCount)} ${access}`;
+function titleOf(diagnosis: Diagnosis): Message {
+  const { summary, neededAcls, isDenied } = diagnosis;
+  const clientIdCount = unique(summary.clients, ({ id }) => id).length;
+  const wasRefused = message`${say.clientsInBrief(summary.clients)} ${verbOf(diagnosis, clientIdCount)}`;
+  if (isDenied) return message`${wasRefused} ${briefAccess(neededAcls)}`;
+
+  // The title names no operation if granting that one may not be enough.
+  const [acl] = neededAcls;
+  const namesOnlyResource = acl !== undefined && acl.name !== null && furtherNeedSentence(diagnosis) !== null;
+  const access = namesOnlyResource ? message`access to ${aclResourceMessage(acl)}` : briefAccess(neededAcls);
+  return message`${wasRefused} ${access} (ACL)`;
 }
 
-/** For clients that have an ACL. Only a DENY that certainly matches is a proven cause. */
-function denialSlots(
-  refusals: readonly (Refusal | null)[],
-  denied: Message | null,
-  explanation: Message | null,
-  peers: Message | null,
-): Slots {
-  return refusals.some((each) => each?.outcome === 'denied')
-    ? { cause: explanation, seen: [denied, peers] }
-    : { seen: [inSentences(denied, explanation), peers] };
+/** "Not allowed" is true both without an ALLOW and with a DENY that the capture doesn't show. */
+function verbOf({ isDenied, summary }: Diagnosis, subjectCount: number): Message {
+  if (isDenied) return message`${say.be(subjectCount, 'past')} denied`;
+  return message`${say.be(subjectCount, summary.hasRecovered ? 'past' : 'present')} not allowed`;
+}
+
+function briefAccess(acls: readonly MissingAcl[]): Message {
+  const [first] = acls;
+  if (first === undefined) return message`access`;
+  if (acls.length === 1) return aclMessage(first);
+  return message`${say.pluralize(acls.length, 'operation')}, including ${aclMessage(first)}`;
+}
+
+/** If only one ACL was missing so far: which others the client will need once it has that one. */
+function furtherNeedSentence({ summary, neededAcls }: Diagnosis): Message | null {
+  const [acl, ...otherAcls] = neededAcls;
+  return acl !== undefined && otherAcls.length === 0 ? furtherAclSentence(summary.failure.request.apiKey, acl) : null;
+}
+
+function causeAndObservations(model: Model, diagnosis: Diagnosis): Slots {
+  const explanation = explanationMessage(diagnosis);
+  const peers = inSentences(...peerSentences(model, diagnosis.summary));
+
+  // A captured ACL that almost matches is the better lead, so the hint about CREATE then moves to the details.
+  const createHint = createHintOf(diagnosis);
+  const hasBetterLead = Boolean(diagnosis.explanation?.acl);
+  const refusal = inSentences(refusalSentence(diagnosis), !hasBetterLead && createHint);
+  if (!diagnosis.isDenied)
+    return { cause: refusal, seen: [explanation, peers], more: [furtherNeedSentence(diagnosis), hasBetterLead && createHint] };
+
+  // Only a DENY that certainly matches is a proven cause.
+  if (diagnosis.refusal?.outcome === 'denied') return { cause: explanation, seen: [refusal, peers] };
+  return { seen: [inSentences(refusal, explanation), peers] };
+}
+
+/** If a finding has several refusals, the explanation begins with the one that it is about. */
+function explanationMessage({ refusal, explanation, neededAcls, principals }: Diagnosis): Message | null {
+  if (refusal === null || explanation === null) return null;
+
+  const isOneOfSeveral = neededAcls.length > 1 || principals.length > 1;
+  if (!isOneOfSeveral) return inSentences(...explanation.sentences);
+
+  const [first, ...others] = explanation.sentences.filter(Boolean);
+  return first ? inSentences(message`for ${aclMessage(refusal.access)}, ${first}`, ...others) : null;
+}
+
+function createHintOf({ summary, neededAcls }: Diagnosis): Message | null {
+  const mayNeedCreate = summary.failures.every(({ details }) => details.mayCreate) && neededAcls[0]?.operation === 'DESCRIBE';
+  return mayNeedCreate ? message`if the topic does not exist, the missing operation may be CREATE instead` : null;
+}
+
+/** Who was refused what; null if that would only repeat the title. */
+function refusalSentence(diagnosis: Diagnosis): Message | null {
+  const { summary, principals, neededAcls } = diagnosis;
+  const access = neededAcls.length > 0 ? say.list(neededAcls.map(aclMessage)) : 'these requests';
+  if (principals.length > 0) return message`${principalsMessage(principals)} ${verbOf(diagnosis, principals.length)} ${access}`;
+
+  const isAclInTitle = neededAcls.length === 1 && furtherNeedSentence(diagnosis) === null;
+  const clientCount = summary.clients.length;
+  return isAclInTitle ? null : message`the ${say.plural(clientCount, 'client')} ${verbOf(diagnosis, clientCount)} ${access}`;
+}
+
+function impactOf(summary: ErrorSummary): Message {
+  const { apis, clients, codes } = summary;
+  const apiNames = say.list(apis.map(say.api));
+  const requests = clients.length > 1 ? message`${apiNames} from ${say.clients(clients)}` : apiNames;
+  return message`${requests} failed ${frequencyMessage(summary)} with ${say.list(codes.map(say.error))}`;
 }
 
 function grantAdvice(model: Model, { failures, clients, resources, hasRecovered }: ErrorSummary, principals: readonly string[]): Message {
   const who = say.clientsInBrief(clients);
   if (hasRecovered) return message`later requests succeeded, so no further ACL is needed. Check that ${who} should have this access`;
-  if (failures.every((each) => each.request.apiKey === METADATA && missingAcl(model, each)?.operation === 'CREATE'))
+
+  const isAutoCreation = failures.every((each) => each.request.apiKey === METADATA && missingAcl(model, each)?.operation === 'CREATE');
+  if (isAutoCreation)
     return message`if the name is right, create ${resources.listed}. Grant CREATE only if ${who} should create topics itself`;
-  const needed = failures.flatMap((failure) => {
+
+  const aclNames = failures.flatMap((failure) => {
     const acl = missingAcl(model, failure);
     return acl ? [neededAclMessage(failure.request.apiKey, acl)] : [];
   });
-  const usesIam = clients.some((client) => model.profiles.of(client)?.settings.get('sasl.mechanism')?.includes('AWS_MSK_IAM'));
-  const access = needed.length > 0 ? say.list(needed, MAX_ADVISED_ACLS) : 'the missing ACL';
+  const access = aclNames.length > 0 ? say.list(aclNames, MAX_ADVISED_ACLS) : 'the missing ACL';
   const implication = impliedAclSentence(model, failures);
   if (principals.includes(ANONYMOUS))
     return inSentences(
@@ -149,15 +221,10 @@ function grantAdvice(model: Model, { failures, clients, resources, hasRecovered 
     );
 
   const grant = message`if ${principals.length > 0 ? principalsMessage(principals) : who} should have this access, grant ${access}`;
-  // In an IAM policy, no action includes another.
+  const usesIam = clients.some((client) => model.profiles.of(client)?.settings.get('sasl.mechanism')?.includes('AWS_MSK_IAM'));
+  // An ACL for another operation may imply DESCRIBE, but in an IAM policy no action includes another.
   if (usesIam) return message`${grant} in the IAM policy${implication ? ', together with DESCRIBE' : ''}`;
   return inSentences(message`${grant} with kafka-acls --add`, implication);
-}
-
-/** If a finding has several refusals, prefixes the first sentence with the one that is being explained. */
-function aboutOneOfSeveral({ access }: Refusal, sentences: Sentences): Sentences {
-  const [first, ...others] = sentences.filter(Boolean);
-  return first ? [message`for ${aclMessage(access)}, ${first}`, ...others] : [];
 }
 
 function principalsMessage(names: readonly string[]): Message {
@@ -166,18 +233,4 @@ function principalsMessage(names: readonly string[]): Message {
 
 function principalName(name: string): Message {
   return message`${say.principal(name)}${name === ANONYMOUS ? ' (no login)' : ''}`;
-}
-
-/** "Not allowed" is true both without an ALLOW and with a DENY that the capture doesn't show. */
-function verbOf(hasAcl: boolean, isOver: boolean, count: number): Message {
-  return hasAcl ? message`${say.be(count, 'past')} denied` : message`${say.be(count, isOver ? 'past' : 'present')} not allowed`;
-}
-
-/** The end of the title. It names no operation if granting that one may not be enough. */
-function briefAccess(acls: readonly MissingAcl[], mayNeedMore: boolean): Message {
-  const [first] = acls;
-  if (first === undefined) return message`access`;
-  if (mayNeedMore && first.name !== null) return message`access to ${aclResourceMessage(first)}`;
-  if (acls.length === 1) return aclMessage(first);
-  return message`${say.pluralize(acls.length, 'operation')}, including ${aclMessage(first)}`;
 }

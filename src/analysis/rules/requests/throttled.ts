@@ -2,9 +2,10 @@ import { groupByFields } from '../../../base/collections.ts';
 import { quotaKeysOf } from '../../../protocol/schema/quotas.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Failure } from '../../entities/failures.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import { explainThrottle, namesInQuotas } from '../../findings/wording/quota-sentences.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { type ErrorSummary, effectSentence, errorFinding, summarize } from './shared/error-findings.ts';
 
@@ -30,32 +31,28 @@ export const throttled: Rule = {
       'quotas, run kafka-configs --describe with --entity-type clients, with --entity-type users, and with both.',
   },
   causedBy: ['change-broke-requests'],
-  *find(model) {
-    for (const errors of errorGroups(model, 'throttle', senderOf)) {
-      const summary = summarize(errors);
-      const { failures, failure, clients, apis, longestThrottleMillis } = summary;
-      const isOneSender = groupByFields(failures, senderOf).length === 1;
-      // A change that caused the throttling has a finding of its own, which names the quota.
-      const {
-        sentences = [],
-        probableCause,
-        action,
-        quotas = [],
-      } = isOneSender && errors[0].cause === undefined ? explainThrottle(model, failure) : {};
-      yield errorFinding(summary, {
-        about: { clientIds: namesInQuotas(quotas, 'client-id') },
-        title: message`brokers throttled ${say.clientsInBrief(clients)} for up to ${say.duration(longestThrottleMillis)}`,
-        text: [
-          effectSentence(summary),
-          message`brokers reported the throttling in their responses to ${say.list(apis.map(say.api))}`,
-          ...sentences,
-        ],
-        probableCause,
-        action: action ?? generalAdvice(summary),
-      });
-    }
-  },
+  find: (model) => errorGroups(model, 'throttle', senderOf).map((errors) => describe(model, summarize(errors))),
 };
+
+function describe(model: Model, summary: ErrorSummary): Finding {
+  const { errors, failures, failure, clients, apis, longestThrottleMillis } = summary;
+  const isOneSender = groupByFields(failures, senderOf).length === 1;
+  // A change that caused the throttling has a finding of its own, which names the quota.
+  const isExplainedElsewhere = errors[0].cause !== undefined;
+  const explanation = isOneSender && !isExplainedElsewhere ? explainThrottle(model, failure) : null;
+
+  return errorFinding(summary, {
+    about: { clientIds: namesInQuotas(explanation?.quotas ?? [], 'client-id') },
+    title: message`brokers throttled ${say.clientsInBrief(clients)} for up to ${say.duration(longestThrottleMillis)}`,
+    text: [
+      effectSentence(summary),
+      message`brokers reported the throttling in their responses to ${say.list(apis.map(say.api))}`,
+      ...(explanation?.sentences ?? []),
+    ],
+    probableCause: explanation?.probableCause,
+    action: explanation?.action ?? generalAdvice(summary),
+  });
+}
 
 function generalAdvice({ clients, apis }: ErrorSummary): Message {
   const keys = literal([...new Set(apis.flatMap(quotaKeysOf))].join(' or '));

@@ -8,10 +8,11 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
+import type { Topic } from '../../entities/topics.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import { millisCapturedBefore } from '../../inference/coverage.ts';
 import { creations } from '../../inference/requests/operations.ts';
-import { replacementAt } from '../../inference/requests/replacements.ts';
+import { type Replacement, replacementAt } from '../../inference/requests/replacements.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
@@ -35,31 +36,51 @@ export const topicByAsking: Rule = {
       "an automatically created topic gets the brokers' defaults.",
   },
   causedBy: ['topic-replaced'],
-  find: (model) =>
-    groupByFields(detect(model), ({ request, topic, replacement, past }) => [
-      request.client.serial,
-      topic.clusterId,
-      replacement && topic,
-      past,
-    ]).map((created) => describe(model, created)),
+  find: (model) => groupByFields(appearedTopics(model), identityOf).map((appearances) => describe(model, appearances)),
 };
 
-/** For each auto-created topic, the first Metadata request that found it missing. */
-function detect(model: Model) {
-  const requests = failuresOf(model).flatMap((failure) => {
-    const { request, code, details, first, recovered, topic } = failure;
-    if (code !== UNKNOWN_TOPIC || !details.mayCreate || topic === null || creations(model).has(topic)) return [];
-    const millis = elapsed(first, recovered ?? topic.stateOf(0)?.since ?? null);
-    if (!(millis >= 0 && millis < CREATION_MILLIS)) return [];
-    const replacement = replacementAt(model, topic, first);
-    // Somebody outside the capture who deleted the topic may as well have created it again.
-    if (replacement && !replacement.deletion && autoCreates(model, request) !== 'true') return [];
-    return { topic, request, replacement, past: replacement ? null : pastOf(model, failure) };
-  });
-  return Array.from(groupBy(requests, ({ topic }) => topic).values(), ([first]) => first);
+/** A topic that existed soon after a Metadata request had found it missing. */
+interface AppearedTopic {
+  readonly topic: Topic;
+  readonly request: RequestInfo;
+  /** Set if the capture shows that the topic was being deleted and created again at that time. */
+  readonly replacement: Replacement | undefined;
+  readonly history: TopicHistory;
 }
 
-const transferFailures = memoized((model) =>
+/** Whether the topic had existed before. `in-use`: only the traffic of its clients shows that it had. */
+type TopicHistory = 'replaced' | 'in-use' | 'unknown' | 'new';
+
+/** The topics of one client share a finding, but each replaced topic gets its own, as a symptom of its replacement. */
+function identityOf({ request, topic, replacement, history }: AppearedTopic): unknown {
+  return [request.client.serial, topic.clusterId, replacement ? topic : null, history];
+}
+
+/** Each topic is returned once, with the first request that found it missing. */
+function appearedTopics(model: Model): AppearedTopic[] {
+  const appearances = failuresOf(model).flatMap((failure) => appearanceAfter(model, failure) ?? []);
+  return Array.from(groupBy(appearances, ({ topic }) => topic).values(), ([first]) => first);
+}
+
+function appearanceAfter(model: Model, failure: Failure): AppearedTopic | null {
+  const { request, code, details, first, recovered, topic } = failure;
+  if (code !== UNKNOWN_TOPIC || !details.mayCreate || topic === null) return null;
+  if (creations(model).has(topic)) return null;
+
+  const existedAt = recovered ?? topic.stateOf(0)?.since ?? null;
+  const delayMillis = elapsed(first, existedAt);
+  const appearedSoon = delayMillis >= 0 && delayMillis < CREATION_MILLIS;
+  if (!appearedSoon) return null;
+
+  const replacement = replacementAt(model, topic, first);
+  if (replacement === undefined) return { topic, request, replacement, history: historyOf(model, failure) };
+
+  // Somebody outside the capture who deleted the topic may as well have created it again.
+  if (!replacement.deletion && autoCreateSetting(model, request) !== 'true') return null;
+  return { topic, request, replacement, history: 'replaced' };
+}
+
+const produceAndFetchFailures = memoized((model) =>
   groupBy(
     failuresOf(model).filter(({ request }) => recordApis.has(request.apiKey)),
     ({ topic }) => topic,
@@ -70,40 +91,51 @@ const transferFailures = memoized((model) =>
  * Whether a missing topic had existed before, which the capture can show even if it begins after the deletion. Clients send Produce or
  * Fetch only to partitions whose leader they know, and a consumer of a new topic has no offset that could be out of range.
  */
-function pastOf(model: Model, { request, topic, first, last }: Failure): 'in-use' | 'unknown' | 'new' {
-  const failures = transferFailures(model).get(topic) ?? [];
+function historyOf(model: Model, { request, topic, first, last }: Failure): TopicHistory {
+  const failures = produceAndFetchFailures(model).get(topic) ?? [];
   const uses = [...(topic?.flows ?? []), ...failures];
   const hadOffsets = failures.some((each) => outOfRange.has(each.code) && elapsed(last, each.first) < CREATION_MILLIS);
-  // Some brokers know a new topic a little earlier than others.
-  if (hadOffsets || uses.some((use) => elapsed(use.first, last) > EARLY_MILLIS)) return 'in-use';
-  const mayHaveBegunEarlier =
-    connectionOf(model, request)?.attempts === 0 && millisCapturedBefore(model, request.server, first) < EARLY_MILLIS;
-  return mayHaveBegunEarlier || uses.some((use) => isAfter(first, use.first)) ? 'unknown' : 'new';
+  // The margin is needed because some brokers know a new topic a little earlier than others.
+  const wasUsedWellBefore = uses.some((use) => elapsed(use.first, last) > EARLY_MILLIS);
+  if (hadOffsets || wasUsedWellBefore) return 'in-use';
+
+  const wasUsedJustBefore = uses.some((use) => isAfter(first, use.first));
+  if (wasUsedJustBefore) return 'unknown';
+
+  // The client may have used the topic just before the capture began.
+  const wasAlreadyConnected = connectionOf(model, request)?.attempts === 0;
+  return wasAlreadyConnected && millisCapturedBefore(model, request.server, first) < EARLY_MILLIS ? 'unknown' : 'new';
 }
 
 /** The value of auto.create.topics.enable at the broker that got a request, if the capture has it. */
-function autoCreates({ configs }: Model, { server, sentAt }: RequestInfo): string | null | undefined {
+function autoCreateSetting({ configs }: Model, { server, sentAt }: RequestInfo): string | null | undefined {
   const broker = configs.ofBrokerAt(server);
   return broker && configs.valueAt(broker, AUTO_CREATE, sentAt, server)?.value;
 }
 
-function describe(model: Model, created: NonEmpty<ReturnType<typeof detect>[number]>): Finding {
-  const [{ topic, request, replacement, past }] = created;
-  const topics = created.map((each) => each.topic);
-  const requests = created.map((each) => each.request);
+function isProbablyAutoCreated(model: Model, { request, history }: AppearedTopic): boolean {
+  const setting = autoCreateSetting(model, request);
+  if (setting === 'true') return true;
+  if (setting === 'false') return false;
+  return history === 'new' || history === 'replaced';
+}
+
+function describe(model: Model, appearances: NonEmpty<AppearedTopic>): Finding {
+  const [{ topic, request, replacement, history }] = appearances;
+  const topics = appearances.map((each) => each.topic);
+  const requests = appearances.map((each) => each.request);
+
   const isOne = topics.length === 1;
-  const missing = isOne ? message`missing ${say.topic(topic)}` : message`${say.number(topics.length)} missing topics`;
-  const autoCreate = autoCreates(model, request);
-  const isAutoCreated = autoCreate === 'true' || (autoCreate !== 'false' && (past ?? 'new') === 'new');
+  const missingTopics = isOne ? message`missing ${say.topic(topic)}` : message`${say.number(topics.length)} missing topics`;
+  const them = isOne ? 'it' : 'them';
   return findingFrom(requests, {
-    title: message`Metadata was requested for ${missing}, which then appeared`,
+    title: message`Metadata was requested for ${missingTopics}, which then appeared`,
     text: [
       message`${say.actor(request)} asked for the metadata of ${say.topics(topics)}, which did not exist`,
       message`seconds later, ${isOne ? 'the topic' : 'each topic'} existed`,
-      past === 'in-use' &&
-        message`clients had used ${isOne ? 'it' : 'them'} before, so ${isOne ? 'it was' : 'they were'} deleted and created again`,
+      history === 'in-use' && message`clients had used ${them} before, so ${isOne ? 'it was' : 'they were'} deleted and created again`,
     ],
-    probableCause: isAutoCreated && message`a broker auto-created ${isOne ? 'it' : 'them'} (${say.configKey(AUTO_CREATE)})`,
+    probableCause: isProbablyAutoCreated(model, appearances[0]) && message`a broker auto-created ${them} (${say.configKey(AUTO_CREATE)})`,
     isProbableCauseDeeper: true,
     about: { topics, configKeys: [AUTO_CREATE] },
     showValuesOf: [AUTO_CREATE],

@@ -14,7 +14,7 @@ export const topicReplaced: Rule = {
   },
   *find(model) {
     for (const replacement of replacements(model).filter(({ wasTemporary }) => !wasTemporary)) {
-      // A client that lists all topics also sees those that tests elsewhere create and delete.
+      // A new topic id alone is no harm: a client that lists all topics also sees those that tests elsewhere create and delete.
       const isOfConcern = replacement.deletion || replacement.topic.flows.length > 0 || failuresDuring(model, replacement).length > 0;
       yield { ...replacementFinding(model, replacement), harm: isOfConcern ? { kind: 'records-lost', count: 1 } : null };
     }

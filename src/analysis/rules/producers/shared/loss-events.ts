@@ -9,36 +9,52 @@ import { requestsLike } from '../../../findings/evidence.ts';
 import { type Finding, findingFrom, type OwnFields, type Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../wording/say.ts';
 
+// A loss is a range of acknowledged records that a partition no longer has. Its `leadership` is the period in which one broker led the
+// partition and accepted them, and its `proof` is the later exchange that shows that they are gone.
+
 const NAMED_PARTITIONS = 3;
 
 /** Groups the losses that one failure or leader change of a broker caused, by their `acks` and their doubt. */
-export function lossEvents(all: readonly Loss[]): NonEmpty<Loss>[] {
-  return [...groupBy(all, ({ acknowledgedBy }) => acknowledgedBy).values()]
+export function lossEvents(allLosses: readonly Loss[]): NonEmpty<Loss>[] {
+  return [...groupBy(allLosses, ({ acknowledgedBy }) => acknowledgedBy).values()]
     .flatMap(splitByTime)
     .flatMap((losses) => groupByFields(losses, ({ acks, doubt }) => [acks, doubt]));
 }
 
-/** The losses of several partitions are one event if they overlap in time. A partition's next loss is always another one. */
+interface LossEvent {
+  readonly losses: Loss[];
+  readonly proofTimes: Map<Partition, PacketPosition>;
+  lastProofAt: PacketPosition;
+}
+
+/** The losses of several partitions are one event if the times from their last write to their proof overlap, or nearly so. */
 function splitByTime(losses: readonly Loss[]): Loss[][] {
-  const byLeadership = [...groupBy(losses, ({ leadership }) => leadership).values()];
-  const events: { readonly losses: Loss[]; readonly proofs: Map<Partition, PacketPosition>; until: PacketPosition }[] = [];
-  for (const own of byLeadership.sort(([one], [other]) =>
-    compareTimes(one.leadership.lastRequest.sentAt, other.leadership.lastRequest.sentAt),
-  )) {
-    const [{ partition, leadership }] = own;
-    const proof = own[0].proof.answeredAt;
+  const lossesByLeadership = [...groupBy(losses, ({ leadership }) => leadership).values()];
+  lossesByLeadership.sort(([one], [other]) => compareTimes(one.leadership.lastRequest.sentAt, other.leadership.lastRequest.sentAt));
+
+  const events: LossEvent[] = [];
+  for (const lossesOfLeadership of lossesByLeadership) {
+    const [loss] = lossesOfLeadership;
+    const proofAt = loss.proof.answeredAt;
+
     let event = events.at(-1);
-    const earlierProof = event?.proofs.get(partition);
-    const isRepeated = earlierProof !== undefined && isAfter(leadership.firstRequest.answeredAt, earlierProof);
-    if (event === undefined || isRepeated || elapsed(event.until, leadership.lastRequest.sentAt) > RECOVERY_MILLIS) {
-      event = { losses: [], proofs: new Map(), until: proof };
+    if (event === undefined || beginsNewEvent(loss, event)) {
+      event = { losses: [], proofTimes: new Map(), lastProofAt: proofAt };
       events.push(event);
     }
-    event.losses.push(...own);
-    event.proofs.set(partition, proof);
-    if (isAfter(proof, event.until)) event.until = proof;
+
+    event.losses.push(...lossesOfLeadership);
+    event.proofTimes.set(loss.partition, proofAt);
+    if (isAfter(proofAt, event.lastProofAt)) event.lastProofAt = proofAt;
   }
   return events.map((event) => event.losses);
+}
+
+function beginsNewEvent({ partition, leadership }: Loss, previousEvent: LossEvent): boolean {
+  const earlierProofAt = previousEvent.proofTimes.get(partition);
+  const isNextLossOfPartition = earlierProofAt !== undefined && isAfter(leadership.firstRequest.answeredAt, earlierProofAt);
+  const isMuchLater = elapsed(previousEvent.lastProofAt, leadership.lastRequest.sentAt) > RECOVERY_MILLIS;
+  return isNextLossOfPartition || isMuchLater;
 }
 
 /** The facts and sentences that `records-lost` and `offsets-went-back` share. */
@@ -46,32 +62,36 @@ export function factsOf(losses: NonEmpty<Loss>) {
   const [{ acks, acknowledgedBy }] = losses;
   const topics = unique(losses, ({ partition }) => partition.topic);
   const count = sumOf(losses, ({ records }) => records);
-  const successors = unique(losses, ({ missingAt }) => missingAt).filter((broker) => broker !== acknowledgedBy);
-  const setting = message`acks=${acks === -1 ? 'all' : acks}`;
+  const newLeaders = unique(losses, ({ missingAt }) => missingAt).filter((broker) => broker !== acknowledgedBy);
+  const acksSetting = message`acks=${acks === -1 ? 'all' : acks}`;
   const clients = say.clients(losses.map(({ request }) => request.client));
+
   return {
     count,
-    setting,
-    successors,
+    acksSetting,
+    newLeaders,
     topics,
-    subject: topics.length > 1 ? say.pluralize(topics.length, 'topic') : say.topics(topics),
-    acknowledged: message`${say.broker(acknowledgedBy)} acknowledged ${say.pluralize(count, 'record')} that ${clients} wrote with ${setting}`,
-    continued:
-      successors.length > 0
-        ? message`the leader changed, and ${say.brokers(successors)} continued the log without these records`
+    /** `topic "a"`, `3 topics` */
+    topicNames: topics.length > 1 ? say.pluralize(topics.length, 'topic') : say.topics(topics),
+    acknowledgmentSentence: message`${say.broker(acknowledgedBy)} acknowledged ${say.pluralize(count, 'record')} that ${clients} wrote with ${acksSetting}`,
+    continuationSentence:
+      newLeaders.length > 0
+        ? message`the leader changed, and ${say.brokers(newLeaders)} continued the log without these records`
         : message`the same broker later continued the log without these records`,
   };
 }
 
 export function lossFinding(losses: NonEmpty<Loss>, fields: OwnFields): Finding {
   const [{ acknowledgedBy, partition }] = losses;
-  const { topics, successors, count } = factsOf(losses);
+  const { topics, newLeaders, count } = factsOf(losses);
   const requests = losses.map(({ request }) => request);
   const servers = unique(requests, ({ server }) => server);
-  // Merged batches keep only their last request. The first lost one was not sent before the leadership began.
-  const counted = [...requests, ...losses.flatMap(({ isMerged, leadership }) => (isMerged ? leadership.firstRequest : []))];
+
+  // The suggested command must cover all lost batches. Where the model merged batches, it kept only their last request, so the command
+  // begins with the first request of the leadership.
+  const earliestRequests = losses.filter(({ isMerged }) => isMerged).map(({ leadership }) => leadership.firstRequest);
   return findingFrom(requests, {
-    about: { topics, brokers: [acknowledgedBy, ...successors] },
+    about: { topics, brokers: [acknowledgedBy, ...newLeaders] },
     count,
     last: spanOf([...requests, ...losses.map(({ proof }) => proof)]).last,
     resource: partition.topic,
@@ -80,17 +100,23 @@ export function lossFinding(losses: NonEmpty<Loss>, fields: OwnFields): Finding 
       view: 'lines',
       withRecords: true,
       server: servers.length === 1 ? servers[0] : undefined,
-      counted,
+      counted: [...requests, ...earliestRequests],
     },
     ...fields,
   });
 }
 
 /** One sentence for each of the first partitions, and one for the rest. */
-export function byPartition(losses: readonly Loss[], sentence: (losses: NonEmpty<Loss>) => Message): Sentences {
-  const all = [...groupBy(losses, ({ partition }) => partition).values()];
-  const rest = all.length - NAMED_PARTITIONS;
-  return [...all.slice(0, NAMED_PARTITIONS).map(sentence), rest > 0 && message`the rest were in ${say.pluralize(rest, 'other partition')}`];
+export function sentencesByPartition(
+  losses: readonly Loss[],
+  sentence: (partition: Message, losses: NonEmpty<Loss>) => Message,
+): Sentences {
+  const lossesByPartition = [...groupBy(losses, ({ partition }) => partition)];
+  const unnamedCount = lossesByPartition.length - NAMED_PARTITIONS;
+  return [
+    ...lossesByPartition.slice(0, NAMED_PARTITIONS).map(([partition, itsLosses]) => sentence(say.partitions([partition]), itsLosses)),
+    unnamedCount > 0 && message`the rest were in ${say.pluralize(unnamedCount, 'other partition')}`,
+  ];
 }
 
 /** `5 records at offsets 105 to 109` */
@@ -98,6 +124,9 @@ export function recordsAtOffsets(losses: NonEmpty<Loss>): Message {
   const first = losses.reduce((lowest, { firstOffset }) => Math.min(lowest, firstOffset), Number.POSITIVE_INFINITY);
   const last = maxOf(losses, ({ lastOffset }) => lastOffset);
   const count = sumOf(losses, ({ records }) => records);
-  const range = count === last - first + 1 ? message`at offsets ${first} to ${last}` : message`between offsets ${first} and ${last}`;
-  return message`${say.pluralize(count, 'record')} ${first === last ? message`at offset ${first}` : range}`;
+  const records = say.pluralize(count, 'record');
+  if (first === last) return message`${records} at offset ${first}`;
+
+  const isContiguous = count === last - first + 1;
+  return isContiguous ? message`${records} at offsets ${first} to ${last}` : message`${records} between offsets ${first} and ${last}`;
 }

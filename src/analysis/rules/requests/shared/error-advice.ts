@@ -17,15 +17,16 @@ import { reasonsOf } from './error-reasons.ts';
 export function errorAdvice(model: Model, summary: ErrorSummary): Message | string {
   const { failure, hasRecovered } = summary;
   const { kind, action } = errorFacts(failure.request.apiKey, failure.code);
-  const specific = specificAdvice(model, summary);
-  if (specific !== null) return specific;
+  const advice = specificAdvice(model, summary);
+  if (advice !== null) return advice;
   return kind === 'retriable' && hasRecovered ? `Later requests succeeded, so act only if the error keeps coming back. ${action}` : action;
 }
 
 function specificAdvice(model: Model, summary: ErrorSummary): Message | null {
   const { failure, resources, isResent, hasRecovered } = summary;
-  const said = failure.details.message;
+  const brokerMessage = failure.details.message;
   const clients = say.clientsInBrief(summary.clients);
+
   switch (errorNames.get(failure.code)) {
     case 'UNKNOWN_TOPIC_OR_PARTITION':
       if (failure.topic === null || failure.isForUnnamedTopic || hasRecovered) return null;
@@ -46,15 +47,15 @@ function specificAdvice(model: Model, summary: ErrorSummary): Message | null {
     case 'NOT_ENOUGH_REPLICAS_AFTER_APPEND':
       return minIsrAdvice(model, summary);
     case 'INVALID_RECORD':
-      // `LogValidator.validateKey`
-      return said?.includes('without key')
+      // This is the message of `LogValidator.validateKey`.
+      return brokerMessage?.includes('without key')
         ? message`make ${clients} give every record a key, or write to a topic that is not compacted`
         : null;
     case 'INVALID_SESSION_TIMEOUT':
       return message`in ${clients}, set ${clientSetting(model, summary.clients, 'session.timeout.ms')} to a value within the broker's bounds, which are 6 s and 30 min by default`;
     case 'INVALID_CONFIG':
     case 'INVALID_REQUEST':
-      return reasonsOf(failure).said
+      return reasonsOf(failure).brokerMessage
         ? message`in the request of ${clients}, correct what the broker's message objects to`
         : message`look in the log of ${say.broker(failure.broker)} for the reason, which its response does not give`;
     default:
@@ -62,54 +63,69 @@ function specificAdvice(model: Model, summary: ErrorSummary): Message | null {
   }
 }
 
-/** A broker accepts a batch whose size equals the limit (`UnifiedLog.analyzeAndValidateRecords`). */
 function sizeAdvice(model: Model, { failures, resources, clients }: ErrorSummary, key: 'max.message.bytes' | 'segment.bytes'): Message {
-  const who = say.clientsInBrief(clients);
-  const loss = message`Refused records are lost unless they are sent again`;
+  const limit = message`${key} of ${resources.brief}`;
+  const orSendLess = message`or make ${say.clientsInBrief(clients)} send smaller batches`;
+  const lossWarning = message`Refused records are lost unless they are sent again`;
   if (failures.every(isSizeAcceptedLater))
-    return message`batches of that size were accepted later, so check that ${key} of ${resources.brief} is now high enough on all brokers. ${loss}`;
+    return message`batches of that size were accepted later, so check that ${limit} is now high enough on all brokers. ${lossWarning}`;
 
-  const raise = (target: Message) => message`raise ${key} of ${resources.brief} ${target}, or make ${who} send smaller batches. ${loss}`;
-  const bytes = maxOf(failures, ({ largestBatchBytes }) => largestBatchBytes);
-  if (bytes <= 0) return raise(message`above the size of the refused batches`);
+  const largestBytes = maxOf(failures, ({ largestBatchBytes }) => largestBatchBytes);
+  const isSizeUnknown = largestBytes === 0;
+  if (isSizeUnknown) return message`raise ${limit} above the size of the refused batches, ${orSendLess}. ${lossWarning}`;
 
-  // A broker checks the size again after it has recompressed a batch (`UnifiedLog.append`). The size on the wire would then lower the limit.
-  const fitsLimit = ({ topic, first, request }: Failure) =>
-    topic !== null &&
-    Number(model.configs.undisputedValueAt({ type: TOPIC, name: topic.name }, key, first, request.server)?.value) >= bytes;
-  if (failures.every(fitsLimit))
-    return message`check whether ${key} of ${resources.brief} is still at least ${bytes} (the largest refused batch) on all brokers. If so, check its compression.type, since the limit also applies after recompression. ${loss}`;
-  return raise(message`to at least ${bytes} (the largest refused batch, in bytes)`);
+  // A batch that fits the limit on the wire can still be refused: a broker checks again after recompressing it (`UnifiedLog.append`).
+  const fitsKnownLimit = failures.every((failure) => {
+    const limitBytes = numericTopicConfig(model, failure, key);
+    return limitBytes !== null && limitBytes >= largestBytes;
+  });
+  if (fitsKnownLimit) {
+    const checkLimit = message`check whether ${limit} is still at least ${largestBytes} (the largest refused batch) on all brokers`;
+    return message`${checkLimit}. If so, check its compression.type, since the limit also applies after recompression. ${lossWarning}`;
+  }
+
+  // A broker accepts a batch whose size equals the limit (`UnifiedLog.analyzeAndValidateRecords`).
+  return message`raise ${limit} to at least ${largestBytes} (the largest refused batch, in bytes), ${orSendLess}. ${lossWarning}`;
+}
+
+/** The value of a config of the failure's topic when the failure began; null if the capture doesn't show it. */
+function numericTopicConfig(model: Model, { topic, first, request }: Failure, key: string): number | null {
+  if (topic === null) return null;
+
+  const value = model.configs.undisputedValueAt({ type: TOPIC, name: topic.name }, key, first, request.server)?.value ?? null;
+  return value === null ? null : Number(value);
 }
 
 function isSizeAcceptedLater({ topic, largestBatchBytes, last }: Failure): boolean {
-  const accepted = (topic?.flows ?? []).flatMap(({ largestAccepted }) => largestAccepted ?? []);
-  return largestBatchBytes > 0 && accepted.some(({ bytes, at }) => bytes >= largestBatchBytes && isAfter(at, last));
+  const acceptedBatches = (topic?.flows ?? []).flatMap(({ largestAccepted }) => largestAccepted ?? []);
+  return largestBatchBytes > 0 && acceptedBatches.some(({ bytes, at }) => bytes >= largestBatchBytes && isAfter(at, last));
 }
 
 /** Old brokers also give this error for a leader that is down (`MetadataCache.getPartitionMetadata`). */
 function listenerAdvice(model: Model, { failures, failure, hasRecovered }: ErrorSummary): Message | null {
-  const lacking = brokersWithoutListener(model, failures);
-  if (lacking.length === 0) return null;
+  const unlistedBrokers = brokersWithoutListener(model, failures);
+  if (unlistedBrokers.length === 0) return null;
 
-  const brokers = say.brokers(lacking);
+  const brokers = say.brokers(unlistedBrokers);
   const listener = message`a listener like that at ${say.server(failure.request.server)}`;
-  const condition = hasRecovered ? 'the error comes back' : message`${brokers} ${say.be(lacking.length, 'present')} running`;
+  const condition = hasRecovered ? 'the error comes back' : message`${brokers} ${say.be(unlistedBrokers.length, 'present')} running`;
   return message`if ${condition}, add ${listener} to ${brokers}, with the same name. Set it in listeners, advertised.listeners and listener.security.protocol.map (needs a restart). Keep the other listeners, which clients may be using`;
 }
 
 function minIsrAdvice(model: Model, { failure, failures, resources, hasRecovered }: ErrorSummary): Message | null {
-  const { topic, first, request } = failure;
+  const { topic } = failure;
   if (topic === null) return null;
+
   if (hasRecovered)
     return message`to prevent this, give ${resources.brief} more replicas than min.insync.replicas, and stop a broker only while all replicas are in sync`;
+
   const outOfSync = failures.flatMap((each) => shortIsrs(model).get(each) ?? []);
   if (outOfSync.length > 0) return withMinIsrAdvice(message`bring back ${say.brokers(outOfSync.map(({ broker }) => broker))}`, outOfSync);
+
   const replicas = topic.stateOf(0)?.replicas.length ?? 0;
-  const required = Number(
-    model.configs.undisputedValueAt({ type: TOPIC, name: topic.name }, 'min.insync.replicas', first, request.server)?.value,
-  );
-  if (replicas > 0 && replicas < required)
+  const minIsr = numericTopicConfig(model, failure, 'min.insync.replicas');
+  const hasTooFewReplicas = minIsr !== null && replicas > 0 && replicas < minIsr;
+  if (hasTooFewReplicas)
     return message`add replicas to ${say.topic(topic)}, which has only ${replicas}. Only if fewer copies of acknowledged records are enough, set min.insync.replicas=${replicas} on it`;
   return message`bring back any broker that is missing from the ISR of ${resources.brief} (kafka-topics --describe). Only if fewer copies of acknowledged records are enough, lower its min.insync.replicas`;
 }

@@ -10,7 +10,7 @@ import { membersOf } from '../../../entities/memberships.ts';
 import { type Flow, flowsOf, type Topic } from '../../../entities/topics.ts';
 import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed, servedApi } from '../../../findings/peers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
-import { dataPathApis } from '../../../inference/requests/triage.ts';
+import { dataPathApis } from '../../../inference/requests/error-verdicts.ts';
 import type { AcceptedLogin } from '../../../model/logins.ts';
 import type { Member } from '../../../model/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
@@ -25,6 +25,9 @@ import { type ErrorSummary, membershipErrors } from './error-findings.ts';
 //   reading or writing a topic         read or wrote that topic without an error
 //   a group                            is a member of that group, and that API succeeded for it
 //   its version, or no named resource  sent that API to that listener successfully
+//
+// An `Attempt` has the traits in which a client and its peer may differ, such as software and principal. `comparedWithPeer` takes the failed
+// attempts, the candidates, a function that turns a candidate into a peer or rejects it with null, and the words for the peer's success.
 
 /** Both consumers and producers use these APIs. */
 const topicLookups = apiKeysOf('Metadata', 'DescribeTopicPartitions');
@@ -35,26 +38,48 @@ const resourceIndependentErrors = errorCodesOf('UNSUPPORTED_VERSION', 'CLUSTER_A
 
 /** Compares the clients of a finding about errors with a peer. Empty if the errors ended, or have a known cause. */
 export function peerSentences(model: Model, summary: ErrorSummary): Sentences {
-  const { errors, failure, codes, hasRecovered, isResent } = summary;
-  const { request, code, resource, details, topic, group } = failure;
+  const { errors, failure, clients, hasRecovered, isResent } = summary;
   if (hasRecovered || isResent || errors.some(({ cause }) => cause !== undefined)) return [];
   if (errors[0].family === 'login') return comparedLogins(model, summary);
-  const isClusterState = (each: number) => errorFacts(request.apiKey, each).kind !== 'failure' && !clientSpecificRetriable.has(each);
-  if (codes.some((each) => isClusterState(each) || membershipErrors.has(each))) return [];
-  const isSameTask = ({ failure: other }: (typeof errors)[number]) =>
-    other.request.apiKey === request.apiKey && other.resource?.name === resource?.name && other.details.group === details.group;
-  const failed = errors.filter(isSameTask).map((each) => failedAttempt(model, each.failure)) as NonEmpty<Attempt>;
-  if (topic !== null && (request.apiKey === PRODUCE || readApis.has(request.apiKey) || topicLookups.has(request.apiKey)))
-    return comparedInTopic(model, failed, topic, request.apiKey, summary);
-  if (group !== null && topic === null) return comparedInGroup(model, failed, group, summary);
-  // An admin request fails because of its content, such as a quota entity or an ACL, and a peer's request had other content.
-  const isUnspecific = dataPathApis.has(request.apiKey) && resource === null && details.transactionalId === null;
-  return isUnspecific || resourceIndependentErrors.has(code) ? comparedWithServed(model, failed, request.apiKey, summary.clients) : [];
+
+  const { topic, group } = failure;
+  const { apiKey } = failure.request;
+  if (!summary.codes.every((code) => dependsOnClient(apiKey, code))) return [];
+
+  const failedAttempts = attemptsLikeFirst(model, summary, (other) => isSameTask(other, failure));
+  const readsOrWrites = apiKey === PRODUCE || readApis.has(apiKey) || topicLookups.has(apiKey);
+  if (topic !== null && readsOrWrites) return comparedInTopic(model, failedAttempts, topic, apiKey, summary);
+  if (group !== null && topic === null) return comparedInGroup(model, failedAttempts, group, summary);
+  return isIndependentOfContent(failure) ? comparedWithServed(model, failedAttempts, apiKey, clients) : [];
+}
+
+/** False for an error that describes the state of the cluster or of a group. */
+function dependsOnClient(apiKey: number, code: number): boolean {
+  if (membershipErrors.has(code)) return false;
+  return errorFacts(apiKey, code).kind === 'failure' || clientSpecificRetriable.has(code);
+}
+
+function isSameTask(one: Failure, other: Failure): boolean {
+  return (
+    one.request.apiKey === other.request.apiKey && one.resource?.name === other.resource?.name && one.details.group === other.details.group
+  );
+}
+
+/** An admin request usually fails because of its content, such as a quota entity or an ACL, and a peer's request had other content. */
+function isIndependentOfContent({ request, code, resource, details }: Failure): boolean {
+  if (resourceIndependentErrors.has(code)) return true;
+  return dataPathApis.has(request.apiKey) && resource === null && details.transactionalId === null;
+}
+
+/** The attempts of the first failure, and of the later ones that are similar to it. */
+function attemptsLikeFirst(model: Model, { failure, failures }: ErrorSummary, isSimilar: (other: Failure) => boolean): NonEmpty<Attempt> {
+  const similarFailures = failures.slice(1).filter(isSimilar);
+  return [failedAttempt(model, failure), ...similarFailures.map((other) => failedAttempt(model, other))];
 }
 
 function failedAttempt(model: Model, { request, details: { apiVersion, software, login }, first, last }: Failure): Attempt {
-  const known = attemptOf(model, request);
-  const attempt = { ...known, span: { first, last }, software: software ?? known.software ?? null };
+  const clientTraits = attemptOf(model, request);
+  const attempt = { ...clientTraits, span: { first, last }, software: software ?? clientTraits.software ?? null };
   if (login !== null) return { ...attempt, principal: null, mechanism: login.mechanism };
   return { ...attempt, api: apiVersion === null ? null : { key: request.apiKey, version: apiVersion } };
 }
@@ -62,21 +87,26 @@ function failedAttempt(model: Model, { request, details: { apiVersion, software,
 const loginsByUser = memoized(({ logins }) => groupBy(logins.all(), ({ user }) => user));
 const loginsByServer = memoized(({ logins }) => groupBy(logins.all(), ({ request }) => request.server));
 
-function comparedLogins(model: Model, { errors, failure }: ErrorSummary): Sentences {
-  const { server } = failure.request;
-  const user = failure.details.login?.user ?? null;
-  const own = errors.filter((each) => (each.failure.details.login?.user ?? null) === user);
-  const failed = own.map((each) => failedAttempt(model, each.failure)) as NonEmpty<Attempt>;
-  // Processes on one host may share a client id.
-  const keyOf = ({ client, software, mechanism }: Attempt) => JSON.stringify([client?.serial, software, mechanism]);
-  const failing = new Set(failed.map(keyOf));
+function comparedLogins(model: Model, summary: ErrorSummary): Sentences {
+  const userOf = ({ details }: Failure) => details.login?.user ?? null;
+  const { server } = summary.failure.request;
+  const user = userOf(summary.failure);
+  const failedAttempts = attemptsLikeFirst(model, summary, (other) => userOf(other) === user);
+
+  const failingProcesses = new Set(failedAttempts.map(processKey));
   const toPeer = ({ request, software, mechanism, last }: AcceptedLogin) => {
     const peer = { ...attemptOf(model, request), span: { first: request.sentAt, last }, software, mechanism };
-    return isOneCluster(model, request.server, server) && !failing.has(keyOf(peer)) ? peer : null;
+    return isOneCluster(model, request.server, server) && !failingProcesses.has(processKey(peer)) ? peer : null;
   };
+
   if (user === null)
-    return comparedWithPeer(failed, loginsByServer(model).get(server), toPeer, () => message`logged in at the same listener`);
-  return comparedWithPeer(failed, loginsByUser(model).get(user), toPeer, () => message`logged in as the same user`);
+    return comparedWithPeer(failedAttempts, loginsByServer(model).get(server), toPeer, () => message`logged in at the same listener`);
+  return comparedWithPeer(failedAttempts, loginsByUser(model).get(user), toPeer, () => message`logged in as the same user`);
+}
+
+/** Processes on one host may share a client id, so their software and mechanism help to tell them apart. */
+function processKey({ client, software, mechanism }: Attempt): string {
+  return JSON.stringify([client?.serial, software, mechanism]);
 }
 
 /** The flows of records without an error, by topic. */
@@ -91,29 +121,42 @@ const errorFreeFlows = memoized((model) => {
   return { producer: byTopic('producer'), consumer: byTopic('consumer') };
 });
 
-function comparedInTopic(model: Model, failed: NonEmpty<Attempt>, topic: Topic, apiKey: number, { clients }: ErrorSummary): Sentences {
-  const failing = new Set(clients);
-  const { producer, consumer } = errorFreeFlows(model);
-  const isWrite = apiKey === PRODUCE || (topicLookups.has(apiKey) && producer.has(topic));
+function comparedInTopic(
+  model: Model,
+  failedAttempts: NonEmpty<Attempt>,
+  topic: Topic,
+  apiKey: number,
+  { clients }: ErrorSummary,
+): Sentences {
+  const { producer: writesByTopic, consumer: readsByTopic } = errorFreeFlows(model);
+  // A lookup doesn't show whether its client wants to write or to read. It is compared with a producer if there is one.
+  const isWrite = apiKey === PRODUCE || (topicLookups.has(apiKey) && writesByTopic.has(topic));
+  const candidates = isWrite ? writesByTopic.get(topic) : readsByTopic.get(topic);
+
+  const failingClients = new Set(clients);
   const toPeer = ({ request, first, principal }: Flow) => {
+    if (failingClients.has(request.client)) return null;
     // A flow's record count includes records that got no response, so also require a successful Produce.
-    if (failing.has(request.client) || (isWrite && servedApi(model, request, PRODUCE) === null)) return null;
+    if (isWrite && servedApi(model, request, PRODUCE) === null) return null;
     return { ...attemptOf(model, request), principal, span: { first, last: request.answeredAt }, api: servedApi(model, request, apiKey) };
   };
+
   const success = message`${isWrite ? 'wrote to' : 'read from'} ${say.topic(topic)}`;
-  return comparedWithPeer(failed, (isWrite ? producer : consumer).get(topic), toPeer, () => success);
+  return comparedWithPeer(failedAttempts, candidates, toPeer, () => success);
 }
 
-function comparedInGroup(model: Model, failed: NonEmpty<Attempt>, group: Group, { failure, clients }: ErrorSummary): Sentences {
+function comparedInGroup(model: Model, failedAttempts: NonEmpty<Attempt>, group: Group, { failure, clients }: ErrorSummary): Sentences {
   const { apiKey } = failure.request;
-  const failing = new Set(clients);
+  const failingClients = new Set(clients);
   const toPeer = ({ request, lastRequest, generation }: Member) => {
     const api = servedApi(model, lastRequest, apiKey);
-    if (api === null || generation === 0 || failing.has(lastRequest.client)) return null;
+    const hasJoined = generation !== 0;
+    if (api === null || !hasJoined || failingClients.has(lastRequest.client)) return null;
     return { ...attemptOf(model, lastRequest), span: { first: request.sentAt, last: lastRequest.answeredAt }, api };
   };
+
   return comparedWithPeer(
-    failed,
+    failedAttempts,
     membersOf(model, group),
     toPeer,
     () => message`succeeded with ${say.api(apiKey)} as a member of ${say.group(group)}`,

@@ -17,27 +17,33 @@ const GENERIC_MESSAGE = 'This most likely occurs because of a request being malf
 /** Why requests failed, and the configs that are relevant to the error. `detail` is the fact that best shows the cause. */
 export function refusalFields(model: Model, summary: ErrorSummary, hint: Hint | null, detail?: Line) {
   const { failure, resources, isResent } = summary;
-  const { said, meaning, fields } = reasonsOf(failure);
-  const cause = hint?.isBackground ? null : (hint?.sentence ?? said ?? meaning);
-  const [fact, ...otherFacts] = [detail, hint?.sentence, said, fields].filter((each) => each && each !== cause);
+  const { brokerMessage, codeMeaning, requestFields } = reasonsOf(failure);
+
+  // The cause is the most specific explanation. A hint that is mere background proves none. All other sentences are supporting facts.
+  const bestExplanation = hint?.sentence ?? brokerMessage ?? codeMeaning;
+  const cause = hint?.isBackground ? null : bestExplanation;
+  const [mainFact, ...otherFacts] = [detail, hint?.sentence, brokerMessage, requestFields].filter((fact) => fact && fact !== cause);
+
+  // A title names one resource, except for that about split batches, which names none.
+  const resourcesInTitle = isResent ? 0 : 1;
   return {
     cause,
     probableCause: hint?.probableCause,
-    seen: [fact, inSentences(...peerSentences(model, summary))],
+    seen: [mainFact, inSentences(...peerSentences(model, summary))],
     outcome: successSentence(model, summary.failures),
-    more: [resources.count > (isResent ? 0 : 1) && message`the requests were for ${resources.listed}`, ...otherFacts],
+    more: [resources.count > resourcesInTitle && message`the requests were for ${resources.listed}`, ...otherFacts],
     showValuesOf: [...configsOfError(failure.request.apiKey, failure.effectiveCode), ...(hint?.configKeys ?? [])],
   } satisfies Partial<Finding>;
 }
 
 /** Sentences on why a request failed: the broker's error message, the meaning of the error code, and the relevant fields of the request. */
 export function reasonsOf({ request: { apiKey }, code, details }: Failure) {
-  const said = details.message?.startsWith(GENERIC_MESSAGE) ? null : details.message;
+  const specificMessage = details.message?.startsWith(GENERIC_MESSAGE) ? null : details.message;
   const fields = details.fields.map(([name, value]) => message`${literal(name)} ${fieldValue(name, value)}`);
   return {
-    said: said === null ? null : message`the broker said ${say.quoted(said)}`,
-    meaning: literal(errorFacts(apiKey, code).meaning),
-    fields: fields.length > 0 && message`the request has ${say.list(fields)}`,
+    brokerMessage: specificMessage === null ? null : message`the broker said ${say.quoted(specificMessage)}`,
+    codeMeaning: literal(errorFacts(apiKey, code).meaning),
+    requestFields: fields.length > 0 ? message`the request has ${say.list(fields)}` : null,
   };
 }
 

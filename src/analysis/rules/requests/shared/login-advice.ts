@@ -21,6 +21,7 @@ export function loginAdvice(model: Model, summary: ErrorSummary): Message | stri
   const { request, code, details } = summary.failure;
   const who = say.clientsInBrief(summary.clients);
   const error = errorNames.get(code);
+
   if (error === 'SASL_AUTHENTICATION_FAILED')
     return adviceOnReason(details.message ?? '', who) ?? credentialAdvice(details.login?.mechanism ?? null, who);
   if (error === 'UNSUPPORTED_SASL_MECHANISM') return mechanismAdvice(model, summary);
@@ -31,41 +32,47 @@ export function loginAdvice(model: Model, summary: ErrorSummary): Message | stri
 }
 
 function mechanismAdvice(model: Model, { failures, clients }: ErrorSummary): Message {
-  const set = message`in ${say.clientsInBrief(clients)}, set ${clientSetting(model, clients, 'sasl.mechanism')} to`;
-  const mayExpose = (mechanism: string) =>
-    failures.some(
-      ({ request, details: { offeredMechanisms } }) =>
-        speaksPlaintextKafka(model, request.server) && (offeredMechanisms.length === 0 || offeredMechanisms.includes(mechanism)),
-    );
-  const secrets = [mayExpose('PLAIN') && message`a PLAIN password`, mayExpose('OAUTHBEARER') && message`an OAUTHBEARER token`];
+  const setting = clientSetting(model, clients, 'sasl.mechanism');
+  const exposedSecrets: Message[] = [];
+  if (mayBeOfferedWithoutTls(model, failures, 'PLAIN')) exposedSecrets.push(message`a PLAIN password`);
+  if (mayBeOfferedWithoutTls(model, failures, 'OAUTHBEARER')) exposedSecrets.push(message`an OAUTHBEARER token`);
+
   return inSentences(
-    message`${set} ${offersMessage(failures)}`,
-    secrets.some(Boolean) && message`this listener has no TLS, so ${say.joined(' or ', ...secrets)} travels unencrypted`,
+    message`in ${say.clientsInBrief(clients)}, set ${setting} to ${offersMessage(failures)}`,
+    exposedSecrets.length > 0 && message`this listener has no TLS, so ${say.joined(' or ', ...exposedSecrets)} travels unencrypted`,
   );
+}
+
+function mayBeOfferedWithoutTls(model: Model, failures: readonly Failure[], mechanism: string): boolean {
+  return failures.some(({ request, details: { offeredMechanisms } }) => {
+    const isOfferUnknown = offeredMechanisms.length === 0;
+    return speaksPlaintextKafka(model, request.server) && (isOfferUnknown || offeredMechanisms.includes(mechanism));
+  });
 }
 
 /** `PLAIN or SCRAM-SHA-512, which this listener offers` */
 function offersMessage(failures: readonly Failure[]): Message {
-  const known = failures.filter(({ details }) => details.offeredMechanisms.length > 0);
-  const offers = groupByFields(known, ({ details }) => details.offeredMechanisms.toSorted()).map(([{ details, request }]) => ({
+  const failuresWithOffer = failures.filter(({ details }) => details.offeredMechanisms.length > 0);
+  const offers = groupByFields(failuresWithOffer, ({ details }) => details.offeredMechanisms.toSorted()).map(([{ details, request }]) => ({
     names: say.joined(' or ', ...details.offeredMechanisms.map(literal)),
     server: say.server(request.server),
   }));
+
   if (offers[0] === undefined) return message`one of the listener's sasl.enabled.mechanisms`;
   if (offers.length === 1) return message`${offers[0].names}, which this listener offers`;
   return message`a mechanism that its listeners offer. They differ: ${say.list(offers.map(({ names, server }) => message`${server} has ${names}`))}`;
 }
 
 /** For the error messages which show that the credentials were not at fault. */
-function adviceOnReason(said: string, who: Message): Message | null {
+function adviceOnReason(brokerMessage: string, who: Message): Message | null {
   // `SaslServerAuthenticator.ensurePrincipalUnchanged`
-  if (said.includes('Cannot change principals'))
+  if (brokerMessage.includes('Cannot change principals'))
     return message`make ${who} keep the same principal when it renews its credentials, for example with a fixed token subject or AWS role session name`;
   // `PlainSaslServer`, `ScramSaslServer` and `OAuthBearerSaslServer`
-  if (said.includes('Client requested an authorization id'))
+  if (brokerMessage.includes('Client requested an authorization id'))
     return message`remove the authorization id from the login of ${who}, or make it equal to the user name`;
   // Amazon MSK limits the rate of new connections with IAM.
-  if (said.includes('Too many connects')) return message`make ${who} reuse its connections, and wait longer before it reconnects`;
+  if (brokerMessage.includes('Too many connects')) return message`make ${who} reuse its connections, and wait longer before it reconnects`;
   return null;
 }
 

@@ -9,7 +9,7 @@ import { type Message, message } from '../../../../wording/message.ts';
 import { type Failure, failuresOf } from '../../../entities/failures.ts';
 import { aboutResource, type Finding, type Sentences } from '../../../findings/rule.ts';
 import { operationFinding } from '../../../findings/wording/operations.ts';
-import { unknownTopicErrors } from '../../../inference/requests/blame.ts';
+import { unknownTopicErrors } from '../../../inference/requests/change-effects.ts';
 import type { Replacement } from '../../../inference/requests/replacements.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
@@ -28,8 +28,10 @@ const changesByTopic = memoized(({ configs }) =>
 
 /** The configs in which the new topic differs from the old one, or may differ because the old value is unknown. */
 export function changedConfigs(model: Model, { topic, creation }: Replacement): ConfigChange[] {
-  const all = changesByTopic(model).get(topic.name) ?? [];
-  return all.filter(({ by }) => by !== null && creation !== undefined && compareTimes(by.sentAt, creation.request.sentAt) === 0);
+  if (creation === undefined) return [];
+
+  const changes = changesByTopic(model).get(topic.name) ?? [];
+  return changes.filter(({ by: request }) => request !== null && compareTimes(request.sentAt, creation.request.sentAt) === 0);
 }
 
 const unknownTopicFailures = memoized((model) =>
@@ -41,51 +43,65 @@ const unknownTopicFailures = memoized((model) =>
 
 /** The requests that failed because the topic was gone. */
 export function failuresDuring(model: Model, { topic, first, last }: Replacement): Failure[] {
-  const all = unknownTopicFailures(model).get(topic) ?? [];
-  return all.filter((each) => isAfter(each.last, first) && !(elapsed(last, each.first) > PROPAGATION_MILLIS));
+  const failures = unknownTopicFailures(model).get(topic) ?? [];
+  return failures.filter((failure) => {
+    const beganMuchLater = elapsed(last, failure.first) > PROPAGATION_MILLIS;
+    return isAfter(failure.last, first) && !beganMuchLater;
+  });
 }
 
 export function replacementFinding(model: Model, replacement: Replacement): Finding {
-  const { topic, deletion, creation, idChange, first, last } = replacement;
+  const { topic, deletion, creation, last } = replacement;
   const changes = changedConfigs(model, replacement);
-  const undescribed = changes
-    .slice(MAX_DESCRIBED)
-    .filter(({ effect }) => effect === 'changed')
-    .map(({ key }) => say.configKey(key));
   const failures = failuresDuring(model, replacement);
-  const ofDeletion = deletion && operationFinding(model, [deletion]);
+  const deletionFields = deletion ? operationFinding(model, [deletion]) : uncapturedDeletionFields(replacement, failures);
+
   return {
-    // The topic was gone by the first error.
-    ...(ofDeletion ?? { ...aboutResource(topic), count: 1, first: failures.length > 0 ? spanOf(failures).first : first, last }),
+    ...deletionFields,
     title: message`${say.topic(topic)} was deleted and created again`,
-    text: [
-      ...whoDidIt(replacement),
-      message`the records of the old topic are gone`,
-      ...changes
-        .slice(0, MAX_DESCRIBED)
-        .map(
-          (change) =>
-            message`in the new topic, ${say.configKey(change.key)} ${change.effect === 'changed' ? 'went' : 'was set'}${valuesMessage(change)}`,
-        ),
-      undescribed.length > 0 && message`the new topic also differs in ${say.list(undescribed)}`,
-    ],
+    text: [...whoDidIt(replacement), message`the records of the old topic are gone`, ...configSentences(changes)],
     about: {
       topics: [topic],
       clients: [deletion, creation].flatMap((each) => each?.request.client ?? []),
       configKeys: changes.map(({ key }) => key),
     },
     until: last,
-    subjects: [...(ofDeletion?.subjects ?? [topic]), replacement, ...failures],
-    ...(idChange && !deletion && { proof: idChange.to.sentAt }),
-    evidence: idChange
-      ? {
-          view: 'lines',
-          apis: new Set([...replacingApis, idChange.from.apiKey, idChange.to.apiKey]),
-          resource: topic,
-          since: idChange.from.sentAt,
-        }
-      : { view: 'lines', apis: replacingApis, resource: topic },
+    subjects: [...(deletionFields.subjects ?? [topic]), replacement, ...failures],
+    evidence: evidenceOf(replacement),
   };
+}
+
+function uncapturedDeletionFields({ topic, idChange, first, last }: Replacement, failures: readonly Failure[]) {
+  return {
+    ...aboutResource(topic),
+    count: 1,
+    // The topic was gone by the first error.
+    first: failures.length > 0 ? spanOf(failures).first : first,
+    last,
+    subjects: [topic],
+    ...(idChange && { proof: idChange.to.sentAt }),
+  };
+}
+
+function configSentences(changes: readonly ConfigChange[]): Sentences {
+  const sentences = changes.slice(0, MAX_DESCRIBED).map((change) => {
+    const verb = change.effect === 'changed' ? 'went' : 'was set';
+    return message`in the new topic, ${say.configKey(change.key)} ${verb}${valuesMessage(change)}`;
+  });
+
+  const otherKeys = changes
+    .slice(MAX_DESCRIBED)
+    .filter(({ effect }) => effect === 'changed')
+    .map(({ key }) => say.configKey(key));
+  return [...sentences, otherKeys.length > 0 && message`the new topic also differs in ${say.list(otherKeys)}`];
+}
+
+function evidenceOf({ topic, idChange }: Replacement): Finding['evidence'] {
+  if (idChange === undefined) return { view: 'lines', apis: replacingApis, resource: topic };
+
+  // The command also shows the two exchanges that have the old and the new topic id.
+  const apis = new Set([...replacingApis, idChange.from.apiKey, idChange.to.apiKey]);
+  return { view: 'lines', apis, resource: topic, since: idChange.from.sentAt };
 }
 
 function whoDidIt({ topic, deletion, creation }: Replacement): Sentences {
@@ -96,6 +112,7 @@ function whoDidIt({ topic, deletion, creation }: Replacement): Sentences {
     const delay = say.duration(elapsed(deleter.sentAt, creator.sentAt));
     return [message`${deleted}, and ${creatorMessage(deleter, creator)}created it again ${delay} later`];
   }
+
   return [
     deleted,
     creator && message`${say.actor(creator)} created ${say.topic(topic)}`,

@@ -1,0 +1,88 @@
+import { elapsed, isAfter } from '../../../../request/instants.ts';
+import type { Client } from '../../../../request/request-info.ts';
+import { literal, type Message, message } from '../../../../wording/message.ts';
+import type { Failure } from '../../../entities/failures.ts';
+import type { Line, Sentences } from '../../../findings/rule.ts';
+import { endSentences, laterAuthors, outcomeSentences } from '../../../findings/wording/config-outcomes.ts';
+import { accessOutcomeSentence } from '../../../findings/wording/operations.ts';
+import { successSentence } from '../../../findings/wording/recoveries.ts';
+import { inSentences } from '../../../findings/wording/sentences.ts';
+import { areRestored } from '../../../inference/configs/outcomes.ts';
+import { type CausingChange, fixOf, isConfigChange } from '../../../inference/requests/blame.ts';
+import { PAUSE_MILLIS } from '../../../model/errors.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
+import type { ErrorSummary } from './error-findings.ts';
+
+/** What became of a change that made requests fail, and of those failures. */
+export interface ChangeOutcome {
+  /** How the failures ended or, if the capture doesn't show that, what became of the change. */
+  readonly sentence: Line;
+  readonly furtherSentences: Sentences;
+  /** The clients that these sentences name. */
+  readonly clients: readonly Client[];
+  readonly isUndone: boolean;
+}
+
+export function changeOutcome(model: Model, cause: CausingChange, summary: ErrorSummary): ChangeOutcome {
+  const fix = endingChange(cause, summary);
+  const endOfFailures = fix ? fixSentence(fix, cause) : successSentence(model, summary.failures);
+  const laterHistory = historySentences(model, cause, fix);
+
+  const fixer = fix?.request ? [fix.request.client] : [];
+  const authors = isConfigChange(cause.change) ? laterAuthors([cause.change]) : [];
+  return {
+    sentence: endOfFailures ?? inSentences(...laterHistory),
+    furtherSentences: endOfFailures ? laterHistory : [],
+    clients: [...fixer, ...authors],
+    isUndone: isUndone(model, cause, summary.failures),
+  };
+}
+
+/** The later change that ended the failures. There is none if they had already stopped before it, for whatever reason. */
+function endingChange(cause: CausingChange, { failures, last }: ErrorSummary): CausingChange | undefined {
+  const fix = fixOf(cause, failures);
+  if (fix === undefined) return undefined;
+
+  const hadRecovered = failures.every(({ recovered }) => recovered !== null && isAfter(fix.at, recovered));
+  const hadStopped = elapsed(last, fix.at) > PAUSE_MILLIS;
+  return hadRecovered || hadStopped ? undefined : fix;
+}
+
+function fixSentence(fix: CausingChange, cause: CausingChange): Message {
+  const isQuotaChange = 'entity' in cause.change;
+  const actor = fix.request ? say.actor(fix.request) : 'somebody';
+  const sentence = message`the ${isQuotaChange ? 'throttling' : 'failures'} lasted until ${actor} ${literal(fixText(fix, cause))}`;
+
+  // The exact time of a config change is known only from its request.
+  const statesDuration = isConfigChange(cause.change) && cause.request !== null && fix.request !== null;
+  return statesDuration ? message`${sentence}, ${say.duration(elapsed(cause.at, fix.at))} after the change` : sentence;
+}
+
+function fixText({ change }: CausingChange, { change: cause }: CausingChange): string {
+  if (isConfigChange(change)) {
+    if (change.op === 'DELETE') return 'removed the override';
+    return change.isUndo ? 'undid the change' : 'changed the value again';
+  }
+  if (change.kind === 'quota') {
+    if (change.value === null) return 'removed the quota';
+    const wasRemoved = 'entity' in cause && cause.value === null;
+    return wasRemoved ? 'set the quota again' : 'raised the quota';
+  }
+  if ('acl' in change) return change.kind === 'acl-deleted' ? 'deleted the ACL' : 'created the ACL again';
+  return 'created the topic again';
+}
+
+/** What later happened to the config, ACL or quota. If a fix has a sentence of its own, a config needs only its state at the end. */
+function historySentences(model: Model, { change }: CausingChange, fix: CausingChange | undefined): Sentences {
+  if (!isConfigChange(change)) return [accessOutcomeSentence(model, [change])];
+  return fix ? endSentences(model, [change]) : outcomeSentences(model, [change]);
+}
+
+function isUndone(model: Model, cause: CausingChange, failures: readonly Failure[]): boolean {
+  if (isConfigChange(cause.change) && areRestored(model, [cause.change])) return true;
+
+  // The old value may be unknown, so a last change after which the failures stopped counts as an undo.
+  const fix = fixOf(cause, failures);
+  return fix !== undefined && fix.next === undefined;
+}
