@@ -12,7 +12,7 @@ const MAX_VARIANTS = 5;
 /** The changes that one client made to the same keys of one or more resources of a cluster. */
 export interface Batch {
   readonly changes: Changes;
-  /** The changes to the first resource; the other resources got the same. Null if the values vary too much to list. */
+  /** The changes of the first request; the other requests made the same ones. Null if the values vary too much to list. */
   readonly parts: Changes | null;
 }
 
@@ -23,24 +23,34 @@ export function senderKeyOf(model: Model, { server, by, resource }: Pick<ConfigC
 
 /** Groups changes by request, and then merges similar requests into batches. Sorted by time. */
 export function batches(model: Model, changes: readonly ConfigChange[]): Batch[] {
-  const requests = groupBy(changes, (change) => change.by ?? change);
-  const byKeys = groupByFields(requests.values(), (parts) => [
-    senderKeyOf(model, parts[0]),
-    parts[0].by?.principal,
-    parts.map(({ key }) => key),
-  ]);
-  return byKeys
-    .flatMap((group): Batch[] => {
-      const variants = groupByFields(group, (parts) =>
-        parts.map(({ from, to, edit, isSecret }) => [isSecret || [from.value, to.value ?? edit], to.isSet]),
-      );
-      const batchOf = (some: typeof group, isAlike: boolean) => ({
-        changes: some.flat() as unknown as Changes,
-        parts: isAlike ? some[0] : null,
-      });
-      return variants.length > MAX_VARIANTS ? [batchOf(group, false)] : variants.map((variant) => batchOf(variant, true));
-    })
-    .sort((one, other) => elapsed(other.changes[0].at, one.changes[0].at) || 0);
+  const requests = groupBy(changes, (change) => change.by ?? change).values();
+  const bySenderAndKeys = groupByFields(requests, (requestChanges) => {
+    const [first] = requestChanges;
+    return [senderKeyOf(model, first), first.by?.principal, requestChanges.map(({ key }) => key)];
+  });
+  return bySenderAndKeys.flatMap(splitByValues).sort(compareStarts);
+}
+
+/** Makes one batch for each combination of values. Each item of `requests` holds the changes of one request. */
+function splitByValues(requests: NonEmpty<Changes>): Batch[] {
+  const variants = groupByFields(requests, (changes) => changes.map(valueIdentityOf));
+  if (variants.length > MAX_VARIANTS) return [{ changes: concatenate(requests), parts: null }];
+  return variants.map((variant) => ({ changes: concatenate(variant), parts: variant[0] }));
+}
+
+function valueIdentityOf({ from, to, edit, isSecret }: ConfigChange): unknown[] {
+  if (isSecret) return [to.isSet];
+  // If the resulting value is unknown, as it can be after an APPEND, the requested edit stands for it.
+  return [to.isSet, from.value, to.value ?? edit];
+}
+
+function concatenate([first, ...others]: NonEmpty<Changes>): Changes {
+  return [...first, ...others.flat()];
+}
+
+/** Batches without a time keep their order. */
+function compareStarts(one: Batch, other: Batch): number {
+  return elapsed(other.changes[0].at, one.changes[0].at) || 0;
 }
 
 /** Whether a change deletes a key that may never have been set. A reconciler deletes all keys that are not in its desired state. */

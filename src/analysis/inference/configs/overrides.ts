@@ -1,3 +1,4 @@
+import { isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { isClusterDefault } from '../../../configs/values.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
@@ -30,22 +31,43 @@ export interface Override {
  * The values that hid a write to a broker default when it was made, and still do at the end of the capture: one list for the brokers, and
  * one for the topics. Empty lists are left out.
  */
-export function overridesOf(change: ConfigChange, { configs }: Model): Override[][] {
-  const { resource, to, op, by, effect, next, isSecret, isUndo, notAfter, server } = change;
-  if (resource.type !== BROKER || change.inherited.length > 0 || next || isSecret || isUndo || effect === 'not-applied') return [];
-  if (op !== 'DELETE' && !(to.isSet && to.value)) return [];
-  // A reconciler deletes all keys that are not in its desired state, and doesn't mean to change any topic by that.
-  const isCleanUp = op === 'DELETE' && effect !== 'changed' && by?.edits.length !== 1;
-  const levels = [
-    [BROKER, isClusterDefault(resource) ? change.key : null],
-    [TOPIC, isCleanUp ? null : topicKeyOf(change.key)],
-  ] as const;
-  const overridesAt = (type: number, key: string) =>
-    [...configs.resources(type)].flatMap((other) => {
-      if (isClusterDefault(other) || KAFKA_TOPICS.has(other.name)) return [];
-      const last = configs.valueAt(other, key, undefined, server);
-      const hides = last?.isSet && !isSameValue(last.value, to.value) && configs.valueAt(other, key, notAfter, server)?.isSet;
-      return hides ? { resource: other, server, key, value: last.value } : [];
-    });
-  return levels.map(([type, key]) => (key === null ? [] : overridesAt(type, key))).filter(({ length }) => length > 0);
+export function overridesOf(change: ConfigChange, model: Model): NonEmpty<Override>[] {
+  if (!isLastingWriteToDefault(change)) return [];
+
+  const topicKey = topicKeyOf(change.key);
+  const brokerOverrides = isClusterDefault(change.resource) ? overridesHiding(change, BROKER, change.key, model) : [];
+  const topicOverrides = topicKey !== null && !isCleanUp(change) ? overridesHiding(change, TOPIC, topicKey, model) : [];
+  return [brokerOverrides, topicOverrides].filter(isNonEmpty);
+}
+
+/** Whether a change deleted a broker config or set it to a visible value, and is still in effect. */
+function isLastingWriteToDefault({ resource, inherited, to, op, effect, next, isSecret, isUndo }: ConfigChange): boolean {
+  const isWriteToBrokers = resource.type === BROKER && inherited.length === 0;
+  const isInEffect = next === null && effect !== 'not-applied';
+  if (!isWriteToBrokers || !isInEffect || isSecret || isUndo) return false;
+
+  const setsValue = Boolean(to.isSet && to.value);
+  return setsValue || op === 'DELETE';
+}
+
+/** A reconciler deletes all keys that are not in its desired state, and doesn't mean to change any topic by that. */
+function isCleanUp({ op, effect, by }: ConfigChange): boolean {
+  const isOnlyKeyOfRequest = by?.edits.length === 1;
+  return op === 'DELETE' && effect !== 'changed' && !isOnlyKeyOfRequest;
+}
+
+/** `key` is the name that resources of this type have for the changed config. */
+function overridesHiding(change: ConfigChange, resourceType: number, key: string, { configs }: Model): Override[] {
+  const { to, notAfter: changedAt, server } = change;
+  const overrides: Override[] = [];
+  for (const resource of configs.resources(resourceType)) {
+    if (isClusterDefault(resource) || KAFKA_TOPICS.has(resource.name)) continue;
+
+    const stateAtEnd = configs.valueAt(resource, key, undefined, server);
+    if (!stateAtEnd?.isSet || isSameValue(stateAtEnd.value, to.value)) continue;
+
+    const stateAtChange = configs.valueAt(resource, key, changedAt, server);
+    if (stateAtChange?.isSet) overrides.push({ resource, server, key, value: stateAtEnd.value });
+  }
+  return overrides;
 }

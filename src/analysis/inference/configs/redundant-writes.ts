@@ -5,22 +5,36 @@ import { isAfter } from '../../../request/instants.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { type Changes, senderKeyOf } from './batches.ts';
 
-/** Whether the capture shows which overrides a resource had before a write. */
+/** Whether the capture shows which overrides a resource had before a write: all its configs were described or replaced earlier. */
 export function hasKnownOverrides({ resource, sentAt, server }: ConfigWrite, { configs }: Model): boolean {
-  const { descriptions = [], writes = [] } = configs.get(resource.type, resource.name, server) ?? {};
-  const described = descriptions.find(({ isComplete }) => isComplete)?.first;
-  const replaced = writes.find((write) => replacesAll(write) && isAccepted(write))?.sentAt;
-  return [described, replaced].some((at) => at !== undefined && isAfter(sentAt, at));
+  const facts = configs.get(resource.type, resource.name, server);
+  if (facts === undefined) return false;
+
+  const describedAt = facts.descriptions.find(({ isComplete }) => isComplete)?.first;
+  const replacedAt = facts.writes.find((write) => replacesAll(write) && isAccepted(write))?.sentAt;
+  return [describedAt, replacedAt].some((at) => at !== undefined && isAfter(sentAt, at));
 }
 
 /** The accepted alterations that are known to have changed nothing. */
 export const redundantWrites = memoized((model): ReadonlySet<ConfigWrite | null> => {
   const changes = model.configs.changes();
-  const isKnown = (by: ConfigWrite) => !isCreation(by) && (!replacesAll(by) || hasKnownOverrides(by, model));
-  const writes = new Set(changes.filter(({ by, effect }) => effect === 'none' && by !== null && isKnown(by)).map(({ by }) => by));
-  for (const { by, effect } of changes) if (effect !== 'none') writes.delete(by);
+  const writes = new Set<ConfigWrite | null>();
+  for (const { by: write, effect } of changes) {
+    if (effect === 'none' && write !== null && hasNoOtherEffects(write, model)) writes.add(write);
+  }
+
+  // A write has one change for each key, and is redundant only if none of them had an effect.
+  for (const { by: write, effect } of changes) {
+    if (effect !== 'none') writes.delete(write);
+  }
   return writes;
 });
+
+/** Whether a write did nothing besides its known changes. One that replaces all configs may have removed overrides that we never saw. */
+function hasNoOtherEffects(write: ConfigWrite, model: Model): boolean {
+  if (isCreation(write)) return false;
+  return !replacesAll(write) || hasKnownOverrides(write, model);
+}
 
 /** The changes whose whole request changed nothing, grouped by cluster and sender. */
 export function repeatsAmong(changes: readonly ConfigChange[], model: Model): Changes[] {

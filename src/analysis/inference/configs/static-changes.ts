@@ -16,28 +16,39 @@ export interface StaticChange {
   readonly changes: Changes;
 }
 
+/** One item for each cluster, key, and pair of old and new value. */
 export const staticChanges = memoized((model): StaticChange[] => {
-  const all = model.configs.changes().filter((change) => isNewStaticValue(change, model));
-  const ofKeys = groupByFields(all, (change) => [clusterIdOf(model, change.server), brokerKeyOf(change)]);
-  return ofKeys.flatMap((changes) => {
-    // A key in hours changes together with the key in milliseconds that it gives its value to.
-    const inMillis = changes.filter(({ resource, key }) => resource.type !== BROKER || key === brokerKeyOf(changes[0]));
-    const ofBrokersFirst = (inMillis.length > 0 ? inMillis : changes).toSorted(
-      (one, other) => Number(isOneBroker(other.resource)) - Number(isOneBroker(one.resource)),
-    );
-    return groupByFields(ofBrokersFirst, ({ from, to }) => [from.value, to.value]).map((same) => ({
-      brokers: unique(same, ({ server }) => brokerAt(model, server)),
-      changes: same,
-    }));
-  });
+  const newValues = model.configs.changes().filter((change) => isNewStaticValue(change, model));
+  const byKey = groupByFields(newValues, (change) => [clusterIdOf(model, change.server), brokerKeyOf(change)]);
+
+  return byKey
+    .map(withoutCoarserUnits)
+    .map(brokerConfigsFirst)
+    .flatMap((changes) => groupByFields(changes, ({ from, to }) => [from.value, to.value]))
+    .map((changes) => ({ brokers: unique(changes, ({ server }) => brokerAt(model, server)), changes }));
 });
 
 function isNewStaticValue(change: ConfigChange, { configs }: Model): boolean {
   const { resource, from, to, server, isSecret, by, inherited } = change;
-  if (by !== null || inherited.length > 0) return false;
-  if (!isStaticChange(change) || isSecret || from.value === null || to.value === null || isSameValue(from.value, to.value)) return false;
+  const isCausedByRequest = by !== null || inherited.length > 0;
+  if (isCausedByRequest || !isStaticChange(change)) return false;
+
+  const areValuesKnown = !isSecret && from.value !== null && to.value !== null;
+  if (!areValuesKnown || isSameValue(from.value, to.value) || alternates(change)) return false;
+
   // An address without a known node may lead to several brokers, each with its own file.
-  return !alternates(change) && (isOneBroker(resource) || configs.history.servers.of(server).nodeId !== null);
+  return isOneBroker(resource) || configs.history.servers.of(server).nodeId !== null;
+}
+
+/** A change of `log.retention.hours` also shows as a change of a key in milliseconds. If both were seen, only the latter is kept. */
+function withoutCoarserUnits(changes: Changes): readonly ConfigChange[] {
+  const brokerKey = brokerKeyOf(changes[0]);
+  const changesInMillis = changes.filter(({ resource, key }) => resource.type !== BROKER || key === brokerKey);
+  return changesInMillis.length > 0 ? changesInMillis : changes;
+}
+
+function brokerConfigsFirst(changes: readonly ConfigChange[]): ConfigChange[] {
+  return [...changes.filter(({ resource }) => isOneBroker(resource)), ...changes.filter(({ resource }) => !isOneBroker(resource))];
 }
 
 /** The broker's key for a config. Of keys that differ only in their unit, it is the one in milliseconds. */

@@ -10,20 +10,27 @@ const telemetryApis = [...apiKeysOf('GetTelemetrySubscriptions', 'PushTelemetry'
 
 /**
  * Why a subscription to client metrics collects nothing; null for other resources. A broker lists the telemetry APIs only if it has a plugin
- * that receives the metrics (KIP-714, `ApiVersionsResponse.filterApis`). A controller never lists them, nor Produce.
+ * that receives the metrics (KIP-714, `ApiVersionsResponse.filterApis`).
  */
 export function subscriptionCaveat({ servers }: Model, { type }: Resource, server: Server): string | null {
-  const offered = type === CLIENT_METRICS ? servers.of(server).offer?.versions : undefined;
-  if (!offered?.has(PRODUCE) || telemetryApis.some((api) => offered.has(api))) return null;
+  if (type !== CLIENT_METRICS) return null;
+  const offeredApis = servers.of(server).offer?.versions;
+  if (!offeredApis) return null;
+
+  // A controller never lists the telemetry APIs. It is recognised by not listing Produce either.
+  const isController = !offeredApis.has(PRODUCE);
+  if (isController || telemetryApis.some((api) => offeredApis.has(api))) return null;
   return 'not used because the broker offers no telemetry APIs, which need a plugin in metric.reporters';
 }
 
-/** Why the value that a change set may not count. */
+/** Why brokers may not use the value that a change set; null if no reason is known. */
 export function caveatOfChange({ resource, key, to, effect, notAfter, server }: ConfigChange, model: Model): string | null {
   if (!to.isSet || effect === 'not-applied') return null;
-  const otherEntry = (other: string) => {
-    const state = model.configs.valueAt(resource, other, notAfter, server);
-    return state === null ? undefined : { ...state, key: other };
+
+  // A caveat can depend on the other configs that the resource had at the time.
+  const otherEntry = (otherKey: string) => {
+    const state = model.configs.valueAt(resource, otherKey, notAfter, server);
+    return state === null ? undefined : { ...state, key: otherKey };
   };
   return subscriptionCaveat(model, resource, server) ?? caveatOf(resource, { ...to, key }, otherEntry);
 }

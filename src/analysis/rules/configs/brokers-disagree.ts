@@ -1,4 +1,4 @@
-import { groupBy, groupByFields } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { type ConfigResource, LOOK_BACK } from '../../../configs/facts.ts';
 import { type Run, runsOf, varyingKeys } from '../../../configs/series.ts';
 import { isOfFile } from '../../../configs/values.ts';
@@ -8,16 +8,38 @@ import { DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
-import { message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import { type Broker, isOneCluster } from '../../entities/brokers.ts';
 import { descriptionsByBroker, topicOfConfig } from '../../entities/resources.ts';
-import { aboutResource, type Rule } from '../../findings/rule.ts';
+import type { Topic } from '../../entities/topics.ts';
+import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
 import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
 import { resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { sourcedMessage } from '../../findings/wording/config-values.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
+
+/** Runs are compared in pairs, so their number for one key is limited. */
+const MAX_COMPARED_RUNS = 4 * LOOK_BACK;
+
+/** A run is a period in which one broker kept reporting one value for a key. */
+interface BrokerRun extends Run {
+  readonly broker: Broker;
+  readonly server: Server;
+  /** The broker never reported another value. */
+  readonly isOnlyValue: boolean;
+  /** The broker's last response had this value. */
+  readonly isLastValue: boolean;
+}
+
+/** Two brokers reported different values for one config of one topic. */
+interface Disagreement {
+  readonly resource: ConfigResource;
+  readonly topic: Topic;
+  readonly key: string;
+  readonly sides: readonly [BrokerRun, BrokerRun];
+}
 
 export const brokersDisagree: Rule = {
   code: 'brokers-disagree',
@@ -34,99 +56,89 @@ export const brokersDisagree: Rule = {
       'Compare the brokers with kafka-dissect diff --left broker:1 --right broker:2. Choose the value with care, because a shorter ' +
       'retention or another cleanup.policy deletes records. Then align their defaults, or set the config on the topic.',
   },
-  *find(model) {
-    const all = [...model.configs.inEachCluster(TOPIC)].flatMap(({ resource }) => [...disagreements(model, resource)]);
-    for (const alike of groupByFields(all, ({ key, sides }) => [
+  find(model) {
+    const disagreements = [...model.configs.inEachCluster(TOPIC)].flatMap(({ resource }) => [...disagreementsOn(model, resource)]);
+    const byKeyAndValues = groupByFields(disagreements, ({ key, sides }) => [
       sides[0].broker.clusterId,
       key,
       sides.map(({ entry }) => entry.value).sort(),
-    ])) {
-      const [{ resource, topic, key, sides }] = alike;
-      const [one, other] = sides;
-      const topics = alike.map(({ topic }) => topic);
-      const report = ({ broker, entry, isLast }: BrokerRun) =>
-        message`${say.broker(broker)} ${isLast ? 'reports' : 'reported'} ${sourcedMessage(resource, key, entry)}`;
-      const changed = sides.filter(({ isLast }) => !isLast).map(({ broker }) => broker);
-      yield {
-        title: message`brokers report different values for ${say.configKey(key)} of ${resourcesInShort(alike)}`,
-        text: [
-          message`brokers disagree on ${say.configKey(key)} of ${say.topics(topics)}`,
-          message`${alike.length > 1 ? message`for ${say.topic(topic)}, ` : ''}${report(one)}, and ${report(other)}`,
-          changed.length > 0 && message`${say.brokers(changed)} later reported another value`,
-        ],
-        action: inSentences(
-          sides.every(({ entry }) => entry.source !== DYNAMIC_TOPIC_CONFIG)
-            ? message`decide which value is right, and set it on the topic or as the default of all brokers`
-            : message`check whether ${say.brokers(sides.map(({ broker }) => broker))} both still receive metadata from the controller`,
-          mayDeleteRecords(key) && message`a shorter retention or another cleanup.policy deletes records`,
-        ),
-        about: { topics, brokers: sides.map(({ broker }) => broker), configKeys: [key] },
-        count: alike.length,
-        ...spanOf(sides.map(({ first }) => first)),
-        ...aboutResource(topic),
-        evidence: { view: 'timeline', resource: topic, configKey: key },
-      };
-    }
+    ]);
+    return byKeyAndValues.map(describe);
   },
 };
 
-/** A period in which one broker reported one value. `isOnly`: it never reported another one. `isLast`: its last response had this one. */
-type BrokerRun = Run & { readonly broker: Broker; readonly server: Server; readonly isOnly: boolean; readonly isLast: boolean };
-
-/** The configs of a topic on which brokers disagree, each with the runs of two such brokers. */
-function* disagreements(model: Model, resource: ConfigResource) {
-  const keys = varyingKeys(resource.descriptions.map(({ configs }) => configs));
-  if (keys.size === 0) return;
-  const byBroker = [...descriptionsByBroker(model, resource)];
-  if (byBroker.length < 2) return;
-  const all = byBroker.flatMap(([broker, descriptions]) =>
-    [...runsOf(descriptions, (key) => keys.has(key) && !isSecretConfig(TOPIC, key)).values()].flatMap((runs) =>
-      runs.map(
-        (run): BrokerRun => ({
-          ...run,
-          broker,
-          server: descriptions[0].server,
-          isOnly: runs.length === 1,
-          isLast: isSameValue(run.entry.value, runs.at(-1)?.entry.value ?? null),
-        }),
-      ),
-    ),
-  );
-  const lasting = all.filter((run) => run.entry.value !== null && !run.entry.isSensitive && (isStatic(run) || overlap(run, run)));
-  const isOfKafka = ({ server }: BrokerRun) => kafkaServers(model).has(server);
-  for (const [key, ofKey] of groupBy(lasting, ({ entry }) => entry.key)) {
-    const runs = ofKey.slice(0, 4 * LOOK_BACK);
-    const opponentOf = (one: BrokerRun) =>
-      runs.find(
-        (other) =>
-          !isSameValue(one.entry.value, other.entry.value) &&
-          (overlap(one, other) ||
-            (isStatic(one) &&
-              isStatic(other) &&
-              heldUntil(one, other) &&
-              heldUntil(other, one) &&
-              (isAround(one, other) || isAround(other, one) || [one, other].every(isOfKafka)))) &&
-          isOneCluster(model, one.server, other.server),
-      );
-    const one = runs.find(opponentOf);
-    const other = one && opponentOf(one);
-    if (one && other) yield { resource, topic: topicOfConfig(model, { resource, server: one.server }), key, sides: [one, other] as const };
+/** At most one disagreement for each config of a topic. */
+function* disagreementsOn(model: Model, resource: ConfigResource): Generator<Disagreement> {
+  const comparableRuns = runsOfVaryingKeys(model, resource).filter(isComparable);
+  for (const [key, runs] of groupBy(comparableRuns, ({ entry }) => entry.key)) {
+    const sides = firstDisagreeingPair(model, runs.slice(0, MAX_COMPARED_RUNS));
+    if (sides !== null) yield { resource, topic: topicOfConfig(model, { resource, server: sides[0].server }), key, sides };
   }
 }
 
-/** Whether two runs overlap for longer than a change takes to reach all brokers. */
-function overlap(one: Run, other: Run): boolean {
-  return [one, other].every(({ first }) => [one, other].every(({ last }) => elapsed(first, last) >= PROPAGATION_MILLIS));
+/** The runs of all brokers, for the keys that were reported with more than one value. */
+function runsOfVaryingKeys(model: Model, resource: ConfigResource): BrokerRun[] {
+  const keys = varyingKeys(resource.descriptions.map(({ configs }) => configs));
+  if (keys.size === 0) return [];
+  const byBroker = [...descriptionsByBroker(model, resource)];
+  if (byBroker.length < 2) return [];
+
+  const brokerRuns: BrokerRun[] = [];
+  for (const [broker, descriptions] of byBroker) {
+    const { server } = descriptions[0];
+    const runsByKey = runsOf(descriptions, (key) => keys.has(key) && !isSecretConfig(TOPIC, key));
+    for (const runs of runsByKey.values()) {
+      const isOnlyValue = runs.length === 1;
+      const lastValue = runs.at(-1)?.entry.value ?? null;
+      for (const run of runs)
+        brokerRuns.push({ ...run, broker, server, isOnlyValue, isLastValue: isSameValue(run.entry.value, lastValue) });
+    }
+  }
+  return brokerRuns;
 }
 
-/** Whether a value was reported both before and after the other one. */
-function isAround(one: Run, other: Run): boolean {
-  return isAfter(other.first, one.first) && isAfter(one.last, other.first);
+/** Whether a run has a visible value that is more than a passing state. */
+function isComparable(run: BrokerRun): boolean {
+  if (run.entry.value === null || run.entry.isSensitive) return false;
+  return isStatic(run) || elapsed(run.first, run.last) >= PROPAGATION_MILLIS;
 }
 
-/** Whether a value was still reported once the other had begun. In a rolling restart, a broker that isn't asked again may have followed. */
-function heldUntil(one: BrokerRun, other: BrokerRun): boolean {
-  return other.isOnly || isAfter(one.last, other.first);
+function firstDisagreeingPair(model: Model, runs: readonly BrokerRun[]): Disagreement['sides'] | null {
+  for (const one of runs) {
+    for (const other of runs) {
+      if (isSameValue(one.entry.value, other.entry.value)) continue;
+      const areConcurrent = overlapLongEnough(one, other) || areConcurrentStaticValues(model, one, other);
+      if (areConcurrent && isOneCluster(model, one.server, other.server)) return [one, other];
+    }
+  }
+  return null;
+}
+
+/** Whether two runs overlap for longer than a change takes to reach all brokers: each end is that long after each start. */
+function overlapLongEnough(one: Run, other: Run): boolean {
+  const starts = [one.first, other.first];
+  const ends = [one.last, other.last];
+  return starts.every((start) => ends.every((end) => elapsed(start, end) >= PROPAGATION_MILLIS));
+}
+
+/** Static values don't spread from broker to broker, so they can disagree without a long overlap. */
+function areConcurrentStaticValues(model: Model, one: BrokerRun, other: BrokerRun): boolean {
+  if (!isStatic(one) || !isStatic(other)) return false;
+  if (mayHaveFollowed(one, other) || mayHaveFollowed(other, one)) return false;
+  if (spansStartOf(one, other) || spansStartOf(other, one)) return true;
+
+  // The values were reported one after the other. On Apache Kafka only a restart changes a static value, but Redpanda reports the same
+  // sources for defaults that change while it runs.
+  return [one, other].every(({ server }) => kafkaServers(model).has(server));
+}
+
+/** Whether the other broker changed its value after this one was last asked. In a rolling restart, this one may have followed unseen. */
+function mayHaveFollowed(run: BrokerRun, other: BrokerRun): boolean {
+  return !other.isOnlyValue && !isAfter(run.last, other.first);
+}
+
+function spansStartOf(run: Run, other: Run): boolean {
+  return isAfter(other.first, run.first) && isAfter(run.last, other.first);
 }
 
 /** The servers that describe all configs, as Apache Kafka does. */
@@ -137,10 +149,41 @@ const kafkaServers = memoized(({ configs }) => {
   return servers;
 });
 
-/**
- * Whether a broker's last value is a static one or a default. On Apache Kafka only a restart changes such a value, but Redpanda
- * reports the same sources for defaults that change while it runs.
- */
-function isStatic({ entry, isLast }: BrokerRun): boolean {
-  return isLast && isOfFile(entry);
+/** Whether this is the broker's last value, and comes from its properties file or from Kafka's default. */
+function isStatic({ entry, isLastValue }: BrokerRun): boolean {
+  return isLastValue && isOfFile(entry);
+}
+
+/** One finding for topics with the same disagreement. The first topic serves as the example. */
+function describe(disagreements: NonEmpty<Disagreement>): Finding {
+  const [{ resource, topic, key, sides }] = disagreements;
+  const topics = disagreements.map((each) => each.topic);
+  const changedBrokers = sides.filter(({ isLastValue }) => !isLastValue).map(({ broker }) => broker);
+
+  const forExampleTopic = disagreements.length > 1 ? message`for ${say.topic(topic)}, ` : '';
+  const reportOf = ({ broker, entry, isLastValue }: BrokerRun) =>
+    message`${say.broker(broker)} ${isLastValue ? 'reports' : 'reported'} ${sourcedMessage(resource, key, entry)}`;
+
+  return {
+    title: message`brokers report different values for ${say.configKey(key)} of ${resourcesInShort(disagreements)}`,
+    text: [
+      message`brokers disagree on ${say.configKey(key)} of ${say.topics(topics)}`,
+      message`${forExampleTopic}${reportOf(sides[0])}, and ${reportOf(sides[1])}`,
+      changedBrokers.length > 0 && message`${say.brokers(changedBrokers)} later reported another value`,
+    ],
+    action: adviceFor(disagreements[0]),
+    about: { topics, brokers: sides.map(({ broker }) => broker), configKeys: [key] },
+    count: disagreements.length,
+    ...spanOf(sides.map(({ first }) => first)),
+    ...aboutResource(topic),
+    evidence: { view: 'timeline', resource: topic, configKey: key },
+  };
+}
+
+function adviceFor({ key, sides }: Disagreement): Message {
+  const hasTopicOverride = sides.some(({ entry }) => entry.source === DYNAMIC_TOPIC_CONFIG);
+  const advice = hasTopicOverride
+    ? message`check whether ${say.brokers(sides.map(({ broker }) => broker))} both still receive metadata from the controller`
+    : message`decide which value is right, and set it on the topic or as the default of all brokers`;
+  return inSentences(advice, mayDeleteRecords(key) && message`a shorter retention or another cleanup.policy deletes records`);
 }

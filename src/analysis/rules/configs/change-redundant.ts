@@ -21,7 +21,9 @@ export const changeRedundant: Rule = {
     for (const changes of repeatsAmong(model.configs.changes(), model)) {
       const finding = changeFinding(model, changes);
       const reloads = changes.filter(isReload);
-      const readBack = changes.map(readBackMessage).find(Boolean);
+      // A broker may describe a value in another spelling than the client wrote.
+      const spellingDifference = changes.map(readBackMessage).find(Boolean);
+
       yield {
         ...finding,
         title:
@@ -31,8 +33,8 @@ export const changeRedundant: Rule = {
         text: [
           message`${authorMessage(changes[0])} ${repeatsAction(changes)}`,
           reasonOf(changes),
-          readBack,
-          readBack && literal('a tool that compares them as text always sees a difference'),
+          spellingDifference,
+          spellingDifference && literal('a tool that compares them as text always sees a difference'),
         ],
         action: reloads.length > 0 ? 'Nothing needs to be done if the reload was intended.' : undefined,
         evidence: { ...finding.evidence, clients: finding.about.clients },
@@ -41,15 +43,22 @@ export const changeRedundant: Rule = {
   },
 };
 
+/** Why the writes changed nothing. */
 function reasonOf(changes: Changes): Message {
-  if (changes.some(({ previous }) => previous?.conflictingRead))
-    return literal('an earlier request had asked for the same, and no response confirms that it took effect');
-  const deletes = changes.filter(({ op }) => op === 'DELETE').length;
+  const repeatsUnconfirmedChange = changes.some(({ previous }) => previous?.conflictingRead);
+  if (repeatsUnconfirmedChange) return literal('an earlier request had asked for the same, and no response confirms that it took effect');
+
+  if (changes.every(({ op }) => op === 'DELETE')) return nothingToDeleteSentence(changes);
+  if (changes.some(({ op }) => op === 'DELETE'))
+    return literal('each config already had the requested value, or had no override to delete');
+
+  const isOneKey = changes.every(({ key }) => key === changes[0].key);
+  return message`${isOneKey ? 'the' : 'each'} config already had the requested value`;
+}
+
+function nothingToDeleteSentence(changes: Changes): Message {
   const [{ resource, key, to, isSecret }] = changes;
-  if (deletes === changes.length) {
-    const isOneValue = to.value !== null && !isSecret && changes.every((change) => change.key === key && change.to.value === to.value);
-    return message`there was no override to delete${isOneValue ? message`, so the value is still ${sourcedMessage(resource, key, to)}` : ''}`;
-  }
-  if (deletes > 0) return literal('each config already had the requested value, or had no override to delete');
-  return message`${changes.every(({ key }) => key === changes[0].key) ? 'the' : 'each'} config already had the requested value`;
+  const isOneValue = changes.every((change) => change.key === key && change.to.value === to.value);
+  if (!isOneValue || to.value === null || isSecret) return message`there was no override to delete`;
+  return message`there was no override to delete, so the value is still ${sourcedMessage(resource, key, to)}`;
 }

@@ -1,13 +1,14 @@
-import { groupByFields, maxOf, unique } from '../../../base/collections.ts';
+import { groupByFields, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import { agree } from '../../../configs/values.ts';
 import { valuesMessage } from '../../../configs/wording.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import { authorMessage, configsInShort, configsMessage, unconfirmedSentence, verbOf } from '../../findings/wording/config-changes.ts';
 import { endSentences } from '../../findings/wording/config-outcomes.ts';
-import { senderKeyOf } from '../../inference/configs/batches.ts';
+import { type Changes, senderKeyOf } from '../../inference/configs/batches.ts';
 import { conflictingWrites } from '../../inference/configs/config-harm.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { changeFinding } from './shared/change-finding.ts';
 
@@ -20,32 +21,52 @@ export const changeUndone: Rule = {
     routineWhen: 'Two scheduled jobs are meant to switch the value back and forth.',
     action: 'Agree on one value. If one of the clients is a reconciler, change the value in its desired state.',
   },
-  *find(model) {
-    for (const conflicts of groupByFields(conflictingWrites(model), ([one, other]) => [
-      senderKeyOf(model, one),
-      other?.by?.client.serial,
-    ])) {
-      const [original, undo = original] = conflicts[0];
-      const changes = conflicts.flat();
-      const count = maxOf(conflicts, ({ length }) => Math.floor(length / 2));
-      const values = conflicts.length === 1 ? valuesMessage(original) : '';
-      const delay = say.duration(elapsed(original.at, undo.at));
-      const isUndone = conflicts.every((series) => series.every(({ to }, index) => index % 2 === 0 || agree(to, series[1]?.to ?? to)));
-      const lastWrites = conflicts.map((series) => series.at(-1) ?? series[0]);
-      const [lastAuthor, ...others] = unique(lastWrites, ({ by }) => by?.client);
-      yield {
-        ...changeFinding(model, changes),
-        title: message`two clients keep overwriting ${configsInShort(changes)}`,
-        text: [
-          message`${authorMessage(original)} ${verbOf([original])} ${configsMessage(changes)}${values}`,
-          message`${authorMessage(undo)} ${isUndone ? 'reverted' : 'replaced'} that client's changes ${say.times(count)}, the first time after ${delay}`,
-          unconfirmedSentence(original) ?? unconfirmedSentence(undo),
-          lastAuthor && others.length === 0 && message`the last of these changes was by ${say.client(lastAuthor)}`,
-          ...endSentences(model, lastWrites),
-        ],
-        count,
-        harm: { kind: 'failed', count },
-      };
-    }
+  find(model) {
+    const byClientPair = groupByFields(conflictingWrites(model), ([first, second]) => [
+      senderKeyOf(model, first),
+      second?.by?.client.serial,
+    ]);
+    return byClientPair.map((conflicts) => describe(model, conflicts));
   },
 };
+
+/** Each conflict is the series of changes to one config. The two clients take turns in it, so every second change is an overwrite. */
+function describe(model: Model, conflicts: NonEmpty<Changes>): Finding {
+  const changes = conflicts.flat();
+  const [firstSeries] = conflicts;
+  const original = firstSeries[0];
+  const overwrite = firstSeries[1] ?? original;
+  const overwriteCount = maxOf(conflicts, (series) => overwritesIn(series).length);
+
+  const lastChanges = conflicts.map((series) => series.at(-1) ?? series[0]);
+  const lastAuthors = unique(lastChanges, ({ by }) => by?.client);
+  const soleLastAuthor = lastAuthors.length === 1 ? lastAuthors[0] : null;
+
+  const values = conflicts.length === 1 ? valuesMessage(original) : '';
+  const overwrote = conflicts.every(isAlwaysSetBack) ? 'reverted' : 'replaced';
+  const delay = say.duration(elapsed(original.at, overwrite.at));
+  return {
+    ...changeFinding(model, changes),
+    title: message`two clients keep overwriting ${configsInShort(changes)}`,
+    text: [
+      message`${authorMessage(original)} ${verbOf([original])} ${configsMessage(changes)}${values}`,
+      message`${authorMessage(overwrite)} ${overwrote} that client's changes ${say.times(overwriteCount)}, the first time after ${delay}`,
+      unconfirmedSentence(original) ?? unconfirmedSentence(overwrite),
+      soleLastAuthor && message`the last of these changes was by ${say.client(soleLastAuthor)}`,
+      ...endSentences(model, lastChanges),
+    ],
+    count: overwriteCount,
+    harm: { kind: 'failed', count: overwriteCount },
+  };
+}
+
+/** The changes of the second client. */
+function overwritesIn(series: Changes) {
+  return series.filter((_, index) => index % 2 === 1);
+}
+
+/** Whether the second client wrote the same value each time. */
+function isAlwaysSetBack(series: Changes): boolean {
+  const [first, ...others] = overwritesIn(series);
+  return first === undefined || others.every(({ to }) => agree(to, first.to));
+}

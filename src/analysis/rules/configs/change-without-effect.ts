@@ -1,6 +1,6 @@
 import { groupByFields } from '../../../base/collections.ts';
 import { whyIgnored } from '../../../configs/caveats.ts';
-import type { ConfigChange } from '../../../configs/facts.ts';
+import type { ConfigChange, ConfigResource } from '../../../configs/facts.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { configKey, configKeys, isClientKey, misplacedText } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
@@ -50,52 +50,73 @@ export const changeWithoutEffect: Rule = {
       'service overrides it.',
   },
   *find(model) {
-    const all = model.configs.changes();
-    const alike = (changes: readonly ConfigChange[], identity: (change: ConfigChange, misplaced: string | null) => unknown) =>
-      groupByFields(changes, (change) => [senderKeyOf(model, change), identity(change, misplacedText(change.resource.type, change.key))]);
     // topic-differs reports the values that a new topic did not get.
-    const notApplied = all.filter(({ effect, op }) => effect === 'not-applied' && op !== 'CREATE');
-    for (const changes of alike(notApplied, ({ key, from, to }, misplaced) => [key, misplaced ?? from.value, to.isSet])) {
-      const [{ by, contradictedAt }] = changes;
-      yield {
-        ...changeFinding(model, changes),
-        ...(contradictedAt === null ? describeIgnored(changes) : describeContradicted(changes, model)),
-        // A change without a request is an old entry in the metadata log, and nobody is waiting for it to take effect.
-        harm: by === null || mayBeUndoneUnseen(model, changes[0]) ? null : { kind: 'failed', count: changes.length },
-      };
-    }
-    const missing = all.filter((change) => isMissing(change, model) && replicasAfter(change, model) === null);
-    for (const changes of alike(missing, ({ op }, misplaced) => [op === 'CREATE', misplaced]))
-      yield { ...changeFinding(model, changes), ...describeMissing(changes) };
-    yield* ignoredValues(model, notApplied);
+    const notApplied = model.configs.changes().filter(({ effect, op }) => effect === 'not-applied' && op !== 'CREATE');
+    const reportedKeys = new Set(notApplied.map(({ key }) => key));
+
+    yield* notAppliedFindings(model, notApplied);
+    yield* missingKeyFindings(model);
+    yield* ignoredValueFindings(model, reportedKeys);
   },
 };
 
-/** The values that brokers describe but ignore, whenever they were set. `reported` already have a finding. */
-function* ignoredValues(model: Model, reported: readonly ConfigChange[]): Generator<Finding> {
-  const reportedKeys = new Set(reported.map(({ key }) => key));
-  const ignored = [...model.configs.inEachCluster(BROKER)].flatMap(({ resource }) => {
-    const description = resource.descriptions.findLast(({ isComplete }) => isComplete !== null) ?? resource.descriptions.at(-1);
-    if (description === undefined) return [];
-    const { configs, server, first: at } = description;
-    return configs.entries.flatMap((entry) => {
-      const reason = whyIgnored(resource, entry, (key) => configs.get(key));
-      return reason === null || reportedKeys.has(entry.key)
-        ? []
-        : { resource, key: entry.key, source: entry.source, reason, server, at, by: null };
-    });
-  });
-  for (const alike of groupByFields(ignored, ({ server, source, reason }) => [clusterIdOf(model, server), source, reason])) {
-    const [{ source, reason }] = alike;
+/** Changes after which a broker kept the old value, and changes to keys that brokers are known to ignore. */
+function* notAppliedFindings(model: Model, notApplied: readonly ConfigChange[]): Generator<Finding> {
+  const groups = groupByFields(notApplied, (change) => [
+    senderKeyOf(model, change),
+    change.key,
+    misplacementOf(change) ?? change.from.value,
+    change.to.isSet,
+  ]);
+
+  for (const changes of groups) {
+    const [first] = changes;
+    // A change without a request is an old entry in the metadata log, and nobody is waiting for it to take effect.
+    const isFailedRequest = first.by !== null && !mayBeUndoneUnseen(model, first);
+    yield {
+      ...changeFinding(model, changes),
+      ...(first.contradictedAt === null ? describeIgnored(changes) : describeContradicted(changes, model)),
+      harm: isFailedRequest ? { kind: 'failed', count: changes.length } : null,
+    };
+  }
+}
+
+/** Accepted keys that a later description lacks, unless a new replica count in Metadata shows that the change did work. */
+function missingKeyFindings(model: Model): Finding[] {
+  const missing = model.configs.changes().filter((change) => isMissing(change, model) && replicasAfter(change, model) === null);
+  const groups = groupByFields(missing, (change) => [senderKeyOf(model, change), change.op === 'CREATE', misplacementOf(change)]);
+  return groups.map((changes) => ({ ...changeFinding(model, changes), ...describeMissing(changes) }));
+}
+
+/** Values that brokers describe but ignore, whenever they were set. `reportedKeys` already have a finding. */
+function* ignoredValueFindings(model: Model, reportedKeys: ReadonlySet<string>): Generator<Finding> {
+  const ignoredValues = [...model.configs.inEachCluster(BROKER)]
+    .flatMap(({ resource }) => [...ignoredValuesOf(resource)])
+    .filter(({ key }) => !reportedKeys.has(key));
+
+  for (const values of groupByFields(ignoredValues, ({ server, source, reason }) => [clusterIdOf(model, server), source, reason])) {
+    const [{ source, reason }] = values;
     const where = source === STATIC_BROKER_CONFIG ? 'in the properties file of' : 'for';
     yield {
-      ...changeFinding(model, alike),
-      title: message`the value of ${keysInShort(alike)} ${where} ${resourcesInShort(alike)} has no effect`,
+      ...changeFinding(model, values),
+      title: message`the value of ${keysInShort(values)} ${where} ${resourcesInShort(values)} has no effect`,
       cause: message`the value is ignored because ${literal(reason)}`,
-      seen: [message`${resourcesMessage(alike)} reported a value for ${keysMessage(alike)}`],
+      seen: [message`${resourcesMessage(values)} reported a value for ${keysMessage(values)}`],
       action:
         'If the value should apply and suits the cluster, correct the name of its key or the place where it is set. Otherwise remove it.',
     };
+  }
+}
+
+function* ignoredValuesOf(resource: ConfigResource) {
+  const lastOfAllKeys = resource.descriptions.findLast(({ isComplete }) => isComplete !== null);
+  const description = lastOfAllKeys ?? resource.descriptions.at(-1);
+  if (description === undefined) return;
+
+  const { configs, server, first: at } = description;
+  for (const entry of configs.entries) {
+    const reason = whyIgnored(resource, entry, (key) => configs.get(key));
+    if (reason !== null) yield { resource, key: entry.key, source: entry.source, reason, server, at, by: null };
   }
 }
 
@@ -116,31 +137,51 @@ function mayBeUndoneUnseen(model: Model, { server, notAfter, contradictedAt }: C
 
 /** Describes changes after which a broker kept reporting the old value. */
 function describeContradicted(changes: Changes, model: Model): OwnFields {
-  const { configs } = model;
+  const [{ resource, key, from, isSecret, server }] = changes;
   const isDoubtful = mayBeUndoneUnseen(model, changes[0]);
-  const [{ resource, key, from, to, isSecret, notAfter, contradictedAt, server }] = changes;
-  const end = isSecret ? null : configs.valueAt(resource, key, undefined, server);
-  const hasChangedSince = end !== null && !isSameValue(end.value, from.value);
-  const isOneResource = changes.every((change) => change.resource.name === resource.name);
-  const isOneValue = to.isSet && !isSecret && changes.every((change) => change.to.value === to.value);
-  const wanted = isOneValue && to.value !== null ? message` to ${valueMessage(key, to.value)}` : '';
-  const old = from.value === null || isSecret ? literal('as before') : sourcedMessage(resource, key, from);
-  const times = changes.length > 1 ? message` ${say.times(changes.length)}` : '';
-  return {
+  const description: OwnFields = {
     title: message`config ${configsInShort(changes)} still had its old value after a change`,
     seen: [
-      message`${writeSentence(changes)}${wanted}`,
+      writeSentenceWithValue(changes),
       inSentences(
-        message`the change was accepted${times}, but ${say.duration(elapsed(notAfter, contradictedAt))} later the value was still ${old}`,
+        oldValueSentence(changes),
         isDoubtful && literal('the capture lacks part of that time, in which another request may have undone the change'),
       ),
     ],
-    outcome: end && isOneResource && hasChangedSince && message`at the end of the capture, the value was ${valueMessage(key, end.value)}`,
-    action: hasChangedSince
-      ? 'Check that the last value is the intended one.'
-      : "Read the value again. If it is still the old one, look for a reconciler or a managed service that restores it, and for errors in the broker's log.",
-    probableCause: !hasChangedSince && !isDoubtful && message`the change had no effect`,
   };
+
+  const stateAtEnd = isSecret ? null : model.configs.valueAt(resource, key, undefined, server);
+  const hasChangedSince = stateAtEnd !== null && !isSameValue(stateAtEnd.value, from.value);
+  if (hasChangedSince) {
+    const isOneResource = changes.every((change) => change.resource.name === resource.name);
+    return {
+      ...description,
+      outcome: isOneResource && message`at the end of the capture, the value was ${valueMessage(key, stateAtEnd.value)}`,
+      action: 'Check that the last value is the intended one.',
+    };
+  }
+  return {
+    ...description,
+    action:
+      "Read the value again. If it is still the old one, look for a reconciler or a managed service that restores it, and for errors in the broker's log.",
+    probableCause: !isDoubtful && message`the change had no effect`,
+  };
+}
+
+/** Names the new value, if all changes set the same visible one. */
+function writeSentenceWithValue(changes: Changes): Message {
+  const [{ key, to, isSecret }] = changes;
+  const setsOneValue = to.isSet && changes.every((change) => change.to.value === to.value);
+  if (!setsOneValue || isSecret || to.value === null) return writeSentence(changes);
+  return message`${writeSentence(changes)} to ${valueMessage(key, to.value)}`;
+}
+
+function oldValueSentence(changes: Changes): Message {
+  const [{ resource, key, from, isSecret, notAfter: changedAt, contradictedAt }] = changes;
+  const times = changes.length > 1 ? message` ${say.times(changes.length)}` : '';
+  const delay = say.duration(elapsed(changedAt, contradictedAt));
+  const oldValue = from.value === null || isSecret ? literal('as before') : sourcedMessage(resource, key, from);
+  return message`the change was accepted${times}, but ${delay} later the value was still ${oldValue}`;
 }
 
 function describeMissing(changes: Changes): OwnFields {
@@ -154,6 +195,7 @@ function describeMissing(changes: Changes): OwnFields {
       ],
       action: keyAdvice(changes[0]),
     };
+
   return {
     title: message`DescribeConfigs did not list ${configsInShort(changes)} after a change`,
     seen: [
@@ -171,17 +213,26 @@ function writeSentence(changes: Changes): Message {
   return message`${authorMessage(first)} ${first.to.isSet ? 'set' : 'deleted'} ${configsMessage(changes)}`;
 }
 
-function misplacedSentence({ resource, key }: ConfigChange): Message | null {
-  const kind = misplacedText(resource.type, key);
-  return kind === null ? null : message`the key ${say.configKey(key)} is ${literal(kind)}`;
+/** Where a key belongs, such as `a topic config`, if it was set on another type of resource; otherwise null. */
+function misplacementOf({ resource, key }: ConfigChange): string | null {
+  return misplacedText(resource.type, key);
 }
 
-function keyAdvice({ resource, key }: ConfigChange): Message {
-  const [brokerKey] = (resource.type === BROKER && configKey(TOPIC, key)?.fallbacks) || [];
-  if (brokerKey !== undefined && brokerKey !== key)
-    return message`set ${say.configKey(key)} on the topics that need it. Only if the value suits every topic without an override, set ${literal(brokerKey)} on the brokers instead`;
-  if (configKeys().get(key)?.every(isClientKey)) return message`set ${say.configKey(key)} in the clients instead`;
-  return misplacedText(resource.type, key) === null
-    ? message`check the spelling of ${say.configKey(key)}, and whether this release or service supports it`
-    : message`delete ${say.configKey(key)} here, and set it where it belongs`;
+function misplacedSentence(change: ConfigChange): Message | null {
+  const misplacement = misplacementOf(change);
+  return misplacement === null ? null : message`the key ${say.configKey(change.key)} is ${literal(misplacement)}`;
+}
+
+function keyAdvice(change: ConfigChange): Message {
+  const { resource, key } = change;
+  const keyName = say.configKey(key);
+
+  const brokerKey = configKey(TOPIC, key)?.fallbacks[0];
+  const isTopicKeyOnBroker = resource.type === BROKER && brokerKey !== undefined && brokerKey !== key;
+  if (isTopicKeyOnBroker)
+    return message`set ${keyName} on the topics that need it. Only if the value suits every topic without an override, set ${literal(brokerKey)} on the brokers instead`;
+
+  if (configKeys().get(key)?.every(isClientKey)) return message`set ${keyName} in the clients instead`;
+  if (misplacementOf(change) !== null) return message`delete ${keyName} here, and set it where it belongs`;
+  return message`check the spelling of ${keyName}, and whether this release or service supports it`;
 }

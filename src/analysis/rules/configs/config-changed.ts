@@ -26,25 +26,22 @@ export const configChanged: Rule = {
     action: 'If trouble began at that time, ask whoever made the change.',
   },
   find(model) {
-    const conflicting = new Set(conflictingWrites(model).flat());
-    const harmless = alterations(model).filter((change) => change.op !== 'RESET' && !conflicting.has(change) && !isHarmful(change, model));
-    const dynamic = batches(model, harmless).map((batch) =>
-      findingWithOutcome(model, batch.changes, {
-        title: titleOf(batch),
-        seen: [
-          inSentences(...batchSentences(batch)),
-          inSentences(
-            remarkOn(batch.changes, model),
-            batch.changes.map(readBackMessage).find(Boolean),
-            batch.changes.filter(isReload).map(effectMessage)[0],
-            ...caveatSentences(batch.changes, model),
-          ),
-        ],
-      }),
-    );
-    return [...dynamic, ...staticFindings(model)];
+    return [...dynamicFindings(model), ...staticFindings(model)];
   },
 };
+
+function dynamicFindings(model: Model): Finding[] {
+  // Resets, conflicts between clients and harmful changes have rules of their own.
+  const conflicting = new Set(conflictingWrites(model).flat());
+  const harmless = alterations(model).filter((change) => change.op !== 'RESET' && !conflicting.has(change) && !isHarmful(change, model));
+
+  return batches(model, harmless).map((batch) =>
+    findingWithOutcome(model, batch.changes, {
+      title: titleOf(batch),
+      seen: [inSentences(...batchSentences(batch)), remarksOn(batch.changes, model)],
+    }),
+  );
+}
 
 /** One finding for each cluster: a rolling restart may change many keys of many brokers. */
 function staticFindings(model: Model): Finding[] {
@@ -57,25 +54,56 @@ function staticFindings(model: Model): Finding[] {
   });
 }
 
-function titleOf({ changes, parts }: Batch): Message {
-  const [{ resource, key, from, to, isSecret }] = changes;
-  if (changes.some((change) => change.key !== key))
-    return message`${configsInShort(changes)} were ${changes.every(isBlindDelete) ? 'deleted' : verbOf(changes)}`;
-  const config = message`config ${configsInShort(changes)}`;
-  if (changes.every(isBlindDelete)) return message`${config} was deleted`;
-  if (changes.every(isReload)) return message`${config} was set again, which reloads the file if it changed`;
-  if (parts !== null && to.isSet === false && from.isSet !== false)
-    return message`${config} was set ${from.isSet ? 'back ' : ''}to ${fallbackMessage(resource, to)}`;
-  const value = parts !== null && !isSecret && to.value !== null && isShortValue(to.value) && valueMessage(key, to.value);
-  return message`${config} was ${verbOf(changes)}${value && !isSameValue(from.value, to.value) ? message` to ${value}` : ''}`;
+function titleOf(batch: Batch): Message {
+  const { changes } = batch;
+  const isOneKey = changes.every(({ key }) => key === changes[0].key);
+  if (isOneKey) return message`config ${configsInShort(changes)} was ${whatHappenedToKey(batch)}`;
+
+  const verb = changes.every(isBlindDelete) ? 'deleted' : verbOf(changes);
+  return message`${configsInShort(changes)} were ${verb}`;
 }
 
-function remarkOn(changes: Changes, model: Model): Message | null {
-  const replicas = changes.every((change) => replicasAfter(change, model)) && replicasAfter(changes[0], model);
-  if (replicas) {
-    const before = replicas.before !== null && changes.length === 1 ? message` instead of ${say.number(replicas.before)}` : '';
-    return message`a later Metadata response listed ${say.pluralize(replicas.after, 'replica')}${before}`;
-  }
+/** Completes "config … was", for a batch with a single key. */
+function whatHappenedToKey({ changes, parts }: Batch): Message {
+  if (changes.every(isBlindDelete)) return message`deleted`;
+  if (changes.every(isReload)) return message`set again, which reloads the file if it changed`;
+
+  const verb = message`${verbOf(changes)}`;
+  const hasVaryingValues = parts === null;
+  if (hasVaryingValues) return verb;
+
+  // `isSet` says whether there is an override, and is null if that is unknown.
+  const [{ resource, key, from, to, isSecret }] = changes;
+  const mayRemoveOverride = from.isSet !== false && to.isSet === false;
+  if (mayRemoveOverride) return message`set ${from.isSet ? 'back ' : ''}to ${fallbackMessage(resource, to)}`;
+
+  if (isSecret || to.value === null) return verb;
+  const belongsInTitle = isShortValue(to.value) && !isSameValue(from.value, to.value);
+  return belongsInTitle ? message`${verb} to ${valueMessage(key, to.value)}` : verb;
+}
+
+function remarksOn(changes: Changes, model: Model): Message | null {
+  const spellingDifference = changes.map(readBackMessage).find(Boolean);
+  const reload = changes.find(isReload);
+  return inSentences(
+    replicaCountSentence(changes, model) ?? earlierStateSentence(changes),
+    spellingDifference,
+    reload && effectMessage(reload),
+    ...caveatSentences(changes, model),
+  );
+}
+
+/** Null unless all changes set the replication factor, and Metadata confirms each of them. */
+function replicaCountSentence(changes: Changes, model: Model): Message | null {
+  const replicas = replicasAfter(changes[0], model);
+  if (replicas === null || changes.some((change) => replicasAfter(change, model) === null)) return null;
+
+  const insteadOfBefore = replicas.before !== null && changes.length === 1 ? message` instead of ${say.number(replicas.before)}` : '';
+  return message`a later Metadata response listed ${say.pluralize(replicas.after, 'replica')}${insteadOfBefore}`;
+}
+
+function earlierStateSentence(changes: Changes): Message | null {
   if (changes.every(({ isUndo }) => isUndo)) return literal('this undid the previous change');
-  return changes.every(({ effect }) => effect === 'unknown') ? literal('the capture does not show what was set before') : null;
+  if (changes.every(({ effect }) => effect === 'unknown')) return literal('the capture does not show what was set before');
+  return null;
 }

@@ -1,4 +1,4 @@
-import { groupByFields } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { isClusterDefault } from '../../../configs/values.ts';
 import { valueMessage } from '../../../configs/wording.ts';
@@ -15,6 +15,7 @@ import {
   resourcesInShort,
   unconfirmedSentence,
 } from '../../findings/wording/config-changes.ts';
+import type { Changes } from '../../inference/configs/batches.ts';
 import { alterations } from '../../inference/configs/config-harm.ts';
 import { type Override, overridesOf } from '../../inference/configs/overrides.ts';
 import type { Model } from '../../model/model.ts';
@@ -35,37 +36,43 @@ export const configOverridden: Rule = {
       'deletes records. Delete or change an override only if the default suits that topic.',
   },
   *find(model) {
-    const altered = new Set(alterations(model));
-    const standing = model.configs
-      .changes()
-      .filter(
-        (change) => change.resource.type === BROKER && !change.next && !change.isUndo && (altered.has(change) || change.op === 'DELETE'),
-      );
-    const defaultOf = ({ key, resource, server, to }: ConfigChange) => [
+    const byDefault = groupByFields(lastingBrokerChanges(model), ({ key, resource, server, to }) => [
       key,
       isClusterDefault(resource),
       clusterIdOf(model, server),
       to.isSet,
-    ];
-    for (const all of groupByFields(standing, defaultOf)) {
-      const [change] = all;
-      const changes = all.filter(({ to, by }) => to.value === change.to.value && by?.client === change.by?.client);
-      for (const overrides of overridesOf(change, model)) yield describe(model, changes, overrides);
+    ]);
+
+    for (const [first, ...others] of byDefault) {
+      // A client may set the same value on one broker after the other.
+      const repeats = others.filter(({ to, by }) => to.value === first.to.value && by?.client === first.by?.client);
+      for (const overrides of overridesOf(first, model)) yield describe(model, [first, ...repeats], overrides);
     }
   },
 };
 
+/** The last change of each broker config, unless it is an undo. A deletion counts even if it changed nothing. */
+function lastingBrokerChanges(model: Model): ConfigChange[] {
+  const effectiveChanges = new Set(alterations(model));
+  return model.configs
+    .changes()
+    .filter(({ resource, next, isUndo }) => resource.type === BROKER && !next && !isUndo)
+    .filter((change) => effectiveChanges.has(change) || change.op === 'DELETE');
+}
+
 /** `changes` set or deleted a default on brokers, and `overrides` are the topics or brokers whose own value takes precedence. */
-function describe(model: Model, changes: readonly ConfigChange[], overrides: readonly Override[]): Finding {
-  const change = changes[0] as ConfigChange;
-  const { key } = overrides[0] as Override;
+function describe(model: Model, changes: Changes, overrides: NonEmpty<Override>): Finding {
+  const [change] = changes;
+  const [{ key }] = overrides;
   const isDeleted = change.op === 'DELETE';
-  const wanted = change.to.value ?? '';
-  const needsOverride =
-    key === 'cleanup.policy' && listItems(wanted).includes('delete') && overrides.some(({ value }) => value === 'compact');
+  const newDefault = change.to.value ?? '';
+
+  const defaultDeletesRecords = key === 'cleanup.policy' && listItems(newDefault).includes('delete');
+  const protectsCompactedTopic = defaultDeletesRecords && overrides.some(({ value }) => value === 'compact');
+
   const write = isDeleted
     ? message`deleted ${configsMessage(changes)}`
-    : message`set ${configsMessage(changes)} to ${valueMessage(change.key, wanted)}`;
+    : message`set ${configsMessage(changes)} to ${valueMessage(change.key, newDefault)}`;
   return {
     ...changeFinding(model, changes, { resources: overrides, keys: [key] }),
     evidence: { view: 'timeline', configKey: key },
@@ -74,9 +81,9 @@ function describe(model: Model, changes: readonly ConfigChange[], overrides: rea
       message`${authorMessage(change)} ${write}`,
       unconfirmedSentence(change),
       overriddenSentence(overrides),
-      needsOverride && literal('keep the override of a compacted topic, or retention will delete even the latest record of a key'),
+      protectsCompactedTopic && literal('keep the override of a compacted topic, or retention will delete even the latest record of a key'),
     ],
-    action: needsOverride ? 'Keep the overrides of the compacted topics.' : removalAdvice(key, overrides),
+    action: protectsCompactedTopic ? 'Keep the overrides of the compacted topics.' : removalAdvice(key, overrides),
   };
 }
 

@@ -1,12 +1,16 @@
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
-import { message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import { hasSeveralClusters } from '../../entities/brokers.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
+import type { Model } from '../../model/model.ts';
+import type { ConfigClient } from '../../model/requests.ts';
 import * as say from '../../wording/say.ts';
 
 /** Hosts that share a client id and ask about once each are starting up, as in a deployment. They are not polling. */
 const MIN_REQUESTS_PER_HOST = 2;
+/** From this average on, the title names the average instead of the busiest minute. */
+const HIGH_REQUESTS_PER_MINUTE = 100;
 
 export const configStorm: Rule = {
   code: 'config-storm',
@@ -19,36 +23,55 @@ export const configStorm: Rule = {
     action: "Lengthen the tool's refresh interval, or have it ask for fewer keys.",
   },
   *find(model) {
-    const { requests, capture } = model;
-    const minutes = elapsed(capture.start, capture.end) / 60_000;
-    for (const [clientId, client] of requests.configClients) {
-      const { principals } = client;
-      const hosts = [...client.addresses];
-      if (!client.isStorm || client.requests < MIN_REQUESTS_PER_HOST * hosts.length) continue;
-      const clients = hosts.map((host) => ({ id: clientId, host }));
-      const average = minutes >= 1 ? Math.round(client.requests / minutes) : 0;
-      const most = client.busiest.most ?? 0;
-      const rate = average >= 100 ? message`${say.number(average)} times a minute` : message`${say.number(most)} times within a minute`;
-      const sent = message`${say.clients(clients)} sent ${say.pluralize(client.requests, 'DescribeConfigs request')}${hosts.length > 1 ? ' in total' : ''}`;
-      const ifDecoded = client.decoded < client.requests ? 'that could be decoded ' : '';
-      yield {
-        title: message`${say.clients(clients)} asked for all configs ${rate}`,
-        text: [
-          most < client.requests ? message`${sent}, up to ${say.number(most)} within a minute` : message`${sent} within a minute`,
-          average >= 100 && message`that is ${rate} on average`,
-          client.allKeys < client.resources
-            ? message`for ${Math.floor((100 * client.allKeys) / client.resources)} % of the resources, the requests asked for all configs instead of naming keys`
-            : message`every request ${ifDecoded}asked for all configs instead of naming keys`,
-        ],
-        about: { clients, ...(hasSeveralClusters(model) && { servers: client.servers }) },
-        count: client.requests,
-        first: client.first,
-        last: client.last,
-        ...(hosts.length === 1 && { client: hosts[0] as string }),
-        clientId,
-        principal: hosts.length > 1 && principals.length > 1 ? null : (principals[0] ?? null),
-        evidence: { view: 'lines', apis: [DESCRIBE_CONFIGS], clients },
-      };
+    for (const [clientId, usage] of model.requests.configClients) {
+      const isPolling = usage.requests >= MIN_REQUESTS_PER_HOST * usage.addresses.size;
+      if (usage.isStorm && isPolling) yield describe(model, clientId, usage);
     }
   },
 };
+
+/** `usage` counts the DescribeConfigs requests of all hosts with this client id. */
+function describe(model: Model, clientId: string | null, usage: ConfigClient): Finding {
+  const hosts = [...usage.addresses];
+  const clients = hosts.map((host) => ({ id: clientId, host }));
+  const isPrincipalAmbiguous = hosts.length > 1 && usage.principals.length > 1;
+
+  const peakPerMinute = usage.busiest.most ?? 0;
+  const peakRate = message`${say.number(peakPerMinute)} times within a minute`;
+  const averageRate = highAverageRate(model, usage.requests);
+  const sent = message`${say.clients(clients)} sent ${say.pluralize(usage.requests, 'DescribeConfigs request')}${hosts.length > 1 ? ' in total' : ''}`;
+
+  return {
+    title: message`${say.clients(clients)} asked for all configs ${averageRate ?? peakRate}`,
+    text: [
+      peakPerMinute < usage.requests
+        ? message`${sent}, up to ${say.number(peakPerMinute)} within a minute`
+        : message`${sent} within a minute`,
+      averageRate && message`that is ${averageRate} on average`,
+      allKeysSentence(usage),
+    ],
+    about: hasSeveralClusters(model) ? { clients, servers: usage.servers } : { clients },
+    count: usage.requests,
+    first: usage.first,
+    last: usage.last,
+    ...(hosts.length === 1 && { client: hosts[0] as string }),
+    clientId,
+    principal: isPrincipalAmbiguous ? null : (usage.principals[0] ?? null),
+    evidence: { view: 'lines', apis: [DESCRIBE_CONFIGS], clients },
+  };
+}
+
+/** `120 times a minute`; null if the average is low, or the capture is shorter than a minute. */
+function highAverageRate({ capture }: Model, requestCount: number): Message | null {
+  const minutes = elapsed(capture.start, capture.end) / 60_000;
+  const perMinute = Math.round(requestCount / minutes);
+  return minutes >= 1 && perMinute >= HIGH_REQUESTS_PER_MINUTE ? message`${say.number(perMinute)} times a minute` : null;
+}
+
+function allKeysSentence({ allKeys, resources, decoded, requests }: ConfigClient): Message {
+  if (allKeys < resources) {
+    const percent = Math.floor((100 * allKeys) / resources);
+    return message`for ${percent} % of the resources, the requests asked for all configs instead of naming keys`;
+  }
+  return message`every request ${decoded < requests ? 'that could be decoded ' : ''}asked for all configs instead of naming keys`;
+}

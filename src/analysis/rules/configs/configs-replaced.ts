@@ -8,6 +8,7 @@ import type { Rule } from '../../findings/rule.ts';
 import { replacementAction, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { senderKeyOf } from '../../inference/configs/batches.ts';
 import { hasKnownOverrides } from '../../inference/configs/redundant-writes.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { writeFinding } from './shared/change-finding.ts';
 
@@ -20,11 +21,13 @@ export const configsReplaced: Rule = {
     action: 'Compare the configs with what they should be, and move the client to IncrementalAlterConfigs (KIP-339).',
   },
   *find(model) {
-    const resetting = new Set(model.configs.changes().flatMap(({ op, by }) => (op === 'RESET' ? [by] : [])));
-    const isBlind = (write: ConfigWrite) => !resetting.has(write) && !hasKnownOverrides(write, model);
-    const blind = model.configs.writes().filter((write) => write.apiKey === ALTER_CONFIGS && isAccepted(write) && isBlind(write));
-    const keysOf = ({ edits }: ConfigWrite) => edits.map(({ key }) => key);
-    for (const writes of groupByFields(blind, (by) => [senderKeyOf(model, { ...by, by }), by.principal, keysOf(by)])) {
+    const bySenderAndKeys = groupByFields(replacementsOfUnknownOverrides(model), (write) => [
+      senderKeyOf(model, { server: write.server, resource: write.resource, by: write }),
+      write.principal,
+      keysOf(write),
+    ]);
+
+    for (const writes of bySenderAndKeys) {
       const [first] = writes;
       yield {
         ...writeFinding(model, writes, keysOf(first)),
@@ -39,3 +42,16 @@ export const configsReplaced: Rule = {
     }
   },
 };
+
+function replacementsOfUnknownOverrides(model: Model): ConfigWrite[] {
+  // The writes that are known to have removed an override belong to configs-reset.
+  const resets = model.configs.changes().filter(({ op }) => op === 'RESET');
+  const resettingWrites = new Set(resets.map(({ by }) => by));
+
+  const replacements = model.configs.writes().filter((write) => write.apiKey === ALTER_CONFIGS && isAccepted(write));
+  return replacements.filter((write) => !resettingWrites.has(write) && !hasKnownOverrides(write, model));
+}
+
+function keysOf({ edits }: ConfigWrite): string[] {
+  return edits.map(({ key }) => key);
+}

@@ -1,8 +1,8 @@
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { fallbackMessage, valueMessage } from '../../../configs/wording.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
-import { literal, message } from '../../../wording/message.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import { mayDeleteRecords, undoMessage } from '../../findings/wording/config-advice.ts';
 import {
   authorMessage,
@@ -12,8 +12,9 @@ import {
   unconfirmedSentence,
 } from '../../findings/wording/config-changes.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
-import { batches } from '../../inference/configs/batches.ts';
+import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { alterations, cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
 
@@ -25,41 +26,54 @@ export const configsReset: Rule = {
     routineWhen: 'The client holds the whole desired state, and the overrides were meant to go.',
     action: 'Set the lost values again, and move the client to IncrementalAlterConfigs (KIP-339).',
   },
-  *find(model) {
+  find(model) {
     const resets = alterations(model).filter(({ op, from, to }) => op === 'RESET' && !isSameValue(from.value, to.value));
-    for (const { changes, parts } of batches(model, resets)) {
-      const [first] = changes;
-      const named = changes.flatMap(({ by, key }) => (key === first.key ? (by?.edits ?? []) : []));
-      const isCut = changes.some((change) => cutsRetention(change, model));
-      const risk = changes.map((change) => riskOf(change, model)).find(Boolean);
-      const isMeant = changes.every((change) => isDeliberateUndo(change, named));
-      const lost = parts ? say.list(parts.map(lostMessage)) : keysMessage(changes);
-      const fallback = changes.length === 1 ? fallbackMessage(first.resource, first.to) : literal('the default');
-      const cost = !isCut && !risk && changes.some(({ key }) => mayDeleteRecords(key)) ? ', which may delete records' : '';
-      yield {
-        ...findingWithOutcome(model, changes, {
-          title: message`AlterConfigs reset ${configsInShort(changes)} to ${fallback}`,
-          cause: inSentences(
-            message`${authorMessage(first)} ${replacementAction(changes, named)}`,
-            message`that API replaces all configs, so this reset ${lost} to ${fallback}`,
-            unconfirmedSentence(first),
-          ),
-          impact: isCut ? literal('records are then deleted sooner') : risk?.consequence,
-          action: message`unless the reset was intended, ${undoMessage(changes)}${cost}. Move the client to IncrementalAlterConfigs, which leaves other configs alone`,
-          keys: named.map(({ key }) => key),
-          afterUndo:
-            'The lost values are back. Move the client to IncrementalAlterConfigs (KIP-339), so that it does not reset them again.',
-        }),
-        harm: isMeant ? null : { kind: isCut ? 'records-lost' : 'data-at-risk', count: changes.length },
-      };
-    }
+    return batches(model, resets).map((batch) => describe(model, batch));
   },
 };
 
+function describe(model: Model, { changes, parts: changesOfOneRequest }: Batch): Finding {
+  const [first] = changes;
+  const edits = requestedEdits(changes);
+  const isDeliberate = changes.every((change) => isDeliberateUndo(change, edits));
+  const isRetentionCut = changes.some((change) => cutsRetention(change, model));
+  const risk = changes.map((change) => riskOf(change, model)).find(Boolean);
+
+  const lostOverrides = changesOfOneRequest ? say.list(changesOfOneRequest.map(lostMessage)) : keysMessage(changes);
+  const fallback = changes.length === 1 ? fallbackMessage(first.resource, first.to) : literal('the default');
+  const finding = findingWithOutcome(model, changes, {
+    title: message`AlterConfigs reset ${configsInShort(changes)} to ${fallback}`,
+    cause: inSentences(
+      message`${authorMessage(first)} ${replacementAction(changes, edits)}`,
+      message`that API replaces all configs, so this reset ${lostOverrides} to ${fallback}`,
+      unconfirmedSentence(first),
+    ),
+    impact: isRetentionCut ? literal('records are then deleted sooner') : risk?.consequence,
+    action: undoAdvice(changes, { endangersRecords: isRetentionCut || Boolean(risk) }),
+    keys: edits.map(({ key }) => key),
+    afterUndo: 'The lost values are back. Move the client to IncrementalAlterConfigs (KIP-339), so that it does not reset them again.',
+  });
+
+  if (isDeliberate) return { ...finding, harm: null };
+  return { ...finding, harm: { kind: isRetentionCut ? 'records-lost' : 'data-at-risk', count: changes.length } };
+}
+
+/** The configs that the requests did name. All requests of a batch reset the same keys, so selecting one key gives each request once. */
+function requestedEdits(changes: Changes): ConfigWrite['edits'] {
+  return changes.filter(({ key }) => key === changes[0].key).flatMap(({ by }) => by?.edits ?? []);
+}
+
+function undoAdvice(changes: Changes, reset: { readonly endangersRecords: boolean }): Message {
+  // A reset that endangers no records may have lengthened the retention, which the undo would shorten again.
+  const mayUndoDeleteRecords = !reset.endangersRecords && changes.some(({ key }) => mayDeleteRecords(key));
+  const warning = mayUndoDeleteRecords ? ', which may delete records' : '';
+  return message`unless the reset was intended, ${undoMessage(changes)}${warning}. Move the client to IncrementalAlterConfigs, which leaves other configs alone`;
+}
+
 /** Whether a reset was an intentional undo. With AlterConfigs, leaving a key out is the only way to remove an override. */
-function isDeliberateUndo({ isUndo, by, previous }: ConfigChange, named: ConfigWrite['edits']): boolean {
+function isDeliberateUndo({ isUndo, by, previous }: ConfigChange, edits: ConfigWrite['edits']): boolean {
   const isOwnOverride = by?.apiKey === previous?.by?.apiKey && by?.client === previous?.by?.client;
-  return isUndo && (isOwnOverride || named.length === 0);
+  return isUndo && (isOwnOverride || edits.length === 0);
 }
 
 function lostMessage({ key, from, isSecret }: ConfigChange) {

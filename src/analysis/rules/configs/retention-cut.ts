@@ -1,4 +1,5 @@
 import { configQuantity } from '../../../base/text/config-values.ts';
+import type { ConfigChange } from '../../../configs/facts.ts';
 import { canonical } from '../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message, messageText, typed } from '../../../wording/message.ts';
@@ -9,6 +10,7 @@ import { inSentences } from '../../findings/wording/sentences.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { alterations, cutsRetention, DELETION_MILLIS } from '../../inference/configs/config-harm.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
+import type { Model } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
 import { stopDeletionAdvice } from './shared/static-advice.ts';
@@ -28,30 +30,45 @@ export const retentionCut: Rule = {
       'default.',
   },
   *find(model) {
-    const cuts = alterations(model).filter((change) => change.op !== 'RESET' && cutsRetention(change, model));
-    for (const batch of batches(model, cuts)) {
-      const { changes } = batch;
-      yield {
-        ...findingWithOutcome(model, changes, {
-          title: titleOf(batch),
-          cause: inSentences(...batchSentences(batch, 'cut')),
-          impact: consequenceOf(changes),
-          action: adviceTo(undoMessage(changes)),
-          afterUndo: AFTER_UNDO,
-        }),
-        ...harmOf(changes),
-      };
-    }
-    for (const value of staticChanges(model)) {
-      const { changes } = value;
-      if (!changes.some((change) => cutsRetention(change, model))) continue;
-      const titleOf = (brokers: Message) => message`default retention of ${brokers} was cut${limitsMessage(changes[0])}`;
-      const consequence = consequenceOf([changes[0]]);
-      const action = stopDeletionAdvice(value);
-      yield { ...staticFinding(model, [value], { titleOf, consequence, action, afterUndo: AFTER_UNDO }), ...harmOf(changes) };
-    }
+    yield* dynamicCuts(model);
+    yield* staticCuts(model);
   },
 };
+
+/** Cuts of dynamic configs. Those that AlterConfigs makes by leaving a key out belong to configs-reset. */
+function* dynamicCuts(model: Model): Generator<Finding> {
+  const cuts = alterations(model).filter((change) => change.op !== 'RESET' && cutsRetention(change, model));
+  for (const batch of batches(model, cuts)) {
+    const { changes } = batch;
+    yield {
+      ...findingWithOutcome(model, changes, {
+        title: titleOf(batch),
+        cause: inSentences(...batchSentences(batch, 'cut')),
+        impact: consequenceOf(changes),
+        action: adviceTo(undoMessage(changes)),
+        afterUndo: AFTER_UNDO,
+      }),
+      ...harmOf(changes),
+    };
+  }
+}
+
+/** Cuts in a broker's properties file, which a restart applied. */
+function* staticCuts(model: Model): Generator<Finding> {
+  for (const staticChange of staticChanges(model)) {
+    const { changes } = staticChange;
+    if (!changes.some((change) => cutsRetention(change, model))) continue;
+
+    const [first] = changes;
+    const finding = staticFinding(model, [staticChange], {
+      titleOf: (brokers) => message`default retention of ${brokers} was cut${limitsMessage(first)}`,
+      consequence: consequenceOf([first]),
+      action: stopDeletionAdvice(staticChange),
+      afterUndo: AFTER_UNDO,
+    });
+    yield { ...finding, ...harmOf(changes) };
+  }
+}
 
 const AFTER_UNDO =
   'The old value is back. To see whether records were deleted in the meantime, look at the earliest offsets of the ' +
@@ -62,11 +79,13 @@ function adviceTo(undo: Message): Message {
 }
 
 function consequenceOf(changes: Changes): Message {
-  return changes.every(({ next }) => next !== null)
+  const areChangedAgain = changes.every(({ next }) => next !== null);
+  return areChangedAgain
     ? literal('brokers deleted any records beyond that limit if a retention check ran while it applied')
     : literal('brokers delete any records beyond the new limit at their next retention check');
 }
 
+/** `until` lets the cut explain other findings for as long as the brokers may take to delete the records. */
 function harmOf(changes: Changes): Pick<Finding, 'until' | 'harm'> {
   return { until: instantAt(secondsOf(changes[0].at) + DELETION_MILLIS / 1000), harm: { kind: 'records-lost', count: changes.length } };
 }
@@ -74,14 +93,18 @@ function harmOf(changes: Changes): Pick<Finding, 'until' | 'harm'> {
 function titleOf({ changes, parts }: Batch): Message {
   const [{ resource }] = changes;
   const cut = message`${resource.type === TOPIC ? '' : 'default '}retention of ${resourcesInShort(changes)} was cut`;
-  return parts?.length === 1 ? message`${cut}${limitsMessage(changes[0])}` : cut;
+  const isOneLimit = parts?.length === 1;
+  return isOneLimit ? message`${cut}${limitsMessage(changes[0])}` : cut;
 }
 
 /** ` from 7 days to 1 hour`. A title lacks the key that gives a raw value its unit, so it has only the durations or sizes. */
-function limitsMessage({ key, from, to }: Changes[0]): Message {
-  const [before, after] = [from, to].map(({ value }) => value && typed('value', value, configQuantity(key, canonical(value)) ?? undefined));
-  if (!after) return [];
-  if (!before) return message` to ${after}`;
+function limitsMessage({ key, from, to }: ConfigChange): Message {
+  const quantityOf = (value: string) => typed('value', value, configQuantity(key, canonical(value)) ?? undefined);
+  if (!to.value) return [];
+  if (!from.value) return message` to ${quantityOf(to.value)}`;
+
+  const before = quantityOf(from.value);
+  const after = quantityOf(to.value);
   // Rounding may hide a small cut.
   return messageText(before) === messageText(after) ? [] : message` from ${before} to ${after}`;
 }

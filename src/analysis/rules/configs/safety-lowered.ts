@@ -2,7 +2,7 @@ import { groupBy } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import { mayDeleteRecords, undoMessage } from '../../findings/wording/config-advice.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
@@ -10,6 +10,7 @@ import { batches } from '../../inference/configs/batches.ts';
 import { alterations, riskOf } from '../../inference/configs/config-harm.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
 import { blamedChanges, remedies } from '../../inference/requests/blame.ts';
+import type { Model } from '../../model/model.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
 import { staticUndoMessage, stopDeletionAdvice } from './shared/static-advice.ts';
 import { staticFinding } from './shared/static-finding.ts';
@@ -30,42 +31,52 @@ export const safetyLowered: Rule = {
   },
   causedBy: ['change-broke-requests', 'records-refused'],
   *find(model) {
-    const related = new Set([...blamedChanges(model), ...remedies(model).values()]);
-    const notReset = alterations(model).filter(({ op }) => op !== 'RESET');
-    for (const [risk, risky] of groupBy(notReset, (change) => riskOf(change, model))) {
-      if (risk === null) continue;
-      for (const batch of batches(model, risky)) {
-        const { changes } = batch;
-        yield {
-          ...findingWithOutcome(model, changes, {
-            title: message`${risk.title} for ${resourcesInShort(changes)}`,
-            cause: inSentences(...batchSentences(batch)),
-            impact: risk.consequence,
-            action: adviceTo(undoMessage(changes), changes[0]),
-            afterUndo: AFTER_UNDO,
-          }),
-          explainedBy: changes.every((change) => related.has(change)) ? changes : [],
-          harm: { kind: 'data-at-risk', count: changes.length },
-        };
-      }
-    }
-    for (const value of staticChanges(model)) {
-      const { changes } = value;
-      const risk = riskOf(changes[0], model);
-      if (risk === null) continue;
-      const titleOf = (brokers: Message) => message`${risk.title} for ${brokers}`;
+    yield* dynamicFindings(model);
+    yield* staticFindings(model);
+  },
+};
+
+function* dynamicFindings(model: Model): Generator<Finding> {
+  // A change that made requests fail, or ended such failures, is shown under the finding about those failures.
+  const changesLinkedToFailures = new Set([...blamedChanges(model), ...remedies(model).values()]);
+  // A key that AlterConfigs resets by leaving it out belongs to configs-reset.
+  const explicitChanges = alterations(model).filter(({ op }) => op !== 'RESET');
+
+  for (const [risk, riskyChanges] of groupBy(explicitChanges, (change) => riskOf(change, model))) {
+    if (risk === null) continue;
+    for (const batch of batches(model, riskyChanges)) {
+      const { changes } = batch;
       yield {
-        ...staticFinding(model, [value], {
-          titleOf,
-          consequence: risk.consequence,
-          action: mayDeleteRecords(changes[0].key) ? stopDeletionAdvice(value) : adviceTo(staticUndoMessage(value), changes[0]),
+        ...findingWithOutcome(model, changes, {
+          title: message`${risk.title} for ${resourcesInShort(changes)}`,
+          cause: inSentences(...batchSentences(batch)),
+          impact: risk.consequence,
+          action: adviceTo(undoMessage(changes), changes[0]),
           afterUndo: AFTER_UNDO,
         }),
+        explainedBy: changes.every((change) => changesLinkedToFailures.has(change)) ? changes : [],
         harm: { kind: 'data-at-risk', count: changes.length },
       };
     }
-  },
-};
+  }
+}
+
+/** Changes in a broker's properties file, which a restart applied. */
+function* staticFindings(model: Model): Generator<Finding> {
+  for (const staticChange of staticChanges(model)) {
+    const [first] = staticChange.changes;
+    const risk = riskOf(first, model);
+    if (risk === null) continue;
+
+    const finding = staticFinding(model, [staticChange], {
+      titleOf: (brokers) => message`${risk.title} for ${brokers}`,
+      consequence: risk.consequence,
+      action: mayDeleteRecords(first.key) ? stopDeletionAdvice(staticChange) : adviceTo(staticUndoMessage(staticChange), first),
+      afterUndo: AFTER_UNDO,
+    });
+    yield { ...finding, harm: { kind: 'data-at-risk', count: staticChange.changes.length } };
+  }
+}
 
 function adviceTo(undo: Message, { key }: ConfigChange): Message {
   switch (topicKeyOf(key) ?? key) {

@@ -1,5 +1,6 @@
-import { groupByFields } from '../../../../base/collections.ts';
-import type { ConfigWrite } from '../../../../configs/facts.ts';
+import { groupByFields, type NonEmpty } from '../../../../base/collections.ts';
+import type { ConfigResource, ConfigWrite } from '../../../../configs/facts.ts';
+import type { DatedValue } from '../../../../configs/history.ts';
 import { isAccepted } from '../../../../configs/writes.ts';
 import { isDefaultConfig } from '../../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../../protocol/schema/enums.ts';
@@ -14,49 +15,85 @@ import * as say from '../../../wording/say.ts';
 import { writeFinding } from './change-finding.ts';
 
 /** What the controller decides if a CreateTopics request leaves it open (KIP-464, `ReplicationControlManager.createTopic`). */
-const DEFAULTS = [
-  { key: 'num.partitions', setting: 'partition count', noun: 'partition', asked: 'partitions', given: 'givenPartitions' },
-  { key: 'default.replication.factor', setting: 'replication factor', noun: 'replica', asked: 'replicas', given: 'givenReplicas' },
-] as const;
+interface Setting {
+  /** The config that holds the default. */
+  readonly key: string;
+  readonly name: string;
+  readonly unit: string;
+  /** The members of a write's `layout` that hold the count in the request and in the response. */
+  readonly inRequest: 'partitions' | 'replicas';
+  readonly inResponse: 'givenPartitions' | 'givenReplicas';
+}
+
+const SETTINGS: readonly Setting[] = [
+  { key: 'num.partitions', name: 'partition count', unit: 'partition', inRequest: 'partitions', inResponse: 'givenPartitions' },
+  { key: 'default.replication.factor', name: 'replication factor', unit: 'replica', inRequest: 'replicas', inResponse: 'givenReplicas' },
+];
+
+interface BrokerValue {
+  readonly resource: ConfigResource;
+  readonly state: DatedValue;
+}
+
+/** A new topic got `count` partitions or replicas, which is not what the broker's config says. */
+interface Mismatch {
+  readonly write: ConfigWrite;
+  readonly count: number;
+  readonly broker: BrokerValue;
+}
 
 /** The new topics that got the controller's default, although another value was set for a broker. */
 export function controllerDefaultFindings(model: Model): Finding[] {
-  const creations = model.configs.writes().filter((write) => write.layout !== null && isAccepted(write));
-  return DEFAULTS.flatMap(({ key, setting, noun, asked, given }) => {
-    const differing = creations.flatMap((write) => {
-      const count = write.layout?.[asked] === null ? write.layout[given] : null;
-      const broker = count === null ? null : brokerValue(model, write, key);
-      return count === null || broker === null || Number(broker.state.value) === count ? [] : { write, count, broker };
-    });
-    const groups = groupByFields(differing, ({ write, count, broker }) => [
-      [clusterIdOf(model, write.server), write.client.serial],
-      [count, broker.state.value],
+  const acceptedWrites = model.configs.writes().filter(isAccepted);
+  return SETTINGS.flatMap((setting) => {
+    const mismatches = acceptedWrites.flatMap((write) => mismatchOf(model, write, setting) ?? []);
+    const groups = groupByFields(mismatches, ({ write, count, broker }) => [
+      clusterIdOf(model, write.server),
+      write.client.serial,
+      count,
+      broker.state.value,
     ]);
-    return groups.map((alike): Finding => {
-      const [{ write, count, broker }] = alike;
-      const writes = alike.map((each) => each.write);
-      const name = say.configKey(key);
-      const got = say.pluralize(count, noun);
-      return {
-        ...writeFinding(model, writes, [key]),
-        title: message`${resourcesInShort(writes)} got ${got} from the controller's ${name}, not the broker's ${Number(broker.state.value)}`,
-        text: [
-          message`${say.actor(write)} created ${resourcesMessage(writes)} without a ${literal(setting)}, and got ${got}`,
-          message`for such a request, the controller uses its own ${name}`,
-          message`for ${resourcesMessage([broker])}, ${name} was ${sourcedMessage(broker.resource, key, broker.state)}, which counts only for automatically created topics`,
-        ],
-        action: message`name the ${literal(setting)} when you create topics, or set ${name} on the controllers and restart them one at a time. Existing topics keep what they have`,
-        evidence: requestsLike(write),
-      };
-    });
+    return groups.map((group) => describe(model, group, setting));
   });
 }
 
+function mismatchOf(model: Model, write: ConfigWrite, setting: Setting): Mismatch | null {
+  const { layout } = write;
+  if (layout === null) return null;
+
+  const isLeftToController = layout[setting.inRequest] === null;
+  const count = layout[setting.inResponse];
+  if (!isLeftToController || count === null) return null;
+
+  const broker = brokerValue(model, write, setting.key);
+  if (broker === null || Number(broker.state.value) === count) return null;
+  return { write, count, broker };
+}
+
 /** The value at the broker that got the request, or else at another one of its cluster. Null if it is unknown, or if nobody set it. */
-function brokerValue({ configs }: Model, { server, sentAt }: ConfigWrite, key: string) {
+function brokerValue({ configs }: Model, { server, sentAt }: ConfigWrite, key: string): BrokerValue | null {
   for (const resource of [configs.ofBrokerAt(server), ...configs.resources(BROKER)]) {
     const state = resource && configs.valueAt(resource, key, sentAt, server);
     if (state) return isDefaultConfig(BROKER, { key, ...state }) ? null : { resource, state };
   }
   return null;
+}
+
+function describe(model: Model, mismatches: NonEmpty<Mismatch>, { key, name, unit }: Setting): Finding {
+  const [{ write, count, broker }] = mismatches;
+  const writes = mismatches.map((each) => each.write);
+  const keyName = say.configKey(key);
+  const amount = say.pluralize(count, unit);
+
+  return {
+    ...writeFinding(model, writes, [key]),
+    title: message`${resourcesInShort(writes)} got ${amount} from the controller's ${keyName}, not the broker's ${Number(broker.state.value)}`,
+    text: [
+      message`${say.actor(write)} created ${resourcesMessage(writes)} without a ${literal(name)}, and got ${amount}`,
+      message`for such a request, the controller uses its own ${keyName}`,
+      message`for ${resourcesMessage([broker])}, ${keyName} was ${sourcedMessage(broker.resource, key, broker.state)}, which counts only for automatically created topics`,
+    ],
+    action: message`name the ${literal(name)} when you create topics, or set ${keyName} on the controllers and restart them one at a time. Existing topics keep what they have`,
+    evidence: requestsLike(write),
+  };
 }

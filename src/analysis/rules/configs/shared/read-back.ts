@@ -4,7 +4,6 @@ import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { isAfter } from '../../../../request/instants.ts';
 import { partitionChanges } from '../../../entities/replicas.ts';
 import { topicOfConfig } from '../../../entities/resources.ts';
-
 import { type Model, memoized } from '../../../model/model.ts';
 import type { PartitionState } from '../../../model/topics.ts';
 
@@ -18,18 +17,21 @@ const resizes = memoized((model) =>
 
 /**
  * The replica counts before and after a change of `replication.factor`. Redpanda changes a topic's replicas through that config, and only
- * Metadata shows the result.
+ * Metadata shows the result. Null for other keys, and if no later Metadata response has the requested count.
  */
 export function replicasAfter(change: ConfigChange, model: Model): { readonly before: number | null; readonly after: number } | null {
   const { resource, key, to, at } = change;
   if (resource.type !== TOPIC || key !== 'replication.factor' || !to.isSet) return null;
+
   const topic = topicOfConfig(model, change);
   const after = Number(to.value);
-  const isWanted = ({ since, replicas }: PartitionState) => isAfter(since, at) && replicas.length === after;
-  const resize = resizes(model)
-    .get(topic)
-    ?.find((each) => isWanted(each.to));
+  const confirmsChange = ({ since, replicas }: PartitionState) => isAfter(since, at) && replicas.length === after;
+
+  const topicResizes = resizes(model).get(topic);
+  const resize = topicResizes?.find((each) => confirmsChange(each.to));
   if (resize !== undefined) return { before: resize.from.replicas.length, after };
+
+  // If the topic was first listed after the change, the earlier count is unknown.
   const state = topic.stateOf(0);
-  return state !== undefined && isWanted(state) ? { before: null, after } : null;
+  return state !== undefined && confirmsChange(state) ? { before: null, after } : null;
 }

@@ -7,7 +7,7 @@ import { inSentences } from '../../../findings/wording/sentences.ts';
 import { brokerKeyOf, type StaticChange } from '../../../inference/configs/static-changes.ts';
 import * as say from '../../../wording/say.ts';
 
-/** For advice, like `undoMessage`. */
+/** How to undo a change in the brokers' properties files, as a clause for a piece of advice. */
 export function staticUndoMessage({ changes: [change], brokers }: StaticChange): Message {
   const value = valueMessage(change.key, change.from.value ?? '');
   return message`set ${say.configKey(brokerKeyOf(change))} back to ${value} in the properties file of ${say.brokers(brokers)}, and restart one broker at a time`;
@@ -30,10 +30,10 @@ export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange)
 /** The argument of `--add-config`. Only numbers and Kafka's keywords are copied from the capture into a command. */
 function oldSetting(change: ConfigChange): Message {
   const key = say.configKey(brokerKeyOf(change));
-  const old = canonical(change.from.value ?? '');
-  if (!isShortValue(old)) return message`${key}=OLD_VALUE`;
+  const oldValue = canonical(change.from.value ?? '');
+  if (!isShortValue(oldValue)) return message`${key}=OLD_VALUE`;
 
-  const text = inMillis({ key: change.key, value: old, source: null }) ?? old;
+  const text = inMillis({ key: change.key, value: oldValue, source: null }) ?? oldValue;
   const value = typed('value', text, text);
   // Outside of brackets, a comma separates configs.
   return text.includes(',') ? message`'${key}=[${value}]'` : message`${key}=${value}`;

@@ -21,30 +21,35 @@ interface Words {
 }
 
 /** A finding about new values in brokers' properties files. */
-export function staticFinding(model: Model, values: readonly StaticChange[], { titleOf, consequence, ...advice }: Words): Finding {
-  const all = values.flatMap(({ changes }) => changes);
-  const brokers = [...new Set(values.flatMap((each) => each.brokers))];
-  const inheriting = all.filter(({ resource }) => !isOneBroker(resource));
-  const firsts = values.map(({ changes }) => changes[0]);
-  const detailed = firsts.slice(0, MAX_DETAILED);
-  const others = firsts.slice(MAX_DETAILED);
-  const details = detailed.map((change) => message`${say.configKey(change.key)}${valuesMessage(change)}`);
-  const finding = findingWithOutcome(model, firsts, {
+export function staticFinding(model: Model, staticChanges: readonly StaticChange[], { titleOf, consequence, ...advice }: Words): Finding {
+  const allChanges = staticChanges.flatMap(({ changes }) => changes);
+  const brokers = [...new Set(staticChanges.flatMap((each) => each.brokers))];
+  const inheritedChanges = allChanges.filter(({ resource }) => !isOneBroker(resource));
+  // A change names its broker only if other brokers keep another value.
+  const doBrokersDiffer = allChanges.some(({ broker }) => broker !== null);
+
+  // One new value shows as a change of each broker and of each topic that inherits it. The first change stands for them all.
+  const mainChanges = staticChanges.map(({ changes }) => changes[0]);
+  const detailedChanges = mainChanges.slice(0, MAX_DETAILED);
+  const furtherChanges = mainChanges.slice(MAX_DETAILED);
+  const details = detailedChanges.map((change) => message`${say.configKey(change.key)}${valuesMessage(change)}`);
+
+  const finding = findingWithOutcome(model, mainChanges, {
     ...advice,
     title: titleOf(say.brokers(brokers)),
     seen: [
       inSentences(
         message`${say.brokers(brokers)} changed ${say.list(details)}`,
-        others.length > 0 && message`the values of ${keysMessage(others)} changed too`,
+        furtherChanges.length > 0 && message`the values of ${keysMessage(furtherChanges)} changed too`,
         literal('on Apache Kafka, a static value changes only when the broker restarts, with another properties file or release'),
       ),
       inSentences(
-        inheriting.length > 0 && message`this changed the value of ${resourcesMessage(inheriting)}`,
-        all.some(({ broker }) => broker !== null) && literal('another broker reported a different value afterwards'),
+        inheritedChanges.length > 0 && message`this changed the value of ${resourcesMessage(inheritedChanges)}`,
+        doBrokersDiffer && literal('another broker reported a different value afterwards'),
       ),
     ],
     impact: consequence,
-    keys: inheriting.map(({ key }) => key),
+    keys: inheritedChanges.map(({ key }) => key),
   });
-  return { ...finding, about: { ...finding.about, ...entitiesOfConfigs(model, all), brokers } };
+  return { ...finding, about: { ...finding.about, ...entitiesOfConfigs(model, allChanges), brokers } };
 }
