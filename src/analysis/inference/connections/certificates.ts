@@ -18,7 +18,10 @@ export function hasExpired({ notAfter }: CertificateFacts, at: PacketTime): bool
   return Date.parse(notAfter) < at.seconds * 1000;
 }
 
-/** Java also omits the SNI for a host name without a dot, so its absence shows an IP address only if a broker advertises that. */
+/**
+ * The name or IP address that the client connected to; null if it is unknown. Clients send no SNI for an IP address, but Java also omits it
+ * for a host name without a dot. So a missing SNI is taken to mean an IP address only if the broker advertises one.
+ */
 function requestedName(model: Model, { server, serverName, lacksServerName }: Handshake): string | null {
   if (serverName !== null) return serverName;
   return lacksServerName && isAdvertisedByAddress(model, server) ? server.host : null;
@@ -28,9 +31,11 @@ function requestedName(model: Model, { server, serverName, lacksServerName }: Ha
 export function covers(altName: string, host: string): boolean {
   const pattern = normalized(altName);
   const name = normalized(host);
-  return pattern === name || pattern === name.replace(/^[^.]+(?=\.)/, '*');
+  const wildcardForName = name.replace(/^[^.]+(?=\.)/, '*');
+  return pattern === name || pattern === wildcardForName;
 }
 
+/** An IPv6 address has many spellings, of which `URL` gives the canonical one. In a name, the case and a final dot don't matter. */
 function normalized(host: string): string {
   const asIpv6 = `http://[${host}]`;
   return URL.canParse(asIpv6) ? new URL(asIpv6).hostname : host.toLowerCase().replace(/\.$/, '');

@@ -17,13 +17,17 @@ export interface Departure {
 }
 
 /** The members that closed their connection without leaving, if the capture would have shown them leave. */
-export const departuresWithoutLeaving = memoized((model) =>
-  Array.from(model.groups.members()).flatMap((member): Departure | [] => {
-    const connection = isExpectedToLeave(member) ? connectionOf(model, member.lastRequest) : undefined;
-    if (connection?.outcome !== 'closed-by-client' || connection.ended === null) return [];
-    return wouldShowLeaving(model, member, connection.ended) ? { member, connection, at: connection.ended } : [];
-  }),
-);
+export const departuresWithoutLeaving = memoized((model) => {
+  const departures: Departure[] = [];
+  for (const member of model.groups.members()) {
+    if (!isExpectedToLeave(member)) continue;
+
+    const connection = connectionOf(model, member.lastRequest);
+    if (connection?.outcome !== 'closed-by-client' || connection.ended === null) continue;
+    if (wouldShowLeaving(model, member, connection.ended)) departures.push({ member, connection, at: connection.ended });
+  }
+  return departures;
+});
 
 /** A static member stays in its group on purpose (KIP-345), and a member without a coordinator can't leave. */
 function isExpectedToLeave({ end, generation, instanceId, hasLostCoordinator }: Member): boolean {
@@ -33,9 +37,14 @@ function isExpectedToLeave({ end, generation, instanceId, hasLostCoordinator }: 
 function wouldShowLeaving(model: Model, { lastRequest }: Member, closedAt: PacketPosition): boolean {
   const lifeCycle = model.profiles.of(lastRequest.client)?.lifeCycle;
   if (lifeCycle === undefined) return false;
+
   const { mayHaveLeftAfter, lastDisconnect } = lifeCycle;
-  if (mayHaveLeftAfter !== null && !isAfter(lastRequest.sentAt, mayHaveLeftAfter)) return false;
-  if (lastDisconnect !== null && isAfter(lastDisconnect, lastRequest.sentAt)) return true;
+  const mayHaveMissedLeave = mayHaveLeftAfter !== null && !isAfter(lastRequest.sentAt, mayHaveLeftAfter);
+  if (mayHaveMissedLeave) return false;
+
+  const hasClosedAllConnections = lastDisconnect !== null && isAfter(lastDisconnect, lastRequest.sentAt);
+  if (hasClosedAllConnections) return true;
+
   // The client still has other connections. If it gave up waiting for a response, it may have moved to a coordinator that isn't captured.
   const isAnswered = lastRequest.responseState === 'answered';
   return isAnswered && !lacksPackets(model) && elapsed(closedAt, model.capture.end) >= SHUTDOWN_MILLIS;

@@ -1,11 +1,13 @@
 import { groupBy } from '../../../base/collections.ts';
 import { hasKafkaPort, isLoopback } from '../../../contract/address.ts';
 import { elapsed } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
 import { brokersOnHost, type Connection, hasForeignPort, isForKafka, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isNotAccepted } from '../brokers/stops.ts';
 import { lacksOneDirection } from '../coverage.ts';
 import { isFrequent } from '../episodes.ts';
+import { clientHosts } from './failed-lookups.ts';
 import { bytesAfterHello, isHandshakeUnfinished } from './short-connections.ts';
 
 /** A server that shows no sign of Kafka counts only if the hosts of brokers or clients failed to reach it this often. */
@@ -18,36 +20,53 @@ export const SHORTEST_TIMEOUT_MILLIS = 900;
  * so this includes servers that are not known to be part of the cluster.
  */
 export const failedConnections = memoized((model): ReadonlySet<Connection> => {
-  const all = tcpConnections(model);
-  // `localhost` has two addresses: a client that is refused at one tries the other.
-  const openLocalPorts = new Set(
-    all.flatMap(({ answer, server }) => (answer === 'accepted' && isLoopback(server.host) ? server.port : [])),
-  );
-  const isFallback = ({ server }: Connection) => ['::1', '127.0.0.1'].includes(server.host) && openLocalPorts.has(server.port);
-  const clientHosts = new Set(Array.from(model.profiles.all(), ({ client }) => client.host));
-  const isFromKafkaHost = ({ host }: Connection) => clientHosts.has(host) || brokersOnHost(model, host).length > 0;
-  const failed = all.filter((each) =>
-    isNotAccepted(each) ? !isFallback(each) : (isClosedInSilence(model, each) || isHelloGivenUp(each)) && !lacksOneDirection(model, each),
-  );
-  return new Set(
-    [...groupBy(failed, ({ server }) => server)].flatMap(([server, attempts]) => {
-      if (isForKafka(model, server) || hasKafkaPort(server.address)) return attempts;
-      const own = attempts.filter((each) => isNotAccepted(each) && isFromKafkaHost(each));
-      return isFrequent(own, MIN_ATTEMPTS_AT_UNKNOWN_PORT) && !hasForeignPort(server.address) ? own : [];
-    }),
-  );
+  const failures = tcpConnections(model).filter((connection) => hasFailed(model, connection));
+  const byServer = groupBy(failures, ({ server }) => server);
+  return new Set([...byServer].flatMap(([server, attempts]) => meantForKafka(model, server, attempts)));
+});
+
+function hasFailed(model: Model, connection: Connection): boolean {
+  if (isNotAccepted(connection)) return !hasLocalhostFallback(model, connection.server);
+
+  const gotNoReply = isClosedWithoutReply(model, connection) || isHelloGivenUp(connection);
+  return gotNoReply && !lacksOneDirection(model, connection);
+}
+
+/** `localhost` has two addresses: a client that is refused at one tries the other. */
+function hasLocalhostFallback(model: Model, { host, port }: Server): boolean {
+  return (host === '::1' || host === '127.0.0.1') && openLocalPorts(model).has(port);
+}
+
+const openLocalPorts = memoized((model) => {
+  const localConnections = tcpConnections(model).filter(({ answer, server }) => answer === 'accepted' && isLoopback(server.host));
+  return new Set(localConnections.map(({ server }) => server.port));
 });
 
 /** A proxy refuses a client by accepting its connection and closing it without a reply. */
-function isClosedInSilence({ network }: Model, { outcome, attempts, serverBytes, stream }: Connection): boolean {
+function isClosedWithoutReply({ network }: Model, { outcome, attempts: synCount, serverBytes, stream }: Connection): boolean {
   const isClosed = outcome === 'closed-by-server' || outcome === 'reset-by-network';
-  return isClosed && attempts > 0 && serverBytes === 0 && network.byStream.get(stream)?.client === undefined;
+  const hasKafkaRequest = network.byStream.has(stream);
+  return isClosed && synCount > 0 && serverBytes === 0 && !hasKafkaRequest;
 }
 
 /** Whether the client closed the connection after waiting for a reply to its ClientHello. Its timeout also covers the TCP handshake. */
 export function isHelloGivenUp(connection: Connection): boolean {
   const { endedBy, first, ended, lastData } = connection;
-  if (endedBy !== 'client' || lastData?.sender !== 'client' || !isHandshakeUnfinished(connection)) return false;
+  const closedWhileWaiting = endedBy === 'client' && lastData?.sender === 'client';
+  if (!closedWhileWaiting || !isHandshakeUnfinished(connection)) return false;
+
+  // A reply may still arrive after the close. The client then sends nothing beyond its ClientHello.
   const isUnanswered = connection.serverBytes === 0 || bytesAfterHello(connection) === 0;
-  return isUnanswered && elapsed(first, ended) >= SHORTEST_TIMEOUT_MILLIS && lastData.millisBeforeEnd >= SHORTEST_TIMEOUT_MILLIS / 2;
+  const hasTimedOut = elapsed(first, ended) >= SHORTEST_TIMEOUT_MILLIS && lastData.millisBeforeEnd >= SHORTEST_TIMEOUT_MILLIS / 2;
+  return isUnanswered && hasTimedOut;
+}
+
+/** Those of a server's failed connections that were probably meant for a broker or controller. */
+function meantForKafka(model: Model, server: Server, failures: Connection[]): Connection[] {
+  if (isForKafka(model, server) || hasKafkaPort(server.address)) return failures;
+  if (hasForeignPort(server.address)) return [];
+
+  const isKafkaHost = (host: string) => clientHosts(model).has(host) || brokersOnHost(model, host).length > 0;
+  const attempts = failures.filter((each) => isNotAccepted(each) && isKafkaHost(each.host));
+  return isFrequent(attempts, MIN_ATTEMPTS_AT_UNKNOWN_PORT) ? attempts : [];
 }

@@ -4,33 +4,44 @@ import type { Bootstrap } from '../../model/bootstraps.ts';
 import { dnsName, type FailedLookup } from '../../model/lookups.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
-const clientHosts = memoized(({ profiles }) => new Set(Array.from(profiles.all(), ({ client }) => client.host)));
-
-/** A local caching resolver responds to a loopback address. Its own queries, which come from another address, are left out. */
+/** The DNS lookups of advertised names that failed. The `host` of a lookup is the address that sent the query. */
 export const failedLookups = memoized((model) => {
-  const all = [...model.bootstraps.lookups.failures.values()];
-  const local = new Set(all.flatMap(({ host, name }) => (isLoopback(host) ? name : [])));
-  return all.filter(({ host, name }) => !local.has(name) || isLoopback(host) || clientHosts(model).has(host));
+  const lookups = [...model.bootstraps.lookups.failures.values()];
+
+  // A local caching resolver gets a query from a loopback address, and forwards it from another address. That copy is left out.
+  const namesAskedLocally = new Set(lookups.filter(({ host }) => isLoopback(host)).map(({ name }) => name));
+  const isForwardedCopy = ({ host, name }: FailedLookup) =>
+    namesAskedLocally.has(name) && !isLoopback(host) && !clientHosts(model).has(host);
+  return lookups.filter((lookup) => !isForwardedCopy(lookup));
 });
+
+/**
+ * The failed lookup that keeps a client from its brokers, if any. A host may send DNS queries from another address than its Kafka requests.
+ * `isStuck` means that the client's own requests show that it doesn't reach the brokers.
+ */
+export function lookupOf(model: Model, bootstrap: Bootstrap, { isStuck }: { readonly isStuck: boolean }): FailedLookup | null {
+  const { host } = bootstrap.request.client;
+  const name = dnsName(bootstrap.advertised[0]?.host ?? '');
+
+  const lookupOfHost = model.bootstraps.lookups.failures.get(`${host} ${name}`);
+  if (lookupOfHost !== undefined) return lookupOfHost;
+
+  // The other addresses of a loopback client are unknown, so any lookup of the name may be its own.
+  const unassignedLookup = unassignedLookups(model).get(name);
+  if (isLoopback(host)) return unassignedLookup ?? lookupsByName(model).get(name)?.[0] ?? null;
+  if (unassignedLookup === undefined) return null;
+
+  // A lookup from another real address may be another machine's, so it counts only for a client that is evidently stuck.
+  return isLoopback(unassignedLookup.host) || isStuck ? unassignedLookup : null;
+}
+
+/** The addresses from which Kafka requests came. */
+export const clientHosts = memoized(({ profiles }) => new Set(Array.from(profiles.all(), ({ client }) => client.host)));
 
 /** For each name, a failed lookup from an address that may be any client's: a loopback address, or one without Kafka clients. */
 const unassignedLookups = memoized((model) => {
-  const unassigned = failedLookups(model).filter(({ host }) => isLoopback(host) || !clientHosts(model).has(host));
-  return new Map(unassigned.map((lookup) => [lookup.name, lookup]));
+  const lookups = failedLookups(model).filter(({ host }) => isLoopback(host) || !clientHosts(model).has(host));
+  return new Map(lookups.map((lookup) => [lookup.name, lookup]));
 });
 
 const lookupsByName = memoized((model) => groupBy(failedLookups(model), ({ name }) => name));
-
-/**
- * The failed lookup that keeps a client from its brokers. A host may send DNS queries from another address than its Kafka requests.
- * `isStranded` means that the client's own requests show that it doesn't reach them.
- */
-export function lookupOf(model: Model, bootstrap: Bootstrap, isStranded: boolean): FailedLookup | undefined {
-  const { host } = bootstrap.request.client;
-  const name = dnsName(bootstrap.advertised[0]?.host ?? '');
-  const own = model.bootstraps.lookups.failures.get(`${host} ${name}`);
-  if (own !== undefined) return own;
-  const other = unassignedLookups(model).get(name);
-  if (isLoopback(host)) return other ?? lookupsByName(model).get(name)?.[0];
-  return other && (isLoopback(other.host) || isStranded) ? other : undefined;
-}

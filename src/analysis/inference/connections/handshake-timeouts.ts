@@ -11,56 +11,54 @@ import { bytesAfterHello } from './short-connections.ts';
 /** Two timeouts in a row may be one short pause of the server, unless they last as long as {@link RECOVERY_MILLIS}. */
 const MIN_ATTEMPTS = 3;
 
-/** The connections on which a client sent a ClientHello, and that show whether it got a reply in time. In order of time. */
-const hellos = memoized((model) => {
-  const all = tcpConnections(model).filter(({ clientFirstBytes, server }) => isTls(clientFirstBytes) && carriesKafka(model, server));
-  return inOrder(all.filter((each) => (isHelloGivenUp(each) ? failedConnections(model).has(each) : each.serverBytes > 0)));
-});
-
 /**
  * The connections of hosts that kept giving up on their ClientHellos, with no reply in between, unless an outage or a local proxy explains
- * that. A client may retry at one server, or try each of its bootstrap servers in turn. The size of its ClientHello tells it from
- * other clients on its host that do connect.
+ * that.
  */
 export function handshakeTimeouts(model: Model): Connection[] {
-  const all = hellos(model).filter((each) => !outageConnections(model).has(each) && !proxyFailures(model).has(each));
-  const series = [
-    ...groupByFields(all, (each) => [each.host, `${each.server}`, each.clientBytes - bytesAfterHello(each)]),
-    ...groupByFields(all, ({ host, server }) => [host, `${server}`]),
-    ...groupByFields(all, ({ host }) => host),
-  ];
-  const lasting = new Set(series.flatMap(lastingTimeouts));
-  return all.filter((each) => lasting.has(each));
+  const connections = hellos(model).filter((each) => !outageConnections(model).has(each) && !proxyFailures(model).has(each));
+
+  // Without a client id, there are three ways to guess which connections are one client's retries. The size of its ClientHello tells it
+  // from other clients on its host that do connect. It may retry at one server, or try each of its bootstrap servers in turn.
+  const byHelloSize = groupByFields(connections, (each) => [each.host, `${each.server}`, each.clientBytes - bytesAfterHello(each)]);
+  const byHostAndServer = groupByFields(connections, ({ host, server }) => [host, `${server}`]);
+  const byHost = groupByFields(connections, ({ host }) => host);
+
+  const timeouts = new Set([...byHelloSize, ...byHostAndServer, ...byHost].flatMap(lastingTimeouts));
+  return connections.filter((each) => timeouts.has(each));
 }
 
-const answeredByServer = memoized((model) =>
-  groupBy(
-    hellos(model).filter((each) => !isHelloGivenUp(each)),
-    ({ server }) => server,
-  ),
-);
+/** The connections whose ClientHello either timed out or got a reply, in order of time. */
+const hellos = memoized((model) => {
+  const tlsConnections = tcpConnections(model).filter(
+    ({ clientFirstBytes, server }) => isTls(clientFirstBytes) && carriesKafka(model, server),
+  );
+  const hasKnownResult = (each: Connection) => (isHelloGivenUp(each) ? failedConnections(model).has(each) : each.serverBytes > 0);
+  return inOrder(tlsConnections.filter(hasKnownResult));
+});
 
-/** Whether each host of these timeouts at one server got a reply from it after its last one. */
-export function isAnsweredLater(model: Model, timeouts: NonEmpty<Connection>): boolean {
-  const lastByHost = (all: readonly Connection[]) => new Map(all.map(({ host, first }) => [host, first]));
-  const replies = lastByHost(answeredByServer(model).get(timeouts[0].server) ?? []);
-  return [...lastByHost(timeouts)].every(([host, at]) => elapsed(at, replies.get(host) ?? null) > 0);
-}
-
-function lastingTimeouts(series: readonly Connection[]): Connection[] {
-  const runs: Connection[][] = [[]];
-  for (const connection of series) {
-    if (isHelloGivenUp(connection)) runs.at(-1)?.push(connection);
-    else runs.push([]);
+/** Splits a client's connections into runs of timeouts, each ended by a reply, and keeps the runs that are more than a short pause. */
+function lastingTimeouts(connections: readonly Connection[]): Connection[] {
+  const lastingRuns: Connection[][] = [];
+  let run: Connection[] = [];
+  for (const connection of connections) {
+    if (isHelloGivenUp(connection)) {
+      run.push(connection);
+    } else {
+      if (hasWaitedLong(run)) lastingRuns.push(run);
+      run = [];
+    }
   }
-  return runs.filter((run) => isLasting(run, run !== runs.at(-1))).flat();
+
+  // No reply ends the last run, so it counts even if its attempts were short.
+  if (hasWaitedLong(run) || successiveAttempts(run).length >= MIN_ATTEMPTS) lastingRuns.push(run);
+  return lastingRuns.flat();
 }
 
-function isLasting(run: readonly Connection[], hasEnded: boolean): boolean {
+function hasWaitedLong(run: readonly Connection[]): boolean {
   const attempts = successiveAttempts(run);
   const waitedMillis = sumOf(attempts, ({ first, ended }) => elapsed(first, ended));
-  if (attempts.length > 1 && waitedMillis >= RECOVERY_MILLIS) return true;
-  return attempts.length >= MIN_ATTEMPTS && !hasEnded;
+  return attempts.length > 1 && waitedMillis >= RECOVERY_MILLIS;
 }
 
 /** Connections that wait at the same time count once, since a client may open several and keep only the fastest. */
@@ -72,3 +70,16 @@ function successiveAttempts(run: readonly Connection[]): Connection[] {
   }
   return attempts;
 }
+
+/** Whether each host of these timeouts at one server got a reply from it after its last one. */
+export function isAnsweredLater(model: Model, timeouts: NonEmpty<Connection>): boolean {
+  const lastStartByHost = (connections: readonly Connection[]) => new Map(connections.map(({ host, first }) => [host, first]));
+  const lastTimeouts = lastStartByHost(timeouts);
+  const lastSuccesses = lastStartByHost(answeredByServer(model).get(timeouts[0].server) ?? []);
+  return [...lastTimeouts].every(([host, timeoutAt]) => elapsed(timeoutAt, lastSuccesses.get(host) ?? null) > 0);
+}
+
+const answeredByServer = memoized((model) => {
+  const answeredHellos = hellos(model).filter((each) => !isHelloGivenUp(each));
+  return groupBy(answeredHellos, ({ server }) => server);
+});

@@ -1,7 +1,10 @@
-// What TCP headers show of the connections whose requests can't be read. These are facts without a cause: a wait may be a long poll, a
-// JoinGroup or replication.
+// What TCP headers show of the connections whose requests can't be read, as under TLS without keys. No cause is inferred here: a wait may
+// be a long poll, a JoinGroup or replication.
+//
+// A silence is a period in which a server sent no data although clients were waiting. Each waiting connection has its own record of the
+// silence, and these records share an id.
 
-import { groupBy, sumOf } from '../../../base/collections.ts';
+import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import type { Replies, Silence } from '../../../pipeline/tcp/connection-facts.ts';
 import { type Connection, carriesKafka, oriented, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -11,31 +14,45 @@ import { mayBeOnlyLogin } from './short-connections.ts';
 
 /** A wait is unusual from this many times its connection's median. */
 const UNUSUAL_RATIO = 4;
-/** A silence in which only one connection waits is usually a JoinGroup, unless the server has this many. */
+/** A silence in which only one connection waits is usually a JoinGroup. It counts only if the server has at least this many silences. */
 const MIN_LONE_SILENCES = 3;
-/** A median needs no more. A prime doesn't select the same reply of each of many equal connections. */
+/** This many reply times are enough for a median. It is a prime, so that the same reply isn't drawn from each of many equal connections. */
 const MAX_DRAWN = 1009;
-
-export const bytesOf = (connections: readonly Connection[]) =>
-  sumOf(connections, ({ clientBytes, serverBytes }) => clientBytes + serverBytes);
 
 /** The established connections without a readable request, at the addresses where such connections carry most of the bytes. */
 export const headerOnlyConnections = memoized((model): ReadonlySet<Connection> => {
   const byAddress = groupBy(tcpConnections(model), ({ server }) => server.address);
-  const isUnread = (each: Connection) =>
-    each.answer === 'accepted' && !model.network.byStream.has(each.stream) && !lacksOneDirection(model, each);
-  const undecrypted = new Set(
-    [...model.connections.tls.values()].flatMap(({ facts }) => (facts.undecrypted ? oriented(model, facts).server : [])),
-  );
-  const hidesRequests = (each: Connection) => undecrypted.has(each.server.address) && !mayBeOnlyLogin(each);
-  return new Set(
-    [...byAddress.values()].flatMap((all) => {
-      const unread = carriesKafka(model, all[0].server) ? all.filter(isUnread) : [];
-      // Beside readable traffic, the other unread connections are failed logins, health checks or a proxy's copies.
-      const isRelevant = !model.capture.record?.connections.kafka || unread.some(hidesRequests);
-      return isRelevant && bytesOf(unread) > bytesOf(all) / 2 ? unread : [];
-    }),
-  );
+  return new Set([...byAddress.values()].flatMap((connections) => headerOnlyAmong(model, connections)));
+});
+
+/** `connections` are all those to one address. */
+function headerOnlyAmong(model: Model, connections: NonEmpty<Connection>): Connection[] {
+  const [{ server }] = connections;
+  if (!carriesKafka(model, server)) return [];
+
+  const unreadConnections = connections.filter((each) => isUnread(model, each));
+  if (bytesOf(unreadConnections) <= bytesOf(connections) / 2) return [];
+
+  const hasReadableKafka = Boolean(model.capture.record?.connections.kafka);
+  if (!hasReadableKafka) return unreadConnections;
+
+  // Beside readable traffic, unread connections are failed logins, health checks or a proxy's copies, unless TLS hides real requests.
+  const hidesRequests = undecryptedAddresses(model).has(server.address) && !unreadConnections.every(mayBeOnlyLogin);
+  return hidesRequests ? unreadConnections : [];
+}
+
+function isUnread(model: Model, connection: Connection): boolean {
+  const hasKafkaRequest = model.network.byStream.has(connection.stream);
+  return connection.answer === 'accepted' && !hasKafkaRequest && !lacksOneDirection(model, connection);
+}
+
+export function bytesOf(connections: readonly Connection[]): number {
+  return sumOf(connections, ({ clientBytes, serverBytes }) => clientBytes + serverBytes);
+}
+
+const undecryptedAddresses = memoized((model) => {
+  const undecrypted = [...model.connections.tls.values()].filter(({ facts }) => facts.undecrypted);
+  return new Set(undecrypted.map(({ facts }) => oriented(model, facts).server));
 });
 
 /** Null for a connection with too few replies. */
@@ -46,32 +63,44 @@ export function repliesOf({ responses, replies }: Connection): Replies | null {
 /** The silences that the usual waits of their connections don't explain. */
 export const notableSilences = memoized((model): ReadonlySet<Silence> => {
   const byAddress = groupBy(headerOnlyConnections(model), ({ server }) => server.address);
-  return new Set(
-    [...byAddress.values()].flatMap((connections) => {
-      const waits = connections.flatMap((each) => unusualWaits(model, each));
-      const silences = [...groupBy(waits, ({ id }) => id).values()];
-      return silences.filter(({ length }) => length > 1 || silences.length >= MIN_LONE_SILENCES).flat();
-    }),
-  );
+  return new Set([...byAddress.values()].flatMap((connections) => notableSilencesAmong(model, connections)));
 });
+
+function notableSilencesAmong(model: Model, connections: readonly Connection[]): Silence[] {
+  const waits = connections.flatMap((each) => unusualWaits(model, each));
+  const waitsBySilence = [...groupBy(waits, ({ id }) => id).values()];
+  if (waitsBySilence.length >= MIN_LONE_SILENCES) return waitsBySilence.flat();
+  return waitsBySilence.filter((simultaneousWaits) => simultaneousWaits.length > 1).flat();
+}
 
 function unusualWaits(model: Model, connection: Connection): Silence[] {
   const { client, server } = connection;
   const replies = repliesOf(connection);
   if (!replies?.silences.length) return [];
-  const least = UNUSUAL_RATIO * medianMillis([replies]);
-  return replies.silences.filter((each) => each.millis >= least && isServerAtFault(model, { client, server, ...each }));
+
+  const unusualMillis = UNUSUAL_RATIO * medianMillis([replies]);
+  return replies.silences.filter((each) => each.millis >= unusualMillis && isServerAtFault(model, { client, server, ...each }));
 }
 
-/** Draws evenly from all replies, so that a connection's sample counts in proportion to the number of its replies. */
-export function medianMillis(all: readonly Replies[]): number {
-  const total = sumOf(all, ({ count }) => count);
-  const step = Math.max(1, total / MAX_DRAWN);
-  const drawn: number[] = [];
-  let next = step / 2;
-  for (const { count, sampleMillis } of all) {
-    for (; next < count; next += step) drawn.push(sampleMillis[Math.floor((next / count) * sampleMillis.length)] as number);
-    next -= count;
+/**
+ * The median reply time of several connections. Each keeps only a sample of its reply times, which must be weighted by its number of
+ * replies. So this steps evenly through the replies of all connections, and takes the corresponding sample value at each step.
+ */
+export function medianMillis(repliesByConnection: readonly Replies[]): number {
+  const totalReplies = sumOf(repliesByConnection, ({ count }) => count);
+  const step = Math.max(1, totalReplies / MAX_DRAWN);
+
+  const drawnMillis: number[] = [];
+  let replyIndex = step / 2;
+  for (const { count, sampleMillis } of repliesByConnection) {
+    for (; replyIndex < count; replyIndex += step) {
+      const sampleIndex = Math.floor((replyIndex / count) * sampleMillis.length);
+      drawnMillis.push(sampleMillis[sampleIndex] as number);
+    }
+    // The rest of the last step carries over to the next connection.
+    replyIndex -= count;
   }
-  return new Float64Array(drawn).sort()[(drawn.length - 1) >> 1] as number;
+
+  const sortedMillis = new Float64Array(drawnMillis).sort();
+  return sortedMillis[Math.floor((sortedMillis.length - 1) / 2)] as number;
 }

@@ -1,4 +1,4 @@
-import { groupBy, maxOf, sumOf } from '../../../base/collections.ts';
+import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
@@ -7,25 +7,35 @@ const MIN_FACTOR = 2;
 
 /** How the Produce requests with acks=0 that were followed by a close differ in size from the others of their clients. */
 export interface OversizedProduces {
+  /** The size in bytes of each request that was followed by a close. */
   readonly sizes: readonly number[];
+  /** The number of the other requests. */
   readonly others: number;
   readonly largestOtherBytes: number;
 }
 
-/** The last Produce with acks=0 of each connection. */
-const lastProduces = memoized(({ connections }) =>
-  groupBy(
-    [...connections.closeTriggers.values()].filter((each) => each.kind === 'acks-0'),
-    ({ request }) => request.client,
-  ),
-);
+/** Null unless all requests that were followed by a close are far larger than their clients' other Produce requests with acks=0. */
+export function oversizedProduces(model: Model, requestsBeforeClose: readonly RequestInfo[]): OversizedProduces | null {
+  const suspects = new Set(requestsBeforeClose);
+  const clients = unique(requestsBeforeClose, ({ client }) => client);
+  const lastProduces = clients.flatMap((client) => lastProducesByClient(model).get(client) ?? []);
+  const sizes = lastProduces.filter(({ request }) => suspects.has(request)).map(({ bytes }) => bytes);
 
-/** Null unless all of `closing` are far larger than all other such requests that are known. */
-export function oversizedProduces(model: Model, closing: readonly RequestInfo[]): OversizedProduces | null {
-  const requests = new Set(closing);
-  const all = [...new Set(closing.map(({ client }) => client))].flatMap((client) => lastProduces(model).get(client) ?? []);
-  const sizes = all.flatMap(({ request, bytes }) => (requests.has(request) ? bytes : []));
-  const others = sumOf(all, ({ earlier }) => earlier + 1) - sizes.length;
-  const largestOtherBytes = maxOf(all, ({ request, bytes, earlierBytes }) => Math.max(earlierBytes, requests.has(request) ? 0 : bytes));
-  return others > 0 && sizes.every((bytes) => bytes >= MIN_FACTOR * largestOtherBytes) ? { sizes, others, largestOtherBytes } : null;
+  // The other requests are the last ones of the other connections, and the earlier ones of all connections.
+  const otherLastProduces = lastProduces.filter(({ request }) => !suspects.has(request));
+  const otherCount = otherLastProduces.length + sumOf(lastProduces, ({ earlier }) => earlier);
+  if (otherCount === 0) return null;
+
+  const largestOtherBytes = Math.max(
+    maxOf(otherLastProduces, ({ bytes }) => bytes),
+    maxOf(lastProduces, ({ earlierBytes }) => earlierBytes),
+  );
+  const areOversized = sizes.every((bytes) => bytes >= MIN_FACTOR * largestOtherBytes);
+  return areOversized ? { sizes, others: otherCount, largestOtherBytes } : null;
 }
+
+/** The last Produce with acks=0 of each connection. Of the earlier ones, only their number and their largest size are kept. */
+const lastProducesByClient = memoized(({ connections }) => {
+  const lastProduces = [...connections.closeTriggers.values()].filter((each) => each.kind === 'acks-0');
+  return groupBy(lastProduces, ({ request }) => request.client);
+});

@@ -1,5 +1,7 @@
 // A proxy on the captured host, such as Docker's or a sidecar, accepts a client's connection before it connects to the broker. If that
 // attempt fails, it closes the client's connection. No data links the two connections, so they are paired by their times.
+//
+// In this file, a "connection" goes from the client to the proxy, and an "attempt" from the proxy to the broker.
 
 import { countWhile, groupBy, lastWhere } from '../../../base/collections.ts';
 import { hasKafkaPort } from '../../../contract/address.ts';
@@ -15,96 +17,143 @@ const CONNECT_MILLIS = 1000;
 const CLOSE_MILLIS = 250;
 /** How often a proxy may try for one client. HAProxy retries three times by default. */
 const MAX_TRIES = 4;
-/** The most attempts that are compared with one connection, which bounds the time. */
+/** At most this many attempts are compared with one connection, to limit the running time. */
 const MAX_COMPARED = 32;
 
 /** Maps each connection that a local proxy closed without sending data to the proxy's failed attempt to reach the broker. */
 export const proxyFailures = memoized((model): ReadonlyMap<Connection, Connection> => {
-  const mayBeKafka = ({ stream, server }: Connection) => model.network.byStream.has(stream) || isForKafka(model, server);
-  const closed = tcpConnections(model).filter((each) => endsLocally(each) && isClosedWithoutData(each) && mayBeKafka(each));
-  if (closed.length === 0) return new Map();
-  const failed = tcpConnections(model).filter(
-    (each) => !endsLocally(each) && hasFailed(each) && (isLikelyBroker(model, each.server) || isForKafka(model, each.server)),
-  );
-  const byPath = groupBy(failed, pathKey);
-  const fits = (connection: Connection, attempt: Connection) =>
-    mayBeAttemptFor(model, connection, attempt) && endsWith(connection, attempt, byPath.get(pathKey(attempt)) ?? []);
-  // A process that retries on its own makes many more attempts than those that coincide with a closed connection.
-  const coinciding = groupBy(paired(closed, failed, fits).values(), pathKey);
-  const isOfProxy = (path: string) => (coinciding.get(path)?.length ?? 0) * MAX_TRIES >= (byPath.get(path)?.length ?? 0);
-  const pairs = paired(closed, failed, (each, attempt) => fits(each, attempt) && (each.isRedirected || isOfProxy(pathKey(attempt))));
-  // If the server closed most connections without such an attempt, the rest are coincidences.
-  for (const all of groupBy(closed, ({ server }) => server).values()) {
-    if (2 * all.filter((each) => pairs.has(each)).length < all.length) for (const each of all) pairs.delete(each);
+  const connections = tcpConnections(model).filter((each) => mayBeClosedByProxy(model, each));
+  if (connections.length === 0) return new Map();
+
+  const attempts = tcpConnections(model).filter((each) => isFailedAttemptAtBroker(model, each));
+  const pairs = pairWithProxyAttempts(model, connections, attempts);
+
+  // If a server closed most connections without such an attempt, its remaining pairs are coincidences.
+  for (const serverConnections of groupBy(connections, ({ server }) => server).values()) {
+    const pairedCount = serverConnections.filter((each) => pairs.has(each)).length;
+    if (pairedCount >= serverConnections.length / 2) continue;
+    for (const connection of serverConnections) pairs.delete(connection);
   }
   return pairs;
 });
 
-function endsLocally({ server, isRedirected }: Connection): boolean {
+function mayBeClosedByProxy(model: Model, connection: Connection): boolean {
+  const { attempts: synCount, outcome, serverBytes, stream, server } = connection;
+  const isClosedWithoutData = synCount > 0 && outcome === 'closed-by-server' && serverBytes === 0;
+  if (!endsOnCapturedHost(connection) || !isClosedWithoutData) return false;
+
+  const hasKafkaRequest = model.network.byStream.has(stream);
+  return hasKafkaRequest || isForKafka(model, server);
+}
+
+function endsOnCapturedHost({ server, isRedirected }: Connection): boolean {
   return server.isLoopback || isRedirected;
 }
 
-function isClosedWithoutData({ attempts, outcome, serverBytes }: Connection): boolean {
-  return attempts > 0 && outcome === 'closed-by-server' && serverBytes === 0;
+function isFailedAttemptAtBroker(model: Model, attempt: Connection): boolean {
+  const { attempts: synCount, answer, clientBytes, server } = attempt;
+  // One SYN without a reply counts too: a proxy may give up before the first retransmission, or get an ICMP error.
+  const hasFailed = synCount > 0 && answer !== 'accepted' && clientBytes === 0;
+  if (endsOnCapturedHost(attempt) || !hasFailed) return false;
+  return isLikelyBroker(model, server) || isForKafka(model, server);
 }
 
-/** One SYN without a reply counts too: a proxy may give up before the first retransmission, or get an ICMP error. */
-function hasFailed({ attempts, answer, clientBytes }: Connection): boolean {
-  return attempts > 0 && answer !== 'accepted' && clientBytes === 0;
+/**
+ * Pairs twice. A process that retries on its own makes many more attempts than those that coincide with a closed connection. The trial
+ * pairing reveals the paths (source host and server) of such processes, and the final one leaves them out.
+ */
+function pairWithProxyAttempts(
+  model: Model,
+  connections: readonly Connection[],
+  attempts: readonly Connection[],
+): Map<Connection, Connection> {
+  const attemptsByPath = groupBy(attempts, pathKey);
+  const attemptsOnPathOf = (attempt: Connection) => attemptsByPath.get(pathKey(attempt)) ?? [];
+  const coincide = (connection: Connection, attempt: Connection) =>
+    mayBeAttemptFor(model, connection, attempt) && isClosedOnFailure(connection, attempt, attemptsOnPathOf(attempt));
+
+  const trialPairs = pairUp(connections, attempts, coincide);
+  const pairedAttemptsByPath = groupBy(trialPairs.values(), pathKey);
+  const isOnProxyPath = (attempt: Connection) => {
+    const pairedCount = pairedAttemptsByPath.get(pathKey(attempt))?.length ?? 0;
+    return attemptsOnPathOf(attempt).length <= pairedCount * MAX_TRIES;
+  };
+
+  // A redirect by the captured host is itself evidence of a proxy.
+  return pairUp(
+    connections,
+    attempts,
+    (connection, attempt) => coincide(connection, attempt) && (connection.isRedirected || isOnProxyPath(attempt)),
+  );
 }
 
-/** Gives each connection the first attempt that fits and is still free, preferably one to the same address or port. Both are in order. */
-function paired(
-  closed: readonly Connection[],
-  failed: readonly Connection[],
+/** Gives each connection a later attempt that fits and is still free. Both lists are in order of time. */
+function pairUp(
+  connections: readonly Connection[],
+  attempts: readonly Connection[],
   fits: (connection: Connection, attempt: Connection) => boolean,
 ): Map<Connection, Connection> {
   const pairs = new Map<Connection, Connection>();
-  const taken = new Set<Connection | undefined>();
-  let next = 0;
-  for (const connection of closed) {
-    const earlier = countWhile(failed, ({ first }) => !isAfter(first, connection.first));
-    next = Math.max(next, earlier);
-    while (taken.has(failed[next])) next++;
-    const possible = failed.slice(next, next + MAX_COMPARED).filter((each) => !taken.has(each) && fits(connection, each));
-    const attempt =
-      possible.find(({ server }) => server.address === connection.server.address) ??
-      possible.find(({ server }) => server.port === connection.server.port) ??
-      possible[0];
+  const takenAttempts = new Set<Connection | undefined>();
+  let firstFreeIndex = 0;
+
+  for (const connection of connections) {
+    const earlierAttemptCount = countWhile(attempts, ({ first }) => !isAfter(first, connection.first));
+    firstFreeIndex = Math.max(firstFreeIndex, earlierAttemptCount);
+    while (takenAttempts.has(attempts[firstFreeIndex])) firstFreeIndex++;
+
+    const nextAttempts = attempts.slice(firstFreeIndex, firstFreeIndex + MAX_COMPARED);
+    const candidates = nextAttempts.filter((each) => !takenAttempts.has(each) && fits(connection, each));
+    const attempt = bestCandidate(candidates, connection.server);
     if (attempt === undefined) continue;
+
     pairs.set(connection, attempt);
-    taken.add(attempt);
+    takenAttempts.add(attempt);
   }
   return pairs;
 }
 
-const servingAddresses = memoized(
-  (model) => new Set(tcpConnections(model).flatMap(({ serverBytes, server }) => (serverBytes > 0 ? server.address : []))),
-);
-const servedPaths = memoized((model) => new Set(tcpConnections(model).flatMap((each) => (each.serverBytes > 0 ? pathKey(each) : []))));
-
-const forwardedTo = memoized(
-  (model) => new Set(tcpConnections(model).flatMap(({ stream, server }) => (model.network.forwarded.has(stream) ? server : []))),
-);
-
-/** Stricter than `isForKafka`, which accepts any address if no broker responded. An attempt to another port needs this. */
-function isLikelyBroker(model: Model, server: Server): boolean {
-  return hasKafkaPort(server.address) || model.servers.of(server).lastResponse !== null || forwardedTo(model).has(server);
+/** Prefers an attempt to the address that the client used, then one to its port. */
+function bestCandidate(candidates: readonly Connection[], { address, port }: Server): Connection | undefined {
+  return (
+    candidates.find(({ server }) => server.address === address) ?? candidates.find(({ server }) => server.port === port) ?? candidates[0]
+  );
 }
 
 function mayBeAttemptFor(model: Model, connection: Connection, attempt: Connection): boolean {
   const { first, server } = connection;
-  if (attempt.first.capture !== first.capture || !(elapsed(first, attempt.first) < CONNECT_MILLIS)) return false;
+  const followsPromptly = attempt.first.capture === first.capture && elapsed(first, attempt.first) < CONNECT_MILLIS;
+  if (!followsPromptly) return false;
   if (attempt.server.port !== server.port && !isLikelyBroker(model, attempt.server)) return false;
   if (connection.isRedirected) return peerHost(attempt) === peerHost(connection);
+
   // A proxy can only pass on responses. If this server ever responded, the attempt's destination must have responded too.
-  return !servingAddresses(model).has(server.address) || servedPaths(model).has(pathKey(attempt));
+  const { addresses, pathKeys } = whereServersSentData(model);
+  return !addresses.has(server.address) || pathKeys.has(pathKey(attempt));
 }
 
-/** Whether the connection was closed when the attempt, or a retry of it, had failed. `ofPath` are the attempts with the same hosts. */
-function endsWith({ ended }: Connection, attempt: Connection, ofPath: readonly Connection[]): boolean {
+const whereServersSentData = memoized((model) => {
+  const servedConnections = tcpConnections(model).filter(({ serverBytes }) => serverBytes > 0);
+  return { addresses: new Set(servedConnections.map(({ server }) => server.address)), pathKeys: new Set(servedConnections.map(pathKey)) };
+});
+
+/** Stricter than `isForKafka`, which accepts any address if no broker responded. */
+function isLikelyBroker(model: Model, server: Server): boolean {
+  return hasKafkaPort(server.address) || model.servers.of(server).lastResponse !== null || forwardingTargets(model).has(server);
+}
+
+/** The servers to which a proxy forwarded Kafka requests. */
+const forwardingTargets = memoized((model) => {
+  const forwardingConnections = tcpConnections(model).filter(({ stream }) => model.network.forwarded.has(stream));
+  return new Set(forwardingConnections.map(({ server }) => server));
+});
+
+/** Whether the connection was closed when the attempt, or a retry of it, had failed. */
+function isClosedOnFailure({ ended }: Connection, attempt: Connection, attemptsOnPath: readonly Connection[]): boolean {
   if (ended === null || isAfter(attempt.last, ended)) return false;
+  // Without a refusal, no packet shows when the proxy gave up.
   if (attempt.outcome !== 'refused') return true;
-  const latest = lastWhere(ofPath, ({ first }) => isAfter(ended, first)) ?? attempt;
-  return elapsed(latest.last, ended) < CLOSE_MILLIS;
+
+  const lastRetry = lastWhere(attemptsOnPath, ({ first }) => isAfter(ended, first)) ?? attempt;
+  return elapsed(lastRetry.last, ended) < CLOSE_MILLIS;
 }

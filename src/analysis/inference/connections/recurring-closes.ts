@@ -10,12 +10,12 @@ import { SHORTEST_TIMEOUT_MILLIS } from './failed-attempts.ts';
 import { headerOnlyConnections } from './header-only.ts';
 import { tlsCloser } from './short-connections.ts';
 
-/** Closes in quick succession are one occasion, as when a process exits. */
+/** A pattern needs closes on this many occasions. Closes in quick succession are one occasion, as when a process exits. */
 const MIN_OCCASIONS = 3;
 /** Times are the same if the longest is at most this many times the shortest. */
 const SAME_RATIO = 1.15;
 const SHORT_LIFE_MILLIS = 5000;
-/** Any client closes a few bootstrap connections. */
+/** Any client closes a few bootstrap connections, so it takes this many short connections to be a pattern. */
 const MIN_SHORT_LIVES_OF_CLIENT = 10;
 
 export interface TimedClose {
@@ -28,61 +28,90 @@ export interface TimedClose {
 
 /** Groups with the same server, closer and measure, the largest first. */
 export function recurringCloses(model: Model, connections: readonly Connection[]): NonEmpty<TimedClose>[] {
-  const closed = connections.filter(
-    (each) => each.endedBy !== null && each.clientBytes > 0 && carriesKafka(model, each.server) && !lacksOneDirection(model, each),
-  );
-  // A client's timers are its own, while those of a server or a firewall apply to all hosts.
-  const keyOf = (each: Connection) => [each.server.address, closerOf(model, each), closerOf(model, each) === 'client' && each.host];
-  return groupByFields(closed, keyOf)
-    .map((group) => closedAlike(model, group))
+  const closedConnections = connections
+    .filter((each) => each.endedBy !== null && each.clientBytes > 0)
+    .filter((each) => carriesKafka(model, each.server) && !lacksOneDirection(model, each));
+
+  const byCloser = groupByFields(closedConnections, (connection) => {
+    const closer = closerOf(model, connection);
+    // A client's timers are its own, while those of a server or a firewall apply to all hosts.
+    return [connection.server.address, closer, closer === 'client' ? connection.host : null];
+  });
+
+  return byCloser
+    .map((group) => patternAmong(model, group))
     .filter(isNonEmpty)
-    .sort((one, other) => other.length - one.length);
+    .sort(largestFirst);
 }
 
 function closerOf(model: Model, connection: Connection): TimedClose['closer'] {
-  return isTls(connection.clientFirstBytes) || headerOnlyConnections(model).has(connection) ? tlsCloser(connection) : connection.endedBy;
+  const mayBeTls = isTls(connection.clientFirstBytes) || headerOnlyConnections(model).has(connection);
+  return mayBeTls ? tlsCloser(connection) : connection.endedBy;
 }
 
-function closedAlike(model: Model, group: NonEmpty<Connection>): TimedClose[] {
-  if (group.length < MIN_OCCASIONS) return [];
-  const closer = closerOf(model, group[0]);
-  const timed = (measure: TimedClose['measure']) =>
-    group.map((connection) => ({ connection, closer, measure, millis: millisOf(connection, measure) })).filter(({ millis }) => millis >= 0);
-  const ages = timed('age');
+/** The closes that follow a pattern, among connections with one server and closer. Empty if there is no pattern. */
+function patternAmong(model: Model, connections: NonEmpty<Connection>): TimedClose[] {
+  if (connections.length < MIN_OCCASIONS) return [];
+
+  const closer = closerOf(model, connections[0]);
+  const idleTimes = timedCloses(connections, closer, 'idle');
+  const waits = timedCloses(connections, closer, 'unanswered');
+  const ages = timedCloses(connections, closer, 'age');
+  // Among many closes, a few have the same time by chance. So a pattern must cover half of the connections of known age.
+  const isPattern = (closes: readonly TimedClose[]) => closes.length >= ages.length / 2 && countOccasions(closes) >= MIN_OCCASIONS;
+
+  const closesAfterSameTime = [idleTimes, waits, ages].map(withSameTime).sort(largestFirst).find(isPattern);
+  if (closesAfterSameTime) return closesAfterSameTime;
+
   // Where requests can't be read, many short connections are worth stating even if their ages differ.
-  const short = ages.filter(({ connection, millis }) => millis < SHORT_LIFE_MILLIS && headerOnlyConnections(model).has(connection));
-  const candidates = [
-    ...[timed('idle'), timed('unanswered'), ages].map(withSameTime).sort((one, other) => other.length - one.length),
-    closer !== 'client' || short.length >= MIN_SHORT_LIVES_OF_CLIENT ? short : [],
-  ];
-  // Among many closes, a few have the same time by chance.
-  return candidates.find((alike) => alike.length >= ages.length / 2 && countOccasions(alike) >= MIN_OCCASIONS) ?? [];
+  const shortLives = ages.filter(({ connection, millis }) => millis < SHORT_LIFE_MILLIS && headerOnlyConnections(model).has(connection));
+  if (closer === 'client' && shortLives.length < MIN_SHORT_LIVES_OF_CLIENT) return [];
+  return isPattern(shortLives) ? shortLives : [];
 }
 
-/** NaN if the measure doesn't apply. */
-function millisOf({ attempts, first, ended, lastData }: Connection, measure: TimedClose['measure']): number {
-  if (measure === 'age') return attempts > 0 ? elapsed(first, ended) : Number.NaN;
-  return lastData?.sender === (measure === 'idle' ? 'server' : 'client') ? lastData.millisBeforeEnd : Number.NaN;
+function largestFirst(one: readonly TimedClose[], other: readonly TimedClose[]): number {
+  return other.length - one.length;
 }
 
-/** The largest subset with nearly equal times. */
-function withSameTime(all: readonly TimedClose[]): TimedClose[] {
-  const sorted = all.filter(({ millis }) => millis >= SHORTEST_TIMEOUT_MILLIS).sort((one, other) => one.millis - other.millis);
-  let best = { start: 0, end: 0 };
+function timedCloses(connections: readonly Connection[], closer: TimedClose['closer'], measure: TimedClose['measure']): TimedClose[] {
+  return connections.flatMap((connection) => {
+    const millis = millisOf(connection, measure);
+    return millis !== null && millis >= 0 ? { connection, closer, measure, millis } : [];
+  });
+}
+
+/** Null if the measure doesn't apply. */
+function millisOf({ attempts: synCount, first, ended, lastData }: Connection, measure: TimedClose['measure']): number | null {
+  switch (measure) {
+    case 'age':
+      return synCount > 0 ? elapsed(first, ended) : null;
+    case 'idle':
+      return lastData?.sender === 'server' ? lastData.millisBeforeEnd : null;
+    case 'unanswered':
+      return lastData?.sender === 'client' ? lastData.millisBeforeEnd : null;
+  }
+}
+
+/** The largest subset with nearly equal times, found by sliding a window over the sorted times. */
+function withSameTime(closes: readonly TimedClose[]): TimedClose[] {
+  const sorted = closes.filter(({ millis }) => millis >= SHORTEST_TIMEOUT_MILLIS).sort((one, other) => one.millis - other.millis);
+
+  let widest = { start: 0, length: 0 };
   let start = 0;
   for (const [index, { millis }] of sorted.entries()) {
     while (millis > SAME_RATIO * (sorted[start] as TimedClose).millis) start++;
-    if (index + 1 - start > best.end - best.start) best = { start, end: index + 1 };
+    const length = index + 1 - start;
+    if (length > widest.length) widest = { start, length };
   }
-  return sorted.slice(best.start, best.end);
+  return sorted.slice(widest.start, widest.start + widest.length);
 }
 
 function countOccasions(closes: readonly TimedClose[]): number {
-  let latest: PacketPosition | null = null;
+  let occasionStart: PacketPosition | null = null;
   let count = 0;
   for (const ended of closes.flatMap(({ connection }) => connection.ended ?? []).sort(compareTimes)) {
-    if (latest !== null && elapsed(latest, ended) < SHORTEST_TIMEOUT_MILLIS) continue;
-    latest = ended;
+    if (occasionStart !== null && elapsed(occasionStart, ended) < SHORTEST_TIMEOUT_MILLIS) continue;
+    occasionStart = ended;
     count++;
   }
   return count;

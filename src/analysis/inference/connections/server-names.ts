@@ -4,9 +4,14 @@ import { type Model, memoized } from '../../model/model.ts';
 
 /** The addresses that sent a ServerHello only to clients that gave a server name. */
 const servingOnlyNames = memoized(({ connections }) => {
-  const answered = Array.from(connections.tls.values(), ({ facts }) => facts).filter(({ version }) => version !== null);
-  const byAddress = [...groupBy(answered, ({ server }) => server)];
-  return new Set(byAddress.flatMap(([address, all]) => (all.every(({ serverName }) => serverName !== null) ? address : [])));
+  // The TLS version is known only from a ServerHello.
+  const answeredHellos = Array.from(connections.tls.values(), ({ facts }) => facts).filter(({ version }) => version !== null);
+
+  const addresses = new Set<string>();
+  for (const [address, hellos] of groupBy(answeredHellos, ({ server }) => server)) {
+    if (hellos.every(({ serverName }) => serverName !== null)) addresses.add(address);
+  }
+  return addresses;
 });
 
 /** Whether a connection's ClientHello had no server name, unlike all those that its address accepted. */

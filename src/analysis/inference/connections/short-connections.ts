@@ -1,4 +1,4 @@
-import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
+import { groupByFields, isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
 import { uint16 } from '../../../base/wire/bytes.ts';
 import { MAX_LOGIN_RESPONSES } from '../../../pipeline/tcp/connection-facts.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
@@ -15,122 +15,119 @@ import { lacksUsualServerName } from './server-names.ts';
 const MIN_REPEATS = 3;
 /** When an address exceeds its connection creation rate, the broker closes the connection after a second at most (KIP-612). */
 const REJECTION_MILLIS = 1500;
-/**
- * The server must have been the first to close in at least this fraction of the connections. When it refuses a login, it is first in about
- * half.
- */
-const MIN_DISMISSED_SHARE = 0.2;
+/** A server that refuses logins is the first to close in about half of the connections. Below this share, it is not refusing them. */
+const MIN_SHARE_CLOSED_BY_SERVER = 0.2;
+/** A health check ends right after the TLS handshake, with at most this many responses. */
+const MAX_HEALTH_CHECK_RESPONSES = 3;
 const TLS_RECORD_HEADER_BYTES = 5;
+const TLS_RECORD_LENGTH_OFFSET = 3;
 /** The sizes of an encrypted alert and of a Finished with SHA-256, including their record headers (RFC 8446, sections 4.4.4 and 5.2). */
 const ALERT_BYTES = 24;
 const FINISHED_BYTES = 58;
 /** The most bytes that a client sends to log in, allowing for a certificate chain or a Kerberos ticket. */
-const MAX_LOGIN_BYTES = 16 << 10;
+const MAX_LOGIN_BYTES = 16 * 1024;
 
 /**
  * Why a connection ended within seconds, as far as sizes and times show:
  *
  * - `rejected`: the server closed it without sending data, but kept older connections of that host open.
- * - `aborted`: the client did not finish the TLS handshake.
- * - `dismissed`: the server closed it after no more data than a login needs.
- * - `done`: the client closed it after getting responses.
+ * - `handshake-aborted`: the client did not finish the TLS handshake.
+ * - `login-refused`: the server closed it after no more data than a login needs.
+ * - `completed`: the client closed it after getting responses.
  */
-type Ending = 'rejected' | 'aborted' | 'dismissed' | 'done';
+type Ending = 'rejected' | 'handshake-aborted' | 'login-refused' | 'completed';
 
-const byEnding = memoized((model) => {
-  const all = tcpConnections(model).filter(({ server }) => carriesKafka(model, server));
-  const groups = groupByFields(all, (each) => [peerHost(each), each.server]).flatMap((ofPath) => {
-    let older: Connection | null = null;
-    const endings = groupBy(ofPath, (connection) => {
-      const ending = endingOf(model, connection, older);
-      if (connection.serverBytes > 0 && outlives(connection, older)) older = connection;
-      return ending;
-    });
-    mergeRefusedLogins(endings);
-    return [...endings].filter(([ending, group]) => ending !== null && isRepeated(group, ofPath));
-  });
-  return groupBy(groups, ([ending]) => ending);
-});
+type ByEnding = Record<Ending, Connection[]>;
 
 /** The groups of connections, one for each TCP peer and server, that repeatedly ended in this way. */
 export function shortConnections(model: Model, ending: Ending): NonEmpty<Connection>[] {
-  return (byEnding(model).get(ending) ?? []).map(([, group]) => group);
+  return classifiedPaths(model)
+    .filter(({ byEnding, connectionCount }) => isRepeated(byEnding[ending], connectionCount))
+    .map(({ byEnding }) => byEnding[ending])
+    .filter(isNonEmpty);
+}
+
+/** The connections of {@link shortConnections}, except groups in which a TLS alert could be read. */
+export function unexplainedTls(model: Model, ending: Ending): Connection[] {
+  const hasReadableAlert = ({ stream }: Connection) => model.network.alerted.has(stream);
+  return shortConnections(model, ending)
+    .filter((group) => !group.some(hasReadableAlert))
+    .flat();
 }
 
 /** A rare ending counts only if all connections of that peer had it, as with an hourly job that can never log in. */
-function isRepeated(group: readonly Connection[], ofPath: readonly Connection[]): boolean {
-  return group.length >= MIN_REPEATS && (group.length === ofPath.length || isFrequent(group, MIN_REPEATS));
+function isRepeated(group: readonly Connection[], connectionCount: number): boolean {
+  return group.length >= MIN_REPEATS && (group.length === connectionCount || isFrequent(group, MIN_REPEATS));
 }
 
-function outlives({ ended }: Connection, other: Connection | null): boolean {
-  return other === null || (other.ended !== null && (ended === null || isAfter(ended, other.ended)));
+/** One item for each TCP peer and server with enough connections for an ending to repeat. */
+const classifiedPaths = memoized((model) => {
+  const kafkaConnections = tcpConnections(model).filter(({ server }) => carriesKafka(model, server));
+  return groupByFields(kafkaConnections, (each) => [peerHost(each), each.server])
+    .filter((connections) => connections.length >= MIN_REPEATS)
+    .map((connections) => ({ byEnding: withRefusedLoginsCorrected(classify(model, connections)), connectionCount: connections.length }));
+});
+
+/** `connections` are those of one TCP peer and server, in order of time. */
+function classify(model: Model, connections: readonly Connection[]): ByEnding {
+  const byEnding: ByEnding = { rejected: [], 'handshake-aborted': [], 'login-refused': [], completed: [] };
+  let longestKept: Connection | null = null;
+  for (const connection of connections) {
+    const ending = endingOf(model, connection, longestKept);
+    if (ending !== null) byEnding[ending].push(connection);
+    if (connection.serverBytes > 0 && (longestKept === null || outlives(connection, longestKept))) longestKept = connection;
+  }
+  return byEnding;
+}
+
+function outlives(connection: Connection, other: Connection): boolean {
+  if (other.ended === null) return false;
+  return connection.ended === null || isAfter(connection.ended, other.ended);
 }
 
 /**
- * Moves refused logins from `done` to `dismissed`. A refused client may be the first to close; such connections are recognized by having
- * about as many server bytes as those that the server closed. If the server closed only a few of all these, it refused no login.
+ * A client whose login is refused may be the first to close, so that its connection looks completed. Such connections are recognized by
+ * having about as many server bytes as those that the server closed. If the server closed only a few of all these, it refused no login.
  */
-function mergeRefusedLogins(endings: Map<Ending | null, NonEmpty<Connection>>): void {
-  const dismissed = endings.get('dismissed');
-  const done = endings.get('done');
-  if (dismissed === undefined || done === undefined || dismissed.length < MIN_REPEATS) return;
-  const alike = groupBy(done, ({ serverBytes }) => Math.abs(serverBytes - dismissed[0].serverBytes) <= FINISHED_BYTES);
-  const same = alike.get(true) ?? [];
-  const others = alike.get(false);
-  if (dismissed.length < MIN_DISMISSED_SHARE * (dismissed.length + same.length)) {
-    endings.delete('dismissed');
-    return;
-  }
-  endings.set('dismissed', [...dismissed, ...same]);
-  if (others === undefined) endings.delete('done');
-  else endings.set('done', others);
+function withRefusedLoginsCorrected(byEnding: ByEnding): ByEnding {
+  const { 'login-refused': closedByServer, completed } = byEnding;
+  const [example] = closedByServer;
+  if (example === undefined || closedByServer.length < MIN_REPEATS) return byEnding;
+
+  const hasSimilarSize = ({ serverBytes }: Connection) => Math.abs(serverBytes - example.serverBytes) <= FINISHED_BYTES;
+  const refusals = [...closedByServer, ...completed.filter(hasSimilarSize)];
+  if (closedByServer.length < MIN_SHARE_CLOSED_BY_SERVER * refusals.length) return { ...byEnding, 'login-refused': [] };
+  return { ...byEnding, 'login-refused': refusals, completed: completed.filter((each) => !hasSimilarSize(each)) };
 }
 
 /** `older` is the earlier connection of the same peer that the server kept open longest. */
 function endingOf(model: Model, connection: Connection, older: Connection | null): Ending | null {
-  const { attempts, answer, first, last, ended, outcome, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
-  // An export without FINs still shows an aborted handshake. The other endings depend on who closed.
-  const millis = elapsed(first, wouldShowClosing(model) ? ended : last);
-  const hasStart = attempts > 0 || isTls(clientFirstBytes);
-  const isShort = hasStart && answer === 'accepted' && millis < TIMEOUT_MILLIS;
-  if (!isShort || proxyFailures(model).has(connection) || lacksOneDirection(model, connection)) return null;
-  if (serverBytes === 0)
-    return older !== null && isRejected(connection, older) && beginsValidly(model, connection, older) ? 'rejected' : null;
-  if (model.network.byStream.has(connection.stream)) return outcome === 'closed-by-client' ? 'done' : null;
+  const { stream, outcome, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
+  if (!isShort(model, connection) || proxyFailures(model).has(connection) || lacksOneDirection(model, connection)) return null;
+
+  if (serverBytes === 0) return older !== null && isRejected(model, connection, older) ? 'rejected' : null;
+
+  const hasKafkaRequest = model.network.byStream.has(stream);
+  if (hasKafkaRequest) return outcome === 'closed-by-client' ? 'completed' : null;
+
   return isTls(clientFirstBytes) && isTls(serverFirstBytes) ? encryptedEnding(connection) : null;
 }
 
-export function bytesAfterHello({ clientBytes, clientFirstBytes }: Connection): number {
-  return clientBytes - TLS_RECORD_HEADER_BYTES - uint16(clientFirstBytes, 3);
+function isShort(model: Model, { attempts: synCount, answer, first, last, ended, clientFirstBytes }: Connection): boolean {
+  const isStartCaptured = synCount > 0 || isTls(clientFirstBytes);
+  // In an export without FINs, the last packet stands for the end. That is enough to find aborted handshakes.
+  const end = wouldShowClosing(model) ? ended : last;
+  return isStartCaptured && answer === 'accepted' && elapsed(first, end) < TIMEOUT_MILLIS;
 }
 
-/** Whether the client began a TLS handshake, and sent too little to have finished it. */
-export function isHandshakeUnfinished(connection: Connection): boolean {
-  return isTls(connection.clientFirstBytes) && bytesAfterHello(connection) < FINISHED_BYTES;
-}
+function isRejected(model: Model, connection: Connection, older: Connection): boolean {
+  const { first, ended, outcome } = connection;
+  const isClosedAtOnce = outcome === 'closed-by-server' && elapsed(first, ended) < REJECTION_MILLIS;
 
-/** The FIN that answers a close_notify may come before the FIN of the alert's sender (RFC 8446, section 6.1), so the first alert decides. */
-export function tlsCloser({ endedBy, firstToAlert }: Connection): Connection['endedBy'] {
-  return endedBy === 'server' ? (firstToAlert ?? endedBy) : endedBy;
-}
-
-export function mayBeOnlyLogin({ responses, clientBytes }: Connection): boolean {
-  return responses <= MAX_LOGIN_RESPONSES && clientBytes < MAX_LOGIN_BYTES;
-}
-
-function encryptedEnding(connection: Connection): Ending | null {
-  const { responses } = connection;
-  if (isHandshakeUnfinished(connection)) return bytesAfterHello(connection) >= ALERT_BYTES ? 'aborted' : null;
-  const closedBy = tlsCloser(connection);
-  // A health check ends right after the handshake, with fewer responses.
-  if (closedBy === 'client') return responses > 3 ? 'done' : null;
-  return closedBy === 'server' && mayBeOnlyLogin(connection) ? 'dismissed' : null;
-}
-
-function isRejected({ first, ended, outcome }: Connection, older: Connection): boolean {
   // A server that is shutting down closes the older connections soon afterwards.
-  const isOlderKept = older.ended === null || elapsed(ended, older.ended) > (older.outcome === 'closed-by-server' ? TIMEOUT_MILLIS : 0);
-  return outcome === 'closed-by-server' && elapsed(first, ended) < REJECTION_MILLIS && isOlderKept;
+  const minKeptMillis = older.outcome === 'closed-by-server' ? TIMEOUT_MILLIS : 0;
+  const isOlderKept = older.ended === null || elapsed(ended, older.ended) > minKeptMillis;
+  return isClosedAtOnce && isOlderKept && beginsValidly(model, connection, older);
 }
 
 /** Whether the client gave the server no reason to close. */
@@ -138,13 +135,46 @@ function beginsValidly(model: Model, connection: Connection, older: Connection):
   const { clientFirstBytes, clientBytes, server } = connection;
   if (clientBytes === 0) return true;
   if (!speaksPlaintextKafka(model, server)) return isTls(clientFirstBytes) && !lacksUsualServerName(model, connection);
-  // A broker before Kafka 0.10 closes the connection when it receives ApiVersions.
-  const acceptsApiVersions = older.attempts === 0 || model.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
-  return acceptsApiVersions && uint16(clientFirstBytes, 0) === 0 && uint16(clientFirstBytes, 4) === API_VERSIONS;
+
+  // A broker before Kafka 0.10 closes the connection when it receives ApiVersions. So it must have answered one, unless the capture lacks
+  // the start of the older connection, where that would show.
+  const hasAnsweredApiVersions = model.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
+  const lacksOlderStart = older.attempts === 0;
+  return isApiVersionsRequest(clientFirstBytes) && (hasAnsweredApiVersions || lacksOlderStart);
 }
 
-/** The connections of {@link shortConnections}, except groups in which a TLS alert could be read. */
-export function unexplainedTls(model: Model, ending: Ending): Connection[] {
-  const { alerted } = model.network;
-  return shortConnections(model, ending).flatMap((group) => (group.some(({ stream }) => alerted.has(stream)) ? [] : group));
+/** A request begins with its size in four bytes, of which the upper two are zero for a small one. The API key follows. */
+function isApiVersionsRequest(bytes: Uint8Array): boolean {
+  return uint16(bytes, 0) === 0 && uint16(bytes, 4) === API_VERSIONS;
+}
+
+function encryptedEnding(connection: Connection): Ending | null {
+  if (isHandshakeUnfinished(connection)) return bytesAfterHello(connection) >= ALERT_BYTES ? 'handshake-aborted' : null;
+
+  const closedBy = tlsCloser(connection);
+  if (closedBy === 'client' && connection.responses > MAX_HEALTH_CHECK_RESPONSES) return 'completed';
+  if (closedBy === 'server' && mayBeOnlyLogin(connection)) return 'login-refused';
+  return null;
+}
+
+/** Whether the client began a TLS handshake, and sent too little to have finished it. */
+export function isHandshakeUnfinished(connection: Connection): boolean {
+  return isTls(connection.clientFirstBytes) && bytesAfterHello(connection) < FINISHED_BYTES;
+}
+
+/** The bytes that the client sent after its first TLS record, the ClientHello. */
+export function bytesAfterHello({ clientBytes, clientFirstBytes }: Connection): number {
+  return clientBytes - TLS_RECORD_HEADER_BYTES - uint16(clientFirstBytes, TLS_RECORD_LENGTH_OFFSET);
+}
+
+/**
+ * Who closed a TLS connection. The server's FIN may only be its answer to the client's close_notify alert (RFC 8446, section 6.1), so the
+ * first alert decides.
+ */
+export function tlsCloser({ endedBy, firstToAlert }: Connection): Connection['endedBy'] {
+  return endedBy === 'server' ? (firstToAlert ?? endedBy) : endedBy;
+}
+
+export function mayBeOnlyLogin({ responses, clientBytes }: Connection): boolean {
+  return responses <= MAX_LOGIN_RESPONSES && clientBytes < MAX_LOGIN_BYTES;
 }

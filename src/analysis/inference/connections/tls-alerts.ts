@@ -18,16 +18,18 @@ export interface AlertedHandshakes extends Resolved<TlsFacts> {
  * complete ones in which the same two hosts exchanged the same alert.
  */
 export function alertedHandshakes(model: Model): AlertedHandshakes[] {
-  const all = [...model.connections.tls.values()].flatMap(({ facts, connections: count, last, hasOtherHosts }) =>
+  const handshakes = [...model.connections.tls.values()].flatMap(({ facts, connections: count, last, hasOtherHosts }) =>
     facts.alert === null ? [] : { ...resolved(model, facts), alert: facts.alert, count, last, hasOtherHosts },
   );
-  return groupByFields(all, ({ host, server, alert }) => [host, server.address, alert.from, alert.name]).flatMap(withPartialJoined);
+  return groupByFields(handshakes, ({ host, server, alert }) => [host, server.address, alert.from, alert.name]).flatMap(withPartialJoined);
 }
 
-function withPartialJoined(alike: readonly AlertedHandshakes[]): readonly AlertedHandshakes[] {
-  const [complete, ...others] = alike.filter(({ serverName, lacksServerName }) => serverName !== null || lacksServerName);
-  if (complete === undefined || others.length > 0) return alike;
+/** Merges the groups into the one whose ClientHello was captured. If several have one, it is unknown where the others belong. */
+function withPartialJoined(groups: readonly AlertedHandshakes[]): readonly AlertedHandshakes[] {
+  const hasClientHello = ({ serverName, lacksServerName }: AlertedHandshakes) => serverName !== null || lacksServerName;
+  const [complete, ...otherComplete] = groups.filter(hasClientHello);
+  if (complete === undefined || otherComplete.length > 0) return groups;
 
-  const hasOtherHosts = alike.some((each) => each.hasOtherHosts);
-  return [{ ...complete, ...spanOf(alike), count: sumOf(alike, ({ count }) => count), hasOtherHosts }];
+  const hasOtherHosts = groups.some((each) => each.hasOtherHosts);
+  return [{ ...complete, ...spanOf(groups), count: sumOf(groups, ({ count }) => count), hasOtherHosts }];
 }

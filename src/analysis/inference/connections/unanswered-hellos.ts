@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/collections.ts';
 import type { TlsReason } from '../../../pipeline/tls/tls-facts.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Connection, isForKafka, isTls, serverClosedAfter, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
@@ -12,8 +11,8 @@ const ENCRYPTED: readonly (TlsReason | null)[] = ['no-key-log', 'no-secret', 'no
 
 /** Addresses that replied to a ClientHello, or sent encrypted records. */
 const tlsAddresses = memoized(({ connections }) => {
-  const all = Array.from(connections.tls.values(), ({ facts }) => facts);
-  const encrypted = all.filter(({ version, reason }) => version !== null || ENCRYPTED.includes(reason));
+  const sessions = Array.from(connections.tls.values(), ({ facts }) => facts);
+  const encrypted = sessions.filter(({ version, reason }) => version !== null || ENCRYPTED.includes(reason));
   return new Set(encrypted.map(({ server }) => server));
 });
 
@@ -26,11 +25,21 @@ export function usesTls(model: Model, { address }: Server): boolean {
  * explains that. `atTlsListeners` went to an address that uses TLS on other connections. `others` may have gone to plaintext listeners.
  */
 export const unansweredHellos = memoized((model) => {
-  const limited = new Set(shortConnections(model, 'rejected').map(([{ server }]) => server));
-  const isPlaintext = ({ server }: Connection) => speaksPlaintextKafka(model, server);
-  const closed = tcpConnections(model)
-    .filter((each) => serverClosedAfter(isTls, each) && isForKafka(model, each.server) && !outageConnections(model).has(each))
-    .filter((each) => !proxyFailures(model).has(each) && (isPlaintext(each) || !limited.has(each.server)));
-  const byTls = groupBy(closed, (each) => !isPlaintext(each) && usesTls(model, each.server));
-  return { atTlsListeners: byTls.get(true) ?? [], others: byTls.get(false) ?? [] };
+  const serversAtConnectionLimit = new Set(shortConnections(model, 'rejected').map(([{ server }]) => server));
+  const atTlsListeners: Connection[] = [];
+  const others: Connection[] = [];
+
+  for (const connection of tcpConnections(model)) {
+    const { server } = connection;
+    if (!serverClosedAfter(isTls, connection) || !isForKafka(model, server)) continue;
+    if (outageConnections(model).has(connection) || proxyFailures(model).has(connection)) continue;
+
+    // A plaintext listener closes at a ClientHello whether or not it is at its limit.
+    const isPlaintext = speaksPlaintextKafka(model, server);
+    if (!isPlaintext && serversAtConnectionLimit.has(server)) continue;
+
+    if (!isPlaintext && usesTls(model, server)) atTlsListeners.push(connection);
+    else others.push(connection);
+  }
+  return { atTlsListeners, others };
 });

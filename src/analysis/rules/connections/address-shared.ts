@@ -4,7 +4,7 @@ import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
-import { message, typed } from '../../../wording/message.ts';
+import { type Message, message, typed } from '../../../wording/message.ts';
 import { type Broker, brokersDescribedAt, sharedAddressesOf } from '../../entities/brokers.ts';
 import { countResponses, failuresOf } from '../../entities/failures.ts';
 import { serverAt } from '../../entities/servers.ts';
@@ -14,7 +14,7 @@ import type { SeenIds } from '../../model/bootstraps.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
-const wrongBroker = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR');
+const wrongBrokerErrors = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR');
 
 export const addressShared: Rule = {
   code: 'address-shared',
@@ -33,19 +33,23 @@ export const addressShared: Rule = {
   *find(model) {
     const { brokersAt, clustersAt } = model.bootstraps;
     for (const { address, brokers, request } of sharedAddressesOf(model)) yield advertisedBySeveral(model, address, brokers, request);
+
     // An address whose broker was replaced also shows two ids, but they don't alternate.
-    for (const [server, observations] of brokersAt)
-      if (observations.alternates) yield leadsToSeveral(model, server, 'broker', observations);
-    for (const [server, observations] of clustersAt)
-      if (observations.alternates) yield leadsToSeveral(model, server, 'cluster', observations);
+    for (const [server, nodeIds] of brokersAt) {
+      if (nodeIds.alternates) yield leadsToSeveralBrokers(model, server, nodeIds);
+    }
+    for (const [server, clusterIds] of clustersAt) {
+      if (clusterIds.alternates) yield leadsToSeveralClusters(server, clusterIds);
+    }
   },
 };
 
 function advertisedBySeveral(model: Model, address: string, brokers: readonly Broker[], request: RequestInfo): Finding {
   const { server } = request;
-  const misdirected = failuresOf(model).filter((each) => wrongBroker.has(each.code) && each.request.server === server);
+  const misdirected = failuresOf(model).filter((each) => wrongBrokerErrors.has(each.code) && each.request.server === server);
   const count = countResponses(misdirected);
   const errors = unique(misdirected, ({ code }) => code);
+
   return {
     title: message`${say.brokers(brokers)} advertise the same address`,
     text: [
@@ -62,21 +66,33 @@ function advertisedBySeveral(model: Model, address: string, brokers: readonly Br
   };
 }
 
-function leadsToSeveral(model: Model, server: Server, kind: 'broker' | 'cluster', { ids }: SeenIds): Finding {
-  const brokers = kind === 'broker' ? brokersDescribedAt(model, server) : [];
-  const names = kind === 'broker' ? say.brokers(brokers) : message`clusters ${say.list(ids.map(({ id }) => typed('cluster', id)))}`;
+function leadsToSeveralBrokers(model: Model, server: Server, nodeIds: SeenIds): Finding {
+  const brokers = brokersDescribedAt(model, server);
+  return {
+    ...loadBalancerFields(server, 'broker', say.brokers(brokers), nodeIds),
+    action: message`use ${say.server(server)} only in bootstrap.servers, and send a request for one broker to that broker's own address`,
+    about: { brokers, servers: [server] },
+    evidence: { view: 'lines', apis: [DESCRIBE_CONFIGS], server },
+  };
+}
+
+function leadsToSeveralClusters(server: Server, clusterIds: SeenIds): Finding {
+  const names = message`clusters ${say.list(clusterIds.ids.map(({ id }) => typed('cluster', id)))}`;
+  return {
+    ...loadBalancerFields(server, 'cluster', names, clusterIds),
+    action: message`make ${say.server(server)} lead to one cluster only. First check which cluster has the records and offsets that its clients need`,
+    about: { brokers: [], servers: [server] },
+    evidence: { view: 'lines', apis: [METADATA], server },
+  };
+}
+
+function loadBalancerFields(server: Server, kind: 'broker' | 'cluster', names: Message, { ids }: SeenIds) {
   return {
     title: message`address ${say.server(server)} is shared by ${say.pluralize(ids.length, kind)}`,
     text: [message`${names} took turns responding at ${say.server(server)}`, message`a request for one ${kind} may reach another`],
     probableCause: message`the address is a load balancer`,
-    action:
-      kind === 'broker'
-        ? message`use ${say.server(server)} only in bootstrap.servers, and send a request for one broker to that broker's own address`
-        : message`make ${say.server(server)} lead to one cluster only. First check which cluster has the records and offsets that its clients need`,
-    about: { brokers, servers: [server] },
     count: ids.length,
     ...spanOf(ids.map(({ request }) => request.answeredAt)),
     server,
-    evidence: { view: 'lines', apis: [kind === 'broker' ? DESCRIBE_CONFIGS : METADATA], server },
   };
 }

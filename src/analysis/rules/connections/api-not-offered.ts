@@ -1,4 +1,4 @@
-import { groupByFields } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import {
   ALTER_CONFIGS,
   API_VERSIONS,
@@ -9,12 +9,14 @@ import {
   METADATA,
 } from '../../../protocol/schema/api-keys.ts';
 import { spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { isJavaClientSince } from '../../../wording/client-libraries.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import type { Model } from '../../model/model.ts';
 import type { Profile } from '../../model/profiles.ts';
+import type { ServerState } from '../../model/servers.ts';
 import * as say from '../../wording/say.ts';
 
 /** The config calls that the Java admin client fails by itself, without a request, if the broker lacks a version of an API. */
@@ -27,6 +29,15 @@ const NEEDED_VERSIONS = [
 /** What an admin client sends before its first call. */
 const startApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'Metadata', 'GetTelemetrySubscriptions', 'PushTelemetry');
 
+/** A broker lacks an API version that a client's release needs. */
+interface MissingVersion {
+  /** The client's last request. */
+  readonly request: RequestInfo;
+  readonly need: (typeof NEEDED_VERSIONS)[number];
+  /** The broker's ApiVersions response. */
+  readonly offer: NonNullable<ServerState['offer']>;
+}
+
 export const apiNotOffered: Rule = {
   code: 'api-not-offered',
   docs: {
@@ -38,71 +49,79 @@ export const apiNotOffered: Rule = {
     routineWhen: "No tool needs the broker's configs.",
     action: "Use the tools of the broker's release, or the service's own way to read and change configs.",
   },
-  *find(model) {
-    for (const { server, offer } of model.servers.states.values()) {
-      if (!offer?.versions.has(METADATA) || offer.versions.has(DESCRIBE_CONFIGS)) continue;
-      const missing = [DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS].filter((apiKey) => !offer.versions.has(apiKey));
-      yield {
-        title: message`${say.listener(model, server, 'short')} has no DescribeConfigs API`,
-        text: [
-          message`${say.listener(model, server)} does not offer ${say.list(missing.map(say.api))}`,
-          message`its ApiVersions response lists ${say.pluralize(offer.versions.size, 'other API')}`,
-        ],
-        about: atServers(model, [server]),
-        count: 1,
-        first: offer.at,
-        last: offer.at,
-        server,
-        evidence: { view: 'lines', apis: [API_VERSIONS], server },
-      };
-    }
-    yield* missingVersions(model);
-  },
+  find: (model) => [...missingApiFindings(model), ...missingVersionFindings(model)],
 };
 
-/** Whether a client started, learned the brokers and disconnected, without a request for any topic or other resource. */
-function hasAskedNothing({ lifeCycle, requests, hasAskedForTopics, isPartial }: Profile): boolean {
-  if (hasAskedForTopics || isPartial || lifeCycle.wasRunning || lifeCycle.end?.by !== 'client') return false;
-  return requests.has(METADATA) && requests.keys().every((apiKey) => startApis.has(apiKey));
+/** The brokers without DescribeConfigs. A server without Metadata is a controller, and is left out. */
+function* missingApiFindings(model: Model): Generator<Finding> {
+  for (const { server, offer } of model.servers.states.values()) {
+    if (!offer?.versions.has(METADATA) || offer.versions.has(DESCRIBE_CONFIGS)) continue;
+
+    const missingApis = [DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS].filter((apiKey) => !offer.versions.has(apiKey));
+    yield {
+      title: message`${say.listener(model, server, 'short')} has no DescribeConfigs API`,
+      text: [
+        message`${say.listener(model, server)} does not offer ${say.list(missingApis.map(say.api))}`,
+        message`its ApiVersions response lists ${say.pluralize(offer.versions.size, 'other API')}`,
+      ],
+      about: atServers(model, [server]),
+      count: 1,
+      first: offer.at,
+      last: offer.at,
+      server,
+      evidence: { view: 'lines', apis: [API_VERSIONS], server },
+    };
+  }
 }
 
 /** Brokers are often older than their clients, so that is reported only for a client that then asked for nothing. */
-function missingVersions(model: Model): Finding[] {
-  const idle = [...model.profiles.all()].filter(hasAskedNothing);
-  if (idle.length === 0 || !wouldShowAllBrokers(model)) return [];
-  const gaps = idle.flatMap(({ software, lifeCycle: { lastRequest: request } }) => {
-    const { offer } = model.servers.of(request.server);
-    if (!offer?.versions.has(DESCRIBE_CONFIGS)) return [];
-    const need = NEEDED_VERSIONS.find(
-      ({ apiKey, version, release }) =>
-        (offer.versions.get(apiKey)?.max ?? -1) < version && software.some((each) => isJavaClientSince(each, release)),
-    );
-    return need ? { request, need, offer } : [];
-  });
-  return groupByFields(gaps, ({ request, need }) => [request.server, need]).map((alike) => {
-    const [
-      {
-        request: { server },
-        need,
-        offer,
-      },
-    ] = alike;
-    const requests = alike.map(({ request }) => request);
-    const clients = requests.map(({ client }) => client);
-    const api = say.api(need.apiKey);
+function missingVersionFindings(model: Model): Finding[] {
+  const idleClients = [...model.profiles.all()].filter(hasAskedNothing);
+  if (idleClients.length === 0 || !wouldShowAllBrokers(model)) return [];
+
+  const missingVersions = idleClients.flatMap((profile) => missingVersionFor(model, profile) ?? []);
+  return groupByFields(missingVersions, ({ request, need }) => [request.server, need]).map((group) => describeMissingVersion(model, group));
+}
+
+/** Whether a client started, learned the brokers and disconnected, without a request for any topic or other resource. */
+function hasAskedNothing({ lifeCycle, requests, hasAskedForTopics, isPartial }: Profile): boolean {
+  const isCapturedFromStartToExit = !isPartial && !lifeCycle.wasRunning && lifeCycle.end?.by === 'client';
+  if (hasAskedForTopics || !isCapturedFromStartToExit) return false;
+  return requests.has(METADATA) && requests.keys().every((apiKey) => startApis.has(apiKey));
+}
+
+function missingVersionFor(model: Model, { software, lifeCycle }: Profile): MissingVersion | null {
+  const request = lifeCycle.lastRequest;
+  const { offer } = model.servers.of(request.server);
+  if (!offer?.versions.has(DESCRIBE_CONFIGS)) return null;
+
+  for (const need of NEEDED_VERSIONS) {
     const offered = offer.versions.get(need.apiKey);
-    const lack = offered ? message`offers ${api} only up to version ${offered.max}` : message`does not offer ${api}`;
-    return findingFrom(requests, {
-      title: message`${say.listener(model, server, 'short')} ${lack}`,
-      text: [
-        message`${say.clients(clients)} asked only for the list of brokers, and disconnected`,
-        message`since ${literal(need.release)}, the Java client needs version ${need.version} of ${api} to ${literal(need.purpose)}`,
-        message`without it, such a call fails with UnsupportedVersionException, and no request is sent`,
-        message`so the capture cannot show whether the client made that call`,
-      ],
-      about: atServers(model, [server]),
-      ...spanOf([offer.at, ...requests]),
-      evidence: { view: 'lines', apis: [API_VERSIONS], server },
-    });
+    const isOffered = offered !== undefined && offered.max >= need.version;
+    if (!isOffered && software.some((each) => isJavaClientSince(each, need.release))) return { request, need, offer };
+  }
+  return null;
+}
+
+function describeMissingVersion(model: Model, group: NonEmpty<MissingVersion>): Finding {
+  const [{ request, need, offer }] = group;
+  const { server } = request;
+  const requests = group.map((each) => each.request);
+  const clients = requests.map(({ client }) => client);
+
+  const api = say.api(need.apiKey);
+  const offered = offer.versions.get(need.apiKey);
+  const lack = offered ? message`offers ${api} only up to version ${offered.max}` : message`does not offer ${api}`;
+  return findingFrom(requests, {
+    title: message`${say.listener(model, server, 'short')} ${lack}`,
+    text: [
+      message`${say.clients(clients)} asked only for the list of brokers, and disconnected`,
+      message`since ${literal(need.release)}, the Java client needs version ${need.version} of ${api} to ${literal(need.purpose)}`,
+      message`without it, such a call fails with UnsupportedVersionException, and no request is sent`,
+      message`so the capture cannot show whether the client made that call`,
+    ],
+    about: atServers(model, [server]),
+    ...spanOf([offer.at, ...requests]),
+    evidence: { view: 'lines', apis: [API_VERSIONS], server },
   });
 }

@@ -1,6 +1,5 @@
-import { maxOf } from '../../../base/collections.ts';
-import { message } from '../../../wording/message.ts';
-import { hasForeignPort } from '../../entities/connections.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import { type Connection, hasForeignPort } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
@@ -23,21 +22,35 @@ export const closedAfterHandshake: Rule = {
     action: 'Look for "Failed authentication" in the broker\'s log. Check the client\'s credentials, sasl.mechanism and certificate.',
   },
   find(model) {
-    const dismissed = unexplainedTls(model, 'dismissed').filter(({ server }) => !hasForeignPort(server.address));
-    return perServer(model, dismissed, ({ server, briefHosts, clients, connections }, group) => {
-      const mayHaveLoggedIn = maxOf(group, ({ responses }) => responses) > HANDSHAKE_RESPONSES;
+    const refusals = unexplainedTls(model, 'login-refused').filter(({ server }) => !hasForeignPort(server.address));
+    return perServer(model, refusals, ({ server, briefHosts, clients, connections }, group) => {
+      const { when, probableCause, action } = diagnose(group, briefHosts);
       return {
         title: message`${briefHosts} lost ${connections} right after the TLS handshake`,
         text: [
-          message`${connections} from ${clients} to ${server} ended ${mayHaveLoggedIn ? 'after the TLS handshake and a few small messages' : 'as soon as the TLS handshake was complete'}`,
+          message`${connections} from ${clients} to ${server} ended ${when}`,
           message`without TLS keys, only sizes and times are known`,
           ...comparedConnections(model, group),
         ],
-        probableCause: mayHaveLoggedIn ? message`the SASL login failed` : message`the server rejected the client certificate`,
-        action: mayHaveLoggedIn
-          ? message`check the SASL user name and password, or API key, and the mechanism of the client on ${briefHosts}. The broker logs why the authentication failed`
-          : message`give the client on ${briefHosts} a valid certificate from a CA that the broker trusts. The broker logs why the authentication failed`,
+        probableCause,
+        action,
       };
     });
   },
 };
+
+function diagnose(connections: readonly Connection[], hosts: Message) {
+  const mayHaveReachedSasl = connections.some(({ responses }) => responses > HANDSHAKE_RESPONSES);
+  if (mayHaveReachedSasl) {
+    return {
+      when: message`after the TLS handshake and a few small messages`,
+      probableCause: message`the SASL login failed`,
+      action: message`check the SASL user name and password, or API key, and the mechanism of the client on ${hosts}. The broker logs why the authentication failed`,
+    };
+  }
+  return {
+    when: message`as soon as the TLS handshake was complete`,
+    probableCause: message`the server rejected the client certificate`,
+    action: message`give the client on ${hosts} a valid certificate from a CA that the broker trusts. The broker logs why the authentication failed`,
+  };
+}

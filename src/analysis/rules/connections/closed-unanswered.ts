@@ -6,7 +6,7 @@ import type { Client } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { connectionOf, isProxyHeader, peerHost, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import {
   idleTimeoutAdvice,
   olderVersionAdvice,
@@ -18,12 +18,13 @@ import {
 import { usesTls } from '../../inference/connections/unanswered-hellos.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { type Closing, closedFor, type Explanation } from './shared/closings.ts';
+import { closedFor, type Explanation } from './shared/closing-findings.ts';
+import type { Closing } from './shared/closings.ts';
 import { closedByProxies } from './shared/proxy-closings.ts';
 
-/** More than a default batch (`batch.size`). */
-const NOTABLE_BYTES = 32 << 10;
-/** A shorter SASL session would be of no use. */
+/** A request is worth calling large from this size on, which is more than a default batch (`batch.size`). */
+const NOTABLE_BYTES = 32 * 1024;
+/** Nobody configures a shorter SASL session than this. */
 const MIN_SESSION_MILLIS = 1000;
 /** How much the time from connecting to the end of the login may vary. */
 const LOGIN_MILLIS = 500;
@@ -52,52 +53,78 @@ export const closedUnanswered: Rule = {
   causedBy: ['proxy-header', 'connection-refused', 'server-silent', 'broker-stopped'],
   *find(model) {
     yield* closedByProxies(model);
-    yield* closedFor(model, 'too-large', (group, clients) => ({
-      occasion: message`on receiving a request of ${sizeOf(group)}`,
-      cause: [],
-      probableCause: message`the request of ${sizeOf(group)} is too large for the broker (socket.request.max.bytes)`,
-      action: smallerRequestsAdvice(clients, group),
-      showValuesOf,
-    }));
-    const silent = closedFor(model, 'not-kafka', (group, clients) => ({
-      occasion: message`without sending any data`,
-      ...silentServer(model, group, clients),
-    }));
-    // If the server is a proxy, the finding about its own connections to a broker explains these.
-    for (const finding of silent) yield { ...finding, subjects: finding.about.servers ?? [] };
-    yield* closedFor(model, 'idle', (group, clients) => {
-      const idle = say.atLeast(
-        group.map(({ answeredAt, request }) => elapsed(answeredAt, request.sentAt)),
-        say.duration,
-      );
-      return {
-        occasion: message`that had been idle for ${idle}`,
-        cause: [message`the connection had been idle for ${idle}`],
-        probableCause: message`an idle timeout had expired`,
-        action: idleTimeoutAdvice(model, clients, message`broker or its proxy`),
-      };
-    });
-    yield* closedFor(model, 'stale', (group) => {
-      const isOne = unique(group, ({ request }) => request.endpoint).length === 1;
-      return {
-        occasion: message`that began before the capture`,
-        cause: [message`the capture shows no earlier response on ${isOne ? 'it' : 'them'}`],
-        routine: isOne && message`one old connection that ${say.listener(model, group[0].request.server, 'short')} closed`,
-      };
-    });
-    yield* closedFor(model, 'unknown', (group, clients) => ({
-      occasion: message`without a response`,
-      ...commonTrait(model, group, clients),
-    }));
+    yield* closedAtLargeRequest(model);
+    yield* closedBySilentServer(model);
+    yield* closedAfterIdling(model);
+    yield* closedOldConnections(model);
+    yield* closedForUnknownReason(model);
   },
 };
 
 type Diagnosis = Omit<Explanation, 'occasion'>;
 
-function silentServer(model: Model, group: NonEmpty<Closing>, clients: readonly Client[]): Diagnosis {
+const NO_DIAGNOSIS: Diagnosis = { cause: [] };
+
+function closedAtLargeRequest(model: Model): Finding[] {
+  return closedFor(model, 'too-large', (group, clients) => ({
+    occasion: message`on receiving a request of ${sizeOf(group)}`,
+    cause: [],
+    probableCause: message`the request of ${sizeOf(group)} is too large for the broker (socket.request.max.bytes)`,
+    action: smallerRequestsAdvice(clients, group),
+    showValuesOf,
+  }));
+}
+
+function closedBySilentServer(model: Model): Finding[] {
+  const findings = closedFor(model, 'not-kafka', (group, clients) => ({
+    occasion: message`without sending any data`,
+    ...diagnoseSilentServer(model, group, clients),
+  }));
+  // If the server is a proxy, the finding about its own connections to a broker explains these. The subjects link the two.
+  return findings.map((finding) => ({ ...finding, subjects: finding.about.servers ?? [] }));
+}
+
+function closedAfterIdling(model: Model): Finding[] {
+  return closedFor(model, 'idle', (group, clients) => {
+    const idleMillis = group.map(({ answeredAt: lastResponseAt, request }) => elapsed(lastResponseAt, request.sentAt));
+    const idleTime = say.atLeast(idleMillis, say.duration);
+    return {
+      occasion: message`that had been idle for ${idleTime}`,
+      cause: [message`the connection had been idle for ${idleTime}`],
+      probableCause: message`an idle timeout had expired`,
+      action: idleTimeoutAdvice(model, clients, message`broker or its proxy`),
+    };
+  });
+}
+
+function closedOldConnections(model: Model): Finding[] {
+  return closedFor(model, 'stale', (group) => {
+    const isOneConnection = unique(group, ({ request }) => request.endpoint).length === 1;
+    return {
+      occasion: message`that began before the capture`,
+      cause: [message`the capture shows no earlier response on ${isOneConnection ? 'it' : 'them'}`],
+      routine: isOneConnection && message`one old connection that ${say.listener(model, group[0].request.server, 'short')} closed`,
+    };
+  });
+}
+
+/** Looks for what the connections have in common, by the oldest unanswered request of each. Later requests only queued behind that one. */
+function closedForUnknownReason(model: Model): Finding[] {
+  return closedFor(model, 'unknown', (group, clients) => {
+    const oldestRequests = group.filter(({ behind }) => behind === null);
+    const diagnosis =
+      diagnoseLargeRequests(model, oldestRequests, clients) ??
+      diagnoseExpiredSessions(model, oldestRequests, clients) ??
+      diagnoseVersion(model, oldestRequests);
+    return { occasion: message`without a response`, ...diagnosis };
+  });
+}
+
+function diagnoseSilentServer(model: Model, group: NonEmpty<Closing>, clients: readonly Client[]): Diagnosis {
   const { server } = group[0].request;
   const cause = [message`the capture has no Kafka response from that address`];
   const checkAddress = message`check that ${say.server(server)} is a broker's listener, or a proxy that can reach one`;
+
   if (usesTls(model, server))
     return {
       cause,
@@ -110,7 +137,8 @@ function silentServer(model: Model, group: NonEmpty<Closing>, clients: readonly 
       probableCause: message`the server is ZooKeeper, which uses this port by default`,
       action: message`give ${theClient(clients)} the address of a broker, usually with port 9092, instead of ${say.server(server)}`,
     };
-  const mayRequireTls = group.every(({ afterMillis }) => afterMillis < PROMPT_MILLIS) && isUnknown(model, server);
+
+  const mayRequireTls = group.every(({ afterMillis }) => afterMillis < PROMPT_MILLIS) && isUnidentified(model, server);
   if (!mayRequireTls) return { cause, action: checkAddress };
   return {
     cause: [...cause, message`the client sent plaintext: the listener may require TLS, or be a proxy that cannot reach a broker`],
@@ -123,15 +151,18 @@ function smallerRequestsAdvice(clients: readonly Client[], requests: readonly Pi
   return message`make ${theClient(clients)} send smaller requests. Or raise socket.request.max.bytes to at least ${largestBytes}, which takes more of the heap, and ${ROLLING_RESTART}`;
 }
 
-const sendingServers = memoized(
-  (model) => new Set(tcpConnections(model).flatMap(({ serverBytes, server }) => (serverBytes > 0 ? server : []))),
-);
-const rejectedProxyHosts = memoized(
-  (model) => new Set(tcpConnections(model).flatMap((each) => (serverClosedAfter(isProxyHeader, each) ? peerHost(each) : []))),
-);
+const sendingServers = memoized((model) => {
+  const servedConnections = tcpConnections(model).filter(({ serverBytes }) => serverBytes > 0);
+  return new Set(servedConnections.map(({ server }) => server));
+});
+
+const rejectedProxyHosts = memoized((model) => {
+  const rejectedConnections = tcpConnections(model).filter((each) => serverClosedAfter(isProxyHeader, each));
+  return new Set(rejectedConnections.map(peerHost));
+});
 
 /** Whether nothing shows what a server is: it never sent data, and is not a proxy whose PROXY header a broker rejects. */
-function isUnknown(model: Model, server: Server): boolean {
+function isUnidentified(model: Model, server: Server): boolean {
   return !sendingServers(model).has(server) && !rejectedProxyHosts(model).has(server.host);
 }
 
@@ -142,60 +173,83 @@ function sizeOf(group: readonly Closing[]): Message {
   );
 }
 
-/**
- * A broker closes the connection at once on a version that it doesn't know (`RequestContext.parseRequest`). If its ApiVersions response
- * is in the capture, version-refused reports that instead.
- */
-function commonVersion(model: Model, oldest: readonly Closing[], isRepeated: boolean): Diagnosis {
-  const [first] = oldest;
-  if (first === undefined) return { cause: [] };
-  const { apiKey, server } = first.request;
-  const { offer, apis } = model.servers.of(server);
-  const isSame = oldest.every(({ request, apiVersion }) => request.apiKey === apiKey && apiVersion === first.apiVersion);
-  // A snapshot length may have cut the ApiVersions response short.
-  if (!isSame || offer !== null || apis.has(API_VERSIONS)) return { cause: [] };
-  const served = [...model.profiles.all()].flatMap((profile) => profile.served?.get(server)?.get(apiKey) ?? []);
-  if (served.some((version) => version >= first.apiVersion)) return { cause: [] };
-  const isPrompt = oldest.every(({ answeredAt, afterMillis }) => answeredAt !== null && afterMillis < PROMPT_MILLIS);
-  // `served` lacks the versions whose responses all had an error.
-  const isSuspect = isRepeated && isPrompt && (served.length > 0 || !apis.has(apiKey));
+/** Whether a connection was opened after the first of these requests. Otherwise a single event may have closed them all. */
+function recursAfterReconnect(model: Model, closings: readonly Closing[]): boolean {
+  const firstSentAt = spanOf(closings.map(({ request }) => request)).first;
+  return closings.some((each) => elapsed(firstSentAt, openedAt(model, each)) > 0);
+}
+
+function openedAt(model: Model, { request }: Closing) {
+  return connectionOf(model, request)?.first ?? null;
+}
+
+function diagnoseLargeRequests(model: Model, closings: readonly Closing[], clients: readonly Client[]): Diagnosis | null {
+  if (closings.length === 0 || closings.some(({ bytes }) => bytes < NOTABLE_BYTES)) return null;
+
+  const cause = [message`the request had ${sizeOf(closings)}`];
+  if (!recursAfterReconnect(model, closings)) return { cause, showValuesOf };
   return {
-    cause: [
-      message`${oldest.length === 1 ? 'the' : 'each'} request was ${say.api(apiKey)} version ${first.apiVersion}`,
-      isSuspect && message`the broker responded to other requests, but the capture has no ApiVersions response that lists its versions`,
-    ],
-    probableCause: isSuspect && message`the broker does not support ${say.api(apiKey)} version ${first.apiVersion}`,
-    action: isSuspect ? olderVersionAdvice(oldest.map(({ request }) => request.client)) : undefined,
+    cause,
+    probableCause: message`the request is too large for the broker (socket.request.max.bytes)`,
+    action: smallerRequestsAdvice(clients, closings),
+    showValuesOf,
   };
 }
 
-/** What the closed connections have in common. It suggests a cause only if they were closed one after another, not by a single event. */
-function commonTrait(model: Model, group: readonly Closing[], clients: readonly Client[]): Diagnosis {
-  const oldest = group.filter(({ behind }) => behind === null);
-  const opened = ({ request }: Closing) => connectionOf(model, request)?.first ?? null;
-  const { first } = spanOf(oldest.map(({ request }) => request));
-  const isRepeated = oldest.some((each) => elapsed(first, opened(each)) > 0);
-  if (oldest.length > 0 && oldest.every(({ bytes }) => bytes >= NOTABLE_BYTES)) {
-    const probableCause = isRepeated && message`the request is too large for the broker (socket.request.max.bytes)`;
-    return {
-      cause: [message`the request had ${sizeOf(oldest)}`],
-      probableCause,
-      action: isRepeated ? smallerRequestsAdvice(clients, oldest) : undefined,
-      showValuesOf,
-    };
-  }
-  // A broker closes the connection at the first request after the session has expired, even if it couldn't tell the client (KIP-368).
-  const closedAges = oldest.map((each) => elapsed(opened(each), each.request.sentAt));
-  const servedAge = maxOf(oldest, (each) => elapsed(opened(each), each.answeredAt));
-  const isSameAge = closedAges.every((age) => age >= Math.max(MIN_SESSION_MILLIS, servedAge - LOGIN_MILLIS));
-  if (!isRepeated || !isSameAge || oldest.some(({ login }) => login !== 'lifetime-unknown'))
-    return commonVersion(model, oldest, isRepeated);
+/** A broker closes the connection at the first request after the SASL session has expired, even if it couldn't tell the client (KIP-368). */
+function diagnoseExpiredSessions(model: Model, closings: readonly Closing[], clients: readonly Client[]): Diagnosis | null {
+  if (!recursAfterReconnect(model, closings) || closings.some(({ login }) => login !== 'lifetime-unknown')) return null;
+
+  // All sessions have the same lifetime, so no connection can have been closed at a younger age than another was still served at.
+  const closedAgesMillis = closings.map((each) => elapsed(openedAt(model, each), each.request.sentAt));
+  const oldestServedAgeMillis = maxOf(closings, (each) => elapsed(openedAt(model, each), each.answeredAt));
+  const minLifetimeMillis = Math.max(MIN_SESSION_MILLIS, oldestServedAgeMillis - LOGIN_MILLIS);
+  if (!closedAgesMillis.every((age) => age >= minLifetimeMillis)) return null;
+
   return {
     cause: [
-      message`each had been open for ${say.atLeast(closedAges, say.duration)}`,
+      message`each had been open for ${say.atLeast(closedAgesMillis, say.duration)}`,
       message`the client logs in with a request version that is too old for re-authentication`,
     ],
     probableCause: message`the SASL sessions had expired (connections.max.reauth.ms)`,
     action: reauthenticationAdvice(clients),
+  };
+}
+
+/**
+ * A broker closes the connection at once on a version that it doesn't know (`RequestContext.parseRequest`). If its ApiVersions response
+ * is in the capture, version-refused reports that instead.
+ */
+function diagnoseVersion(model: Model, closings: readonly Closing[]): Diagnosis {
+  const [first] = closings;
+  if (first === undefined) return NO_DIAGNOSIS;
+
+  const { apiKey, server } = first.request;
+  const isOneVersion = closings.every(({ request, apiVersion }) => request.apiKey === apiKey && apiVersion === first.apiVersion);
+  const { offer, apis: answeredApis } = model.servers.of(server);
+  // There is a response but no offer if a snapshot length cut the response short.
+  const hasAnsweredApiVersions = offer !== null || answeredApis.has(API_VERSIONS);
+  if (!isOneVersion || hasAnsweredApiVersions) return NO_DIAGNOSIS;
+
+  const servedVersions = [...model.profiles.all()].flatMap((profile) => profile.served?.get(server)?.get(apiKey) ?? []);
+  if (servedVersions.some((version) => version >= first.apiVersion)) return NO_DIAGNOSIS;
+
+  // `servedVersions` lacks the versions whose responses all had an error, and this version may be one of them.
+  const mayHaveAnsweredVersion = answeredApis.has(apiKey) && servedVersions.length === 0;
+  const closedWorkingConnectionsAtOnce = closings.every(
+    ({ answeredAt, afterMillis }) => answeredAt !== null && afterMillis < PROMPT_MILLIS,
+  );
+  const isVersionSuspect = recursAfterReconnect(model, closings) && closedWorkingConnectionsAtOnce && !mayHaveAnsweredVersion;
+
+  const versionName = message`${say.api(apiKey)} version ${first.apiVersion}`;
+  const observation = message`${closings.length === 1 ? 'the' : 'each'} request was ${versionName}`;
+  if (!isVersionSuspect) return { cause: [observation] };
+  return {
+    cause: [
+      observation,
+      message`the broker responded to other requests, but the capture has no ApiVersions response that lists its versions`,
+    ],
+    probableCause: message`the broker does not support ${versionName}`,
+    action: olderVersionAdvice(closings.map(({ request }) => request.client)),
   };
 }

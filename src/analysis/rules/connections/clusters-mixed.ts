@@ -1,9 +1,12 @@
 import { groupByFields } from '../../../base/collections.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { spanOf } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { message, typed } from '../../../wording/message.ts';
 import { flowsByClient } from '../../entities/topics.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
+import type { SeenIds } from '../../model/bootstraps.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
@@ -24,30 +27,41 @@ export const clustersMixed: Rule = {
       'it wrote to another cluster stay there.',
   },
   *find(model) {
-    const { bootstraps, profiles } = model;
-    for (const [client, { ids, alternates }] of bootstraps.clustersOf) {
-      const servers = ids.map(({ request }) => request.server);
+    const { clustersOf, clustersAt } = model.bootstraps;
+    for (const [client, clusters] of clustersOf) {
+      if (clusters.ids.length < 2 || client.id === null) continue;
+
       // The rule `address-shared` reports a single address that leads to several clusters.
-      if (ids.length < 2 || client.id === null || servers.some((server) => bootstraps.clustersAt.get(server)?.alternates)) continue;
-      const clusters = say.list(ids.map(({ id, request }) => message`${typed('cluster', id)} (${say.server(request.server)})`));
-      const writes = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'producer');
-      const written = groupByFields(writes, ({ topic }) => topic.name).filter(({ length }) => length > 1);
-      // At each start, a client picks one of its bootstrap servers at random. A client that was moved doesn't return to its old cluster.
-      const choosesAtStart = alternates && (profiles.of(client)?.lifeCycle.starts ?? 0) > ids.length;
-      yield {
-        title: message`${clientsInBrief([client])} got metadata from ${ids.length} clusters`,
-        text: [
-          message`client ${say.clientId(client.id)} on ${say.host(client.host)} got metadata from clusters ${clusters}`,
-          written.length > 0 && message`it wrote to ${say.topics(written.map(([{ topic }]) => topic))} in more than one of them`,
-        ],
-        probableCause: choosesAtStart && message`the client's bootstrap.servers has addresses of different clusters`,
-        about: { servers, clients: [client], hosts: [client.host], topics: written.flat().map(({ topic }) => topic) },
-        count: ids.length,
-        ...spanOf(ids.map(({ request }) => request.answeredAt)),
-        client: client.host,
-        clientId: client.id,
-        evidence: { view: 'lines', apis: [METADATA], clients: [client] },
-      };
+      const usesSharedAddress = clusters.ids.some(({ request }) => clustersAt.get(request.server)?.alternates);
+      if (!usesSharedAddress) yield describe(model, client, clusters);
     }
   },
 };
+
+function describe(model: Model, client: Client, { ids, alternates }: SeenIds): Finding {
+  const servers = ids.map(({ request }) => request.server);
+  const clusters = say.list(ids.map(({ id, request }) => message`${typed('cluster', id)} (${say.server(request.server)})`));
+
+  // A client has one flow of writes for each topic, so several flows with one topic name go to different clusters.
+  const writes = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'producer');
+  const splitWrites = groupByFields(writes, ({ topic }) => topic.name).filter((flows) => flows.length > 1);
+
+  // At each start, a client picks one of its bootstrap servers at random. A client that was moved doesn't return to its old cluster.
+  const startCount = model.profiles.of(client)?.lifeCycle.starts ?? 0;
+  const choosesAtStart = alternates && startCount > ids.length;
+
+  return {
+    title: message`${clientsInBrief([client])} got metadata from ${ids.length} clusters`,
+    text: [
+      message`client ${say.clientId(client.id)} on ${say.host(client.host)} got metadata from clusters ${clusters}`,
+      splitWrites.length > 0 && message`it wrote to ${say.topics(splitWrites.map(([{ topic }]) => topic))} in more than one of them`,
+    ],
+    probableCause: choosesAtStart && message`the client's bootstrap.servers has addresses of different clusters`,
+    about: { servers, clients: [client], hosts: [client.host], topics: splitWrites.flat().map(({ topic }) => topic) },
+    count: ids.length,
+    ...spanOf(ids.map(({ request }) => request.answeredAt)),
+    client: client.host,
+    clientId: client.id,
+    evidence: { view: 'lines', apis: [METADATA], clients: [client] },
+  };
+}

@@ -16,14 +16,17 @@ export const kafka4Refuses: Rule = {
     action: 'Upgrade the client before the brokers.',
   },
   *find(model) {
-    const refused = closings(model).filter(({ why }) => why === 'old-version');
-    const refusedNow = new Set(refused.map(({ request, apiVersion }) => versionKey(request, apiVersion)));
-    const served = [...model.requests.belowKafka4].flatMap(([key, old]) => (refusedNow.has(key) ? [] : old));
-    for (const group of groupByFields(served, ({ request }) => request.client.id)) {
+    // The versions that a broker already refuses belong to version-refused.
+    const refusals = closings(model).filter(({ why }) => why === 'old-version');
+    const refusedKeys = new Set(refusals.map(({ request, apiVersion }) => versionKey(request, apiVersion)));
+    const oldVersionUses = [...model.requests.belowKafka4].filter(([key]) => !refusedKeys.has(key)).map(([, use]) => use);
+
+    for (const group of groupByFields(oldVersionUses, ({ request }) => request.client.id)) {
       const [{ request }] = group;
       const clients = unique(group, (each) => each.request.client);
       const versions = say.list(group.map((each) => message`${say.api(each.request.apiKey)} version ${each.apiVersion}`));
       const count = sumOf(group, ({ requests }) => requests);
+
       yield {
         title: message`${clientsInBrief([request.client])} uses request versions that Kafka 4 refuses`,
         text: [

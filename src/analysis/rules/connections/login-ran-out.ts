@@ -1,7 +1,7 @@
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { reauthenticationAdvice } from '../../findings/wording/connection-advice.ts';
-import { closedFor } from './shared/closings.ts';
+import { closedFor } from './shared/closing-findings.ts';
 
 export const loginRanOut: Rule = {
   code: 'login-ran-out',

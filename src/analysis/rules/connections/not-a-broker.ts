@@ -17,9 +17,12 @@ import { clientsInBrief, perServer } from './shared/per-server.ts';
 
 /** How the first reply of each protocol begins. */
 const GREETINGS = [
-  ['HTTP', 'HTTP/'],
-  ['SSH', 'SSH-'],
+  { protocol: 'HTTP', greeting: 'HTTP/' },
+  { protocol: 'SSH', greeting: 'SSH-' },
 ] as const;
+/** A Kafka request has its size, and then at least an API key, a version and a correlation id. */
+const SIZE_BYTES = 4;
+const MIN_HEADER_BYTES = 8;
 
 export const notABroker: Rule = {
   code: 'not-a-broker',
@@ -41,11 +44,13 @@ export const notABroker: Rule = {
 };
 
 function otherProtocols(model: Model): Finding[] {
-  return GREETINGS.flatMap(([protocol, greeting]) => {
-    const wrong = tcpConnections(model).filter(
+  return GREETINGS.flatMap(({ protocol, greeting }) => {
+    const misdirectedConnections = tcpConnections(model).filter(
       ({ clientFirstBytes, serverFirstBytes }) => beginsWith(serverFirstBytes, greeting) && isKafkaRequest(clientFirstBytes),
     );
-    return perServer(model, wrong, ({ clients, connections }, [{ server, broker }]) => ({
+    const proxyAdvice = protocol === 'HTTP' ? '. If that address is a proxy for Kafka, switch it from HTTP to TCP mode instead' : '';
+
+    return perServer(model, misdirectedConnections, ({ clients, connections }, [{ server, broker }]) => ({
       title: message`server ${say.server(server)} replied to Kafka requests in ${protocol}`,
       text: [
         message`${clients} sent Kafka requests to ${say.server(server)} on ${connections}`,
@@ -53,7 +58,7 @@ function otherProtocols(model: Model): Finding[] {
         isAdvertised(model, server) && message`${say.broker(broker)} advertises that address (advertised.listeners)`,
       ],
       probableCause: !isAdvertisedPort(model, server) && message`the client has that address in its bootstrap.servers`,
-      action: message`${addressAdvice(model, server)}${protocol === 'HTTP' ? '. If that address is a proxy for Kafka, switch it from HTTP to TCP mode instead' : ''}`,
+      action: message`${addressAdvice(model, server)}${proxyAdvice}`,
     }));
   });
 }
@@ -66,13 +71,16 @@ function addressAdvice(model: Model, server: Server): Message {
 
 /** Whether the bytes begin like a Kafka request: a size below 16 MiB, followed by a known API key. */
 function isKafkaRequest(bytes: Uint8Array): boolean {
-  return bytes.length >= 12 && bytes[0] === 0 && int32(bytes, 0) >= 8 && apiNames.has(int16(bytes, 4));
+  if (bytes.length < SIZE_BYTES + MIN_HEADER_BYTES) return false;
+  const hasPlausibleSize = bytes[0] === 0 && int32(bytes, 0) >= MIN_HEADER_BYTES;
+  return hasPlausibleSize && apiNames.has(int16(bytes, SIZE_BYTES));
 }
 
 /** Finds clients that bootstrap from a KRaft controller, which is recognized by having no Metadata API. */
 function controllers(model: Model): Finding[] {
   const withoutMetadata = [...model.bootstraps.unfinished.values()].filter(({ advertised }) => advertised.length === 0);
   const abandoned = withoutMetadata.map(({ request }) => request).filter((request) => hasGivenUp(model, request));
+
   return [...groupBy(abandoned, ({ server }) => server)].map(([server, requests]) => {
     const clients = requests.map(({ client }) => client);
     return findingFrom(requests, {
@@ -93,7 +101,8 @@ function controllers(model: Model): Finding[] {
  * capture ends first.
  */
 function hasGivenUp(model: Model, request: RequestInfo): boolean {
-  const hasLeft =
-    connectionOf(model, request)?.outcome === 'closed-by-client' || elapsed(request.answeredAt, model.capture.end) > TIMEOUT_MILLIS;
-  return hasLeft && elapsed(request.sentAt, request.answeredAt) < TIMEOUT_MILLIS;
+  const wasAnsweredInTime = elapsed(request.sentAt, request.answeredAt) < TIMEOUT_MILLIS;
+  const hasDisconnected = connectionOf(model, request)?.outcome === 'closed-by-client';
+  const hasStayedSilent = elapsed(request.answeredAt, model.capture.end) > TIMEOUT_MILLIS;
+  return wasAnsweredInTime && (hasDisconnected || hasStayedSilent);
 }

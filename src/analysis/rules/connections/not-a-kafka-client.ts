@@ -2,8 +2,7 @@ import { groupByFields } from '../../../base/collections.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import { resolved, speaksPlaintextKafka } from '../../entities/connections.ts';
-import type { Rule } from '../../findings/rule.ts';
-import { atServers } from '../../findings/rule.ts';
+import { atServers, type Rule } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 
 export const notAKafkaClient: Rule = {
@@ -15,11 +14,12 @@ export const notAKafkaClient: Rule = {
     action: 'Correct the address that the program uses. The broker logs an InvalidReceiveException each time.',
   },
   *find(model) {
-    const foreign = model.connections.foreign
+    const foreignConnections = model.connections.foreign
       .all()
       .map((each) => resolved(model, each))
       .filter(({ protocol, server }) => protocol !== 'TLS' && protocol !== 'unknown' && speaksPlaintextKafka(model, server));
-    for (const group of groupByFields(foreign, ({ host, server, protocol }) => [host, server, protocol])) {
+
+    for (const group of groupByFields(foreignConnections, ({ host, server, protocol }) => [host, server, protocol])) {
       const [{ client, host, server, protocol }] = group;
       const connections = say.atLeastIf(model.connections.foreign.hasEvicted, say.pluralize(group.length, 'connection'));
       yield {

@@ -17,11 +17,8 @@ export const plainToTls: Rule = {
       'unencrypted.',
   },
   find(model) {
-    const wrong = tcpConnections(model).filter(
-      ({ clientFirstBytes, serverFirstBytes }) =>
-        isTls(serverFirstBytes) && clientFirstBytes.length > 0 && !isTls(clientFirstBytes) && !isProxyHeader(clientFirstBytes),
-    );
-    return perServer(model, wrong, ({ clients, briefHosts, connections }, group) => ({
+    const mismatches = tcpConnections(model).filter((each) => isTls(each.serverFirstBytes) && isPlaintext(each.clientFirstBytes));
+    return perServer(model, mismatches, ({ clients, briefHosts, connections }, group) => ({
       title: message`${briefHosts} sent plaintext to the TLS listener ${say.server(group[0].server)}`,
       text: [
         message`${clients} sent plaintext to ${say.server(group[0].server)} on ${connections}, and the listener replied in TLS`,
@@ -31,3 +28,7 @@ export const plainToTls: Rule = {
     }));
   },
 };
+
+function isPlaintext(firstBytes: Uint8Array): boolean {
+  return firstBytes.length > 0 && !isTls(firstBytes) && !isProxyHeader(firstBytes);
+}

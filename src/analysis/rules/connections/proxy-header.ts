@@ -19,28 +19,28 @@ export const proxyHeader: Rule = {
   },
   find(model) {
     // The sender of the header is at fault, not the client that the header names.
-    const closed = tcpConnections(model)
+    const rejections = tcpConnections(model)
       .filter((each) => serverClosedAfter(isProxyHeader, each))
       .map((each) => ({ ...each, host: peerHost(each) }));
-    const acceptsHeader = new Set(
-      tcpConnections(model).flatMap(({ clientFirstBytes, serverBytes, server }) =>
-        serverBytes > 0 && isProxyHeader(clientFirstBytes) ? server : [],
-      ),
+    const successes = tcpConnections(model).filter(
+      ({ clientFirstBytes, serverBytes }) => isProxyHeader(clientFirstBytes) && serverBytes > 0,
     );
-    return perServer(model, closed, ({ server, briefServer, connections }, group) => {
+    const serversAcceptingHeader = new Set(successes.map(({ server }) => server));
+
+    return perServer(model, rejections, ({ server, briefServer, connections }, group) => {
       const proxies = unique(group, ({ host }) => host);
+      const acceptsHeader = serversAcceptingHeader.has(group[0].server);
       return {
         title: message`${briefServer} closed ${connections} on receiving a PROXY protocol header`,
         text: [
           message`${say.hosts(proxies)} began ${connections} with a PROXY protocol header`,
           message`${server} closed ${group.length === 1 ? 'it' : 'them'} without a reply`,
         ],
-        probableCause:
-          !acceptsHeader.has(group[0].server) && message`the listener does not expect this header, which Apache Kafka does not support`,
-        action: acceptsHeader.has(group[0].server)
+        probableCause: !acceptsHeader && message`the listener does not expect this header, which Apache Kafka does not support`,
+        action: acceptsHeader
           ? message`check that the proxy at ${say.server(group[0].server)} can reach its broker, since it accepted the header on other connections`
           : message`unless a proxy in front of the broker expects the header, turn off the PROXY protocol for this backend on ${say.hosts(proxies)} (send-proxy in HAProxy)`,
-        // A proxy then closes the connections of its own clients.
+        // The proxy then closes the connections of its own clients. Its listeners as subjects make this finding the cause of that.
         subjects: [...model.servers.states.keys()].filter(({ host }) => proxies.includes(host)),
       };
     });

@@ -1,11 +1,14 @@
-import { groupByFields } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import type { LibraryName } from '../../../wording/client-libraries.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { connectionOf, mayLackCloses } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import { commonLibrary } from '../../findings/wording/client-settings.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
@@ -20,6 +23,16 @@ const LIMITS: Partial<Record<LibraryName, string>> = {
   'franz-go': 'BrokerMaxReadBytes',
 };
 
+interface LargeResponse {
+  readonly request: RequestInfo;
+  readonly at: PacketPosition;
+  readonly bytes: number;
+  /** The limit in the request, if it has one. */
+  readonly maxBytes: number | null;
+  /** The response was not transferred in full. */
+  readonly isCut: boolean;
+}
+
 export const responseTooLarge: Rule = {
   code: 'response-too-large',
   docs: {
@@ -31,44 +44,65 @@ export const responseTooLarge: Rule = {
       "Raise the client's limit for responses (receive.message.max.bytes in librdkafka). A broker sends the first batch whole, even " +
       'if it exceeds fetch.max.bytes.',
   },
-  *find(model) {
-    const closed = [...model.connections.closeTriggers.values()]
+  find(model) {
+    const responsesBeforeClose = [...model.connections.closeTriggers.values()]
       .filter((each) => each.kind === 'large-response')
-      .filter(({ request, at }) => {
-        const connection = connectionOf(model, request);
-        // The close must follow the response: franz-go cancels a fetch by closing the connection, and the later response then gets a reset.
-        const millis = elapsed(at, connection?.ended ?? null);
-        return connection?.outcome === 'closed-by-client' && millis >= 0 && millis < CLOSE_MILLIS;
-      });
-    for (const group of groupByFields(closed, ({ request, bytes }) => [request.client.serial, request.apiKey, bytes])) {
-      const [{ request, bytes, maxBytes }] = group;
-      const { client } = request;
-      const requests = group.map((each) => each.request);
-      const span = spanOf(requests);
-      // A broker sends the first batch whole, even if it exceeds the requested maximum (KIP-74).
-      const isOversized = maxBytes !== null && bytes > maxBytes;
-      const wasUnread =
-        group.some(({ isCut }) => isCut) || (group.length > 2 && group.every((each) => connectionOf(model, each.request)?.isReset));
-      // Require quick retries. A tool that runs periodically also closes after the same response, and a single close may be a shutdown.
-      const isRetried = group.length > 1 && elapsed(span.first, span.last) < group.length * RETRY_MILLIS;
-      if (!isRetried || !(isOversized || wasUnread)) continue;
-      const times = say.atLeastIf(mayLackCloses(model, requests), say.times(group.length));
-      yield findingFrom(requests, {
-        title: message`${clientsInBrief([client])} disconnected ${times} on receiving a response of ${say.bytes(bytes)}`,
-        text: [
-          message`${say.client(client)} closed its connection ${times} when a ${say.api(request.apiKey)} response of ${say.bytes(bytes)} arrived`,
-          isOversized && message`the client had asked for at most ${say.bytes(maxBytes)}`,
-          isOversized && message`a broker returns the first batch whole, even if it exceeds that limit`,
-        ],
-        probableCause: message`the response is too large for the client`,
-        action: message`raise ${limitName(commonLibrary(model, [client]))} in ${say.client(client)} above ${say.number(bytes)} bytes, with room for the largest batch that the topic allows`,
-        evidence: { view: 'trace', clients: [client], host: client.host },
-        harm: blockedDuring(requests),
-        subjects: [client],
-      });
-    }
+      .filter((response) => isFollowedByClose(model, response));
+
+    return groupByFields(responsesBeforeClose, ({ request, bytes }) => [request.client.serial, request.apiKey, bytes])
+      .filter(areQuickRetries)
+      .filter((responses) => exceededLimitOf(responses[0]) !== null || wereLeftUnread(model, responses))
+      .map((responses) => describe(model, responses));
   },
 };
+
+function isFollowedByClose(model: Model, { request, at }: LargeResponse): boolean {
+  const connection = connectionOf(model, request);
+  if (connection?.outcome !== 'closed-by-client') return false;
+
+  // The close must follow the response: franz-go cancels a fetch by closing the connection, and the later response then gets a reset.
+  const delayMillis = elapsed(at, connection.ended);
+  return delayMillis >= 0 && delayMillis < CLOSE_MILLIS;
+}
+
+/** A single close may be a shutdown, and a tool that runs periodically also closes after the same response. */
+function areQuickRetries(responses: readonly LargeResponse[]): boolean {
+  const { first, last } = spanOf(responses.map(({ request }) => request));
+  return responses.length > 1 && elapsed(first, last) < responses.length * RETRY_MILLIS;
+}
+
+/** The requested maximum, if the response is larger. A broker sends the first batch whole, even if it exceeds that maximum (KIP-74). */
+function exceededLimitOf({ bytes, maxBytes }: LargeResponse): number | null {
+  return maxBytes !== null && bytes > maxBytes ? maxBytes : null;
+}
+
+function wereLeftUnread(model: Model, responses: readonly LargeResponse[]): boolean {
+  if (responses.some(({ isCut }) => isCut)) return true;
+  // A socket that is closed with unread data sends a reset (RFC 2525, section 2.17).
+  return responses.length > 2 && responses.every(({ request }) => connectionOf(model, request)?.isReset);
+}
+
+function describe(model: Model, responses: NonEmpty<LargeResponse>): Finding {
+  const [{ request, bytes }] = responses;
+  const { client } = request;
+  const requests = responses.map((each) => each.request);
+  const exceededLimit = exceededLimitOf(responses[0]);
+  const times = say.atLeastIf(mayLackCloses(model, requests), say.times(responses.length));
+
+  return findingFrom(requests, {
+    title: message`${clientsInBrief([client])} disconnected ${times} on receiving a response of ${say.bytes(bytes)}`,
+    text: [
+      message`${say.client(client)} closed its connection ${times} when a ${say.api(request.apiKey)} response of ${say.bytes(bytes)} arrived`,
+      exceededLimit !== null && message`the client had asked for at most ${say.bytes(exceededLimit)}`,
+      exceededLimit !== null && message`a broker returns the first batch whole, even if it exceeds that limit`,
+    ],
+    probableCause: message`the response is too large for the client`,
+    action: message`raise ${limitName(commonLibrary(model, [client]))} in ${say.client(client)} above ${say.number(bytes)} bytes, with room for the largest batch that the topic allows`,
+    evidence: { view: 'trace', clients: [client], host: client.host },
+    harm: blockedDuring(requests),
+    subjects: [client],
+  });
+}
 
 function limitName(library: LibraryName | null): Message {
   if (library === null) return message`the size limit for responses (receive.message.max.bytes in librdkafka)`;

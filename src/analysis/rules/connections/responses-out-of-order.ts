@@ -1,6 +1,8 @@
 import { groupByFields } from '../../../base/collections.ts';
-import { message } from '../../../wording/message.ts';
-import { atServers, findingFrom, type Rule } from '../../findings/rule.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
 export const responsesOutOfOrder: Rule = {
@@ -14,29 +16,49 @@ export const responsesOutOfOrder: Rule = {
       'Connect without the proxy, if there is one, to see whether it is at fault. Then upgrade the proxy or server, or report the ' +
       'bug: it must respond in the order of the requests.',
   },
-  *find(model) {
-    const { unanswered, overtaken } = model.connections;
-    const skipped = unanswered.all().filter(({ request, isEndedByClose }) => request.responseState === 'unanswered' && !isEndedByClose);
-    for (const group of groupByFields([...overtaken.values(), ...skipped], (each) => [each.request.server, 'correlationId' in each])) {
-      const [first] = group;
-      const { server } = first.request;
-      const requests = group.map(({ request }) => request);
-      const listener = say.listener(model, server);
-      const briefListener = say.listener(model, server, 'short');
-      const responses = say.pluralize(group.length, 'response');
-      const isSkipped = !('correlationId' in first);
-      yield findingFrom(requests, {
-        title: isSkipped ? message`${briefListener} skipped ${responses}` : message`${briefListener} sent ${responses} out of order`,
-        text: [
-          isSkipped
-            ? message`${listener} responded to later requests on a connection, but the capture has no response to ${say.pluralize(group.length, 'earlier request')}`
-            : message`${listener} responded out of order ${say.times(group.length)}`,
-          message`this affected ${say.list(requests.map(({ apiKey }) => say.api(apiKey)))} from ${say.clients(requests.map(({ client }) => client))}`,
-          !isSkipped && message`the response with correlation id ${first.correlationId} came after the response to a later request`,
-        ],
-        about: atServers(model, [server]),
-        harm: { kind: 'failed', count: group.length },
-      });
-    }
-  },
+  find: (model) => [...reorderedResponses(model), ...skippedResponses(model)],
 };
+
+function reorderedResponses(model: Model): Finding[] {
+  return groupByFields(model.connections.overtaken.values(), ({ request }) => request.server).map((exchanges) => {
+    const [first] = exchanges;
+    const { server } = first.request;
+    const requests = exchanges.map(({ request }) => request);
+
+    return findingFrom(requests, {
+      title: message`${say.listener(model, server, 'short')} sent ${say.pluralize(requests.length, 'response')} out of order`,
+      text: [
+        message`${say.listener(model, server)} responded out of order ${say.times(requests.length)}`,
+        affectedSentence(requests),
+        message`the response with correlation id ${first.correlationId} came after the response to a later request`,
+      ],
+      about: atServers(model, [server]),
+      harm: { kind: 'failed', count: requests.length },
+    });
+  });
+}
+
+function skippedResponses(model: Model): Finding[] {
+  const skippedRequests = model.connections.unanswered
+    .all()
+    .filter(({ request, isEndedByClose }) => request.responseState === 'unanswered' && !isEndedByClose)
+    .map(({ request }) => request);
+
+  return groupByFields(skippedRequests, ({ server }) => server).map((requests) => {
+    const [{ server }] = requests;
+    return findingFrom(requests, {
+      title: message`${say.listener(model, server, 'short')} skipped ${say.pluralize(requests.length, 'response')}`,
+      text: [
+        message`${say.listener(model, server)} responded to later requests on a connection, but the capture has no response to ${say.pluralize(requests.length, 'earlier request')}`,
+        affectedSentence(requests),
+      ],
+      about: atServers(model, [server]),
+      harm: { kind: 'failed', count: requests.length },
+    });
+  });
+}
+
+function affectedSentence(requests: readonly RequestInfo[]): Message {
+  const apis = say.list(requests.map(({ apiKey }) => say.api(apiKey)));
+  return message`this affected ${apis} from ${say.clients(requests.map(({ client }) => client))}`;
+}

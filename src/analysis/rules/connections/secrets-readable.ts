@@ -5,14 +5,17 @@ import { BROKER } from '../../../protocol/schema/enums.ts';
 import { spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { message } from '../../../wording/message.ts';
-import type { OwnFields, Rule } from '../../findings/rule.ts';
+import type { Finding, OwnFields, Rule } from '../../findings/rule.ts';
 import { theClient } from '../../findings/wording/connection-advice.ts';
 import { exposuresOf } from '../../inference/connections/exposures.ts';
+import type { Exposure } from '../../model/connections.ts';
 import * as say from '../../wording/say.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
-const isSuspect = (key: string) => isSecretKey(key) || /pwd|pass|secret|credential/i.test(key);
-const SETS_CONFIGS = /AlterConfigs|Envelope/;
+const SECRET_WORDS = /pwd|pass|secret|credential/i;
+const APIS_THAT_SET_CONFIGS = /AlterConfigs|Envelope/;
+
+type Description = OwnFields & Pick<Finding, 'about'>;
 
 export const secretsReadable: Rule = {
   code: 'secrets-readable',
@@ -25,64 +28,88 @@ export const secretsReadable: Rule = {
       ' the old credentials and close the old listener, or clients will be locked out.',
   },
   *find(model) {
-    const all = exposuresOf(model);
-    // A broker forwards to the controller the same secret that its client sent.
-    const sent = new Set(all.filter(({ apiName }) => apiName !== 'Envelope').map(({ key }) => key));
-    const exposures = all.filter(({ apiName, key }) => apiName !== 'Envelope' || !sent.has(key));
+    const exposures = withoutForwardedCopies(exposuresOf(model));
     const [first] = exposures;
     if (first === undefined) return;
+
     const clients = unique(exposures, ({ client }) => client);
-    // Keys that are treated as secret only because Apache Kafka doesn't define them: a vendor's setting, a typo, or a plugin's password.
-    const unknownKeys = exposures.flatMap(({ key, apiName }) => (key === null || isSuspect(key) || !SETS_CONFIGS.test(apiName) ? [] : key));
-    const isCertain = unknownKeys.length < exposures.length;
-    const logins = exposures.filter(({ apiName }) => /^sasl/i.test(apiName)).length;
+    const unknownKeys = exposures.map(merelyUnknownKeyOf).filter((key) => key !== null);
+    const hasCertainSecret = unknownKeys.length < exposures.length;
+
     yield {
-      ...(isCertain
-        ? describeSecrets(clients, logins, exposures.length - logins)
-        : describeUnknownKeys(clients, [...new Set(unknownKeys)])),
-      about: { clients, configKeys: isCertain ? [] : [...unknownKeys, ...dottedKeysOf(unknownKeys)] },
+      ...(hasCertainSecret ? describeSecrets(clients, exposures) : describeUnknownKeys(clients, unknownKeys)),
       count: exposures.length,
       ...spanOf(exposures.map((each) => each.first)),
       clientId: first.client.id,
       principal: first.sender.principal ?? null,
       evidence: { view: 'summary', rows: 'exposure' },
-      harm: isCertain ? { kind: 'secrets-exposed', count: exposures.length } : null,
     };
   },
 };
 
-function describeSecrets(clients: readonly Client[], logins: number, others: number): OwnFields {
-  const otherSecrets = others > 0 && say.pluralize(others, logins > 0 ? 'other secret' : 'secret');
-  const secrets = say.joined(' and ', logins > 0 && say.pluralize(logins, 'SASL login'), otherSecrets);
+/** A broker forwards to the controller, in an Envelope, the same secret that its client sent. */
+function withoutForwardedCopies(exposures: readonly Exposure[]): Exposure[] {
+  const keysSentByClients = new Set(exposures.filter(({ apiName }) => apiName !== 'Envelope').map(({ key }) => key));
+  const isForwardedCopy = ({ apiName, key }: Exposure) => apiName === 'Envelope' && keysSentByClients.has(key);
+  return exposures.filter((exposure) => !isForwardedCopy(exposure));
+}
+
+/**
+ * The config key, if it is treated as secret only because Apache Kafka doesn't define it. It may be a vendor's setting, a typo, or a
+ * plugin's password.
+ */
+function merelyUnknownKeyOf({ key, apiName }: Exposure): string | null {
+  if (key === null || !APIS_THAT_SET_CONFIGS.test(apiName)) return null;
+  return isSecretKey(key) || SECRET_WORDS.test(key) ? null : key;
+}
+
+function describeSecrets(clients: readonly Client[], exposures: readonly Exposure[]): Description {
+  const loginCount = exposures.filter(({ apiName }) => /^sasl/i.test(apiName)).length;
+  const secrets = countedSecrets(loginCount, exposures.length - loginCount);
+
   return {
     title: message`passwords or tokens of ${clientsInBrief(clients)} crossed the network in plaintext`,
     text: [
       message`the connections of ${say.clients(clients)} carried ${secrets} in plaintext`,
       message`anyone who has the capture can read the passwords or tokens`,
     ],
+    // For logins, the general advice in `docs` applies.
     action:
-      logins > 0
+      loginCount > 0
         ? undefined
         : message`share the capture only through --redact. Move ${theClient(clients)} to a TLS listener, and then replace these secrets wherever they are used`,
+    about: { clients, configKeys: [] },
+    harm: { kind: 'secrets-exposed', count: exposures.length },
   };
 }
 
-function describeUnknownKeys(clients: readonly Client[], keys: readonly string[]): OwnFields {
-  const dotted = dottedKeysOf(keys);
+function countedSecrets(loginCount: number, otherCount: number) {
+  if (loginCount === 0) return say.pluralize(otherCount, 'secret');
+  if (otherCount === 0) return say.pluralize(loginCount, 'SASL login');
+  return message`${say.pluralize(loginCount, 'SASL login')} and ${say.pluralize(otherCount, 'other secret')}`;
+}
+
+function describeUnknownKeys(clients: readonly Client[], sentKeys: readonly string[]): Description {
+  const keys = [...new Set(sentKeys)];
+  const dottedKeys = dottedKeysOf(keys);
+  const areAllMisspelled = dottedKeys.length === keys.length;
+
   return {
     title: message`${clientsInBrief(clients)} sent ${say.pluralize(keys.length, 'unknown broker config')} in plaintext`,
     text: [
       message`${say.clients(clients)} sent the value of ${say.list(keys.map(say.configKey))} in plaintext`,
-      message`Apache Kafka defines no such broker config${dotted.length < keys.length ? ", so the value may be a plugin's secret" : ''}`,
-      dotted.length > 0 && message`it has ${say.list(dotted.map(say.configKey))}, with dots instead of underscores`,
+      message`Apache Kafka defines no such broker config${areAllMisspelled ? '' : ", so the value may be a plugin's secret"}`,
+      dottedKeys.length > 0 && message`it has ${say.list(dottedKeys.map(say.configKey))}, with dots instead of underscores`,
     ],
-    action:
-      dotted.length === keys.length
-        ? message`if the server is Apache Kafka, write ${say.list(dotted.map(say.configKey))} instead, and delete the ${say.plural(keys.length, 'key')} with underscores`
-        : 'If the value is a secret, replace it over a TLS listener, and share the capture only through --redact.',
+    action: areAllMisspelled
+      ? message`if the server is Apache Kafka, write ${say.list(dottedKeys.map(say.configKey))} instead, and delete the ${say.plural(keys.length, 'key')} with underscores`
+      : 'If the value is a secret, replace it over a TLS listener, and share the capture only through --redact.',
+    about: { clients, configKeys: [...sentKeys, ...dottedKeysOf(sentKeys)] },
+    harm: null,
   };
 }
 
+/** Kafka's names for those keys that were written with underscores, such as `log.retention.ms` for `log_retention_ms`. */
 function dottedKeysOf(keys: readonly string[]): string[] {
   return keys.flatMap((key) => dottedKeyOf(BROKER, key) ?? []);
 }

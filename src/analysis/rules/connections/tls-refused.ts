@@ -1,10 +1,9 @@
 import { literal, message } from '../../../wording/message.ts';
 import { connectionCount } from '../../entities/connection-counts.ts';
 import { type Connection, carriesKafka, hasForeignPort, isTls, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
-import { atServers } from '../../findings/rule.ts';
+import { atServers, type Finding, type Rule } from '../../findings/rule.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
-import { alertedHandshakes } from '../../inference/connections/tls-alerts.ts';
+import { type AlertedHandshakes, alertedHandshakes } from '../../inference/connections/tls-alerts.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { CHECK_SERVER_CERTIFICATE, diagnoseAlert } from './shared/alert-advice.ts';
@@ -35,43 +34,60 @@ function mayGetDefaultCertificate({ network }: Model, { stream, server }: Pick<C
 }
 
 function* readableAlerts(model: Model): Generator<Finding> {
-  // A client also sends an alert when a server closes the connection at its ClientHello.
-  const closing = new Set(tcpConnections(model).flatMap((each) => (serverClosedAfter(isTls, each) ? each.server : [])));
-  for (const handshakes of alertedHandshakes(model)) {
-    const { host, server, version, alert, first, last, stream, count, hasOtherHosts } = handshakes;
-    if (version === null && alert.from === 'client' && closing.has(server)) continue;
-    const isTraced = carriesKafka(model, server);
-    if (hasForeignPort(server.address) && !isTraced) continue;
+  const closedAtHello = tcpConnections(model).filter((each) => serverClosedAfter(isTls, each));
+  const serversClosingAtHello = new Set(closedAtHello.map(({ server }) => server));
 
-    const mayBeMisrouted = mayGetDefaultCertificate(model, handshakes);
-    const { certificateSentence, ...diagnosis } = diagnoseAlert(model, handshakes);
-    const connections = say.pluralize(count, 'connection');
-    const clients = hasOtherHosts ? message`several hosts` : say.hosts([host]);
-    yield {
-      title: message`TLS with ${say.listener(model, server, 'short')} failed on ${connections} (${literal(alert.name)})`,
-      text: [
-        message`TLS failed on ${connections} from ${clients} to ${say.listener(model, server)}`,
-        message`the ${alert.from} ${literal(alert.words)} (alert ${literal(alert.name)})`,
-        certificateSentence,
-        (version === null || mayBeMisrouted) && serverNameSentence(model, [{ stream }]),
-        // The model doesn't record which other hosts failed, so no host can be presented as a working peer.
-        ...(hasOtherHosts ? [] : comparedConnections(model, [{ host, server, stream, first, last }])),
-      ],
-      ...(alert.from === 'client' && mayBeMisrouted ? { action: SEND_SERVER_NAME } : diagnosis),
-      variant: `${alert.from} ${alert.name}`,
-      about: { ...atServers(model, [server]), hosts: hasOtherHosts ? [] : [host] },
-      count,
-      first,
-      last,
-      server,
-      evidence: isTraced ? { view: 'trace', server, host } : { view: 'summary', rows: 'tls', server },
-      harm: { kind: 'failed', count },
-    };
+  for (const handshakes of alertedHandshakes(model)) {
+    const { server, alert } = handshakes;
+    // A client also sends an alert when a server closes the connection at its ClientHello.
+    const isReactionToClose = lacksServerHello(handshakes) && alert.from === 'client' && serversClosingAtHello.has(server);
+    const isOtherService = hasForeignPort(server.address) && !carriesKafka(model, server);
+    if (!isReactionToClose && !isOtherService) yield describeAlert(model, handshakes);
   }
 }
 
+/** The TLS version is known only from a ServerHello. */
+function lacksServerHello({ version }: AlertedHandshakes): boolean {
+  return version === null;
+}
+
+function describeAlert(model: Model, handshakes: AlertedHandshakes): Finding {
+  const { host, server, alert, first, last, stream, count, hasOtherHosts } = handshakes;
+  const { certificateSentence, ...diagnosis } = diagnoseAlert(model, handshakes);
+
+  const mayBeMisrouted = mayGetDefaultCertificate(model, handshakes);
+  const isServerNameRelevant = lacksServerHello(handshakes) || mayBeMisrouted;
+  const causeAndAdvice = alert.from === 'client' && mayBeMisrouted ? { action: SEND_SERVER_NAME } : diagnosis;
+  // The model doesn't record which other hosts failed, so no host can be presented as a working peer.
+  const comparison = hasOtherHosts ? [] : comparedConnections(model, [{ host, server, stream, first, last }]);
+
+  const connections = say.pluralize(count, 'connection');
+  const clients = hasOtherHosts ? message`several hosts` : say.hosts([host]);
+  return {
+    title: message`TLS with ${say.listener(model, server, 'short')} failed on ${connections} (${literal(alert.name)})`,
+    text: [
+      message`TLS failed on ${connections} from ${clients} to ${say.listener(model, server)}`,
+      message`the ${alert.from} ${literal(alert.words)} (alert ${literal(alert.name)})`,
+      certificateSentence,
+      isServerNameRelevant && serverNameSentence(model, [{ stream }]),
+      ...comparison,
+    ],
+    ...causeAndAdvice,
+    variant: `${alert.from} ${alert.name}`,
+    about: { ...atServers(model, [server]), hosts: hasOtherHosts ? [] : [host] },
+    count,
+    first,
+    last,
+    server,
+    // A trace has only the servers that may carry Kafka.
+    evidence: carriesKafka(model, server) ? { view: 'trace', server, host } : { view: 'summary', rows: 'tls', server },
+    harm: { kind: 'failed', count },
+  };
+}
+
 function encryptedAlerts(model: Model): Finding[] {
-  return perServer(model, unexplainedTls(model, 'aborted'), ({ server, briefServer, clients, briefHosts, connections }, group) => {
+  const abortedHandshakes = unexplainedTls(model, 'handshake-aborted');
+  return perServer(model, abortedHandshakes, ({ server, briefServer, clients, briefHosts, connections }, group) => {
     return {
       title: message`${briefHosts} aborted ${say.connections(group, 'TLS handshake')} with ${briefServer}`,
       text: [

@@ -1,8 +1,10 @@
+import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { connectionCount } from '../../entities/connection-counts.ts';
-import { speaksPlaintextKafka } from '../../entities/connections.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { type Connection, speaksPlaintextKafka } from '../../entities/connections.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
+import type { Model } from '../../model/model.ts';
 import { perServer } from './shared/per-server.ts';
 import { SEND_SERVER_NAME, serverNameSentence } from './shared/server-names.ts';
 
@@ -23,9 +25,6 @@ export const tlsToPlain: Rule = {
   find: (model) =>
     perServer(model, unansweredHellos(model).others, ({ server, briefServer, clients, connections }, group) => {
       const isPlaintext = speaksPlaintextKafka(model, group[0].server);
-      const isUnnamed = group.every(({ stream }) => model.network.withoutServerName.has(stream));
-      const proxy = isUnnamed ? message`a proxy that needs a server name` : message`a proxy without a route to the broker`;
-      const port = Number(group[0].server.port);
       return {
         title: message`${briefServer} closed ${connections} on receiving a TLS ClientHello`,
         text: [
@@ -33,11 +32,30 @@ export const tlsToPlain: Rule = {
           isPlaintext && message`other clients use that listener in plaintext, so it has no TLS`,
           serverNameSentence(model, group),
         ],
-        probableCause: !isPlaintext && message`the listener has no TLS, or is ${proxy}`,
-        action: isPlaintext
-          ? message`point the client at the port of a TLS listener instead of ${port}. Turn off TLS in the client only if its records and passwords may travel unencrypted`
-          : message`check that ${port} is the port of a TLS listener. If a proxy listens there, ${isUnnamed ? SEND_SERVER_NAME : 'check the host name, and that the proxy has a route for it'}`,
+        ...causeAndAdvice(model, group),
         harm: { kind: 'failed', count: connectionCount(group) },
       };
     }),
 };
+
+function causeAndAdvice(model: Model, connections: NonEmpty<Connection>): Pick<Finding, 'probableCause' | 'action'> {
+  const [{ server }] = connections;
+  const port = Number(server.port);
+  if (speaksPlaintextKafka(model, server)) {
+    return {
+      action: message`point the client at the port of a TLS listener instead of ${port}. Turn off TLS in the client only if its records and passwords may travel unencrypted`,
+    };
+  }
+
+  const checkPort = message`check that ${port} is the port of a TLS listener`;
+  if (connections.every(({ stream }) => model.network.withoutServerName.has(stream))) {
+    return {
+      probableCause: message`the listener has no TLS, or is a proxy that needs a server name`,
+      action: message`${checkPort}. If a proxy listens there, ${SEND_SERVER_NAME}`,
+    };
+  }
+  return {
+    probableCause: message`the listener has no TLS, or is a proxy without a route to the broker`,
+    action: message`${checkPort}. If a proxy listens there, check the host name, and that the proxy has a route for it`,
+  };
+}

@@ -1,17 +1,22 @@
-import { groupByFields, unique } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import { DESCRIBE_CONFIGS, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { atServers, findingFrom, type Rule } from '../../findings/rule.ts';
+import { atServers, type Finding, findingFrom, type Rule, type Sentences } from '../../findings/rule.ts';
 import { olderVersionAdvice, theClient } from '../../findings/wording/connection-advice.ts';
+import type { Model } from '../../model/model.ts';
 import { versionKey } from '../../model/requests.ts';
 import type { ServerState } from '../../model/servers.ts';
 import * as say from '../../wording/say.ts';
-import { type Closing, closings } from './shared/closings.ts';
+import { type CloseReason, type Closing, closings } from './shared/closings.ts';
 import { comparedUnanswered } from './shared/connection-peers.ts';
 import { clientsAndHosts } from './shared/per-server.ts';
 
-const REASONS: readonly Closing['why'][] = ['version', 'old-version', 'unnegotiated'];
+/** The broker doesn't offer the version, Kafka 4 removed it, or the client went on after its ApiVersions request was refused. */
+const REASONS: readonly CloseReason[] = ['version', 'old-version', 'unnegotiated'];
+
+/** A broker's ApiVersions response; null if the capture lacks it. */
+type Offer = ServerState['offer'];
 
 export const versionRefused: Rule = {
   code: 'version-refused',
@@ -28,43 +33,59 @@ export const versionRefused: Rule = {
       'Let the client negotiate versions with ApiVersions, or upgrade it. Before you upgrade brokers, check that they will still ' +
       'accept your oldest clients.',
   },
-  *find(model) {
-    const refused = closings(model).filter(({ why }) => REASONS.includes(why));
-    for (const group of groupByFields(refused, ({ request, apiVersion, why }) => [versionKey(request, apiVersion), request.server, why])) {
-      const [{ request, apiVersion, why }] = group;
-      const { client, server, apiKey } = request;
-      const requests = group.map((each) => each.request);
-      const clients = unique(requests, (each) => each.client);
-      const hosts = unique(clients, ({ host }) => host);
-      const requestText = message`${say.api(apiKey)} version ${apiVersion}`;
-      const { offer } = model.servers.of(server);
-      const offered = offer?.versions.get(apiKey);
-      const isTooOld = why === 'old-version' || apiVersion < (offered?.min ?? 0);
-      yield findingFrom(requests, {
-        title: message`${say.listener(model, server, 'short')} closed the connection on receiving ${requestText}`,
-        text: [
-          message`${clientsAndHosts(clients, hosts)} sent ${say.pluralize(group.length, 'request')} with ${requestText}`,
-          message`${say.listener(model, server)} closed the connection instead of responding`,
-          why === 'version' && offer !== null && message`the broker does not support that version`,
-          why === 'version' && offered && message`it offers versions ${offered.min} to ${offered.max}`,
-          why === 'unnegotiated' &&
-            message`the broker had refused the client's ApiVersions request, and the client went on without negotiating`,
-          ...comparedUnanswered(model, group),
-        ],
-        probableCause: probableCause(why, offer),
-        action: isTooOld
-          ? message`upgrade the Kafka library of ${theClient(clients)}, or raise the Kafka version that it is configured for`
-          : olderVersionAdvice(clients),
-        about: { ...atServers(model, [server]), hosts },
-        evidence: { view: 'trace', server, clients: [client], host: client.host },
-        harm: apiKey === DESCRIBE_CONFIGS ? { kind: 'failed', count: group.length } : blockedDuring(requests),
-      });
-    }
+  find(model) {
+    const refusals = closings(model).filter(({ why }) => REASONS.includes(why));
+    const groups = groupByFields(refusals, ({ request, apiVersion, why }) => [versionKey(request, apiVersion), request.server, why]);
+    return groups.map((group) => describe(model, group));
   },
 };
 
-function probableCause(why: Closing['why'], offer: ServerState['offer']): Message | false {
-  if (why !== 'old-version') return offer === null && message`the version is too new for this broker`;
-  // Kafka 4 no longer offers Fetch version 0 (KIP-896).
-  return offer?.versions.get(FETCH)?.min !== 0 && message`the broker runs Kafka 4, which refuses that version`;
+function describe(model: Model, group: NonEmpty<Closing>): Finding {
+  const [{ request, apiVersion, why }] = group;
+  const { client, server, apiKey } = request;
+  const requests = group.map((each) => each.request);
+  const clients = unique(requests, (each) => each.client);
+  const hosts = unique(clients, ({ host }) => host);
+
+  const { offer } = model.servers.of(server);
+  const oldestOfferedVersion = offer?.versions.get(apiKey)?.min ?? 0;
+  const isTooOld = why === 'old-version' || apiVersion < oldestOfferedVersion;
+
+  const requestText = message`${say.api(apiKey)} version ${apiVersion}`;
+  return findingFrom(requests, {
+    title: message`${say.listener(model, server, 'short')} closed the connection on receiving ${requestText}`,
+    text: [
+      message`${clientsAndHosts(clients, hosts)} sent ${say.pluralize(group.length, 'request')} with ${requestText}`,
+      message`${say.listener(model, server)} closed the connection instead of responding`,
+      ...negotiationSentences(group[0], offer),
+      ...comparedUnanswered(model, group),
+    ],
+    probableCause: probableCause(why, offer),
+    action: isTooOld
+      ? message`upgrade the Kafka library of ${theClient(clients)}, or raise the Kafka version that it is configured for`
+      : olderVersionAdvice(clients),
+    about: { ...atServers(model, [server]), hosts },
+    evidence: { view: 'trace', server, clients: [client], host: client.host },
+    // A client can produce and consume without DescribeConfigs.
+    harm: apiKey === DESCRIBE_CONFIGS ? { kind: 'failed', count: group.length } : blockedDuring(requests),
+  });
+}
+
+function negotiationSentences({ why, request }: Closing, offer: Offer): Sentences {
+  if (why === 'unnegotiated')
+    return [message`the broker had refused the client's ApiVersions request, and the client went on without negotiating`];
+  if (why !== 'version' || offer === null) return [];
+
+  const versions = offer.versions.get(request.apiKey);
+  return [message`the broker does not support that version`, versions && message`it offers versions ${versions.min} to ${versions.max}`];
+}
+
+function probableCause(why: CloseReason, offer: Offer): Message | null {
+  if (why === 'old-version') {
+    // Kafka 4 no longer offers Fetch version 0 (KIP-896).
+    const isBeforeKafka4 = offer?.versions.get(FETCH)?.min === 0;
+    return isBeforeKafka4 ? null : message`the broker runs Kafka 4, which refuses that version`;
+  }
+  // With an offer, the text states the cause as a fact.
+  return offer === null ? message`the version is too new for this broker` : null;
 }

@@ -1,5 +1,6 @@
 import type { CertificateFacts, TlsAlert } from '../../../../pipeline/tls/tls-facts.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
+import { otherSide } from '../../../entities/connections.ts';
 import { inSentences } from '../../../findings/wording/sentences.ts';
 import { hasExpired, nameCoverage } from '../../../inference/connections/certificates.ts';
 import type { AlertedHandshakes } from '../../../inference/connections/tls-alerts.ts';
@@ -25,17 +26,21 @@ interface Diagnosis {
 /** What to do about an alert, given the refused certificate if the capture shows it. */
 export function diagnoseAlert(model: Model, handshakes: AlertedHandshakes): Diagnosis {
   const { alert, first } = handshakes;
-  const owner = alert.from === 'client' ? 'server' : 'client';
+  // The side that sends the alert refuses the certificate of the other side.
+  const owner = otherSide(alert.from);
   const certificate = owner === 'server' ? handshakes.certificate : handshakes.clientCertificate;
+
   const isUnspecific = UNSPECIFIC_ALERTS.includes(alert.name);
-  if (!certificate || !(isUnspecific || alert.name === 'certificate_expired')) return { action: alertAdvice(alert) };
+  const mayCertificateTellMore = isUnspecific || alert.name === 'certificate_expired';
+  if (!certificate || !mayCertificateTellMore) return { action: alertAdvice(alert) };
 
   if (hasExpired(certificate, first))
     return {
-      certificateSentence: message`the ${owner}'s certificate expired on ${literal(certificate.notAfter.slice(0, 10))}`,
+      certificateSentence: message`the ${owner}'s certificate expired on ${literal(certificate.notAfter.slice(0, 'YYYY-MM-DD'.length))}`,
       action: message`renew the ${owner}'s certificate`,
     };
-  if (!isUnspecific) return { action: alertAdvice(alert) };
+  if (alert.name === 'certificate_expired') return { action: alertAdvice(alert) };
+
   if (owner === 'server') return diagnoseNames(model, handshakes, certificate);
   return {
     certificateSentence: message`the client sent a certificate for ${say.quoted(certificate.subject)}`,
@@ -70,12 +75,13 @@ function diagnoseNames(model: Model, handshakes: AlertedHandshakes, certificate:
 }
 
 function trustAdvice(owner: TlsAlert['from']): Message {
-  const peer = owner === 'client' ? 'server' : 'client';
+  const peer = otherSide(owner);
   return message`if you trust the CA of the ${owner}'s certificate, add it to the ${peer}'s trust store. Check that the ${owner} also sends its intermediate certificates`;
 }
 
-function alertAdvice({ from, name, words }: TlsAlert): Message {
-  const owner = from === 'client' ? 'server' : 'client';
+/** The advice that follows from the alert alone. */
+function alertAdvice({ from, name, words: description }: TlsAlert): Message {
+  const owner = otherSide(from);
   switch (name) {
     case 'unknown_ca':
       return trustAdvice(owner);
@@ -88,8 +94,9 @@ function alertAdvice({ from, name, words }: TlsAlert): Message {
     case 'unrecognized_name':
       return message`correct the host name that the client connects to, or add that name to the server or its proxy`;
   }
+
   // The name is not enough: TLS 1.2 also reports a missing client certificate as handshake_failure.
-  if (words.includes('certificate')) return from === 'client' ? CHECK_SERVER_CERTIFICATE : CHECK_CLIENT_CERTIFICATE;
+  if (description.includes('certificate')) return from === 'client' ? CHECK_SERVER_CERTIFICATE : CHECK_CLIENT_CERTIFICATE;
   if (name === 'handshake_failure' || name === 'insufficient_security')
     return message`enable a cipher suite that both sides support (ssl.cipher.suites in the broker), and check that the broker's key store has its private key`;
   return message`read the ${from}'s log at that time, since that side ended the handshake`;

@@ -1,6 +1,7 @@
 import { groupBy, type NonEmpty } from '../../../../base/collections.ts';
 import { MAX_LOGIN_RESPONSES } from '../../../../pipeline/tcp/connection-facts.ts';
 import { isAfter, spanOf } from '../../../../request/instants.ts';
+import type { Server } from '../../../../request/server.ts';
 import { message } from '../../../../wording/message.ts';
 import { hasSeveralClusters, isOneCluster } from '../../../entities/brokers.ts';
 import { type Connection, carriesKafka, isTls, tcpConnections } from '../../../entities/connections.ts';
@@ -13,50 +14,34 @@ import * as say from '../../../wording/say.ts';
 /** The members of a failed connection that the comparison needs. */
 type Failed = Pick<Connection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
 
-/** The latest working connection of each host to each server. */
-const working = memoized((model) => {
-  const all = tcpConnections(model).filter((connection) => isWorking(model, connection));
-  const latest = Array.from(groupBy(all, ({ host, server }) => `${host} ${server}`).values(), (same) =>
-    same.reduce((one, other) => (isAfter(other.last, one.last) ? other : one)),
-  );
-  return {
-    byServer: groupBy(latest, ({ server }) => server),
-    byPort: groupBy(latest, ({ server }) => `${server.port} ${server.isIpv6}`),
-  };
-});
-
-/** Whether the server accepted the client. Without TLS keys, the only evidence is that it sent more responses than a login needs. */
-function isWorking(model: Model, { stream, server, responses, clientFirstBytes, attempts }: Connection): boolean {
-  const client = model.network.byStream.get(stream)?.client;
-  if (client !== undefined) return responses > 0 && model.profiles.of(client)?.served?.has(server) === true;
-  return responses > MAX_LOGIN_RESPONSES && (attempts === 0 || isTls(clientFirstBytes)) && carriesKafka(model, server);
-}
-
-function connectionAttempt(model: Model, { stream, host, server, first, last }: Failed): Attempt {
-  const client = model.network.byStream.get(stream)?.client;
-  const sender = client === undefined ? { client: null, host, server } : attemptOf(model, { client, server, principal: null });
-  return { ...sender, span: { first, last } };
-}
-
 /**
  * Compares failed connections with one that worked at the same time or later: from another host to the same server, or else to the same
  * port in the other address family. A connection that ended earlier says nothing about the server's state at the time.
  */
 export function comparedConnections(model: Model, group: NonEmpty<Failed>): Sentences {
   const [{ server }] = group;
-  const failed = group.map((each) => connectionAttempt(model, each)) as NonEmpty<Attempt>;
-  const hosts = new Set(group.map(({ host }) => host));
-  const { first } = spanOf(group);
-  const toPeer = (peer: Connection) => {
-    const isComparable =
-      peer.server === server ? !hosts.has(peer.host) : !hasSeveralClusters(model) || isOneCluster(model, server, peer.server);
-    return isComparable && isAfter(peer.last, first) ? connectionAttempt(model, peer) : null;
+  const failures = group.map((each) => connectionAttempt(model, each)) as NonEmpty<Attempt>;
+  const failedHosts = new Set(group.map(({ host }) => host));
+  const firstFailureAt = spanOf(group).first;
+
+  const isComparable = (peer: Connection) => {
+    if (!isAfter(peer.last, firstFailureAt)) return false;
+    if (peer.server === server) return !failedHosts.has(peer.host);
+    return !hasSeveralClusters(model) || isOneCluster(model, server, peer.server);
   };
-  const success = (peer: Attempt) =>
-    message`had a working connection to ${peer.server === server ? 'the same address' : message`the same port (${say.server(peer.server)})`}`;
-  const { byServer, byPort } = working(model);
-  const atServer = comparedWithPeer(failed, byServer.get(server), toPeer, success);
-  return atServer.length > 0 ? atServer : comparedWithPeer(failed, byPort.get(`${server.port} ${!server.isIpv6}`), toPeer, success);
+  const toPeer = (peer: Connection) => (isComparable(peer) ? connectionAttempt(model, peer) : null);
+
+  const { byServer, byPortAndFamily } = workingConnections(model);
+  const comparison = comparedWithPeer(failures, byServer.get(server), toPeer, () => message`had a working connection to the same address`);
+  if (comparison.length > 0) return comparison;
+
+  const peersInOtherFamily = byPortAndFamily.get(portAndFamily({ port: server.port, isIpv6: !server.isIpv6 }));
+  return comparedWithPeer(
+    failures,
+    peersInOtherFamily,
+    toPeer,
+    (peer) => message`had a working connection to the same port (${say.server(peer.server)})`,
+  );
 }
 
 /** Compares unanswered requests to one server with a client whose requests succeeded there. Only the first request's API is compared. */
@@ -67,4 +52,39 @@ export function comparedUnanswered(model: Model, group: NonEmpty<Unanswered>): S
     .map(({ request, apiVersion }): Attempt => ({ ...attemptOf(model, request), api: { key: apiKey, version: apiVersion } }));
   const clients = group.map(({ request }) => request.client);
   return comparedWithServed(model, failed as NonEmpty<Attempt>, apiKey, clients);
+}
+
+function connectionAttempt(model: Model, { stream, host, server, first, last }: Failed): Attempt {
+  const client = model.network.byStream.get(stream)?.client;
+  const sender = client === undefined ? { client: null, host, server } : attemptOf(model, { client, server, principal: null });
+  return { ...sender, span: { first, last } };
+}
+
+/** The latest working connection of each host to each server. */
+const workingConnections = memoized((model) => {
+  const connections = tcpConnections(model).filter((connection) => isWorking(model, connection));
+  const byHostAndServer = groupBy(connections, ({ host, server }) => `${host} ${server}`);
+  const latestConnections = [...byHostAndServer.values()].map(latestOf);
+  return {
+    byServer: groupBy(latestConnections, ({ server }) => server),
+    byPortAndFamily: groupBy(latestConnections, ({ server }) => portAndFamily(server)),
+  };
+});
+
+/** Whether the server accepted the client. */
+function isWorking(model: Model, { stream, server, responses, clientFirstBytes, attempts: synCount }: Connection): boolean {
+  const client = model.network.byStream.get(stream)?.client;
+  if (client !== undefined) return responses > 0 && model.profiles.of(client)?.served?.has(server) === true;
+
+  // Without TLS keys, the only evidence is that the server sent more responses than a login needs.
+  const mayBeTls = synCount === 0 || isTls(clientFirstBytes);
+  return mayBeTls && responses > MAX_LOGIN_RESPONSES && carriesKafka(model, server);
+}
+
+function latestOf(connections: NonEmpty<Connection>): Connection {
+  return connections.reduce((latest, each) => (isAfter(each.last, latest.last) ? each : latest));
+}
+
+function portAndFamily({ port, isIpv6 }: Pick<Server, 'port' | 'isIpv6'>): string {
+  return `${port} ${isIpv6 ? 'IPv6' : 'IPv4'}`;
 }

@@ -6,9 +6,9 @@ import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
 const respondingBrokers = memoized((model) =>
-  [...model.servers.states.values()].flatMap(({ server, lastResponse }) =>
-    lastResponse !== null && isAdvertised(model, server) ? server : [],
-  ),
+  [...model.servers.states.values()]
+    .filter(({ server, lastResponse }) => lastResponse !== null && isAdvertised(model, server))
+    .map(({ server }) => server),
 );
 
 /** Whether brokers that may be of this server's cluster respond at the addresses that they advertise. */
@@ -18,9 +18,11 @@ export function hasRespondingBrokers(model: Model, server: Server): boolean {
 
 /** Advice for an address that never responded and that Metadata doesn't list, although it lists others; otherwise null. */
 export function unlistedAddressAdvice(model: Model, { server, broker, host }: Connection): Message | null {
-  if (broker.nodeId !== null || model.servers.of(server).lastResponse !== null || !hasRespondingBrokers(model, server)) return null;
-  // Metadata lists neither controllers nor brokers that are down.
-  if (brokersOnHost(model, host).length > 0)
-    return message`if ${say.server(server)} is a controller or broker, check that it is running and reachable`;
+  const isUnknownAddress = broker.nodeId === null && model.servers.of(server).lastResponse === null;
+  if (!isUnknownAddress || !hasRespondingBrokers(model, server)) return null;
+
+  // A broker also connects to controllers and to brokers that are down, neither of which Metadata lists.
+  const isFromBroker = brokersOnHost(model, host).length > 0;
+  if (isFromBroker) return message`if ${say.server(server)} is a controller or broker, check that it is running and reachable`;
   return message`if ${say.server(server)} is an old or wrong address, remove it from the client's bootstrap.servers. Otherwise check that the broker there runs, and that no firewall blocks it`;
 }

@@ -6,50 +6,62 @@ import type { Connection } from '../../../entities/connections.ts';
 import { atServers, type Finding } from '../../../findings/rule.ts';
 import { outageAt, outageConnections } from '../../../inference/brokers/outages.ts';
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
+import { clientsOf } from '../../../inference/network/paths.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { serverNameSentence } from './server-names.ts';
 
-type Pair = readonly [closed: Connection, attempt: Connection];
+interface ProxyFailure {
+  /** A client's connection to the proxy, which the proxy closed. */
+  readonly closed: Connection;
+  /** The proxy's failed attempt to reach the broker. */
+  readonly attempt: Connection;
+}
 
 /** One finding for each server that a local proxy could not reach, about the connections that the proxy closed for that reason. */
 export function closedByProxies(model: Model): Finding[] {
-  const pairs: Pair[] = [...proxyFailures(model)].filter(([closed]) => !outageConnections(model).has(closed));
-  return Array.from(groupBy(pairs, ([, attempt]) => attempt.server).values(), (group) => findingOf(model, group));
+  const failures = Array.from(proxyFailures(model), ([closed, attempt]) => ({ closed, attempt }));
+  const unexplainedFailures = failures.filter(({ closed }) => !outageConnections(model).has(closed));
+  const byTarget = groupBy(unexplainedFailures, ({ attempt }) => attempt.server);
+  return [...byTarget.values()].map((group) => findingOf(model, group));
 }
 
-function findingOf(model: Model, pairs: NonEmpty<Pair>): Finding {
-  const [[first, { server: target, first: triedAt }]] = pairs;
-  const closed = pairs.map(([connection]) => connection);
-  const attempts = pairs.map(([, attempt]) => attempt);
-  const clientOf = ({ stream }: Connection) => model.network.byStream.get(stream)?.client;
-  const clients = unique(closed, clientOf).filter((client) => client !== undefined);
-  const servers = unique(closed, ({ server }) => server);
-  const hosts = unique(closed, ({ host }) => host);
-  const connections = say.connections(closed);
+function findingOf(model: Model, failures: NonEmpty<ProxyFailure>): Finding {
+  const [first] = failures;
+  const attempts = failures.map(({ attempt }) => attempt);
+  const target = first.attempt.server;
+  const outage = outageAt(model, target, first.attempt.first, (each) => each.servers.includes(target));
+
+  const closedConnections = failures.map(({ closed }) => closed);
+  const clients = clientsOf(model, closedConnections);
+  const hosts = unique(closedConnections, ({ host }) => host);
+  const proxyListeners = unique(closedConnections, ({ server }) => server);
+  const span = spanOf(closedConnections.flatMap((each) => [each.first, each.ended ?? each.last]));
+
+  // The output row names one connection, preferably one whose client is known.
+  const example = closedConnections.find(({ stream }) => model.network.byStream.has(stream)) ?? first.closed;
+  const [exampleClient] = clientsOf(model, [example]);
+
+  const connections = say.connections(closedConnections);
   const sources = say.list(attempts.map(({ host }) => say.host(host)));
-  const span = spanOf(closed.flatMap((each) => [each.first, each.ended ?? each.last]));
-  const outage = outageAt(model, target, triedAt, (each) => each.servers.includes(target));
-  const named = closed.find(clientOf) ?? first;
-  const client = clientOf(named);
-  const verb = first.isRedirected ? message`intercepted` : message`accepted`;
+  const verb = first.closed.isRedirected ? 'intercepted' : 'accepted';
   return {
     title: message`a local proxy could not reach ${say.listener(model, target, 'short')}, and closed ${connections}`,
     text: [
-      message`a proxy on the captured host ${verb} ${connections} to ${say.list(servers.map(say.server))}`,
-      message`it closed ${closed.length === 1 ? 'it' : 'each'} after it had failed to connect from ${sources} to ${say.listener(model, target)}`,
+      message`a proxy on the captured host ${verb} ${connections} to ${say.list(proxyListeners.map(say.server))}`,
+      message`it closed ${closedConnections.length === 1 ? 'it' : 'each'} after it had failed to connect from ${sources} to ${say.listener(model, target)}`,
       clients.length > 0 && message`${say.clients(clients)} got no response`,
-      serverNameSentence(model, closed),
+      serverNameSentence(model, closedConnections),
     ],
     action: message`check that ${say.listener(model, target)} is running, and that no firewall or network policy keeps the proxy from reaching it`,
-    about: { ...atServers(model, [...new Set([...servers, target])]), clients, hosts },
+    about: { ...atServers(model, [...new Set([...proxyListeners, target])]), clients, hosts },
     variant: 'proxy',
-    count: connectionCount(closed),
+    count: connectionCount(closedConnections),
     ...span,
-    client: named.client,
-    ...(client && { clientId: client.id }),
-    server: named.server,
-    evidence: { view: 'trace', server: servers.length === 1 ? first.server : undefined, clients },
+    client: example.client,
+    ...(exampleClient && { clientId: exampleClient.id }),
+    server: example.server,
+    evidence: { view: 'trace', server: proxyListeners.length === 1 ? first.closed.server : undefined, clients },
     harm: { kind: 'blocked', clients: clients.length || hosts.length, millis: elapsed(span.first, span.last) },
     explainedBy: outage === undefined ? attempts : [...attempts, outage],
   };

@@ -1,0 +1,168 @@
+import { groupBy, groupByFields, maxOf } from '../../../../base/collections.ts';
+import { elapsed } from '../../../../request/instants.ts';
+import type { Client } from '../../../../request/request-info.ts';
+import { connectionCount, hasDroppedPeers } from '../../../entities/connection-counts.ts';
+import { type Connection, connectionsOf, hasForeignPort, tcpConnections } from '../../../entities/connections.ts';
+import { type Flow, flowsByClient } from '../../../entities/topics.ts';
+import { shortConnections } from '../../../inference/connections/short-connections.ts';
+import { wouldShowClosing } from '../../../inference/coverage.ts';
+import { isFrequent } from '../../../inference/episodes.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import { byService } from '../../../wording/services.ts';
+
+// Finds clients that open far more connections than they need, and tells them from cron jobs and probes, which also connect often.
+
+/** This many connections within a minute are more than a cron job, a probe or a deployment opens, whatever they are used for. */
+const MIN_CONNECTIONS = 30;
+const WINDOW_MILLIS = 60_000;
+/** A cron job runs at most once a minute, and each pod of a deployment starts once. So neither writes this many times in a minute. */
+const MIN_WRITES = 5;
+/** Connections that follow each other more closely may be those of several jobs that start together. */
+const SAME_START_MILLIS = 3000;
+/** A probe's intervals differ by less than this factor. */
+const PROBE_JITTER = 1.5;
+/** Over hours, a probe is sometimes late or paused. So this share of its shortest intervals is ignored, and of its longest. */
+const OUTLIER_SHARE = 0.1;
+
+/** All connections of the clients that churn at a server, however those connections ended. */
+export function churningConnections(model: Model): Connection[] {
+  const openedConnections = tcpConnections(model).filter(({ attempts: synCount, serverBytes }) => synCount > 0 && serverBytes > 0);
+  return groupByFields(openedConnections, ({ host, server }) => [host, server])
+    .filter(([{ server }]) => !hasForeignPort(server.address))
+    .flatMap((connections) => churningAmong(model, connections));
+}
+
+/** `connections` are those of one host to one server. All whose client is unknown count as those of one client. */
+function churningAmong(model: Model, connections: readonly Connection[]): Connection[] {
+  const barelyUsed = connections.filter((each) => isShortLived(model, each) || (isLeftOpen(model, each) && hasOneProduce(model, each)));
+  const isHighRate = isFrequent(barelyUsed, MIN_CONNECTIONS, WINDOW_MILLIS);
+  const churn = isHighRate ? barelyUsed : barelyUsed.filter((each) => isOfClientConnectingPerWrite(model, each));
+
+  const churningClients = new Set(churn.map((each) => clientOf(model, each)));
+  return connections.filter((each) => churningClients.has(clientOf(model, each)));
+}
+
+/** What some churning connections were used for, and how they ended. */
+export interface ChurnUsage {
+  readonly shortLived: readonly Connection[];
+  readonly leftOpen: readonly Connection[];
+  readonly withOneProduce: readonly Connection[];
+  readonly isOneProduceCommon: boolean;
+  /** The application seems to create a new producer for each write. */
+  readonly hasProducerPerWrite: boolean;
+  /** It doesn't close those producers. */
+  readonly leaksProducers: boolean;
+}
+
+export function usageOf(model: Model, connections: readonly Connection[]): ChurnUsage {
+  // A third is enough, because a producer also connects to bootstrap and to get its producer id.
+  const isCommon = (subset: readonly Connection[]) => connectionCount(subset) >= connectionCount(connections) / 3;
+
+  const withOneProduce = connections.filter((each) => hasOneProduce(model, each));
+  // A producer also reconnects when the server or the network ends its connection, which is not the application's doing.
+  const abandonedByClient = withOneProduce.filter((each) => isShortLived(model, each) || isLeftOpen(model, each));
+
+  return {
+    shortLived: connections.filter((each) => isShortLived(model, each)),
+    leftOpen: connections.filter((each) => isLeftOpen(model, each)),
+    withOneProduce,
+    isOneProduceCommon: isCommon(withOneProduce),
+    hasProducerPerWrite: isCommon(abandonedByClient) || withOneProduce.some((each) => isOfClientConnectingPerWrite(model, each)),
+    leaksProducers: isCommon(withOneProduce.filter((each) => isLeftOpen(model, each))),
+  };
+}
+
+function isOfClientConnectingPerWrite(model: Model, connection: Connection): boolean {
+  const client = clientOf(model, connection);
+  return client !== null && clientsConnectingPerWrite(model).has(client);
+}
+
+/** A client that more than once connected, sent a single Produce and disconnected. */
+interface ReconnectingWriter {
+  readonly client: Client;
+  /** The first connection of each burst of such connections. */
+  readonly starts: readonly Connection[];
+}
+
+/** If one instance of a service evidently connects for each write, then so do its other instances that reconnect at all. */
+const clientsConnectingPerWrite = memoized((model) => {
+  const services = byService(model, reconnectingWriters(model), ({ client }) => client);
+  const affectedServices = services.filter(({ items: writers }) =>
+    writers.some((writer) => connectsPerWrite(model, writer, writers.length)),
+  );
+  return new Set(affectedServices.flatMap(({ clients }) => clients));
+});
+
+function reconnectingWriters(model: Model): ReconnectingWriter[] {
+  const singleUseConnections = tcpConnections(model).filter((each) => isShortLived(model, each) && hasOneProduce(model, each));
+
+  const writers: ReconnectingWriter[] = [];
+  for (const [client, connections] of groupBy(singleUseConnections, (each) => clientOf(model, each))) {
+    if (client === null || connections.length < 2) continue;
+
+    // Some libraries close a connection after an error, and retry on a new one.
+    const didAllWritesSucceed = writesOf(model, client).every(({ errors, records }) => errors === null && records > 0);
+    if (didAllWritesSucceed) writers.push({ client, starts: firstOfEachBurst(connections) });
+  }
+  return writers;
+}
+
+function firstOfEachBurst(connections: readonly Connection[]): Connection[] {
+  const starts: Connection[] = [];
+  for (const connection of connections) {
+    const burstStart = starts.at(-1);
+    const isInSameBurst = burstStart !== undefined && elapsed(burstStart.first, connection.first) < SAME_START_MILLIS;
+    if (!isInSameBurst) starts.push(connection);
+  }
+  return starts;
+}
+
+/** Whether a writer reconnects often, and is neither a job nor a probe. `instanceCount` is the number of such writers in its service. */
+function connectsPerWrite(model: Model, { client, starts }: ReconnectingWriter, instanceCount: number): boolean {
+  if (!isFrequent(starts, MIN_WRITES, WINDOW_MILLIS)) return false;
+
+  // Jobs and probes keep no connection between their runs.
+  const secondStartAt = starts[1]?.first ?? null;
+  const keptConnection = connectionsOf(model, client).some((each) => isLeftOpen(model, each) && elapsed(each.first, secondStartAt) > 0);
+  if (keptConnection) return true;
+
+  // A job runs on one host, and a probe at fixed intervals.
+  return instanceCount > 1 && !isPeriodic(starts);
+}
+
+function isPeriodic(starts: readonly Connection[]): boolean {
+  // At its memory limit, the analysis drops connections from the middle of a series. Then only the first intervals are real.
+  const gaplessStarts = starts.some(hasDroppedPeers) ? starts.slice(0, MIN_WRITES) : starts;
+  const intervals = gaplessStarts.slice(1).map(({ first }, previousIndex) => elapsed(gaplessStarts[previousIndex]?.first ?? null, first));
+
+  const outlierCount = Math.floor(OUTLIER_SHARE * intervals.length);
+  const usualIntervals = intervals.sort((one, other) => one - other).slice(outlierCount, intervals.length - outlierCount);
+  const longestMillis = maxOf(usualIntervals, (millis) => millis);
+  return usualIntervals.every((millis) => PROBE_JITTER * millis > longestMillis);
+}
+
+/** A client's writes to each topic, those with the most records first. */
+export function writesOf(model: Model, client: Client): Flow[] {
+  return (flowsByClient(model).get(client) ?? [])
+    .filter(({ role }) => role === 'producer')
+    .sort((one, other) => other.records - one.records);
+}
+
+function clientOf({ network }: Model, { stream }: Connection): Client | null {
+  return network.byStream.get(stream)?.client ?? null;
+}
+
+function hasOneProduce({ network }: Model, { stream }: Connection): boolean {
+  return network.byStream.get(stream)?.produces === 1;
+}
+
+/** Whether the client got its responses, and closed the connection within seconds. */
+function isShortLived(model: Model, connection: Connection): boolean {
+  return shortLivedConnections(model).has(connection);
+}
+
+const shortLivedConnections = memoized((model) => new Set(shortConnections(model, 'completed').flat()));
+
+function isLeftOpen(model: Model, { outcome }: Connection): boolean {
+  return outcome === 'open' && wouldShowClosing(model);
+}

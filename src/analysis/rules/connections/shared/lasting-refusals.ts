@@ -1,0 +1,135 @@
+import type { NonEmpty } from '../../../../base/collections.ts';
+import { decidingConfigs } from '../../../../protocol/schema/deciding-configs.ts';
+import { elapsed, spanOf } from '../../../../request/instants.ts';
+import { EARLY_MILLIS } from '../../../../request/timings.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import { isAdvertised } from '../../../entities/brokers.ts';
+import type { Connection } from '../../../entities/connections.ts';
+import { flowsOf } from '../../../entities/topics.ts';
+import type { Finding } from '../../../findings/rule.ts';
+import { refusingPeriods, withMinIsrAdvice } from '../../../findings/wording/min-isr-advice.ts';
+import { inSentences } from '../../../findings/wording/sentences.ts';
+import { isrExits } from '../../../inference/brokers/isr.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import type { PartitionState } from '../../../model/topics.ts';
+import * as say from '../../../wording/say.ts';
+import { comparedConnections } from './connection-peers.ts';
+import { successesAt } from './connection-successes.ts';
+import { hasRespondingBrokers, unlistedAddressAdvice } from './listed-addresses.ts';
+import type { ConnectionWords } from './per-server.ts';
+
+/** The connections that one server refused, and what else it did from the first refusal on. */
+interface Refusals {
+  readonly connections: NonEmpty<Connection>;
+  readonly words: ConnectionWords;
+  /** The server accepted other connections. */
+  readonly hasAcceptedOthers: boolean;
+  /** It accepted connections, or still responded on older ones. A firewall may reject only new connections, or only some hosts. */
+  readonly isListening: boolean;
+}
+
+/** Describes refusals that no outage explains, and after which the server accepted no connection. */
+export function describeLastingRefusals(model: Model, words: ConnectionWords, connections: NonEmpty<Connection>): Partial<Finding> {
+  const [{ server, broker }] = connections;
+  const { first, last } = spanOf(connections);
+  const hasAcceptedOthers = elapsed(first, successesAt(model, server).lastAccepted) > 0;
+  const isResponding = elapsed(first, model.servers.of(server).lastResponse) > EARLY_MILLIS;
+  const refusals: Refusals = { connections, words, hasAcceptedOthers, isListening: hasAcceptedOthers || isResponding };
+
+  const isAddressUnneeded = broker.nodeId === null && connections.every(({ host }) => hostsWithTraffic(model).has(host));
+  if (isAddressUnneeded) {
+    return {
+      ...usualDiagnosis(model, refusals),
+      seen: [acceptedSentence(refusals), message`other brokers serve ${words.briefHosts}`],
+      harm: null,
+    };
+  }
+
+  const exits = isrExits(model, server, first, last);
+  if (exits.length > 0) return describeWithIsrExits(model, refusals, exits);
+
+  if (isAdvertised(model, server) && !hasAcceptedOthers) return describeAtAdvertisedAddress(model, refusals);
+  return {
+    ...usualDiagnosis(model, refusals),
+    seen: [acceptedSentence(refusals), inSentences(...comparedConnections(model, connections))],
+  };
+}
+
+/** The hosts that sent Produce or Fetch to some broker. */
+const hostsWithTraffic = memoized((model) => new Set(flowsOf(model).map(({ request }) => request.client.host)));
+
+/** `explainedBy` makes this a symptom of any finding that claims these connections, such as a wrong advertised address. */
+function usualDiagnosis(model: Model, refusals: Refusals): Partial<Finding> {
+  const { connections, isListening } = refusals;
+  if (isListening) return { action: firewallAdvice(refusals), explainedBy: connections };
+  return {
+    probableCause: message`nothing listens on that address and port`,
+    action: unlistedAddressAdvice(model, connections[0]) ?? notListeningAdvice(model, connections[0]),
+    explainedBy: connections,
+  };
+}
+
+function acceptedSentence({ hasAcceptedOthers }: Refusals): Message | null {
+  return hasAcceptedOthers ? message`the server accepted other connections in that time` : null;
+}
+
+/** `exits` are the partition states that show the broker leaving an ISR. */
+function describeWithIsrExits(model: Model, refusals: Refusals, exits: readonly PartitionState[]): Partial<Finding> {
+  const { words, isListening } = refusals;
+  const periodsBelowMinIsr = [...refusingPeriods(model)].filter(({ state }) => exits.includes(state));
+  const advice = isListening ? firewallAdvice(refusals) : message`start ${words.briefServer} if it is still down`;
+  return {
+    seen: [message`the broker also left the ISR`],
+    probableCause: !isListening && message`the broker was down`,
+    action: withMinIsrAdvice(advice, periodsBelowMinIsr),
+    subjects: exits,
+  };
+}
+
+function describeAtAdvertisedAddress(model: Model, refusals: Refusals): Partial<Finding> {
+  const { connections, words, isListening } = refusals;
+  const [{ server, broker }] = connections;
+  const advertisement = message`${say.broker(broker)} advertises the address (advertised.listeners)`;
+  const comparison = inSentences(...comparedConnections(model, connections));
+  const fields: Partial<Finding> = {
+    ...usualDiagnosis(model, refusals),
+    seen: [advertisement, comparison],
+    showValuesOf: decidingConfigs.addressUnreachable,
+  };
+
+  const hasAddressEverWorked = successesAt(model, server).lastServed !== null;
+  if (hasAddressEverWorked) return fields;
+
+  if (mayBeDown(model, connections[0])) {
+    return { ...fields, probableCause: !isListening && message`the broker is down, or does not listen on the address that it advertises` };
+  }
+
+  // Nothing shows that the advertised address leads to the broker, so the title must not say that the broker refused.
+  const refuser = server.isLoopback ? message`the client's own host` : message`host ${say.host(server.host)}`;
+  return {
+    ...fields,
+    title: message`${words.connections} from ${words.briefHosts} to the advertised address of ${words.server} ${say.be(connections.length, 'past')} refused`,
+    seen: [message`${advertisement}, and ${refuser} refused the connections`, comparison],
+    action: isListening
+      ? firewallAdvice(refusals)
+      : message`make ${say.server(server)} lead to the broker, for example by publishing that port. Or, if nothing else uses that address, correct it in advertised.listeners and restart the broker`,
+  };
+}
+
+/**
+ * Whether a broker may have stopped before the capture began: it responds nowhere, while others respond at their advertised addresses.
+ * Metadata lists a broker that has died until it is fenced, and clients remember it for longer.
+ */
+function mayBeDown(model: Model, { broker, server }: Connection): boolean {
+  const isSilent = broker.servers.every((each) => model.servers.of(each).lastResponse === null);
+  return isSilent && hasRespondingBrokers(model, server);
+}
+
+function notListeningAdvice(model: Model, { server, broker }: Connection): Message {
+  const source = isAdvertised(model, server) ? 'its advertised.listeners' : "the client's bootstrap.servers";
+  return message`start ${broker.nodeId === null ? 'the broker' : say.broker(broker)} if it is down. If it runs, compare its listeners with ${say.server(server)} in ${source}`;
+}
+
+function firewallAdvice({ words, connections }: Refusals): Message {
+  return message`look for a firewall rule or load balancer that rejects new connections from ${words.briefHosts} to ${say.server(connections[0].server)}`;
+}
