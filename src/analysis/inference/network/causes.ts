@@ -15,7 +15,7 @@ import { bothWays, type Path } from './paths.ts';
 //
 // A new sign needs a case in test/analysis/rules/network/causes.slow.test.ts.
 
-/** The possible causes, the most specific first. */
+/** The possible causes, the most specific first. `cut` means that the network path delivered nothing at all. */
 export const CAUSES = [
   'idle-timeout',
   'accept-queue',
@@ -245,7 +245,7 @@ function signsWhere(isPresent: (sign: Sign) => boolean | undefined): SignName[] 
 /** The causes that one of the signs supports and none rules out. */
 export function verdictOf(names: readonly SignName[]): Verdict {
   const signs = names.map((name): Sign => SIGNS[name]);
-  const remains = (cause: Cause) =>
-    signs.some(({ supports }) => supports?.includes(cause)) && !signs.some(({ rulesOut }) => rulesOut?.includes(cause));
-  return { signs: names, causes: CAUSES.filter(remains) };
+  const isSupported = (cause: Cause) => signs.some(({ supports }) => supports?.includes(cause));
+  const isRuledOut = (cause: Cause) => signs.some(({ rulesOut }) => rulesOut?.includes(cause));
+  return { signs: names, causes: CAUSES.filter((cause) => isSupported(cause) && !isRuledOut(cause)) };
 }

@@ -2,17 +2,19 @@ import { groupBy, groupByFields, lastWhere, maxOf, type NonEmpty } from '../../.
 import type { FindingCode } from '../../../contract/findings.ts';
 import { type PathFaultKind, unacknowledgedKinds } from '../../../contract/path-row.ts';
 import type { PacketPosition, PacketTime } from '../../../pipeline/capture/packet.ts';
-import { type Episode, type EpisodeEvent, STALL_MILLIS, type StallEvidence } from '../../../pipeline/tcp/connection-facts.ts';
+import { type Episode, type EpisodeEvent, STALL_MILLIS } from '../../../pipeline/tcp/connection-facts.ts';
 import { elapsed, inOrder } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
-import { IDLE_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { peerHost, type Resolved, resolved, type Stall } from '../../entities/connections.ts';
+import { IDLE_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
+import { type Resolved, resolved, type Stall } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { runsOf, type Timed } from '../episodes.ts';
-import { type Cause, judgeEpisode, judgeStalls, type StallCase, type Verdict, verdictOf } from './causes.ts';
-import { hasDataWithin, type Path, pathKey, paths, stalls } from './paths.ts';
+import { type Cause, judgeEpisode, judgeStalls, type Verdict, verdictOf } from './causes.ts';
+import { type Path, pathKey, paths } from './paths.ts';
+import { extent, groupSimultaneous, isExplainedByLoss, longestOf, stallCaseOf } from './stall-cases.ts';
 
-// Groups the TCP stalls and episodes of each path (a client host and a server) into faults, and asks causes.ts for their causes.
+// Groups the TCP stalls and episodes of each path (a client host and a server) into faults, and asks causes.ts for their causes. A stall is
+// one wait of seconds on one connection. An episode is a series of short delays, such as those of packet loss.
 //
 // - A stall ends at its last evidence. `Stall.millis` is the duration that packets prove, and findings report that. `presumedMillis`
 //   extends to when the next retransmission was due, and is used to link symptoms to the fault.
@@ -23,9 +25,6 @@ import { hasDataWithin, type Path, pathKey, paths, stalls } from './paths.ts';
 
 /** The codes of the network findings that can delay a client, the most serious first. */
 export const networkCauses = ['never-acknowledged', 'zero-window', 'window-limited', 'packet-loss'] as const satisfies FindingCode[];
-
-/** If random loss would produce fewer stalls of some length than this per episode, a stall of that length has another cause. */
-const MIN_EXPECTED_STALLS = 0.01;
 
 /** The kinds of faults, the most serious first. Occurrences of a kind that are at most this far apart are merged into one fault. */
 const MAX_GAP_MILLIS: Record<PathFaultKind, number> = {
@@ -59,36 +58,60 @@ export interface PathFault extends Verdict {
   readonly millis: number;
 }
 
+interface JudgedEpisode extends Episode {
+  readonly verdict: Verdict;
+  /** Includes the stalls that the episode explains. */
+  longestMillis: number;
+}
+
 /** All faults, sorted by time. */
 export const pathFaults = memoized((model): PathFault[] => {
-  const ofPaths = [...paths(model).values()].flatMap((path) => [...faultsOn(model, path)]);
-  const ofServers = merged(ofPaths, (fault) => fault.paths[0].server);
-  return inOrder(merged(ofServers, (fault) => fault.paths.map(({ host }) => host).sort()));
+  const faults = [...paths(model).values()].flatMap((path) => faultsOn(model, path));
+  const mergedByServer = mergeFaults(faults, (fault) => fault.paths[0].server);
+  const mergedByClientHosts = mergeFaults(mergedByServer, (fault) => fault.paths.map(({ host }) => host).sort());
+  return inOrder(mergedByClientHosts);
 });
 
 export function faultsOf(model: Model, ...kinds: PathFault['kind'][]): PathFault[] {
   return pathFaults(model).filter(({ kind }) => kinds.includes(kind));
 }
 
-function* faultsOn(model: Model, path: Path): Generator<PathFault> {
+function faultsOn(model: Model, path: Path): PathFault[] {
   const episodes = path.episodes
-    .map((episode) => ({ ...episode, verdict: judgeEpisode(episode, path) }))
+    .map((episode): JudgedEpisode => ({ ...episode, verdict: judgeEpisode(episode, path) }))
     .filter(({ verdict }) => verdict.causes.length > 0);
-  for (const run of groupSimultaneous(path.stalls.filter(({ kind }) => kind === 'unacknowledged'))) {
-    const loss = episodes.find((episode) => run.every((stall) => isExplainedByLoss(stall, episode)));
-    const verdict = judgeStalls(stallCaseOf(model, run, path, loss !== undefined));
-    if (loss !== undefined && verdict.causes.includes('loss')) loss.longestMillis = Math.max(loss.longestMillis, longestOf(run).millis);
-    else if (verdict.causes.includes('mtu') || !run.every(isUnconfirmed)) yield faultOf(kindOf(verdict.causes), path, run, verdict);
+
+  const stallFaults: PathFault[] = [];
+  for (const stalls of groupSimultaneous(path.stalls.filter(({ kind }) => kind === 'unacknowledged'))) {
+    const lossEpisode = episodes.find((episode) => stalls.every((stall) => isExplainedByLoss(stall, episode)));
+    const verdict = judgeStalls(stallCaseOf(model, stalls, path, { isLikelyByLoss: lossEpisode !== undefined }));
+
+    if (lossEpisode !== undefined && verdict.causes.includes('loss')) {
+      // These stalls are no fault of their own, but long delays within the episode.
+      lossEpisode.longestMillis = Math.max(lossEpisode.longestMillis, longestOf(stalls).millis);
+      continue;
+    }
+
+    // Segment sizes can show an MTU problem even if no stall is confirmed.
+    const hasEvidence = verdict.causes.includes('mtu') || !stalls.every(isUnconfirmed);
+    if (hasEvidence) stallFaults.push(faultOf(kindOf(verdict.causes), path, stalls, verdict));
   }
+
+  return [...stallFaults, ...resetAndWindowFaults(path), ...episodes.map((episode) => episodeFault(model, path, episode))];
+}
+
+/** These stalls show their cause directly, and need no verdict. */
+function* resetAndWindowFaults(path: Path): Generator<PathFault> {
   for (const stall of path.stalls) {
     if (stall.kind === 'foreign-reset') yield faultOf(stall.idleMillis >= STALL_MILLIS ? 'idle-reset' : 'reset', path, [stall]);
     if (stall.kind === 'zero-window') yield faultOf(stall.sender === 'server' ? 'client-window' : 'server-window', path, [stall]);
   }
-  for (const episode of episodes) {
-    const { kind, first, last, verdict } = episode;
-    const examples = episode.examples.map((example) => resolved(model, { ...example, server: path.server.address }));
-    yield { kind, ...verdict, paths: [path], stalls: [], episodes: [{ ...episode, examples }], first, millis: elapsed(first, last) };
-  }
+}
+
+function episodeFault(model: Model, path: Path, episode: JudgedEpisode): PathFault {
+  const { kind, first, last, verdict } = episode;
+  const examples = episode.examples.map((example) => resolved(model, { ...example, server: path.server.address }));
+  return { kind, ...verdict, paths: [path], stalls: [], episodes: [{ ...episode, examples }], first, millis: elapsed(first, last) };
 }
 
 function faultOf(kind: PathFaultKind, path: Path, stalls: NonEmpty<Stall>, verdict = verdictOf([])): PathFault {
@@ -104,8 +127,9 @@ const KINDS: Partial<Record<Cause, PathFaultKind>> = {
 };
 
 function kindOf(causes: readonly Cause[]): PathFaultKind {
-  const [cause, other] = causes.filter((each) => each !== 'host-down');
-  return (cause !== undefined && other === undefined && KINDS[cause]) || 'unacknowledged';
+  const [cause, ...otherCauses] = causes.filter((each) => each !== 'host-down');
+  if (cause === undefined || otherCauses.length > 0) return 'unacknowledged';
+  return KINDS[cause] ?? 'unacknowledged';
 }
 
 /**
@@ -116,120 +140,82 @@ export function isUnconfirmed({ kind, retransmissions, millis }: Stall): boolean
   return kind === 'unacknowledged' && retransmissions === 0 && millis < STALL_MILLIS;
 }
 
-export function longestOf(stalls: readonly Stall[]): Stall {
-  return stalls.reduce((longest, stall) => (stall.millis > longest.millis ? stall : longest));
-}
-
-function presumedSpan({ first, presumedMillis }: Stall): Timed {
-  return { first, millis: presumedMillis };
-}
-
-/** Groups the stalls that may have overlapped. `stalls` must be sorted by time. */
-function groupSimultaneous(stalls: readonly Stall[]): NonEmpty<Stall>[] {
-  const spans = stalls.map((stall) => ({ ...presumedSpan(stall), stall }));
-  return runsOf(spans, STALL_MILLIS).map((run) => run.map(({ stall }) => stall) as NonEmpty<Stall>);
-}
-
-function stallCaseOf(model: Model, run: NonEmpty<Stall>, path: Path, isLikelyByLoss: boolean): StallCase {
-  const span = extent(run.map(presumedSpan) as NonEmpty<Timed>);
-  const { evidence, sender } = longestOf(run);
-  const overlaps = (others: readonly Timed[] = []) => {
-    const other = lastWhere(others, ({ first }) => elapsed(span.first, first) <= span.millis);
-    return other !== undefined && elapsed(other.first, span.first) <= other.millis;
-  };
-  return {
-    ...(evidence as StallEvidence),
-    isIpv6: path.server.isIpv6,
-    isLikelyByLoss,
-    wereIdle: run.every(({ idleMillis, outcome }) => idleMillis >= STALL_MILLIS && outcome !== 'recovered'),
-    wasIdleLong: run[0].idleMillis >= IDLE_MILLIS,
-    isPathWorking: hasDataWithin(sender === 'client' ? path.toClient : path.toServer, span.first, span.millis + RECOVERY_MILLIS),
-    didActiveFail:
-      overlaps(activeFailures(model).byHost.get(path.host)) || overlaps(activeFailures(model).byServer.get(path.server.address)),
-  };
-}
-
-/** The periods, sorted by time, in which active (not idle) connections stalled on a path that delivered nothing. */
-const activeFailures = memoized((model) => {
-  const active = stalls(model).filter(({ evidence, idleMillis }) => evidence?.delivered === 'nothing' && idleMillis < STALL_MILLIS);
-  const spansBy = (keyOf: (stall: Stall) => string) =>
-    new Map([...groupBy(active, keyOf)].map(([key, own]) => [key, runsOf(own.map(presumedSpan), 0).map(extent)]));
-  return { byHost: spansBy(peerHost), byServer: spansBy(({ server }) => server.address) };
-});
-
-/**
- * Whether random loss explains a stall. Each retransmission timeout doubles the wait, and happens if either the segment or its ACK is lost.
- */
-function isExplainedByLoss({ first, presumedMillis: millis }: Stall, loss: Episode): boolean {
-  const isWithin = elapsed(loss.first, first) > -STALL_MILLIS && elapsed(loss.last, first) < STALL_MILLIS;
-  const timeouts = Math.log2(millis / MIN_RTO_MILLIS);
-  const { amount: lostSegments, chances: sentSegments } = loss;
-  const expected = sentSegments * ((2 * lostSegments) / sentSegments) ** timeouts;
-  return loss.kind === 'loss' && isWithin && expected >= MIN_EXPECTED_STALLS;
-}
-
-/**
- * Merges faults with the same kind, causes and `shared` key. Cuts are merged whatever their causes, because the same cut may rule out
- * `host-down` on one path and not on another.
- */
-function merged(faults: readonly PathFault[], shared: (fault: PathFault) => unknown): PathFault[] {
-  return groupByFields(faults, (fault) => [fault.kind, fault.kind === 'cut' || fault.causes, fault.episodes[0]?.sender, shared(fault)])
-    .flatMap((alike) => runsOf(inOrder(alike), MAX_GAP_MILLIS[alike[0].kind]))
-    .map((run) => ({
-      kind: run[0].kind,
-      signs: [...new Set(run.flatMap(({ signs }) => signs))],
-      causes: run[0].causes.filter((cause) => run.every(({ causes }) => causes.includes(cause))),
-      paths: [...new Set(run.flatMap((fault) => fault.paths))] as NonEmpty<Path>,
-      stalls: inOrder(run.flatMap(({ stalls }) => stalls)),
-      episodes: run.flatMap(({ episodes }) => episodes),
-      ...extent(run),
-    }));
-}
-
-function extent(run: NonEmpty<Timed>): Timed {
-  const [{ first }] = run;
-  return { first, millis: maxOf(run, (item) => elapsed(first, item.first) + item.millis) };
-}
-
-/**
- * The faults that delay responses, by connection and by path, sorted by time. A zero window of the server is left out: that is the broker's
- * fault.
- */
-const delayingFaults = memoized((model) => {
-  const all = faultsOf(model, ...unacknowledgedKinds, 'client-window').flatMap((fault) =>
-    fault.stalls.map((stall) => ({ ...stall, millis: stall.presumedMillis, fault })),
-  );
-  const losses = faultsOf(model, 'loss').flatMap((fault) => {
-    const longest = maxOf(fault.episodes, ({ longestMillis }) => longestMillis);
-    return fault.paths.map(({ host, server }) => ({ client: host, server, longest, fault }));
+/** Merges the faults that are close in time, and have the same kind, causes, sender and key. */
+function mergeFaults(faults: readonly PathFault[], keyOf: (fault: PathFault) => unknown): PathFault[] {
+  const groups = groupByFields(faults, (fault) => {
+    // Cuts are merged whatever their causes, because the same cut may rule out `host-down` on one path and not on another.
+    const causes = fault.kind === 'cut' ? null : fault.causes;
+    return [fault.kind, causes, fault.episodes[0]?.sender, keyOf(fault)];
   });
-  const cuts = inOrder(all).filter(({ fault }) => fault.causes.includes('mtu') || fault.causes.includes('cut'));
-  const spans = [...groupBy(cuts, pathKey)].map(
-    ([key, own]) => [key, runsOf(own, 0).map((run) => ({ ...run[0], ...extent(run) }))] as const,
-  );
-  return {
-    byConnection: groupBy(all, ({ client, server }) => `${client} ${server}`),
-    byPath: new Map(spans),
-    losses: groupBy(losses, pathKey),
-  };
-});
+  return groups.flatMap((group) => runsOf(inOrder(group), MAX_GAP_MILLIS[group[0].kind])).map(asOneFault);
+}
 
-/** The network fault that explains at least half of a wait that lasted `millis` and ended at `until`; null if the broker is responsible. */
+function asOneFault(faults: NonEmpty<PathFault>): PathFault {
+  return {
+    kind: faults[0].kind,
+    signs: [...new Set(faults.flatMap(({ signs }) => signs))],
+    causes: faults[0].causes.filter((cause) => faults.every(({ causes }) => causes.includes(cause))),
+    paths: [...new Set(faults.flatMap((fault) => fault.paths))] as NonEmpty<Path>,
+    stalls: inOrder(faults.flatMap(({ stalls }) => stalls)),
+    episodes: faults.flatMap(({ episodes }) => episodes),
+    ...extent(faults),
+  };
+}
+
+/** The network fault that explains at least half of a wait for a response; null if the broker is responsible. */
 export function faultBehind(
   model: Model,
   { endpoint, server }: Pick<RequestInfo, 'endpoint' | 'server'>,
-  until: PacketTime | null,
-  millis: number,
+  waitEnd: PacketTime | null,
+  waitMillis: number,
 ): PathFault | null {
-  const { byConnection, byPath, losses } = delayingFaults(model);
-  const key = pathKey({ client: endpoint, server });
-  const beganInTime = ({ first }: Timed) => elapsed(first, until) >= millis / 2;
-  const covers = (span: Timed) => Math.min(span.millis, span.millis - elapsed(span.first, until) + millis) >= millis / 2;
-  const own = lastWhere(byConnection.get(`${endpoint} ${server}`) ?? [], beganInTime);
-  if (own !== undefined && (own.outcome !== 'recovered' || covers(own))) return own.fault;
+  const beganByMiddleOfWait = ({ first }: Timed) => elapsed(first, waitEnd) >= waitMillis / 2;
+  const coversHalfOfWait = ({ first, millis }: Timed) => {
+    const millisAfterWaitBegan = millis - elapsed(first, waitEnd) + waitMillis;
+    return Math.min(millis, millisAfterWaitBegan) >= waitMillis / 2;
+  };
+
+  // A stall that never recovered lasted for the rest of the wait.
+  const stall = lastWhere(stallsByConnection(model).get(`${endpoint} ${server}`) ?? [], beganByMiddleOfWait);
+  if (stall !== undefined && (stall.outcome !== 'recovered' || coversHalfOfWait(stall))) return stall.fault;
+
   // A response that is dropped before the capture point leaves no evidence on its own connection, so check the whole path.
-  const other = lastWhere(byPath.get(key) ?? [], beganInTime);
-  if (other !== undefined && covers(other)) return other.fault;
-  const loss = lastWhere(losses.get(key) ?? [], ({ fault }) => beganInTime(fault));
-  return loss !== undefined && covers(loss.fault) && millis <= loss.longest ? loss.fault : null;
+  const key = pathKey({ client: endpoint, server });
+  const blockedPeriod = lastWhere(blockedPeriodsByPath(model).get(key) ?? [], beganByMiddleOfWait);
+  if (blockedPeriod !== undefined && coversHalfOfWait(blockedPeriod)) return blockedPeriod.fault;
+
+  const loss = lastWhere(lossesByPath(model).get(key) ?? [], ({ fault }) => beganByMiddleOfWait(fault));
+  if (loss !== undefined && coversHalfOfWait(loss.fault) && waitMillis <= loss.longestDelayMillis) return loss.fault;
+  return null;
 }
+
+/**
+ * The stalls that delay responses, sorted by time, each with its fault and its presumed duration. A zero window of the server is left out,
+ * because the broker is responsible for that.
+ */
+const delayingStalls = memoized((model) => {
+  const faults = faultsOf(model, ...unacknowledgedKinds, 'client-window');
+  return inOrder(faults.flatMap((fault) => fault.stalls.map((stall) => ({ ...stall, millis: stall.presumedMillis, fault }))));
+});
+
+const stallsByConnection = memoized((model) => groupBy(delayingStalls(model), ({ client, server }) => `${client} ${server}`));
+
+/** The periods in which a cut or an MTU problem affected all connections of a path. Stalls that overlap form one period. */
+const blockedPeriodsByPath = memoized((model) => {
+  const blockingStalls = delayingStalls(model).filter(({ fault }) => fault.causes.includes('mtu') || fault.causes.includes('cut'));
+
+  const periodsByPath = new Map<string, (Timed & { readonly fault: PathFault })[]>();
+  for (const [key, stalls] of groupBy(blockingStalls, pathKey)) {
+    const periods = runsOf(stalls, 0).map((run) => ({ ...extent(run), fault: run[0].fault }));
+    periodsByPath.set(key, periods);
+  }
+  return periodsByPath;
+});
+
+const lossesByPath = memoized((model) => {
+  const losses = faultsOf(model, 'loss').flatMap((fault) => {
+    const longestDelayMillis = maxOf(fault.episodes, ({ longestMillis }) => longestMillis);
+    return fault.paths.map(({ host, server }) => ({ client: host, server, longestDelayMillis, fault }));
+  });
+  return groupBy(losses, pathKey);
+});

@@ -37,42 +37,53 @@ export function pathKey({ client, server }: Pick<Stall, 'client' | 'server'>): s
 
 /** The stalls of connections that may carry Kafka, sorted by time. */
 export const stalls = memoized((model): Stall[] => {
-  const all = model.connections.watched.stalls().flatMap((stall) => {
+  const orientedStalls = model.connections.watched.stalls().flatMap((stall) => {
     if (!isReversed(model, stall)) return stall;
-    return stall.kind === 'unanswered' ? [] : { ...stall, client: stall.server, server: stall.client, sender: otherSide(stall.sender) };
+
+    // Without a handshake, the TCP analysis took the wrong side for the server. What it saw as an unanswered request was then a response.
+    if (stall.kind === 'unanswered') return [];
+    return { ...stall, client: stall.server, server: stall.client, sender: otherSide(stall.sender) };
   });
-  return inOrder(all.map((stall) => resolved(model, stall)).filter(({ server }) => carriesKafka(model, server)));
+  return inOrder(orientedStalls.map((stall) => resolved(model, stall)).filter(({ server }) => carriesKafka(model, server)));
 });
 
 /** The paths to servers that may be Kafka brokers, by {@link pathKey}. */
 export const paths = memoized((model): Map<string, Path> => {
-  const all = pathFacts(model)
+  const kafkaPaths = pathFacts(model)
     .map((facts) => (isReversed(model, facts) ? reversed(facts) : facts))
     .map((facts) => (lacksPureAcks(model) ? withoutAcks(facts) : facts))
     .map((facts) => resolved(model, facts))
     .filter(({ server }) => carriesKafka(model, server));
   const stallsByPath = groupBy(stalls(model), pathKey);
-  const pathOf = (key: string, parts: NonEmpty<AtServer<PathFacts>>): Path => {
-    const host = peerHost(parts[0]);
-    const server = parts[0].server;
-    const toServer = sum(parts.map((part) => part.toServer));
-    const toClient = sum(parts.map((part) => part.toClient));
-    return {
-      host,
-      server,
-      clients: model.network.useOf(host, server)?.clients ?? [],
-      connections: sumOf(parts, ({ connections }) => connections),
-      resets: sumOf(parts, ({ resets }) => resets),
-      taps: maxOf(parts, ({ taps }) => taps),
-      rttMillis: toServer.ackMillis === null || toClient.ackMillis === null ? null : toServer.ackMillis + toClient.ackMillis,
-      toServer,
-      toClient,
-      episodes: parts.flatMap(({ episodes }) => episodes),
-      stalls: stallsByPath.get(key) ?? [],
-    };
-  };
-  return new Map([...groupBy(all, pathKey)].map(([key, parts]) => [key, pathOf(key, parts)]));
+
+  const pathsByKey = new Map<string, Path>();
+  for (const [key, parts] of groupBy(kafkaPaths, pathKey)) pathsByKey.set(key, combinedPath(model, parts, stallsByPath.get(key) ?? []));
+  return pathsByKey;
 });
+
+/** The TCP analysis can have several records of one path, for example if it guessed the sides of some connections wrongly. */
+function combinedPath(model: Model, parts: NonEmpty<AtServer<PathFacts>>, pathStalls: readonly Stall[]): Path {
+  const host = peerHost(parts[0]);
+  const server = parts[0].server;
+  const toServer = combinedDirection(parts.map((part) => part.toServer));
+  const toClient = combinedDirection(parts.map((part) => part.toClient));
+  // Each direction measures the round trip from the capture point to one end.
+  const rttMillis = toServer.ackMillis === null || toClient.ackMillis === null ? null : toServer.ackMillis + toClient.ackMillis;
+
+  return {
+    host,
+    server,
+    clients: model.network.useOf(host, server)?.clients ?? [],
+    connections: sumOf(parts, ({ connections }) => connections),
+    resets: sumOf(parts, ({ resets }) => resets),
+    taps: maxOf(parts, ({ taps }) => taps),
+    rttMillis,
+    toServer,
+    toClient,
+    episodes: parts.flatMap(({ episodes }) => episodes),
+    stalls: pathStalls,
+  };
+}
 
 const pathsByServer = memoized((model) => groupBy(paths(model).values(), ({ server }) => server));
 
@@ -85,13 +96,14 @@ export function clientsOf({ network }: Model, connections: readonly Pick<Stall, 
   return [...new Set(connections.flatMap(({ stream }) => network.byStream.get(stream)?.client ?? []))];
 }
 
+/** Swaps client and server. */
 function reversed({ client, server, toServer, toClient, episodes, ...rest }: PathFacts): PathFacts {
-  const turned = episodes.map((episode) => ({
+  const reversedEpisodes = episodes.map((episode) => ({
     ...episode,
     sender: otherSide(episode.sender),
     examples: episode.examples.map((example) => ({ ...example, client: server, sender: otherSide(example.sender) })),
   }));
-  return { ...rest, client: server, server: client, toServer: toClient, toClient: toServer, episodes: turned };
+  return { ...rest, client: server, server: client, toServer: toClient, toClient: toServer, episodes: reversedEpisodes };
 }
 
 /** Leaves out what is measured from ACKs. */
@@ -100,12 +112,13 @@ function withoutAcks(facts: PathFacts): PathFacts {
   return { ...facts, toServer: { ...facts.toServer, ...unmeasured }, toClient: { ...facts.toClient, ...unmeasured }, episodes: [] };
 }
 
-function sum(parts: readonly DirectionFacts[]): PathDirection {
+function combinedDirection(parts: readonly DirectionFacts[]): PathDirection {
   const [fastest] = parts
     .filter(({ ackMillis }) => ackMillis !== null)
     .sort((one, other) => Number(one.ackMillis) - Number(other.ackMillis));
   const mtus = parts.flatMap(({ mtu }) => mtu ?? []);
   const meters = parts.map(({ meter }) => meter).filter((meter) => meter instanceof PathMeter);
+
   return {
     isSeen: parts.some(({ isSeen }) => isSeen),
     bytes: sumOf(parts, ({ bytes }) => bytes),

@@ -8,15 +8,20 @@ import { type Path, paths } from './paths.ts';
  * shortest round trip, which holds only while packets are neither queued nor lost.
  */
 export const pathsWithUnknownTransit = memoized((model): ReadonlySet<Path> => {
-  const lossy = faultsOf(model, 'loss').flatMap((fault) => fault.paths);
-  const slow = [...paths(model).values()].filter(({ toServer: { isQueueing, isAckBare, ackMillis } }) => {
-    // A server that is near acknowledges a request before its slow response. If even the fastest ACK is a slow response, it is far away.
-    return isQueueing || (!isAckBare && (ackMillis ?? 0) > ACK_DELAY_MILLIS);
-  });
-  return new Set([...lossy, ...slow]);
+  const lossyPaths = faultsOf(model, 'loss').flatMap((fault) => fault.paths);
+  const slowPaths = [...paths(model).values()].filter((path) => path.toServer.isQueueing || isFarAtUnknownDistance(path));
+  return new Set([...lossyPaths, ...slowPaths]);
 });
 
-/** The clients that use such a path. */
+/**
+ * A server sends an ACK without data if its response takes longer than the ACK delay. So if even its fastest ACK took longer than that and
+ * came with a response, the server is far away, and no ACK shows the round trip without the processing time.
+ */
+function isFarAtUnknownDistance({ toServer: { isAckBare, ackMillis } }: Path): boolean {
+  return !isAckBare && ackMillis !== null && ackMillis > ACK_DELAY_MILLIS;
+}
+
+/** The clients that use one of the {@link pathsWithUnknownTransit}. */
 export const clientsWithUnknownTransit = memoized(
   (model) => new Set([...pathsWithUnknownTransit(model)].flatMap(({ clients }) => clients)),
 );

@@ -1,12 +1,19 @@
 import type { ClockOffset, OffsetChange } from '../../../pipeline/tcp/connection-facts.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import type { OwnFields, Rule } from '../../findings/rule.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
 /** NTP keeps hosts closer than this. */
 const MIN_OFFSET_MILLIS = 100;
 
-const TRUSTED = message`the times are used as they are, so events in different captures may be in the wrong order`;
+const NOT_CORRECTED = message`the times are used as they are, so events in different captures may be in the wrong order`;
+const CORRECTED = message`durations and the order of events are corrected for it, but printed times are not`;
+
+const CLOCKS_NOT_COMPARED: OwnFields = {
+  title: message`the captures' clocks could not be compared, so events may be out of order`,
+  text: [message`some captures overlap in time, but have too few packets in common to show whether their clocks agree`, NOT_CORRECTED],
+};
 
 export const clockOffset: Rule = {
   code: 'clock-offset',
@@ -19,56 +26,68 @@ export const clockOffset: Rule = {
     routineWhen: 'The offset was corrected, or NTP keeps the clocks of the hosts in step.',
     action: 'Check NTP on the hosts. Correct a known offset with editcap -t SECONDS.',
   },
-  *find({ connections, capture }) {
-    // No command prints both copies of a packet.
-    const whole = { about: {}, count: 1, first: capture.start, last: capture.end, evidence: null };
-    for (const change of capture.offsetChanges) yield { ...whole, ...changeWords(change) };
-    const isConstant = ({ ahead, behind }: ClockOffset) =>
-      !capture.offsetChanges.some(({ captures }) => captures.every((ofTap) => ofTap.includes(ahead) || ofTap.includes(behind)));
-    const measured = connections.watched.clockOffsets();
-    const offsets = measured.filter(({ millis, errorMillis }) => millis - errorMillis >= MIN_OFFSET_MILLIS).filter(isConstant);
-    const isCorrected = ({ ahead, behind }: ClockOffset) => (capture.shiftsNanos[ahead] ?? 0) > (capture.shiftsNanos[behind] ?? 0);
-    for (const each of offsets) {
-      const { ahead, behind, millis, errorMillis } = each;
-      const offset = message`${say.duration(millis)}${errorMillis >= 1 ? message` (± ${say.duration(errorMillis)})` : ''}`;
-      // The files of an archive count as one capture.
-      const isOneCapture = ahead === behind;
-      const pair = isOneCapture
-        ? message`two capture points in capture ${ahead + 1}`
-        : message`captures ${Math.min(ahead, behind) + 1} and ${Math.max(ahead, behind) + 1}`;
-      yield {
-        ...whole,
-        title: message`the clocks of ${pair} are ${say.duration(millis)} apart`,
-        text: [
-          isOneCapture
-            ? message`one clock is ${offset} ahead of the other`
-            : message`the clock of capture ${ahead + 1} is ${offset} ahead of the clock of capture ${behind + 1}`,
-          message`packets that ${isOneCapture ? 'both points recorded' : 'are in both captures'} show this`,
-          isCorrected(each) ? message`durations and the order of events are corrected for it, but printed times are not` : TRUSTED,
-        ],
-      };
+  *find(model) {
+    const { connections, capture } = model;
+    // There is no evidence to suggest, because no command prints both copies of a packet.
+    const commonFields = { about: {}, count: 1, first: capture.start, last: capture.end, evidence: null };
+
+    for (const change of capture.offsetChanges) yield { ...commonFields, ...describeChange(change) };
+
+    const offsets = connections.watched.clockOffsets();
+    for (const offset of offsets) {
+      const isSignificant = offset.millis - offset.errorMillis >= MIN_OFFSET_MILLIS;
+      if (isSignificant && !hasChanged(model, offset)) yield { ...commonFields, ...describeOffset(model, offset) };
     }
-    // Pipes and archives are never aligned, but their shared packets still show an offset, or that there is none.
-    const isMeasured = capture.shiftsNanos.length === 0 && measured.length > 0;
-    if (!capture.hasUnalignedClocks || isMeasured) return;
-    yield {
-      ...whole,
-      title: message`the captures' clocks could not be compared, so events may be out of order`,
-      text: [message`some captures overlap in time, but have too few packets in common to show whether their clocks agree`, TRUSTED],
-    };
+
+    // The times of pipes and archives are never shifted onto one clock, but their shared packets still show whether there is an offset.
+    const isComparedWithoutShifting = capture.shiftsNanos.length === 0 && offsets.length > 0;
+    if (capture.hasUnalignedClocks && !isComparedWithoutShifting) yield { ...commonFields, ...CLOCKS_NOT_COMPARED };
   },
 };
 
-function changeWords({
-  captures: [[one = 0], [other = 0]],
-  lowMillis,
-  highMillis,
-}: OffsetChange): Pick<Finding, 'title' | 'text' | 'action'> {
+/** `ahead` and `behind` are indexes of captures. A change lists the indexes of the captures of each of its two capture points. */
+function hasChanged({ capture }: Model, { ahead, behind }: ClockOffset): boolean {
+  const hasEitherCapture = (indexes: readonly number[]) => indexes.includes(ahead) || indexes.includes(behind);
+  return capture.offsetChanges.some(({ captures }) => captures.every(hasEitherCapture));
+}
+
+function describeOffset({ capture }: Model, { ahead, behind, millis, errorMillis }: ClockOffset): OwnFields {
+  const isCorrected = (capture.shiftsNanos[ahead] ?? 0) > (capture.shiftsNanos[behind] ?? 0);
+  const consequence = isCorrected ? CORRECTED : NOT_CORRECTED;
+  const offset = say.duration(millis);
+  const offsetWithError = errorMillis >= 1 ? message`${offset} (± ${say.duration(errorMillis)})` : offset;
+
+  // The files of an archive count as one capture.
+  if (ahead === behind) {
+    return {
+      title: message`the clocks of two capture points in capture ${ahead + 1} are ${offset} apart`,
+      text: [
+        message`one clock is ${offsetWithError} ahead of the other`,
+        message`packets that both points recorded show this`,
+        consequence,
+      ],
+    };
+  }
+  return {
+    title: message`the clocks of captures ${Math.min(ahead, behind) + 1} and ${Math.max(ahead, behind) + 1} are ${offset} apart`,
+    text: [
+      message`the clock of capture ${ahead + 1} is ${offsetWithError} ahead of the clock of capture ${behind + 1}`,
+      message`packets that are in both captures show this`,
+      consequence,
+    ],
+  };
+}
+
+function describeChange({ captures, lowMillis, highMillis }: OffsetChange): OwnFields {
+  // A capture point is named by its first capture.
+  const referenceIndex = captures[0][0] ?? 0;
+  const otherIndex = captures[1][0] ?? 0;
   const change = say.duration(highMillis - lowMillis);
+
   return {
     title: message`the offset between two clocks changed by ${change}, so events may be out of order`,
     text: [
-      message`compared with capture ${one + 1}, the clock of capture ${other + 1} was ${leadText(lowMillis)} at one time, and ${leadText(highMillis)} at another`,
+      message`compared with capture ${referenceIndex + 1}, the clock of capture ${otherIndex + 1} was ${leadText(lowMillis)} at one time, and ${leadText(highMillis)} at another`,
       message`durations may be wrong by ${change}, and events less than ${change} apart may be in the wrong order`,
     ],
     action: 'Check NTP on both hosts: a clock was set or is drifting. Confirm other findings by reading each capture alone.',
@@ -76,5 +95,6 @@ function changeWords({
 }
 
 function leadText(millis: number): Message {
-  return Math.abs(millis) < 1 ? message`the same` : message`${say.duration(Math.abs(millis))} ${millis > 0 ? 'ahead' : 'behind'}`;
+  if (Math.abs(millis) < 1) return message`the same`;
+  return message`${say.duration(Math.abs(millis))} ${millis > 0 ? 'ahead' : 'behind'}`;
 }

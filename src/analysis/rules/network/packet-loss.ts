@@ -4,7 +4,7 @@ import { type Message, message } from '../../../wording/message.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
-import { bothWays } from '../../inference/network/paths.ts';
+import { bothWays, type Path } from '../../inference/network/paths.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { otherHosts, type Parties, perFault, servedMeanwhile, slowestProduce } from './shared/fault-finding.ts';
@@ -29,36 +29,53 @@ export const packetLoss: Rule = {
 
 function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
   const { names, clientCount } = parties;
-  const total = (name: 'amount' | 'chances' | 'millis') => sumOf(fault.episodes, (episode) => episode[name]);
-  const lost = total('amount');
-  const sent = Math.max(lost, total('chances'));
-  const longestMillis = maxOf(fault.episodes, (episode) => episode.longestMillis);
-  const isHeavy = lost / sent >= HARMFUL_LOSS;
-  const percent = Math.floor((1000 * lost) / sent) / 10;
-  const produce = slowestProduce(model, fault, Math.min(longestMillis, MIN_RTO_MILLIS));
-  const others = groupBy(servedMeanwhile(model, fault, fault.millis), ({ host }) => host);
-  const withoutLoss = [...others.values()].filter((ofHost) => ofHost.every((path) => bothWays(path, 'lost') === 0)).flat();
+  const lostSegments = sumOf(fault.episodes, ({ amount }) => amount);
+  const capturedSegments = sumOf(fault.episodes, ({ chances }) => chances);
+  const sentSegments = Math.max(lostSegments, capturedSegments);
+  const totalDelayMillis = sumOf(fault.episodes, ({ millis }) => millis);
+  const longestDelayMillis = maxOf(fault.episodes, ({ longestMillis }) => longestMillis);
+
+  const isHeavy = lostSegments / sentSegments >= HARMFUL_LOSS;
+  // A loss that is repaired without a retransmission timeout hardly delays a client.
+  const isHarmful = isHeavy && longestDelayMillis >= MIN_RTO_MILLIS;
+  const losslessPaths = pathsOfHostsWithoutLoss(model, fault);
+
+  // The title says "at least", so this is rounded down, to one decimal.
+  const percent = Math.floor((1000 * lostSegments) / sentSegments) / 10;
+  const produceSentence = slowestProduce(model, fault, Math.min(longestDelayMillis, MIN_RTO_MILLIS));
   return {
     title: message`packet loss of at least ${percent} % between ${names.client.short} and ${names.server.short}`,
     seen: [
-      message`at least ${say.number(lost)} of ${say.pluralize(sent, 'segment')} had to be retransmitted in ${say.duration(fault.millis)}`,
-      withoutLoss.length > 0 && message`meanwhile ${otherHosts(withoutLoss)} had no packet loss`,
+      message`at least ${say.number(lostSegments)} of ${say.pluralize(sentSegments, 'segment')} had to be retransmitted in ${say.duration(fault.millis)}`,
+      losslessPaths.length > 0 && message`meanwhile ${otherHosts(losslessPaths)} had no packet loss`,
     ],
-    impact: inSentences(message`the loss delayed the data of ${names.client.full} by up to ${say.duration(longestMillis)}`, produce),
+    impact: inSentences(
+      message`the loss delayed the data of ${names.client.full} by up to ${say.duration(longestDelayMillis)}`,
+      produceSentence,
+    ),
     more: [message`the network lost packets between ${names.client.full} and ${names.server.full}`],
-    action: message`check ${suspectLink(parties, withoutLoss.length > 0)} for errors, drops and a bandwidth limit. If a link is full, add bandwidth or send less, for example with compression`,
-    count: lost,
-    harm:
-      isHeavy && longestMillis >= MIN_RTO_MILLIS ? { kind: 'blocked', clients: clientCount, millis: total('millis') / clientCount } : null,
-    // Light loss must not be linked as the cause of a client's lag.
+    action: message`check ${suspectLink(parties, losslessPaths.length > 0)} for errors, drops and a bandwidth limit. If a link is full, add bandwidth or send less, for example with compression`,
+    count: lostSegments,
+    harm: isHarmful ? { kind: 'blocked', clients: clientCount, millis: totalDelayMillis / clientCount } : null,
+    // Light loss must not be linked as the cause of a client's lag, so the clients are left out of its subjects.
     ...(!isHeavy && { subjects: [fault] }),
   };
 }
 
+/** The paths of the other client hosts that the same servers served during the fault without losing a segment. */
+function pathsOfHostsWithoutLoss(model: Model, fault: PathFault): Path[] {
+  const pathsByHost = groupBy(servedMeanwhile(model, fault, fault.millis), ({ host }) => host);
+  return [...pathsByHost.values()].filter((paths) => paths.every((path) => bothWays(path, 'lost') === 0)).flat();
+}
+
 /** What the lossy paths have in common. */
-function suspectLink({ hosts, servers, names }: Parties, areOthersFine: boolean): Message {
-  const serverHosts = unique(servers, ({ host }) => host).length;
-  if (hosts.length === 1 && (serverHosts > 1 || areOthersFine)) return message`the network link of ${names.client.short}`;
-  if (hosts.length > 1 && servers.length === 1 && !areOthersFine) return message`the network link of ${names.server.short}`;
+function suspectLink({ hosts, servers, names }: Parties, areOtherHostsFine: boolean): Message {
+  const serverHostCount = unique(servers, ({ host }) => host).length;
+  const pointsToClient = hosts.length === 1 && (serverHostCount > 1 || areOtherHostsFine);
+  if (pointsToClient) return message`the network link of ${names.client.short}`;
+
+  const pointsToServer = servers.length === 1 && hosts.length > 1 && !areOtherHostsFine;
+  if (pointsToServer) return message`the network link of ${names.server.short}`;
+
   return message`the network links between these hosts`;
 }

@@ -1,9 +1,11 @@
 import { message } from '../../../wording/message.ts';
 import { otherSide } from '../../entities/connections.ts';
-import type { Rule } from '../../findings/rule.ts';
+import type { OwnFields, Rule } from '../../findings/rule.ts';
 import { idleTimeoutAdvice } from '../../findings/wording/connection-advice.ts';
+import type { PathFault } from '../../inference/network/path-faults.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { idleBefore, perFault } from './shared/fault-finding.ts';
+import { idleBefore, type Parties, perFault } from './shared/fault-finding.ts';
 
 export const resetInTransit: Rule = {
   code: 'reset-in-transit',
@@ -17,31 +19,38 @@ export const resetInTransit: Rule = {
       "(connections.max.idle.ms in Java). TCP keepalive helps only if its interval is below the device's timeout; Java uses the " +
       "kernel's (net.ipv4.tcp_keepalive_time). If they were not idle, read that device's log.",
   },
-  find: (model) =>
-    perFault(model, ['reset', 'idle-reset'], ({ stalls, kind }, { names, clients, clientCount }) => {
-      const { client, server } = names;
-      const [ttl, usualTtl] = stalls[0]?.ttls ?? [0, 0];
-      const allegedSender = otherSide(stalls[0]?.sender ?? 'client');
-      const connections = say.pluralize(stalls.length, 'connection');
-      const interrupted = stalls.filter(({ millis }) => millis > 0).length;
-      const circumstances = say.joined(
-        ', and ',
-        kind === 'idle-reset' && idleBefore(model, stalls),
-        interrupted > 0 && message`${interrupted} had data in flight when the reset came`,
-      );
-      return {
-        title: message`a device on the path reset ${connections} of ${client.short} to ${server.short}`,
-        text: [
-          message`a device on the path reset ${connections} of ${client.full} to ${server.full}`,
-          message`the reset has TTL ${ttl}, while the ${allegedSender}'s packets have TTL ${usualTtl}`,
-          circumstances.length > 0 && circumstances,
-        ],
-        probableCause: kind === 'idle-reset' && message`a firewall's idle timeout had expired`,
-        action:
-          kind === 'idle-reset'
-            ? idleTimeoutAdvice(model, clients)
-            : message`look for the rule or limit that resets these connections in the firewall, NAT or load balancer between ${client.short} and ${server.short}`,
-        harm: kind === 'reset' || interrupted > 0 ? { kind: 'blocked', clients: clientCount, millis: 0 } : null,
-      };
-    }),
+  find: (model) => perFault(model, ['reset', 'idle-reset'], (fault, parties) => describe(model, fault, parties)),
 };
+
+/** Each reset is recorded as a stall. Its `sender` is the side that got the reset, and `millis` is how long data had been in flight. */
+function describe(model: Model, { stalls: resets, kind }: PathFault, { names, clients, clientCount }: Parties): OwnFields {
+  const [resetTtl, usualTtl] = resets[0]?.ttls ?? [0, 0];
+  const allegedSender = otherSide(resets[0]?.sender ?? 'client');
+  const interruptedCount = resets.filter(({ millis }) => millis > 0).length;
+  const harm = { kind: 'blocked', clients: clientCount, millis: 0 } as const;
+
+  const { client, server } = names;
+  const connections = say.pluralize(resets.length, 'connection');
+  const title = message`a device on the path reset ${connections} of ${client.short} to ${server.short}`;
+  const observations = [
+    message`a device on the path reset ${connections} of ${client.full} to ${server.full}`,
+    message`the reset has TTL ${resetTtl}, while the ${allegedSender}'s packets have TTL ${usualTtl}`,
+  ];
+  const interruption = interruptedCount > 0 ? message`${interruptedCount} had data in flight when the reset came` : null;
+
+  if (kind === 'idle-reset') {
+    return {
+      title,
+      text: [...observations, say.joined(', and ', idleBefore(model, resets), interruption)],
+      probableCause: message`a firewall's idle timeout had expired`,
+      action: idleTimeoutAdvice(model, clients),
+      harm: interruptedCount > 0 ? harm : null,
+    };
+  }
+  return {
+    title,
+    text: [...observations, interruption],
+    action: message`look for the rule or limit that resets these connections in the firewall, NAT or load balancer between ${client.short} and ${server.short}`,
+    harm,
+  };
+}

@@ -7,11 +7,16 @@ import { otherSide } from '../../entities/connections.ts';
 import type { OwnFields, Rule } from '../../findings/rule.ts';
 import { commonLibrary } from '../../findings/wording/client-settings.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
-import type { Cause } from '../../inference/network/causes.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { fromAndTo, type Parties, perFault, slowestProduce } from './shared/fault-finding.ts';
+
+/** A sender that is limited for less than this share of the time has spare throughput, so the limit explains no other finding. */
+const MIN_LIMITED_SHARE = 0.25;
+
+/** The side whose buffer was the limit. Without the window scale from the handshake, the size of the receive window is unknown. */
+type Bottleneck = 'sender' | 'receiver' | 'either' | 'unknown-scale';
 
 export const windowLimited: Rule = {
   code: 'window-limited',
@@ -37,38 +42,57 @@ export const windowLimited: Rule = {
 };
 
 function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
-  const total = (name: 'amount' | 'millis' | 'events' | 'confirmed' | 'contradicted') => sumOf(fault.episodes, (episode) => episode[name]);
   const sender = fault.episodes[0]?.sender ?? 'client';
-  const [from, to] = fromAndTo(parties, sender);
+  const bottleneck = bottleneckOf(fault);
+  const sentBytes = sumOf(fault.episodes, ({ amount }) => amount);
+  const roundTrips = sumOf(fault.episodes, ({ events }) => events);
+  const limitedMillis = sumOf(fault.episodes, ({ millis }) => millis);
   const rttMillis = maxOf(fault.paths, (path) => path.rttMillis ?? 0);
-  const flight = literal(bytesText(Math.round(total('amount') / total('events'))));
-  const rate = literal(`${bytesText(Math.round((1000 * total('amount')) / total('millis')))}/s`);
-  const produce = sender === 'client' && slowestProduce(model, fault, 2 * rttMillis);
-  const isScaleKnown = total('confirmed') + total('contradicted') > 0;
-  const suspects = isScaleKnown ? limitingSides(fault.causes, sender) : [sender, otherSide(sender)];
+  const isOftenLimited = limitedMillis >= MIN_LIMITED_SHARE * fault.millis;
+
+  const [from, to] = fromAndTo(parties, sender);
+  const flightSize = literal(bytesText(Math.round(sentBytes / roundTrips)));
+  const rate = literal(`${bytesText(Math.round((1000 * sentBytes) / limitedMillis))}/s`);
+  const produceClause = sender === 'client' ? slowestProduce(model, fault, 2 * rttMillis) : null;
+
   return {
     title: message`throughput from ${from.short} to ${to.short} was limited to ${rate} per connection`,
     text: [
-      message`only ${flight} from ${from.full} to ${to.full} were in flight per round trip of ${say.duration(rttMillis)}`,
-      say.joined(', and ', message`that limited each connection to ${rate}`, produce),
-      isScaleKnown
-        ? windowSentence(fault.causes, sender)
-        : message`the capture cannot tell which buffer or window was the limit, because it lacks the window scale from the handshake`,
+      message`only ${flightSize} from ${from.full} to ${to.full} were in flight per round trip of ${say.duration(rttMillis)}`,
+      say.joined(', and ', message`that limited each connection to ${rate}`, produceClause),
+      bottleneckSentence(bottleneck, sender),
     ],
-    action: bufferAdvice(model, parties.clients, suspects, sender),
-    // A sender that is seldom limited has spare throughput, so the limit explains no other finding.
-    ...(total('millis') >= fault.millis / 4 ? {} : { subjects: [] }),
+    action: bufferAdvice(model, parties.clients, suspectSides(bottleneck, sender), sender),
+    ...(!isOftenLimited && { subjects: [] }),
   };
 }
 
-function windowSentence(causes: readonly Cause[], sender: Side): Message | false {
-  if (!causes.includes('receive-buffer')) return message`the TCP receive window was not full, so the limit is at the ${sender}`;
-  return causes.length === 1 && message`the TCP receive window was full, so the limit is the ${otherSide(sender)}'s receive buffer`;
+function bottleneckOf({ episodes, causes }: PathFault): Bottleneck {
+  // These count the round trips with a full and with an underused receive window, which can be told only with the scale.
+  const isScaleKnown = episodes.some(({ confirmed, contradicted }) => confirmed + contradicted > 0);
+  if (!isScaleKnown) return 'unknown-scale';
+
+  if (!causes.includes('receive-buffer')) return 'sender';
+  return causes.length === 1 ? 'receiver' : 'either';
 }
 
-function limitingSides(causes: readonly Cause[], sender: Side): Side[] {
-  if (!causes.includes('receive-buffer')) return [sender];
-  return causes.length === 1 ? [otherSide(sender)] : [sender, otherSide(sender)];
+function bottleneckSentence(bottleneck: Bottleneck, sender: Side): Message | null {
+  switch (bottleneck) {
+    case 'sender':
+      return message`the TCP receive window was not full, so the limit is at the ${sender}`;
+    case 'receiver':
+      return message`the TCP receive window was full, so the limit is the ${otherSide(sender)}'s receive buffer`;
+    case 'unknown-scale':
+      return message`the capture cannot tell which buffer or window was the limit, because it lacks the window scale from the handshake`;
+    case 'either':
+      return null;
+  }
+}
+
+function suspectSides(bottleneck: Bottleneck, sender: Side): Side[] {
+  if (bottleneck === 'sender') return [sender];
+  if (bottleneck === 'receiver') return [otherSide(sender)];
+  return [sender, otherSide(sender)];
 }
 
 function bufferAdvice(model: Model, clients: readonly Client[], suspects: readonly Side[], sender: Side): Message {
@@ -86,10 +110,13 @@ function bufferAdvice(model: Model, clients: readonly Client[], suspects: readon
 /** A socket buffer, by the config that sets its size. */
 function bufferOf(model: Model, clients: readonly Client[], side: Side, buffer: 'send' | 'receive'): Message {
   if (side === 'server') return message`the broker's socket.${buffer}.buffer.bytes (needs a restart)`;
-  if (buffer === 'receive' && clients.some(({ nodeId }) => nodeId !== null))
-    return message`the follower's replica.socket.receive.buffer.bytes (needs a restart)`;
+
+  const isFollower = clients.some(({ nodeId }) => nodeId !== null);
+  if (isFollower && buffer === 'receive') return message`the follower's replica.socket.receive.buffer.bytes (needs a restart)`;
+
   const library = commonLibrary(model, clients);
   if (library === 'librdkafka') return message`the client's socket.${buffer}.buffer.bytes`;
   if (library === 'the Java client') return message`the client's ${buffer}.buffer.bytes`;
-  return message`the client's ${buffer} buffer${library === null ? message` (${buffer}.buffer.bytes, or your library's equivalent)` : ''}`;
+  if (library === null) return message`the client's ${buffer} buffer (${buffer}.buffer.bytes, or your library's equivalent)`;
+  return message`the client's ${buffer} buffer`;
 }

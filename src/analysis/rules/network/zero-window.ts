@@ -1,10 +1,13 @@
 import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings.ts';
-import { message } from '../../../wording/message.ts';
-import type { Rule } from '../../findings/rule.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import type { Stall } from '../../entities/connections.ts';
+import type { OwnFields, Rule } from '../../findings/rule.ts';
 import { runsOf } from '../../inference/episodes.ts';
-import { longestOf } from '../../inference/network/path-faults.ts';
+import type { PathFault } from '../../inference/network/path-faults.ts';
+import { longestOf } from '../../inference/network/stall-cases.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { fromAndTo, othersServed, perFault } from './shared/fault-finding.ts';
+import { fromAndTo, othersServed, type Parties, perFault } from './shared/fault-finding.ts';
 
 /** From this many pauses on, they are probably by design: a consumer that reads only while it polls, or a throttled producer. */
 const REGULAR_PAUSES = 3;
@@ -26,28 +29,47 @@ export const zeroWindow: Rule = {
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', 'throttled'],
   find: (model) =>
-    perFault(model, ['client-window', 'server-window'], (fault, parties, fields) => {
-      const { millis, presumedMillis, sender, outcome } = longestOf(fault.stalls);
-      const [writer, reader] = fromAndTo(parties, sender);
-      const pauses = runsOf(fault.stalls, -OVERLAP_MILLIS).length;
-      const boundOfOne = outcome === 'open' ? 'for at least' : 'for';
-      const bound = pauses > 1 ? message`${say.times(pauses)}, for up to` : boundOfOne;
-      const time = message`${bound} ${say.duration(millis)}`;
-      const isHarmful = presumedMillis >= (pauses < REGULAR_PAUSES ? TIMEOUT_MILLIS : REQUEST_TIMEOUT_MILLIS);
+    perFault(model, ['client-window', 'server-window'], (fault, parties, { subjects, server }) => {
+      const description = describe(model, fault, parties);
+      if (fault.kind === 'client-window') {
+        return {
+          ...description,
+          action: message`check ${parties.names.client.full} for a paused process, a long garbage collection or slow processing between polls`,
+          // A broker's problem can't explain why a client stopped reading.
+          explainedBy: [],
+        };
+      }
       return {
-        title: message`${reader.short} stopped reading from ${writer.short} ${time}`,
-        text: [
-          message`${reader.full} stopped reading from ${writer.full} ${time}`,
-          message`the reader's TCP receive window was closed (zero window), so the network was not at fault`,
-          othersServed(model, fault),
-        ],
-        action:
-          sender === 'server'
-            ? message`check ${reader.full} for a paused process, a long garbage collection or slow processing between polls`
-            : message`look for a long garbage collection, a stalled disk or a full request queue on ${reader.short}, and for a quota that throttles the client`,
-        harm: isHarmful ? { kind: 'blocked', clients: parties.clientCount, millis } : null,
-        // A broker's problem can't explain why a client stopped reading.
-        ...(sender === 'server' ? { explainedBy: [] } : { subjects: [...fields.subjects, fields.server] }),
+        ...description,
+        action: message`look for a long garbage collection, a stalled disk or a full request queue on ${parties.names.server.short}, and for a quota that throttles the client`,
+        // With the server as a subject, a finding about that broker can become the cause of this one.
+        subjects: [...subjects, server],
       };
     }),
 };
+
+function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
+  const longestStall = longestOf(fault.stalls);
+  // `runsOf` joins stalls up to a maximum gap. A negative gap requires them to overlap.
+  const pauseCount = runsOf(fault.stalls, -OVERLAP_MILLIS).length;
+  const harmfulMillis = pauseCount >= REGULAR_PAUSES ? REQUEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
+  const isHarmful = longestStall.presumedMillis >= harmfulMillis;
+
+  const [writer, reader] = fromAndTo(parties, longestStall.sender);
+  const howLong = durationPhrase(longestStall, pauseCount);
+  return {
+    title: message`${reader.short} stopped reading from ${writer.short} ${howLong}`,
+    text: [
+      message`${reader.full} stopped reading from ${writer.full} ${howLong}`,
+      message`the reader's TCP receive window was closed (zero window), so the network was not at fault`,
+      othersServed(model, fault),
+    ],
+    harm: isHarmful ? { kind: 'blocked', clients: parties.clientCount, millis: longestStall.millis } : null,
+  };
+}
+
+function durationPhrase(longestStall: Stall, pauseCount: number): Message {
+  const duration = say.duration(longestStall.millis);
+  if (pauseCount > 1) return message`${say.times(pauseCount)}, for up to ${duration}`;
+  return longestStall.outcome === 'open' ? message`for at least ${duration}` : message`for ${duration}`;
+}

@@ -7,14 +7,14 @@ import { type Message, message } from '../../../../wording/message.ts';
 import { type Connection, connectionsOf, type Stall } from '../../../entities/connections.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { atServers, type Finding, type OwnFields } from '../../../findings/rule.ts';
-import type { PathFault } from '../../../inference/network/path-faults.ts';
-import { faultsOf } from '../../../inference/network/path-faults.ts';
+import { faultsOf, type PathFault } from '../../../inference/network/path-faults.ts';
 import { clientsOf, hasDataWithin, type Path, pathsTo } from '../../../inference/network/paths.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
 import * as say from '../../../wording/say.ts';
 
-// Fields and phrases that all findings about network faults share.
+// Fields and phrases that all findings about network faults share. A fault consists of stalls (long waits of single connections) or of
+// episodes (series of short delays), on one or more paths between a client host and a server.
 
 /** Names for one end of a fault's paths: `short` for the title, and `full`, with client ids and addresses, for the text. */
 interface EndNames {
@@ -32,50 +32,6 @@ export interface Parties {
   readonly clientCount: number;
 }
 
-function partiesOf(model: Model, fault: PathFault): Parties {
-  const { kind, stalls, paths } = fault;
-  const hosts = unique(paths, ({ host }) => host);
-  const servers = unique(paths, ({ server }) => server);
-  // A cut path blocks all its clients, including those whose connections show no stall.
-  const connected = stalls.length === 0 || kind === 'cut' ? paths.flatMap((path) => clientsDuring(model, path, fault)) : [];
-  const clients = [...new Set([...connected, ...clientsOf(model, stalls)])];
-  const names = { client: clientNames(clients, hosts), server: serverNames(model, servers) };
-  return { clients, hosts, servers, names, clientCount: Math.max(clients.length, hosts.length) };
-}
-
-/** The clients of a path, except those whose connections on it were all opened after the fault or closed before it. */
-function clientsDuring(model: Model, { clients, server }: Path, { first, millis }: PathFault): Client[] {
-  const isOutside = (each: Connection) => (each.attempts > 0 && elapsed(first, each.first) > millis) || elapsed(each.ended, first) > 0;
-  return clients.filter((client) => {
-    const own = connectionsOf(model, client).filter((each) => each.server.address === server.address);
-    return own.length === 0 || !own.every(isOutside);
-  });
-}
-
-/** `clients "a" and "b" on 10.0.0.9`, or `host 10.0.0.9`. The path of a client behind a proxy begins at the proxy. */
-function clientNames(clients: readonly Client[], hosts: readonly string[]): EndNames {
-  const short = say.hostsInBrief(hosts);
-  // The snapshot length may have truncated a client id, which is then null.
-  const named = clients.filter(({ id }) => id !== null);
-  if (named.length === 0) return { short, full: say.hosts(hosts) };
-  const where = clients.every(({ host }) => hosts.includes(host)) ? 'on' : 'via';
-  return { short, full: message`${say.clientIds(named)} ${where} ${hosts.length === 1 ? say.list(hosts.map(say.host)) : short}` };
-}
-
-function serverNames(model: Model, servers: readonly Server[]): EndNames {
-  const [first, ...others] = servers as [Server, ...Server[]];
-  if (others.length === 0) return { short: say.listener(model, first, 'short'), full: say.listener(model, first) };
-  const { brokers } = atServers(model, servers);
-  if (brokers.every(({ nodeId }) => nodeId !== null))
-    return { short: brokers.length > 2 ? say.pluralize(brokers.length, 'broker') : say.brokers(brokers), full: say.brokers(brokers) };
-  return { short: say.pluralize(servers.length, 'server'), full: message`servers ${say.list(servers.map(say.server))}` };
-}
-
-/** The sender's and the receiver's names. */
-export function fromAndTo({ names }: Parties, sender: Side | null | undefined): [from: EndNames, to: EndNames] {
-  return sender === 'server' ? [names.server, names.client] : [names.client, names.server];
-}
-
 /** One finding for each fault of these kinds. `describe` gets the fields that it may override. */
 export function perFault(
   model: Model,
@@ -89,23 +45,82 @@ export function perFault(
   });
 }
 
+function partiesOf(model: Model, fault: PathFault): Parties {
+  const { kind, stalls, paths } = fault;
+  const hosts = unique(paths, ({ host }) => host);
+  const servers = unique(paths, ({ server }) => server);
+
+  // Episodes are measured for a whole path. A cut path blocks all its clients, including those whose connections show no stall.
+  const affectsWholePaths = stalls.length === 0 || kind === 'cut';
+  const pathClients = affectsWholePaths ? paths.flatMap((path) => clientsDuring(model, path, fault)) : [];
+  const clients = [...new Set([...pathClients, ...clientsOf(model, stalls)])];
+
+  const names = { client: clientNames(clients, hosts), server: serverNames(model, servers) };
+  return { clients, hosts, servers, names, clientCount: Math.max(clients.length, hosts.length) };
+}
+
+/** The clients of a path, except those whose connections on it were all opened after the fault or closed before it. */
+function clientsDuring(model: Model, { clients, server }: Path, fault: PathFault): Client[] {
+  return clients.filter((client) => {
+    const connections = connectionsOf(model, client).filter((each) => each.server.address === server.address);
+    return connections.length === 0 || connections.some((each) => mayBeOpenDuring(each, fault));
+  });
+}
+
+function mayBeOpenDuring({ attempts: synCount, first, ended }: Connection, fault: PathFault): boolean {
+  const isOpenedAfter = synCount > 0 && elapsed(fault.first, first) > fault.millis;
+  const isClosedBefore = elapsed(ended, fault.first) > 0;
+  return !isOpenedAfter && !isClosedBefore;
+}
+
+/** `clients "a" and "b" on 10.0.0.9`, or `host 10.0.0.9`. The path of a client behind a proxy begins at the proxy. */
+function clientNames(clients: readonly Client[], hosts: readonly string[]): EndNames {
+  const short = say.hostsInBrief(hosts);
+  // The snapshot length may have truncated a client id, which is then null.
+  const namedClients = clients.filter(({ id }) => id !== null);
+  if (namedClients.length === 0) return { short, full: say.hosts(hosts) };
+
+  const isBehindProxy = clients.some(({ host }) => !hosts.includes(host));
+  const place = hosts.length === 1 ? say.list(hosts.map(say.host)) : short;
+  return { short, full: message`${say.clientIds(namedClients)} ${isBehindProxy ? 'via' : 'on'} ${place}` };
+}
+
+function serverNames(model: Model, servers: readonly Server[]): EndNames {
+  const [first, ...others] = servers as [Server, ...Server[]];
+  if (others.length === 0) return { short: say.listener(model, first, 'short'), full: say.listener(model, first) };
+
+  const { brokers } = atServers(model, servers);
+  if (brokers.every(({ nodeId }) => nodeId !== null))
+    return { short: brokers.length > 2 ? say.pluralize(brokers.length, 'broker') : say.brokers(brokers), full: say.brokers(brokers) };
+  return { short: say.pluralize(servers.length, 'server'), full: message`servers ${say.list(servers.map(say.server))}` };
+}
+
+/** The sender's and the receiver's names. */
+export function fromAndTo({ names }: Parties, sender: Side | null | undefined): [from: EndNames, to: EndNames] {
+  return sender === 'server' ? [names.server, names.client] : [names.client, names.server];
+}
+
 function faultFields(model: Model, fault: PathFault, { clients, hosts, servers }: Parties) {
   const { stalls, episodes, first, millis, kind } = fault;
   const [{ host, server }] = fault.paths;
+
+  // The fault can explain other findings for as long as its stalls may have lasted. `millis` is NaN in a capture without times.
   const presumedMillis = maxOf(stalls, (stall) => elapsed(first, stall.first) + stall.presumedMillis);
-  // Drops of idle connections may be far apart in time, so they must not explain symptoms that occur in between.
-  const isLasting = kind !== 'idle-drop' || stalls.length === 1;
+  const effectMillis = Number.isNaN(millis) ? 0 : Math.max(millis, presumedMillis);
+  // Drops of idle connections may be far apart in time, so they must not explain what their clients suffer in between.
+  const isIntermittent = kind === 'idle-drop' && stalls.length > 1;
+
   return {
     count: stalls.length + sumOf(episodes, ({ events }) => events),
     first,
     last: spanOf([...stalls, ...episodes]).last,
-    until: instantAt(secondsOf(first) + (Math.max(millis, presumedMillis) || 0) / 1000),
+    until: instantAt(secondsOf(first) + effectMillis / 1000),
     client: stalls[0]?.client ?? host,
     server: stalls[0]?.server ?? server,
     ...(clients[0] && { clientId: clients[0].id }),
     about: { clients, hosts, ...atServers(model, servers) },
     evidence: evidenceOf(fault, servers),
-    subjects: [fault, ...(isLasting ? [...clients, ...fault.paths] : [])],
+    subjects: isIntermittent ? [fault] : [fault, ...clients, ...fault.paths],
   } satisfies Partial<Finding>;
 }
 
@@ -153,8 +168,12 @@ export function othersServed(model: Model, fault: PathFault): Message | null {
  * measured, so it is used only if there is no other.
  */
 export function idleBefore({ capture }: Model, stalls: readonly Stall[]): Message {
-  const whole = stalls.filter(({ first, idleMillis }) => elapsed(capture.start, first) - idleMillis > 1);
-  const millis = (whole.length > 0 ? whole : stalls).map(({ idleMillis }) => idleMillis).reduce((one, other) => Math.min(one, other));
-  const which = stalls.length === 1 ? 'connection' : say.pluralize(stalls.length, 'connection');
-  return message`the ${which} had been idle for ${say.duration(millis)}${whole.length === 1 && stalls.length === 1 ? '' : ' or more'}`;
+  // The margin of a millisecond allows for rounding.
+  const fullyMeasured = stalls.filter(({ first, idleMillis }) => elapsed(capture.start, first) - idleMillis > 1);
+  const candidates = fullyMeasured.length > 0 ? fullyMeasured : stalls;
+  const shortestMillis = candidates.map(({ idleMillis }) => idleMillis).reduce((one, other) => Math.min(one, other));
+  const isExact = stalls.length === 1 && fullyMeasured.length === 1;
+
+  const connections = stalls.length === 1 ? 'connection' : say.pluralize(stalls.length, 'connection');
+  return message`the ${connections} had been idle for ${say.duration(shortestMillis)}${isExact ? '' : ' or more'}`;
 }

@@ -1,0 +1,93 @@
+import { groupBy, lastWhere, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { type Episode, STALL_MILLIS, type StallEvidence } from '../../../pipeline/tcp/connection-facts.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { IDLE_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
+import { peerHost, type Stall } from '../../entities/connections.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { runsOf, type Timed } from '../episodes.ts';
+import type { StallCase } from './causes.ts';
+import { hasDataWithin, type Path, stalls } from './paths.ts';
+
+// Collects the circumstances of stalls with unacknowledged data, from which causes.ts decides what caused them.
+
+/** If random loss would produce fewer stalls of some length than this per episode, a stall of that length has another cause. */
+const MIN_EXPECTED_STALLS = 0.01;
+
+/** `simultaneousStalls` are on one path, and sorted by time. */
+export function stallCaseOf(
+  model: Model,
+  simultaneousStalls: NonEmpty<Stall>,
+  path: Path,
+  { isLikelyByLoss }: Pick<StallCase, 'isLikelyByLoss'>,
+): StallCase {
+  const span = extent(simultaneousStalls.map(presumedSpan) as NonEmpty<Timed>);
+  const { evidence, sender } = longestOf(simultaneousStalls);
+  const directionFromReceiver = sender === 'client' ? path.toClient : path.toServer;
+
+  const { byHost, byServer } = activeFailures(model);
+  const failuresOfHost = byHost.get(path.host) ?? [];
+  const failuresOfServer = byServer.get(path.server.address) ?? [];
+
+  return {
+    ...(evidence as StallEvidence),
+    isIpv6: path.server.isIpv6,
+    isLikelyByLoss,
+    wereIdle: simultaneousStalls.every(({ idleMillis, outcome }) => idleMillis >= STALL_MILLIS && outcome !== 'recovered'),
+    wasIdleLong: simultaneousStalls[0].idleMillis >= IDLE_MILLIS,
+    isPathWorking: hasDataWithin(directionFromReceiver, span.first, span.millis + RECOVERY_MILLIS),
+    didActiveFail: overlapsAny(span, failuresOfHost) || overlapsAny(span, failuresOfServer),
+  };
+}
+
+/** The periods in which active (not idle) connections stalled on a path that delivered nothing. */
+const activeFailures = memoized((model) => {
+  const activeStalls = stalls(model).filter(({ evidence, idleMillis }) => evidence?.delivered === 'nothing' && idleMillis < STALL_MILLIS);
+  return { byHost: periodsBy(activeStalls, peerHost), byServer: periodsBy(activeStalls, ({ server }) => server.address) };
+});
+
+/** For each key, the periods that its stalls cover. Stalls that overlap form one period. */
+function periodsBy(sortedStalls: readonly Stall[], keyOf: (stall: Stall) => string): Map<string, Timed[]> {
+  const periods = new Map<string, Timed[]>();
+  for (const [key, group] of groupBy(sortedStalls, keyOf)) periods.set(key, runsOf(group.map(presumedSpan), 0).map(extent));
+  return periods;
+}
+
+/** `periods` are sorted and disjoint, so only the last one that begins before the span's end needs to be checked. */
+function overlapsAny(span: Timed, periods: readonly Timed[]): boolean {
+  const period = lastWhere(periods, ({ first }) => elapsed(span.first, first) <= span.millis);
+  return period !== undefined && elapsed(period.first, span.first) <= period.millis;
+}
+
+/** Whether an episode of random packet loss is likely to have produced a stall of this length. */
+export function isExplainedByLoss(stall: Stall, episode: Episode): boolean {
+  const isDuringEpisode = elapsed(stall.first, episode.first) < STALL_MILLIS && elapsed(episode.last, stall.first) < STALL_MILLIS;
+  if (episode.kind !== 'loss' || !isDuringEpisode) return false;
+
+  // Each retransmission timeout doubles the wait, and happens if either the segment or its ACK is lost.
+  const { amount: lostSegments, chances: sentSegments } = episode;
+  const timeoutsInARow = Math.log2(stall.presumedMillis / MIN_RTO_MILLIS);
+  const timeoutProbability = (2 * lostSegments) / sentSegments;
+  const expectedStalls = sentSegments * timeoutProbability ** timeoutsInARow;
+  return expectedStalls >= MIN_EXPECTED_STALLS;
+}
+
+/** Groups the stalls that may have overlapped. `stalls` must be sorted by time. */
+export function groupSimultaneous(stalls: readonly Stall[]): NonEmpty<Stall>[] {
+  const spans = stalls.map((stall) => ({ ...presumedSpan(stall), stall }));
+  return runsOf(spans, STALL_MILLIS).map((run) => run.map(({ stall }) => stall) as NonEmpty<Stall>);
+}
+
+export function longestOf(stalls: readonly Stall[]): Stall {
+  return stalls.reduce((longest, stall) => (stall.millis > longest.millis ? stall : longest));
+}
+
+/** The longest that a stall can have lasted: until its next retransmission was due. */
+function presumedSpan({ first, presumedMillis }: Stall): Timed {
+  return { first, millis: presumedMillis };
+}
+
+/** The period from the start of the first item to the latest end of any. */
+export function extent(run: NonEmpty<Timed>): Timed {
+  const [{ first }] = run;
+  return { first, millis: maxOf(run, (item) => elapsed(first, item.first) + item.millis) };
+}
