@@ -6,8 +6,8 @@ import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import { type Broker, brokerAt, clusterIdOf } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import { alternates } from './alterations.ts';
 import type { Changes } from './batches.ts';
-import { alternates } from './config-harm.ts';
 
 /** A new value in the properties files of some brokers. */
 export interface StaticChange {

@@ -7,7 +7,7 @@ import type { Finding, Rule } from '../../findings/rule.ts';
 import { authorMessage, configsInShort, configsMessage, unconfirmedSentence, verbOf } from '../../findings/wording/config-changes.ts';
 import { endSentences } from '../../findings/wording/config-outcomes.ts';
 import { type Changes, senderKeyOf } from '../../inference/configs/batches.ts';
-import { conflictingWrites } from '../../inference/configs/config-harm.ts';
+import { conflictingWrites } from '../../inference/configs/conflicting-writes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { changeFinding } from './shared/change-finding.ts';

@@ -15,8 +15,8 @@ import {
   resourcesInShort,
   unconfirmedSentence,
 } from '../../findings/wording/config-changes.ts';
+import { alterations } from '../../inference/configs/alterations.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
-import { alterations } from '../../inference/configs/config-harm.ts';
 import { type Override, overridesOf } from '../../inference/configs/overrides.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';

@@ -12,8 +12,9 @@ import {
   unconfirmedSentence,
 } from '../../findings/wording/config-changes.ts';
 import { inSentences } from '../../findings/wording/sentences.ts';
+import { alterations } from '../../inference/configs/alterations.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
-import { alterations, cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
+import { cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { findingWithOutcome } from './shared/change-finding.ts';
@@ -32,14 +33,14 @@ export const configsReset: Rule = {
   },
 };
 
-function describe(model: Model, { changes, parts: changesOfOneRequest }: Batch): Finding {
+function describe(model: Model, { changes, parts }: Batch): Finding {
   const [first] = changes;
   const edits = requestedEdits(changes);
   const isDeliberate = changes.every((change) => isDeliberateUndo(change, edits));
   const isRetentionCut = changes.some((change) => cutsRetention(change, model));
   const risk = changes.map((change) => riskOf(change, model)).find(Boolean);
 
-  const lostOverrides = changesOfOneRequest ? say.list(changesOfOneRequest.map(lostMessage)) : keysMessage(changes);
+  const lostOverrides = parts ? say.list(parts.map(lostMessage)) : keysMessage(changes);
   const fallback = changes.length === 1 ? fallbackMessage(first.resource, first.to) : literal('the default');
   const finding = findingWithOutcome(model, changes, {
     title: message`AlterConfigs reset ${configsInShort(changes)} to ${fallback}`,

@@ -1,0 +1,57 @@
+import { type ConfigChange, MAX_LAG_MILLIS, mayHaveEffect, type ResourceDescription } from '../../../configs/facts.ts';
+import type { ConfigValue } from '../../../configs/values.ts';
+import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
+import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
+import { brokerAt } from '../../entities/brokers.ts';
+import { type Model, memoized } from '../../model/model.ts';
+
+/** The changes that somebody made to an existing resource during the capture, and that may have had an effect. */
+export const alterations = memoized((model) => model.configs.changes().filter((change) => isAlteration(change, model)));
+
+function isAlteration(change: ConfigChange, model: Model): boolean {
+  const { by: request, op, effect, inherited, from, to, at } = change;
+  if (op === 'CREATE' || !mayHaveEffect(change) || inherited.length > 0) return false;
+  if (request !== null) return true;
+
+  // Without a request, the change is inferred from responses or from the metadata log, which can mislead.
+  if (effect !== 'changed' || isOnlyDisagreement(change, model) || alternates(change)) return false;
+
+  const isDynamic = [from, to].some(({ isSet, source }) => isSet || source === DYNAMIC_DEFAULT_BROKER_CONFIG);
+  // A starting broker fetches the old metadata log, which has changes from long before the capture.
+  const predatesCapture = elapsed(at, model.capture.start) > MAX_LAG_MILLIS;
+  return isDynamic && !predatesCapture;
+}
+
+/** Whether a value keeps going back and forth without requests. The address then has several clusters behind it. */
+export function alternates(change: ConfigChange): boolean {
+  const { previous, next } = change;
+  const hasUndo = [previous, change, next].some((each) => each?.isUndo);
+  if (!hasUndo) return false;
+
+  // It takes three changes in a row to tell alternation from a single undo.
+  const lacksRequest = (other: ConfigChange | null | undefined) => other?.by === null;
+  const isFirstOfThree = lacksRequest(next?.next);
+  const isSecondOfThree = previous !== null && lacksRequest(next);
+  const isLastOfThree = lacksRequest(previous?.previous);
+  return isFirstOfThree || isSecondOfThree || isLastOfThree;
+}
+
+/**
+ * Whether an apparent change is only a disagreement: two brokers keep reporting different values, and neither was seen to change. Then we
+ * can't tell which value is older.
+ */
+function isOnlyDisagreement({ resource, key, from, to, at, server, evidence, previous, next }: ConfigChange, model: Model): boolean {
+  const isOnlyChange = previous === null && next === null;
+  if (resource.type !== TOPIC || !isOnlyChange || evidence.includes('metadata-log')) return false;
+
+  const descriptions = model.configs.get(resource.type, resource.name, server)?.descriptions ?? [];
+  const reportsOf = ({ value }: ConfigValue) => descriptions.filter(({ configs }) => isSameValue(configs.get(key)?.value ?? null, value));
+  const oldValueReports = reportsOf(from);
+  const newValueReports = reportsOf(to);
+
+  const outlastsPropagation = ({ last }: ResourceDescription) => elapsed(at, last) >= PROPAGATION_MILLIS;
+  const bothValuesPersist = oldValueReports.some(outlastsPropagation) && newValueReports.some(outlastsPropagation);
+  return bothValuesPersist && oldValueReports.every((report) => brokerAt(model, report.server) !== brokerAt(model, server));
+}

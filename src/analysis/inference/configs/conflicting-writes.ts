@@ -1,0 +1,50 @@
+import type { NonEmpty } from '../../../base/collections.ts';
+import type { ConfigChange } from '../../../configs/facts.ts';
+import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
+import { memoized } from '../../model/model.ts';
+import { alterations } from './alterations.ts';
+import type { Changes } from './batches.ts';
+
+/** Two clients that undo each other's change only once may have coordinated that. */
+const MIN_CONFLICTING_CHANGES = 4;
+
+/** Series of changes in which two clients take turns, and at least one of them restores its own value. */
+export const conflictingWrites = memoized((model): Changes[] => {
+  const conflicts: Changes[] = [];
+  const visited = new Set<ConfigChange>();
+  for (const first of alterations(model)) {
+    if (first.by === null || first.next === null || visited.has(first)) continue;
+
+    const series = alternatingSeriesFrom(first);
+    if (series.length < MIN_CONFLICTING_CHANGES) continue;
+
+    for (const change of series) visited.add(change);
+    if (restoresOwnValue(series)) conflicts.push(series);
+  }
+  return conflicts;
+});
+
+/** The changes of a config from `first` on, for as long as their senders go A, B, A, B. A new topic ends the series. */
+function alternatingSeriesFrom(first: ConfigChange): Changes {
+  const series: NonEmpty<ConfigChange> = [first];
+  for (let change = first.next; change?.by && change.op !== 'CREATE'; change = change.next) {
+    const isSameSenderAgain = senderOf(change) === senderOf(series.at(-1));
+    const isThirdSender = series.length > 1 && senderOf(change) !== senderOf(series.at(-2));
+    if (isSameSenderAgain || isThirdSender) break;
+    series.push(change);
+  }
+  return series;
+}
+
+function senderOf(change: ConfigChange | undefined): string | null {
+  return change?.by ? `${change.by.client.serial} ${change.by.principal}` : null;
+}
+
+/** Whether, in a later turn, a sender repeats its previous value or deletes the override. */
+function restoresOwnValue(series: Changes): boolean {
+  return series.some(({ to }, index) => {
+    const previousTurn = series[index - 2];
+    if (previousTurn === undefined) return false;
+    return to.isSet === false || isSameValue(to.value, previousTurn.to.value);
+  });
+}
