@@ -1,6 +1,7 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
-import { ABNORMAL, after, type Column, name, numberList, table } from '../../../src/analysis/queries/shared/table.ts';
+import { name, numberList } from '../../../src/analysis/queries/shared/cells.ts';
+import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../../../src/analysis/queries/shared/table.ts';
 import { type Extras, TablePrinter } from '../../../src/output/tables/table.ts';
 import { createTheme } from '../../../src/output/theme.ts';
 import type { Section } from '../../../src/wording/description.ts';
@@ -12,7 +13,7 @@ const columns: Column<readonly [string, number]>[] = [
 ];
 
 function linesOf(maxRows: number, lags: Record<string, number>): [string[], Section['omittedLines']] {
-  const weightOf = ([id, lag]: readonly [string, number]) => (id === 'stuck' ? ABNORMAL : lag);
+  const weightOf = ([id, lag]: readonly [string, number]) => (id === 'stuck' ? ABNORMAL_WEIGHT : lag);
   const { rows = [], omittedLines } = table({ style: { maxRows } }, 'Readers', Object.entries(lags), columns, { weightOf });
   return [rows.map(({ cells }) => cells.map((cell) => messageText(cell)).join(': ')), omittedLines];
 }
@@ -29,7 +30,7 @@ test('equal rows are folded only in a section that is too long', (t) => {
 test('a folded row is abnormal if any of its items is', (t) => {
   const items = Object.entries({ a: 5, stuck: 5, c: 9 });
   const { rows = [] } = table({ style: { maxRows: 2 } }, 'Readers', items, columns, {
-    weightOf: ([id]) => (id === 'stuck' ? ABNORMAL : 0),
+    weightOf: ([id]) => (id === 'stuck' ? ABNORMAL_WEIGHT : 0),
   });
   t.deepEqual(
     rows.map(({ isAbnormal }) => isAbnormal),
@@ -39,10 +40,10 @@ test('a folded row is abnormal if any of its items is', (t) => {
 
 type Read = readonly [client: string, topic: string, partitions: number[], errors: number];
 const readColumns: Column<Read>[] = [
-  { heading: 'client', of: ([id]) => name('client', id), ifSame: after('client') },
-  { heading: 'topic', of: ([, topic]) => name('topic', topic), ifSame: after('topic') },
+  { heading: 'client', of: ([id]) => name('client', id), noteIfSame: prefixedWith('client') },
+  { heading: 'topic', of: ([, topic]) => name('topic', topic), noteIfSame: prefixedWith('topic') },
   { heading: 'partitions', of: ([, , indexes]) => numberList(indexes) },
-  { heading: 'errors', of: ([, , , errors]) => errors, isRare: true },
+  { heading: 'errors', of: ([, , , errors]) => errors, omitIfAllZero: true },
 ];
 const a: Read = ['a', 'orders', [0], 0];
 const b: Read = ['b', 'orders', [1], 0];

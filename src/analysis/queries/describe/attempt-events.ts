@@ -1,10 +1,12 @@
-import { countWhile, groupByFields, unique } from '../../../base/collections.ts';
+import { countWhile, groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { connectionCount, hasDroppedPeers } from '../../entities/connection-counts.ts';
-import { brokersOnHost, type Connection, isForKafka, resolved } from '../../entities/connections.ts';
+import { brokersOnHost, type Connection, isForKafka } from '../../entities/connections.ts';
+import type { Sentences } from '../../findings/rule.ts';
 import { attemptsSentence, beginningOf, brokerHostSentence, wasIdle } from '../../findings/wording/attempts.ts';
 import { range } from '../../findings/wording/range.ts';
 import { failedConnections, isHelloGivenUp } from '../../inference/connections/failed-attempts.ts';
@@ -12,9 +14,32 @@ import { lacksOneDirection } from '../../inference/coverage.ts';
 import * as say from '../../wording/say.ts';
 import { connectionsAbout, lookup, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { keysOf, type Subjects, soleClient } from '../shared/subjects.ts';
+import { lookupKeysOf, type Subjects, soleClient } from '../shared/subjects.ts';
 import { hasOtherClients } from './connection-section.ts';
-import type { Event } from './events.ts';
+import type { PageEvent } from './events.ts';
+
+/** When a list of events is too long, a failed attempt counts half as much as an error response or a closed connection. */
+const WEIGHT_PER_ATTEMPT = 0.5;
+
+/** One event for each set of connections that failed in the same way before they carried a Kafka request. */
+export function failedAttempts(facts: ScopeFacts, subjects: Subjects): PageEvent[] {
+  const attempts = attemptsAbout(facts, lookupKeysOf(subjects))
+    .map((attempt): Connection => (isIgnoredSyn(facts, attempt) ? { ...attempt, outcome: 'unanswered' } : attempt))
+    .filter((attempt) => hasFailed(attempt) && isWorthListing(facts, subjects, attempt));
+
+  const isBrokerPage = subjects.brokers.length > 0;
+  const kindOf = (attempt: Connection) => [
+    `${attempt.server}`,
+    attempt.outcome,
+    beginningOf(attempt),
+    isBrokerPage ? 'any host' : attempt.host,
+  ];
+  return groupByFields(attempts, kindOf).map((similarAttempts) => ({
+    ...spanOf(similarAttempts.map(({ first }) => first)),
+    weight: connectionCount(similarAttempts) * WEIGHT_PER_ATTEMPT,
+    text: () => attemptSentences(facts, subjects, similarAttempts),
+  }));
+}
 
 /** Connections without a Kafka request have no client id, so only their host relates them to a client. */
 const attemptsAbout = lookup(
@@ -29,6 +54,31 @@ const silentServers = oncePerCapture(
   ({ connections }) => new Set(connections.flatMap(({ outcome, server }) => (outcome === 'unanswered' ? server : []))),
 );
 
+/** A single SYN without an answer proves little, unless the same server has also ignored retransmitted ones. */
+function isIgnoredSyn(facts: ScopeFacts, { server, attempts: synCount, answer, clientBytes, serverBytes }: Connection): boolean {
+  const hasOnlySyns = synCount > 0 && answer === null && clientBytes + serverBytes === 0;
+  return hasOnlySyns && silentServers(facts).has(server);
+}
+
+function hasFailed(attempt: Connection): boolean {
+  if (attempt.outcome === 'open') return false;
+  return attempt.serverBytes === 0 || attempt.outcome === 'closed-by-server' || isHelloGivenUp(attempt);
+}
+
+function isWorthListing(facts: ScopeFacts, subjects: Subjects, attempt: Connection): boolean {
+  const isBrokerPage = subjects.brokers.length > 0;
+  if (attempt.outcome === 'closed-by-client') {
+    // A client that closes an idle connection has not failed.
+    if (wasIdle(attempt)) return false;
+    // A broker's page has the health checks among its findings.
+    if (isBrokerPage && isHealthCheck(facts, attempt)) return false;
+  }
+
+  // Only brokers and controllers connect to a controller, so such an attempt is from another process on the client's host.
+  if (!isBrokerPage && brokerAt(facts.model, attempt.server).isController) return false;
+  return !lacksOneDirection(facts.model, attempt);
+}
+
 const healthChecksAt = lookup(
   ({ findings }) => findings.filter(({ row, wording }) => row.code === 'health-checks' && wording.routine !== null),
   ({ linked }) => linked.finding.about.servers ?? [],
@@ -38,79 +88,58 @@ function isHealthCheck(facts: ScopeFacts, { host, server, clientBytes }: Connect
   return clientBytes === 0 && healthChecksAt(facts, [server]).some(({ linked }) => linked.finding.about.hosts?.includes(host));
 }
 
-export function failedAttempts(facts: ScopeFacts, subjects: Subjects): Event[] {
-  const { model } = facts;
-  const isFailed = (each: Connection) =>
-    each.outcome !== 'open' && (each.serverBytes === 0 || each.outcome === 'closed-by-server' || isHelloGivenUp(each));
-  // A single SYN without an answer proves little, unless the same server has also ignored retransmitted ones.
-  const silent = silentServers(facts);
-  const isIgnored = (each: Connection) =>
-    silent.has(each.server) && each.attempts > 0 && each.answer === null && each.clientBytes + each.serverBytes === 0;
-  // A client that closes an idle connection has not failed. A broker's page has the health checks among its findings.
-  const isRoutine = (each: Connection) =>
-    each.outcome === 'closed-by-client' && (wasIdle(each) || (subjects.brokers.length > 0 && isHealthCheck(facts, each)));
-  // Only brokers and controllers connect to a controller.
-  const isOfOtherProcess = (each: Connection) => subjects.brokers.length === 0 && brokerAt(model, each.server).isController;
-  const failed = attemptsAbout(facts, keysOf(subjects))
-    .map((each): Connection => (isIgnored(each) ? { ...each, outcome: 'unanswered' } : each))
-    .filter((each) => isFailed(each) && !isRoutine(each) && !isOfOtherProcess(each) && !lacksOneDirection(model, each));
-  const own = new Set(subjects.clients);
-  const isShared = (host: string) => own.size > 0 && hasOtherClients(facts, host, own);
-  return groupByFields(failed, (each) => [`${each.server}`, each.outcome, beginningOf(each), subjects.brokers.length > 0 || each.host]).map(
-    (alike) => ({
-      ...spanOf(alike.map(({ first }) => first)),
-      weight: connectionCount(alike) / 2,
-      text: () => {
-        const hosts = unique(alike, ({ host }) => host);
-        return [
-          attemptsSentence(model, alike),
-          brokerHostSentence(model, alike) || unlistedSentence(facts, alike[0]),
-          nextConnectionSentence(facts, soleClient(subjects), alike),
-          hosts.some(isShared) && literal('other clients run on that host too, and may have opened these connections'),
-        ];
-      },
-    }),
-  );
+function attemptSentences(facts: ScopeFacts, subjects: Subjects, attempts: NonEmpty<Connection>): Sentences {
+  const pageClients = new Set(subjects.clients);
+  const hosts = unique(attempts, ({ host }) => host);
+  const isHostShared = pageClients.size > 0 && hosts.some((host) => hasOtherClients(facts, host, pageClients));
+
+  return [
+    attemptsSentence(facts.model, attempts),
+    brokerHostSentence(facts.model, attempts) || unlistedAddressSentence(facts, attempts[0]),
+    nextConnectionSentence(facts, soleClient(subjects), attempts),
+    isHostShared && literal('other clients run on that host too, and may have opened these connections'),
+  ];
 }
 
-/** How long a client stayed without any connection while its host retransmitted a SYN. */
-function nextConnectionSentence(facts: ScopeFacts, client: Client | undefined, failed: readonly Connection[]): Message | false {
-  if (failed.some(hasDroppedPeers) || (client && facts.model.network.withDroppedConnections.has(client))) return false;
-  const own = inOrder(connectionsAbout(facts, [client]));
-  const ends = own.flatMap(({ ended }) => ended ?? []).sort(compareTimes);
-  const delays = failed.flatMap(({ first, last, attempts }) => {
-    const opened = countWhile(own, (each) => isAfter(first, each.first));
-    const next = own[opened];
-    const wasDisconnected = opened === countWhile(ends, (end) => isAfter(first, end));
-    return attempts > 1 && wasDisconnected && next?.attempts && isAfter(next.first, last) ? elapsed(first, next.first) : [];
-  });
-  return (
-    delays.length > 0 &&
-    message`during ${say.number(delays.length)} of these attempts the client had no connection; it reached a broker only ${range(delays, say.duration)} after the attempt began`
-  );
-}
+function unlistedAddressSentence({ brokers }: ScopeFacts, { broker }: Connection): Message | null {
+  if (broker.nodeId !== null) return null;
 
-/** An advertised host name may stand for any address, so this needs brokers that are all advertised by their addresses. */
-function unlistedSentence({ brokers }: ScopeFacts, { broker }: Connection): Message | false {
-  const listed = brokers.members.filter((each) => brokers.listeners.has(each));
-  if (broker.nodeId !== null || listed.length === 0 || listed.some(({ servers }) => servers.length === 0)) return false;
-  const addresses = listed.flatMap(({ servers }) => servers.map(say.server));
+  // An advertised host name may stand for any address, so the addresses of all listed brokers must be known.
+  const listedBrokers = brokers.members.filter((each) => brokers.listeners.has(each));
+  if (listedBrokers.length === 0 || listedBrokers.some(({ servers }) => servers.length === 0)) return null;
+
+  const addresses = listedBrokers.flatMap(({ servers }) => servers.map(say.server));
   return message`that address is not one of the brokers that Metadata listed (${say.list(addresses)}); clients get such an address from bootstrap.servers or from earlier Metadata`;
 }
 
-const alertsAbout = lookup(
-  ({ model, scope }) =>
-    [...model.connections.tls.values()].flatMap(({ facts, connections, last }) => {
-      const { alert, first, host, server } = resolved(model, facts);
-      return alert && scope.overlaps(first, last) ? { alert, first, last, host, server, connections } : [];
-    }),
-  ({ host, server }, { model }) => [host, brokerAt(model, server)],
-);
+/** How long a client stayed without any connection while its host retransmitted a SYN. */
+function nextConnectionSentence(facts: ScopeFacts, client: Client | undefined, attempts: readonly Connection[]): Message | null {
+  if (client === undefined) return null;
+  const wereConnectionsDropped = attempts.some(hasDroppedPeers) || facts.model.network.withDroppedConnections.has(client);
+  if (wereConnectionsDropped) return null;
 
-export function tlsAlerts(facts: ScopeFacts, subjects: Subjects): Event[] {
-  const { model } = facts;
-  return alertsAbout(facts, keysOf(subjects)).map(({ alert, first, last, server, connections }) => {
-    const where = message`${say.pluralize(connections, 'TLS connection')} to ${say.listener(model, server)}`;
-    return { first, last, weight: connections, text: () => [message`on ${where}, the ${alert.from} ${literal(alert.words)}`] };
-  });
+  const connections = inOrder(connectionsAbout(facts, [client]));
+  const closeTimes = connections.flatMap(({ ended }) => ended ?? []).sort(compareTimes);
+  const delays = attempts.flatMap((attempt) => millisUntilConnected(attempt, connections, closeTimes) ?? []);
+  if (delays.length === 0) return null;
+
+  return message`during ${say.number(delays.length)} of these attempts the client had no connection; it reached a broker only ${range(delays, say.duration)} after the attempt began`;
+}
+
+/** From a failed attempt to the client's next connection; null if it had a connection meanwhile. Both lists are sorted by time. */
+function millisUntilConnected(
+  failed: Connection,
+  connections: readonly Connection[],
+  closeTimes: readonly PacketPosition[],
+): number | null {
+  const hasRetransmittedSyn = failed.attempts > 1;
+  if (!hasRetransmittedSyn) return null;
+
+  const openedBefore = countWhile(connections, ({ first }) => isAfter(failed.first, first));
+  const closedBefore = countWhile(closeTimes, (closedAt) => isAfter(failed.first, closedAt));
+  if (openedBefore !== closedBefore) return null;
+
+  const next = connections[openedBefore];
+  const hasSynAfterFailure = next !== undefined && next.attempts > 0 && isAfter(next.first, failed.last);
+  return hasSynAfterFailure ? elapsed(failed.first, next.first) : null;
 }

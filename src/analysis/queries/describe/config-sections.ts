@@ -1,89 +1,44 @@
-import { groupBy } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
-import { nonBreaking } from '../../../base/text/no-break.ts';
 import type { Configured } from '../../../configs/last-values.ts';
-import { hasUnits } from '../../../configs/levels.ts';
-import { isClusterDefault, ownSource } from '../../../configs/values.ts';
+import { ownSource } from '../../../configs/values.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
-import { parentLoggers } from '../../../protocol/schema/config-verdicts.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { BROKER, GROUP, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { spanOf } from '../../../request/instants.ts';
-import { sourceText } from '../../../wording/config-source.ts';
-import type { Section } from '../../../wording/description.ts';
+import type { Section, SectionRow } from '../../../wording/description.ts';
 import { literal, type Message, message, messageText } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
-import { type NotedValue, withCaveats } from '../config-notes.ts';
-import { symptomsOf } from '../shared/config-symptoms.ts';
-import { doubtOf, isBuiltIn, isIdentity, isOverride, overriddenText, valueText } from '../shared/config-text.ts';
-import { type LastValue, lastValuesOf } from '../shared/last-values.ts';
+import { type ConfigSymptom, symptomsOf } from '../shared/config-symptoms.ts';
+import { isBuiltIn, isOverride, overriddenText } from '../shared/config-text.ts';
+import type { LastValue } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { after, type Column, name, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { type ConfigRow, listedValues, remarksBelow, valueColumns, valuesOf } from './config-rows.ts';
+import { textSection } from './empty-sections.ts';
 
 /** The order of a resource's configs on its page, the highest first. */
-const Rank = { explaining: 5, own: 4, inherited: 3, always: 2, static: 1, default: 0 } as const;
+const Rank = {
+  /** It explains a symptom in the capture, or a write and a response disagree about it. */
+  explaining: 5,
+  /** It is set on the resource itself. */
+  own: 4,
+  /** It is inherited from a dynamic broker config. */
+  inherited: 3,
+  /** It is listed even if it has its default value. */
+  pinned: 2,
+  static: 1,
+  default: 0,
+} as const;
 
 /** Fewer static configs of a broker stay in one table with its other configs. */
 const MIN_STATIC_ROWS = 8;
-/** `LogLevelConfig.VALID_LOG_LEVELS` */
-const LOG_LEVELS = /^(FATAL|ERROR|WARN|INFO|DEBUG|TRACE|OFF)$/;
 
-/**
- * Whether a value is only what a deletion revealed, and is set in another place: in a broker's file instead of for all brokers, or under
- * the same key in another unit.
- */
-function isRevealed(resource: Resource, { key, source, isDescribed }: LastValue): boolean {
-  return resource.type === BROKER && source === STATIC_BROKER_CONFIG && (isClusterDefault(resource) || (!isDescribed && hasUnits(key)));
-}
-
-/** The values of a resource that a page lists: its overrides and those that `isAdded` selects, or with `--key` those keys. */
-export function shownValues(
-  { options, style }: ScopeFacts,
-  { resource }: Configured,
-  all: readonly NotedValue[],
-  isAdded = (_: LastValue) => false,
-) {
-  const isSkipped = (last: LastValue) => isRevealed(resource, last) || (Number.isFinite(style.maxRows) && isIdentity(resource, last));
-  return all.filter((last) => options.hasKey?.(last.key) ?? (isAdded(last) || (isOverride(resource.type, last) && !isSkipped(last))));
-}
-
-export function valuesOf({ model, options }: ScopeFacts, configured: Configured): NotedValue[] {
-  return withCaveats(model, configured, lastValuesOf(configured, options));
-}
-
-export function sourceOf(last: LastValue): string {
-  const { key, source, origin, isDescribed, isDeleted } = last;
-  const text = sourceText({ key, source: source || null, origin });
-  if (isDeleted) return `${text}, until the topic was deleted`;
-  const doubt = doubtOf(last);
-  if (doubt !== null) return `${text}, ${doubt}`;
-  return isDescribed ? text : `${text}, not read back`;
-}
-
-export interface Row {
-  readonly last: NotedValue;
-}
-
-/** `timeOf` gives the time of a value, if the section's note doesn't. */
-export function valueColumns<Item extends Row>(
-  facts: ScopeFacts,
-  timeOf: (last: LastValue) => Message | null = () => null,
-): Column<Item>[] {
-  return [
-    { heading: 'key', of: ({ last }) => literal(visibleText(last.key)) },
-    { heading: 'value', of: ({ last }) => valueText(facts, last) },
-    { heading: 'source', of: ({ last }) => say.joined(', ', literal(nonBreaking(sourceOf(last))), timeOf(last)), ifSame: after('source:') },
-  ];
-}
-
-/** The column of remarks below the rows, and the option of a table that puts them there. */
-export function remarks<Item>(rows: readonly Item[], remarkOf: (row: Item) => string | null) {
-  const hasAny = rows.some(remarkOf);
-  return { column: hasAny && { heading: '', of: (row: Item) => literal(remarkOf(row) ?? '') }, prose: hasAny && ('below' as const) };
+interface RankedRow extends ConfigRow {
+  readonly rank: number;
 }
 
 /**
- * The configs of one resource: those that explain a symptom, its overrides, and the defaults that decide most. With `--full`, also all
+ * The configs of one resource: those that explain a symptom, its overrides, and its most important defaults. With `--full`, also all
  * others. With `--key`, those keys instead.
  */
 export function configSection(
@@ -92,58 +47,45 @@ export function configSection(
   title = 'Configs',
   isIncluded = (_: LastValue) => true,
 ): Section {
-  const all = configured ? valuesOf(facts, configured).filter(isIncluded) : [];
-  const symptoms = configured ? symptomsOf(facts, configured) : [];
+  if (configured === undefined) return textSection(facts, title, literal('not seen'), []);
+
+  const values = valuesOf(facts, configured).filter(isIncluded);
+  const symptoms = symptomsOf(facts, configured);
   const explanations = symptoms.flatMap((each) => each.sentences);
-  if (configured === undefined || all.length === 0) return table(facts, title, [], [], { note: literal('not seen'), facts: explanations });
+  if (values.length === 0) return textSection(facts, title, literal('not seen'), explanations);
+
   const { resource } = configured;
-  const { type } = resource;
-  const conflicting = all.filter(({ conflictsWith }) => conflictsWith).map(({ key }) => key);
-  const explaining = [...symptoms.flatMap(({ keys }) => keys), ...conflicting];
-  const always = [...explaining, ...decidingKeysOf(type)];
-  const rankOf = (last: LastValue) => {
-    if (explaining.includes(last.key)) return Rank.explaining;
-    if (last.source === ownSource(resource)) return Rank.own;
-    if (last.origin === 'dynamic') return Rank.inherited;
-    if (always.includes(last.key)) return Rank.always;
-    return isOverride(type, last) ? Rank.static : Rank.default;
-  };
-  const isShown = (last: LastValue) => always.includes(last.key) || (facts.isFull && !isOverride(type, last));
-  const rows = shownValues(facts, configured, all, isShown).map((last) => ({ last, rank: rankOf(last) }));
-  const described = all.filter(({ isDescribed }) => isDescribed).map(({ at }) => at);
-  const latest = described.length > 0 && facts.when(spanOf(described).last);
-  const earlierTime = ({ isDescribed, at }: LastValue) =>
-    latest && isDescribed && messageText(facts.when(at)) !== messageText(latest) ? message`as of ${facts.when(at)}` : null;
-  const { column, prose } = remarks(rows, ({ last, rank }) => {
-    const isExplained = type !== BROKER && (rank === Rank.own || (rank === Rank.inherited && !isBuiltIn(type, last.key, last.value)));
-    return last.caveat ?? ((isExplained && facts.style.explain(type, last.key)) || null);
-  });
-  const overrides = rows.map(({ last }) => {
-    const text = overriddenText(facts, configured, last);
-    return text && message`the ${type === TOPIC ? 'topic' : 'group'}'s ${literal(visibleText(last.key))} ${text}`;
-  });
-  const others = all.filter((last) => !isOverride(type, last) && !isShown(last)).length;
-  return table(
-    facts,
-    title,
-    rows.sort((one, other) => other.rank - one.rank || always.indexOf(one.last.key) - always.indexOf(other.last.key)),
-    [...valueColumns(facts, earlierTime), column],
-    {
-      note: say.joined(
-        '; ',
-        latest && message`described at ${latest}`,
-        rows.some(({ last }) => last.defaultOf === 'controller') && literal("the defaults are the controller's"),
-        others > 0 && !facts.options.hasKey && message`${say.pluralize(others, 'other key')} not overridden`,
-      ),
-      prose,
-      facts: [...overrides, ...explanations],
-      weightOf: ({ last, rank }) => (last.caveat === null ? rank : Rank.explaining),
-      toneOf: ({ last, rank }) => {
-        if (last.caveat !== null || rank === Rank.explaining) return 'notable';
-        return isOverride(type, last) ? undefined : 'muted';
-      },
-    },
+  const keys = notableKeysOf(resource, values, symptoms);
+  const isListedAnyway = (last: LastValue) => keys.pinned.includes(last.key) || (facts.isFull && !isOverride(resource.type, last));
+  const rows = listedValues(facts, configured, values, isListedAnyway).map((last) => ({ last, rank: rankOf(resource, last, keys) }));
+  const sortedRows = rows.toSorted(
+    (one, other) => other.rank - one.rank || keys.pinned.indexOf(one.last.key) - keys.pinned.indexOf(other.last.key),
   );
+  const omittedDefaults = values.filter((last) => !isOverride(resource.type, last) && !isListedAnyway(last));
+
+  const describedAt = lastDescriptionTime(facts, values);
+  const remarks = remarksBelow(rows, (row) => remarkOf(facts, resource, row));
+  const columns = [...valueColumns(facts, (last) => olderTimeText(facts, last, describedAt)), remarks.column];
+
+  return table(facts, title, sortedRows, columns, {
+    note: noteOf(facts, rows, describedAt, omittedDefaults.length),
+    prose: remarks.prose,
+    footnotes: [...rows.map(({ last }) => overrideSentence(facts, configured, last)), ...explanations],
+    weightOf: ({ last, rank }) => (last.caveat === null ? rank : Rank.explaining),
+    toneOf: (row) => toneOf(resource, row),
+  });
+}
+
+/** The keys that get the {@link Rank} of the same name. The pinned keys include the explaining ones. */
+interface NotableKeys {
+  readonly explaining: readonly string[];
+  readonly pinned: readonly string[];
+}
+
+function notableKeysOf({ type }: Resource, values: readonly LastValue[], symptoms: readonly ConfigSymptom[]): NotableKeys {
+  const conflictingKeys = values.filter(({ conflictsWith }) => conflictsWith).map(({ key }) => key);
+  const explaining = [...symptoms.flatMap(({ keys }) => keys), ...conflictingKeys];
+  return { explaining, pinned: [...explaining, ...decidingKeysOf(type)] };
 }
 
 function decidingKeysOf(resourceType: number): readonly string[] {
@@ -152,52 +94,68 @@ function decidingKeysOf(resourceType: number): readonly string[] {
   return [];
 }
 
-/** On a terminal, many static configs get a table of their own. It needs no column for the source, so that long values fit. */
-export function brokerConfigSections(facts: ScopeFacts, configured: Configured | undefined): Section[] {
-  const whole = configSection(facts, configured);
-  if (configured === undefined || !facts.style.width || whole.facts?.length) return [whole];
-  const isStatic = ({ source }: LastValue) => source === STATIC_BROKER_CONFIG;
-  const ofFile = configSection(facts, configured, 'Static configs', isStatic);
-  const others = configSection(facts, configured, 'Configs', (last) => !isStatic(last));
-  return others.rows?.length && (ofFile.rows?.length ?? 0) >= MIN_STATIC_ROWS ? [others, ofFile] : [whole];
+function rankOf(resource: Resource, last: LastValue, { explaining, pinned }: NotableKeys): number {
+  if (explaining.includes(last.key)) return Rank.explaining;
+  if (last.source === ownSource(resource)) return Rank.own;
+  if (last.origin === 'dynamic') return Rank.inherited;
+  if (pinned.includes(last.key)) return Rank.pinned;
+  return isOverride(resource.type, last) ? Rank.static : Rank.default;
 }
 
-/** The loggers whose level differs from that of their nearest ancestor. A broker doesn't say whether a level is set or inherited. */
-export function loggerSection(facts: ScopeFacts, configured: Configured, title = 'Loggers'): Section {
-  const all = lastValuesOf(configured, facts.options);
-  const byName = new Map(all.map((last) => [last.key, last]));
-  const parentOf = ({ key }: LastValue) => parentLoggers(key).flatMap((parent) => byName.get(parent) ?? [])[0];
-  const headOf = (last: LastValue): LastValue => {
-    const parent = parentOf(last);
-    return parent?.value === last.value ? headOf(parent) : last;
-  };
-  const { hasKey } = facts.options;
-  const families: (readonly [LastValue, readonly LastValue[]])[] = hasKey
-    ? all.filter(({ key }) => hasKey(key)).map((last) => [last, [last]] as const)
-    : [...groupBy(all, headOf)];
-  const level = (last?: LastValue) => {
-    if (!last?.value) return null;
-    return LOG_LEVELS.test(last.value) ? literal(last.value) : name('value', last.value);
-  };
-  const levelWithDoubt = (last: LastValue) => {
-    const doubt = doubtOf(last);
-    return doubt === null ? level(last) : message`${level(last) ?? '?'}, ${literal(doubt)}`;
-  };
-  const counts = Array.from(groupBy(all, ({ value }) => value).values(), (same) => message`${same.length} at ${level(same[0]) ?? '?'}`);
-  return table(
-    facts,
-    title,
-    families.toSorted(([one], [other]) => parentLoggers(one.key).length - parentLoggers(other.key).length),
-    [
-      { heading: 'logger', of: ([head]) => literal(visibleText(head.key)) },
-      { heading: 'level', of: ([head]) => levelWithDoubt(head) },
-      { heading: 'descendants at that level', of: ([, family]) => (hasKey ? null : family.length - 1) },
-      {
-        heading: 'its parent',
-        of: ([head]) =>
-          level(parentOf(head)) && message`${literal(visibleText(parentOf(head)?.key ?? ''))} (${level(parentOf(head)) ?? ''})`,
-      },
-    ],
-    { note: message`${say.pluralize(all.length, 'logger')}: ${say.joined(', ', ...counts)}`, weightOf: ([, family]) => family.length },
+function lastDescriptionTime(facts: ScopeFacts, values: readonly LastValue[]): Message | null {
+  const times = values.filter(({ isDescribed }) => isDescribed).map(({ at }) => at);
+  return times.length > 0 ? facts.when(spanOf(times).last) : null;
+}
+
+/** `as of 12:03:10`, for a value that was described at another time than the one in the section's note. */
+function olderTimeText(facts: ScopeFacts, { isDescribed, at }: LastValue, timeInNote: Message | null): Message | null {
+  if (timeInNote === null || !isDescribed) return null;
+
+  const time = facts.when(at);
+  return messageText(time) === messageText(timeInNote) ? null : message`as of ${time}`;
+}
+
+/** A value's caveat. Without one, a customized config of a topic or group gets an explanation of its key. */
+function remarkOf({ style }: ScopeFacts, { type }: Resource, { last, rank }: RankedRow): string | null {
+  if (last.caveat !== null) return last.caveat;
+  if (type === BROKER) return null;
+
+  const isCustomized = rank === Rank.own || (rank === Rank.inherited && !isBuiltIn(type, last.key, last.value));
+  return isCustomized ? style.explain(type, last.key) : null;
+}
+
+function noteOf({ options }: ScopeFacts, rows: readonly ConfigRow[], describedAt: Message | null, omittedDefaults: number): Message {
+  return say.joined(
+    '; ',
+    describedAt && message`described at ${describedAt}`,
+    rows.some(({ last }) => last.defaultOf === 'controller') && literal("the defaults are the controller's"),
+    omittedDefaults > 0 && !options.hasKey && message`${say.pluralize(omittedDefaults, 'other key')} not overridden`,
   );
+}
+
+function overrideSentence(facts: ScopeFacts, configured: Configured, last: LastValue): Message | null {
+  const text = overriddenText(facts, configured, last);
+  const owner = configured.resource.type === TOPIC ? 'topic' : 'group';
+  return text && message`the ${owner}'s ${literal(visibleText(last.key))} ${text}`;
+}
+
+function toneOf({ type }: Resource, { last, rank }: RankedRow): SectionRow['tone'] {
+  if (last.caveat !== null || rank === Rank.explaining) return 'notable';
+  return isOverride(type, last) ? undefined : 'muted';
+}
+
+/** On a terminal, many static configs get a table of their own. It needs no column for the source, so that long values fit. */
+export function brokerConfigSections(facts: ScopeFacts, configured: Configured | undefined): Section[] {
+  const combinedSection = configSection(facts, configured);
+  const isOnTerminal = Boolean(facts.style.width);
+  const hasFootnotes = Boolean(combinedSection.facts?.length);
+  if (configured === undefined || !isOnTerminal || hasFootnotes) return [combinedSection];
+
+  const isStatic = ({ source }: LastValue) => source === STATIC_BROKER_CONFIG;
+  const staticSection = configSection(facts, configured, 'Static configs', isStatic);
+  const otherSection = configSection(facts, configured, 'Configs', (last) => !isStatic(last));
+
+  const rowCount = ({ rows = [] }: Section) => rows.length;
+  const isWorthSplitting = rowCount(otherSection) > 0 && rowCount(staticSection) >= MIN_STATIC_ROWS;
+  return isWorthSplitting ? [otherSection, staticSection] : [combinedSection];
 }

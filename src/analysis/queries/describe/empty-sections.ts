@@ -1,6 +1,9 @@
 import type { Section } from '../../../wording/description.ts';
-import { literal } from '../../../wording/message.ts';
+import { literal, type Message } from '../../../wording/message.ts';
+import type { Sentences } from '../../findings/rule.ts';
 import type { BlindSpot } from '../../inference/blind-spots.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { table } from '../shared/table.ts';
 
 const REASONS: Readonly<Record<BlindSpot, string>> = {
   limit: 'entries were dropped at a limit',
@@ -10,7 +13,17 @@ const REASONS: Readonly<Record<BlindSpot, string>> = {
   unread: 'some traffic is missing from the capture or unreadable',
 };
 
-/** A section without rows. It says that there were no such things as `noun`, unless a blind spot may hide them. */
+/** A section that its page leaves out, because it has nothing but a title. */
+export function omittedSection(title: string): Section {
+  return { title };
+}
+
+/** A section with a note beside its title and sentences below it, but no rows. */
+export function textSection(facts: ScopeFacts, title: string, note: Message, footnotes: Sentences): Section {
+  return table(facts, title, [], [], { note, footnotes });
+}
+
+/** A section that found nothing. Its page says "No `noun` were seen", unless a blind spot of the capture may hide them. */
 export function emptySection(title: string, noun: string, blindSpot: BlindSpot | null): Section {
   return blindSpot === null ? { title, absent: noun } : { title, note: literal(`unknown, since ${REASONS[blindSpot]}`) };
 }

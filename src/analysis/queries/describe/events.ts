@@ -5,27 +5,29 @@ import type { Message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { sentences, table } from '../shared/table.ts';
+import { punctuated, table } from '../shared/table.ts';
 
 /** Something that happened once or repeatedly. Its sentences are built only if it is shown. */
-export interface Event {
+export interface PageEvent {
   readonly first: PacketPosition;
   readonly last: PacketPosition;
+  /** A list that is too long keeps the events with the greatest weight. */
   readonly weight: number;
   readonly tone?: SectionRow['tone'];
   text(): Sentences;
 }
 
 /** Events in order of time. */
-export function eventSection(facts: ScopeFacts, title: string, events: Event[], note?: Message): Section {
+export function eventSection(facts: ScopeFacts, title: string, events: PageEvent[], note?: Message): Section {
   if (events.length === 0 && note === undefined) return { title, absent: title.toLowerCase() };
+
   return table(
     facts,
     title,
     inOrder(events),
     [
       { heading: '', of: ({ first, last }) => facts.when(first, last) },
-      { heading: '', of: (event) => say.joined(' ', ...sentences(event.text())) },
+      { heading: '', of: (event) => say.joined(' ', ...punctuated(event.text())) },
     ],
     {
       prose: true,

@@ -1,9 +1,10 @@
 import { groupBy, groupByFields, unique } from '../../../base/collections.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { groupAt } from '../../entities/groups.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import type { FetchPosition } from '../../entities/positions.ts';
-import { inPartition } from '../../entities/topics.ts';
+import { inPartition, type Partition } from '../../entities/topics.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import { isUnsubscribed } from '../../inference/consumers/subscribers.ts';
@@ -11,7 +12,7 @@ import { instantAt, secondsOf } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { lookup, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import type { Reading } from './readings.ts';
+import type { PartitionRead } from './partition-reads.ts';
 
 /** A consumer that fetches an offset twice may just have been restarted. */
 const MIN_REREADS = 3;
@@ -30,10 +31,11 @@ export function offsetSentences(facts: ScopeFacts, positions: readonly FetchPosi
 
 /** The topics in which a group has a lag only because it keeps its old offsets. */
 export function unsubscribedSentences(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message[] {
-  return groupByFields(offsets, ({ group, topic }) => [group.serial, topic]).flatMap((same) => {
-    const [{ group, topic }] = same;
-    if (!isUnsubscribed(facts.model, same, facts.end)) return [];
-    const lag = facts.lag.members(same).measuredLag?.latest;
+  return groupByFields(offsets, ({ group, topic }) => [group.serial, topic]).flatMap((topicOffsets) => {
+    const [{ group, topic }] = topicOffsets;
+    if (!isUnsubscribed(facts.model, topicOffsets, facts.end)) return [];
+
+    const lag = facts.lag.members(topicOffsets).measuredLag?.latest;
     const effect = lag ? message`, so its lag of ${say.number(lag)} there grows with each record that is written` : [];
     return [message`no member of ${say.group(group)} subscribes to ${say.topic(topic)}, but the group still has offsets in it${effect}`];
   });
@@ -48,94 +50,112 @@ const resetsByClient = oncePerCapture(({ positions }) => {
  * Consumers use `auto.offset.reset` only where their group has no committed offset, or where that offset is out of range. That concerns
  * the group, so a client's page says it only if it explains why the client read nothing.
  */
-export function resumeSentence(facts: ScopeFacts, readings: readonly Reading[], page: 'group' | 'client'): Message | undefined {
-  const wasReset = ({ partition, began }: Reading) =>
-    began &&
-    resetsByClient(facts)
-      .get(began.request.client)
-      ?.some((position) => position.partition === partition);
-  const resumed = readings.flatMap((each) => (each.began?.reason === 'committed' && !wasReset(each) ? { ...each.began, ...each } : []));
-  if (resumed.length === 0) return undefined;
-  const who = say.clientOrCount(resumed.map(({ request }) => request.client));
-  const partitions = unique(resumed, ({ partition }) => partition);
-  const where =
-    partitions.length === unique(readings, ({ partition }) => partition).length ? [] : message` of ${say.partitions(partitions)}`;
-  const isAtEnd = resumed.every(({ partition, offset }) => facts.logOf(partition)?.highWatermark.value === offset);
-  if (page === 'client' && !isAtEnd) return undefined;
+export function resumeSentence(facts: ScopeFacts, reads: readonly PartitionRead[], page: 'group' | 'client'): Message | null {
+  const resumedReads = reads.flatMap(({ partition, began }) => {
+    if (began?.reason !== 'committed' || wasReset(facts, began.request.client, partition)) return [];
+    return [{ partition, client: began.request.client, offset: began.offset }];
+  });
+  if (resumedReads.length === 0) return null;
+
+  const isAtEnd = resumedReads.every(({ partition, offset }) => facts.logOf(partition)?.highWatermark.value === offset);
+  if (page === 'client' && !isAtEnd) return null;
+
+  const partitions = unique(resumedReads, ({ partition }) => partition);
+  const isEveryPartition = partitions.length === unique(reads, ({ partition }) => partition).length;
+  const who = say.clientOrCount(resumedReads.map(({ client }) => client));
+  const where = isEveryPartition ? [] : message` of ${say.partitions(partitions)}`;
   const atEnd = isAtEnd ? message`. These offsets equal the log ends, so there was nothing to read` : [];
   return message`${who} resumed from the committed offsets${where}, so ${say.configKey('auto.offset.reset')} did not apply${atEnd}`;
 }
 
-/** The largest of the events that some positions have, with the names of its client and its partition. */
-function largest<Item>(
-  positions: readonly FetchPosition[],
-  eventsOf: (position: FetchPosition) => (Item | null)[],
-  amount: (item: Item) => number,
-) {
-  const all = positions.flatMap((position) =>
-    eventsOf(position).flatMap((event) => (event && amount(event) > 0 ? { event, position } : [])),
-  );
-  const [found] = all.sort((one, other) => amount(other.event) - amount(one.event));
-  return found && { ...found.event, who: say.client(found.position.request.client), where: say.partitions([found.position.partition]) };
+function wasReset(facts: ScopeFacts, client: Client, partition: Partition): boolean {
+  const resets = resetsByClient(facts).get(client) ?? [];
+  return resets.some((position) => position.partition === partition);
 }
 
-function rereadSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | undefined {
-  const found = largest(
-    positions,
-    ({ reread, longestReread }) => [reread, longestReread],
-    ({ count, first, last }) => (count >= MIN_REREADS && facts.scope.overlaps(first, last) ? count : 0),
+/** The offset that was fetched most often. */
+function rereadSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
+  const rereads = eventsIn(positions, ({ reread, longestReread }) => [reread, longestReread]).filter(
+    ({ count, first, last }) => count >= MIN_REREADS && facts.scope.overlaps(first, last),
   );
-  return (
-    found &&
-    message`${found.who} fetched offset ${found.offset} of ${found.where} ${say.times(found.count)} (${facts.when(found.first, found.last)})`
-  );
+  const reread = largest(rereads, ({ count }) => count);
+  if (reread === undefined) return null;
+
+  const { client, partition, offset, count, first, last } = reread;
+  return message`${say.client(client)} fetched offset ${offset} of ${say.partitions([partition])} ${say.times(count)} (${facts.when(first, last)})`;
 }
 
-function resetSentence({ scope }: ScopeFacts, positions: readonly FetchPosition[]): Message | undefined {
-  const found = largest(
-    positions,
-    ({ reset }) => [reset],
-    ({ from, to, last }) => (from >= 0 && to >= 0 && scope.overlaps(last) ? Math.abs(to - from) : 0),
-  );
-  if (found === undefined) return undefined;
-  const start = found.logStart >= 0 ? message`; the log started at ${found.logStart}` : [];
-  return message`offset ${found.from} of ${found.where} was out of range, and ${found.who} went on at ${found.to}${start}`;
+/** The longest jump after an offset was out of range. Negative offsets are those that the capture doesn't show. */
+function resetSentence({ scope }: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
+  const resets = eventsIn(positions, ({ reset }) => [reset]).filter(({ from, to, last }) => from >= 0 && to >= 0 && scope.overlaps(last));
+  const reset = largest(resets, ({ from, to }) => Math.abs(to - from));
+  if (reset === undefined) return null;
+
+  const { client, partition, from, to, logStart } = reset;
+  const start = logStart >= 0 ? message`; the log started at ${logStart}` : [];
+  return message`offset ${from} of ${say.partitions([partition])} was out of range, and ${say.client(client)} went on at ${to}${start}`;
 }
 
-function stableOffsetSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | undefined {
-  const found = largest(
-    positions,
-    ({ wait }) => [wait],
-    (wait) => (facts.hasHappened(wait.first) ? wait.highWatermark - wait.offset : 0),
-  );
-  return found && message`${found.who} reads committed records only, and reached the last stable offset ${found.offset} of ${found.where}`;
+/** The consumer that waits at the last stable offset with the most records beyond it. */
+function stableOffsetSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
+  const waits = eventsIn(positions, ({ wait }) => [wait]).filter(({ first }) => facts.hasHappened(first));
+  const wait = largest(waits, ({ highWatermark, offset }) => highWatermark - offset);
+  if (wait === undefined) return null;
+
+  const { client, partition, offset } = wait;
+  return message`${say.client(client)} reads committed records only, and reached the last stable offset ${offset} of ${say.partitions([partition])}`;
+}
+
+/** Collects one kind of event from all positions, and adds the client and the partition to each. */
+function eventsIn<Item>(positions: readonly FetchPosition[], eventsOf: (position: FetchPosition) => (Item | null)[]) {
+  return positions.flatMap((position) => {
+    const events = eventsOf(position).filter((event) => event !== null);
+    return events.map((event) => ({ ...event, client: position.request.client, partition: position.partition }));
+  });
+}
+
+/** The item with the largest positive amount. */
+function largest<Item>(items: readonly Item[], amountOf: (item: Item) => number): Item | undefined {
+  return items.filter((item) => amountOf(item) > 0).sort((one, other) => amountOf(other) - amountOf(one))[0];
 }
 
 function unknownLagSentences(offsets: readonly CommittedOffset[]): Sentences {
-  const inDoubt = offsets.filter(isInDoubt).map(({ partition }) => partition);
-  const ahead = offsets.filter(({ committed, log }) => (committed.value ?? 0) > (log?.highWatermark.value ?? Number.POSITIVE_INFINITY));
+  const partitionsInDoubt = offsets.filter(isInDoubt).map(({ partition }) => partition);
+  const partitionsBeyondEnd = offsets.filter(isBeyondLogEnd).map(({ partition }) => partition);
   return [
-    inDoubt.length > 0 && message`offsets of ${say.partitions(inDoubt)} were committed in transactions whose outcome is not in the capture`,
-    ahead.length > 0 &&
-      message`the committed offset of ${say.partitions(ahead.map(({ partition }) => partition))} is beyond the last log end that was seen, so the lag is unknown`,
+    partitionsInDoubt.length > 0 &&
+      message`offsets of ${say.partitions(partitionsInDoubt)} were committed in transactions whose outcome is not in the capture`,
+    partitionsBeyondEnd.length > 0 &&
+      message`the committed offset of ${say.partitions(partitionsBeyondEnd)} is beyond the last log end that was seen, so the lag is unknown`,
   ];
 }
 
-function likewise({ length }: readonly unknown[]): Message {
+function isBeyondLogEnd({ committed, log }: CommittedOffset): boolean {
+  const logEnd = log?.highWatermark.value ?? null;
+  return logEnd !== null && (committed.value ?? 0) > logEnd;
+}
+
+function furtherTimesText({ length }: readonly unknown[]): Message {
   return length > 1 ? message` (and ${say.pluralize(length - 1, 'more time')}, in this or other partitions)` : [];
 }
 
-function rewindSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | undefined {
-  const rewinds = offsets.flatMap(({ partition, committed }) =>
-    committed.points().flatMap(({ time, value: to }, index, points) => {
-      const from = points[index - 1]?.value ?? to;
-      return to < from && facts.scope.overlaps(instantAt(time)) ? { partition, from, to, at: instantAt(time) } : [];
-    }),
-  );
+function rewindSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | null {
+  const rewinds = offsets.flatMap(rewindsOf).filter(({ at }) => facts.scope.overlaps(at));
+
   const [first] = rewinds;
-  if (first === undefined) return undefined;
+  if (first === undefined) return null;
+
   const which = message`the committed offset of ${say.partitions([first.partition])}`;
-  return message`at ${facts.when(first.at)} ${which} went back from ${first.from} to ${first.to}${likewise(rewinds)}`;
+  return message`at ${facts.when(first.at)} ${which} went back from ${first.from} to ${first.to}${furtherTimesText(rewinds)}`;
+}
+
+function rewindsOf({ partition, committed }: CommittedOffset) {
+  const commits = committed.points();
+  return commits.flatMap((commit, index) => {
+    const previous = commits[index - 1];
+    const isRewind = previous !== undefined && commit.value < previous.value;
+    return isRewind ? [{ partition, from: previous.value, to: commit.value, at: instantAt(commit.time) }] : [];
+  });
 }
 
 const uncommittedInGroups = lookup(
@@ -144,18 +164,21 @@ const uncommittedInGroups = lookup(
 );
 
 /** A committed offset that an OffsetFetch no longer returned, because it had expired or was deleted. */
-function lossSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | undefined {
+function lossSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | null {
   const { model } = facts;
   const byPartition = groupBy(offsets, ({ partition }) => partition);
   const groups = unique(offsets, ({ group }) => group);
+
   const losses = uncommittedInGroups(facts, groups).flatMap((event) => {
     const { partition, request, at } = inPartition(model, event);
-    const known = byPartition.get(partition)?.find(({ group }) => group === groupAt(model, event.group, request.server));
-    const before = known?.committed.points().findLast(({ time }) => time < secondsOf(at));
-    return before && facts.scope.overlaps(at) ? { partition, at, value: before.value } : [];
+    const groupOffset = byPartition.get(partition)?.find(({ group }) => group === groupAt(model, event.group, request.server));
+    const lastCommit = groupOffset?.committed.points().findLast(({ time }) => time < secondsOf(at));
+    return lastCommit && facts.scope.overlaps(at) ? { partition, at, value: lastCommit.value } : [];
   });
+
   const [first] = losses;
-  if (first === undefined) return undefined;
+  if (first === undefined) return null;
+
   const which = message`the committed offset of ${say.partitions([first.partition])}`;
-  return message`at ${facts.when(first.at)} ${which} was gone; it had been ${first.value}${likewise(losses)}`;
+  return message`at ${facts.when(first.at)} ${which} was gone; it had been ${first.value}${furtherTimesText(losses)}`;
 }

@@ -8,7 +8,6 @@ import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message, messageText } from '../../../wording/message.ts';
 import { inReadPart } from '../../../wording/unread.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import type { Sentences } from '../../findings/rule.ts';
 import { hasUnreadTraffic } from '../../inference/blind-spots.ts';
 import * as say from '../../wording/say.ts';
 import type { NotedValue } from '../config-notes.ts';
@@ -16,18 +15,19 @@ import { MORE_NAMES, resourceList, resourceNames } from '../shared/config-text.t
 import { describedResources, MAX_LISTED_RESOURCES } from '../shared/described-resources.ts';
 import type { LastValue } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { type Column, table } from '../shared/table.ts';
-import { loggerSection, type Row, remarks, shownValues, sourceOf, valueColumns, valuesOf } from './config-sections.ts';
+import { type Column, type TableOptions, table } from '../shared/table.ts';
+import { type ConfigRow, listedValues, remarksBelow, sourceOf, valueColumns, valuesOf } from './config-rows.ts';
+import { loggerSection } from './logger-section.ts';
 
 /** Without `--full`, these tables have this many times the rows of other sections. */
-const INDEX_ROWS_FACTOR = 3;
+const ROWS_FACTOR = 3;
 /** With more resources than this, a table has a row for each value instead of each resource. */
 const FEW_RESOURCES = 20;
 /** A longer list of names in the first column would push the key and the value to the next line of a terminal. */
 const MAX_NAMES_LENGTH = 32;
 
 /** Some values of one resource. */
-interface Part {
+interface ResourceValues {
   readonly configured: Configured;
   readonly values: readonly NotedValue[];
 }
@@ -37,31 +37,22 @@ interface Part {
  * inherit from the brokers is listed apart, since most of them have it in common.
  */
 export function overrideSections(facts: ScopeFacts, resources: readonly Configured[]): Section[] {
-  const { hasKey } = facts.options;
-  const own: Part[] = [];
-  const ofBrokers: Part[] = [];
-  const inherited: Part[] = [];
-  const loggers: Section[] = [];
-  for (const configured of resources) {
-    const { resource } = configured;
-    if (resource.type === BROKER_LOGGER) {
-      loggers.push(loggerSection(facts, configured, `Loggers of broker ${/^\d+$/.test(resource.name) ? resource.name : '?'}`));
-      continue;
-    }
-    const shown = shownValues(facts, configured, valuesOf(facts, configured));
-    const isInherited = (last: LastValue) => !hasKey && isInheritedBy(configured, last);
-    (resource.type === BROKER && !hasKey ? ofBrokers : own).push({ configured, values: shown.filter((last) => !isInherited(last)) });
-    inherited.push({ configured, values: shown.filter(isInherited) });
-  }
-  const none = literal(`no config was described or set${inReadPart(hasUnreadTraffic(facts.model))}`);
-  const note = own.length + ofBrokers.length === 0 ? none : noteOnEmpty(own, hasKey !== null);
-  const perBroker = [...alike(facts, ofBrokers).map((same) => brokerSection(facts, same)), ...loggers.filter(({ rows }) => rows?.length)];
-  const omitted = perBroker.splice(facts.style.maxRows).length;
+  const loggers = resources.filter(({ resource }) => resource.type === BROKER_LOGGER);
+  const entries = resources.filter(({ resource }) => resource.type !== BROKER_LOGGER).map((configured) => entryOf(facts, configured));
+  const noteFor = (tableEntries: readonly ResourceValues[]) =>
+    entries.length === 0 ? noConfigsNote(facts) : rowlessResourcesNote(facts, tableEntries);
+
+  if (facts.options.hasKey)
+    return [sectionByResource(facts, 'Configs', entries, noteFor(entries)), ...perBrokerSections(facts, [], loggers)];
+
+  const brokers = entries.filter(({ configured }) => configured.resource.type === BROKER);
+  const nonBrokers = entries.filter(({ configured }) => configured.resource.type !== BROKER);
+  const overrides = nonBrokers.map((entry) => filterValues(entry, (last) => !isInherited(entry, last)));
+  const inheritedValues = nonBrokers.map((entry) => filterValues(entry, (last) => isInherited(entry, last)));
   return [
-    partSection(facts, hasKey ? 'Configs' : 'Overrides', own, note),
-    partSection(facts, 'Inherited from the brokers', inherited),
-    ...perBroker,
-    ...(omitted > 0 ? [{ title: 'Other brokers', note: message`${say.pluralize(omitted, 'more section')} with --full` }] : []),
+    sectionByResource(facts, 'Overrides', overrides, noteFor(overrides)),
+    sectionByResource(facts, 'Inherited from the brokers', inheritedValues),
+    ...perBrokerSections(facts, brokers, loggers),
   ];
 }
 
@@ -70,97 +61,138 @@ export function reportOverrideSection(facts: ScopeFacts): Section | null {
   const resources = describedResources(facts).filter(({ resource }) => resource.type !== BROKER);
   if (resources.length <= MAX_LISTED_RESOURCES) return null;
 
-  const parts = resources.map((configured) => {
-    const shown = shownValues(facts, configured, valuesOf(facts, configured));
-    return { configured, values: shown.filter((last) => !isInheritedBy(configured, last) && facts.scope.hasKey(last.key)) };
-  });
-  return sectionByValue(facts, 'Overrides', parts);
+  const overrides = resources
+    .map((configured) => entryOf(facts, configured))
+    .map((entry) => filterValues(entry, (last) => !isInherited(entry, last) && facts.scope.hasKey(last.key)));
+  return sectionByValue(facts, 'Overrides', overrides);
 }
 
-function isInheritedBy({ resource }: Configured, { source }: LastValue): boolean {
-  return resource.type !== BROKER && Boolean(source) && source !== ownSource(resource);
+function entryOf(facts: ScopeFacts, configured: Configured): ResourceValues {
+  return { configured, values: listedValues(facts, configured, valuesOf(facts, configured)) };
 }
 
-/** Counts the resources that have no row. That proves nothing of those whose keys were not all described. */
-function noteOnEmpty(parts: readonly Part[], isForKey: boolean): Message | undefined {
-  const empty = parts.filter(({ values }) => values.length === 0).map(({ configured }) => configured.resource);
-  if (empty.length === 0) return undefined;
-  const partial = empty.filter((resource) => allDescriptions(resource).every(({ isComplete }) => isComplete === null)).length;
-  const resources = message`${say.number(empty.length)} of ${say.pluralize(parts.length, 'resource')}`;
-  const ofAll = literal(partial === 1 ? 'its keys' : 'their keys');
-  const whose = partial === empty.length ? ofAll : message`the keys of ${say.number(partial)} of them`;
-  return say.joined(
-    '; ',
-    isForKey ? message`no matching key was seen for ${resources}` : message`no current override is known for ${resources}`,
-    partial > 0 && message`not all of ${whose} were described`,
-  );
+function filterValues({ configured, values }: ResourceValues, isKept: (last: LastValue) => boolean): ResourceValues {
+  return { configured, values: values.filter(isKept) };
 }
 
-/** Groups the parts of one cluster and type that have the same values. */
-function alike({ model }: ScopeFacts, parts: readonly Part[]): NonEmpty<Part>[] {
-  return groupByFields(parts, ({ configured: { resource, server }, values }) => [
+/** Whether a value's source is known, and is not the resource itself. */
+function isInherited({ configured }: ResourceValues, { source }: LastValue): boolean {
+  return Boolean(source) && source !== ownSource(configured.resource);
+}
+
+function noConfigsNote({ model }: ScopeFacts): Message {
+  return literal(`no config was described or set${inReadPart(hasUnreadTraffic(model))}`);
+}
+
+/** Counts the resources that have no row. Those whose keys were not all described may still have overrides, so it counts them too. */
+function rowlessResourcesNote({ options }: ScopeFacts, entries: readonly ResourceValues[]): Message | undefined {
+  const resources = entries.filter(({ values }) => values.length === 0).map(({ configured }) => configured.resource);
+  if (resources.length === 0) return undefined;
+
+  const share = message`${say.number(resources.length)} of ${say.pluralize(entries.length, 'resource')}`;
+  const note = options.hasKey ? message`no matching key was seen for ${share}` : message`no current override is known for ${share}`;
+
+  const partialCount = resources.filter((resource) => allDescriptions(resource).every(({ isComplete }) => isComplete === null)).length;
+  if (partialCount === 0) return note;
+  if (partialCount < resources.length) return message`${note}; not all of the keys of ${say.number(partialCount)} of them were described`;
+  return message`${note}; not all of ${partialCount === 1 ? 'its' : 'their'} keys were described`;
+}
+
+/** Groups the resources of one cluster and type that have the same values. */
+function groupByValues({ model }: ScopeFacts, entries: readonly ResourceValues[]): NonEmpty<ResourceValues>[] {
+  return groupByFields(entries, ({ configured: { resource, server }, values }) => [
     resource.type,
     clusterIdOf(model, server),
     values.map((last) => [last.key, last.value, sourceOf(last), last.caveat]),
   ]);
 }
 
-function indexTable<Item extends Row>(
+function configTable<Item extends ConfigRow>(
   facts: ScopeFacts,
   title: string,
   rows: readonly Item[],
   columns: readonly Column<NoInfer<Item>>[],
-  options: Pick<Section, 'note'> & { facts?: Sentences; weightOf?(row: Item): number },
+  options: TableOptions<Item>,
 ): Section {
-  const { column, prose } = remarks(rows, ({ last }) => last.caveat);
-  const style = { ...facts.style, maxRows: facts.style.maxRows * INDEX_ROWS_FACTOR };
+  const { column, prose } = remarksBelow(rows, ({ last }) => last.caveat);
+  const style = { ...facts.style, maxRows: facts.style.maxRows * ROWS_FACTOR };
   return table({ style }, title, rows, [...columns, column], { ...options, prose });
 }
 
-/** A few resources each have their rows. For more, see {@link sectionByValue}. */
-function partSection(facts: ScopeFacts, title: string, parts: readonly Part[], note?: Message): Section {
-  const withValues = parts.filter(({ values }) => values.length > 0);
+/** Lists the values resource by resource. With many resources or long lists of names, it falls back to {@link sectionByValue}. */
+function sectionByResource(facts: ScopeFacts, title: string, entries: readonly ResourceValues[], note?: Message): Section {
+  const withValues = entries.filter(({ values }) => values.length > 0);
   if (withValues.length > FEW_RESOURCES) return sectionByValue(facts, title, withValues, note);
 
-  const groups = alike(facts, withValues);
-  const hasLongList = groups.some((same) => same.length > 1 && messageText(resourceNames(facts, same)).length > MAX_NAMES_LENGTH);
+  const groups = groupByValues(facts, withValues);
+  const hasLongList = groups.some(
+    (resources) => resources.length > 1 && messageText(resourceNames(facts, resources)).length > MAX_NAMES_LENGTH,
+  );
   if (hasLongList) return sectionByValue(facts, title, withValues, note);
 
-  const rows = groups.flatMap((same) => same[0].values.map((last, at) => ({ last, names: at === 0 ? resourceNames(facts, same) : [] })));
-  return indexTable(facts, title, rows, [{ heading: 'resource', of: ({ names }) => names }, ...valueColumns(facts)], { note });
+  const rows = groups.flatMap((resources) => {
+    const [{ values }] = resources;
+    // Only the first row of a group names its resources.
+    return values.map((last, index) => ({ last, names: index === 0 ? resourceNames(facts, resources) : [] }));
+  });
+  return configTable(facts, title, rows, [{ heading: 'resource', of: ({ names }) => names }, ...valueColumns(facts)], { note });
 }
 
 /** One value of a key, and the resources that have it. */
-interface ValueRow extends Row {
-  readonly resources: NonEmpty<Part>;
+interface ValueRow extends ConfigRow {
+  readonly resources: NonEmpty<ResourceValues>;
   /** 0 for the most common value of its key. */
   readonly rank: number;
 }
 
 /** A row for each key and value, with its resources last. If rows must be left out, each key keeps its most common values. */
-function sectionByValue(facts: ScopeFacts, title: string, parts: readonly Part[], note?: Message): Section {
-  const singleValues = parts.flatMap(({ configured, values }) => values.map((last) => ({ configured, values: [last] })));
-  const commonestFirst = alike(facts, singleValues)
-    .sort((one, other) => other.length - one.length)
-    .flatMap((resources) => resources[0].values.map((last) => ({ last, resources })));
-  const rows = [...groupBy(commonestFirst, ({ last }) => last.key)]
-    .sort(([one], [other]) => (one < other ? -1 : 1))
-    .flatMap(([, ofKey]) => ofKey.map((row, rank) => ({ ...row, rank })));
-
+function sectionByValue(facts: ScopeFacts, title: string, entries: readonly ResourceValues[], note?: Message): Section {
+  const rows = valueRowsOf(facts, entries);
   const names: Column<ValueRow> = { heading: 'resources', of: ({ resources }) => resourceList(facts, resources) };
-  const section = indexTable(facts, title, rows, [...valueColumns(facts), names], { note, weightOf: ({ rank }) => 1 / (1 + rank) });
+  const section = configTable(facts, title, rows, [...valueColumns(facts), names], { note, weightOf: ({ rank }) => 1 / (1 + rank) });
+
   const omitsNames = section.rows?.some(({ cells }) => cells.some((cell) => messageText(cell).endsWith(MORE_NAMES)));
   return omitsNames ? { ...section, facts: [literal('To see all names, use describe with --full.')] } : section;
 }
 
+/** Sorted by key, and for each key with the most common value first. */
+function valueRowsOf(facts: ScopeFacts, entries: readonly ResourceValues[]): ValueRow[] {
+  // With an entry for each single value, grouping finds the resources that have that value.
+  const singleValues = entries.flatMap(({ configured, values }) => values.map((last) => ({ configured, values: [last] })));
+  const commonestFirst = groupByValues(facts, singleValues)
+    .sort((one, other) => other.length - one.length)
+    .flatMap((resources) => resources[0].values.map((last) => ({ last, resources })));
+
+  return [...groupBy(commonestFirst, ({ last }) => last.key)]
+    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .flatMap(([, rowsOfKey]) => rowsOfKey.map((row, rank) => ({ ...row, rank })));
+}
+
+/** A section for each set of brokers with the same overrides, and one for the loggers of each broker. */
+function perBrokerSections(facts: ScopeFacts, brokers: readonly ResourceValues[], loggers: readonly Configured[]): Section[] {
+  // A title is never redacted, so it may contain only a node id from the capture.
+  const loggerTitle = ({ resource }: Configured) => `Loggers of broker ${/^\d+$/.test(resource.name) ? resource.name : '?'}`;
+  const sections = [
+    ...groupByValues(facts, brokers).map((equalBrokers) => brokerOverrideSection(facts, equalBrokers)),
+    ...loggers.map((configured) => loggerSection(facts, configured, loggerTitle(configured))).filter(({ rows }) => rows?.length),
+  ];
+
+  const maxSections = facts.style.maxRows;
+  if (sections.length <= maxSections) return sections;
+
+  const note = message`${say.pluralize(sections.length - maxSections, 'more section')} with --full`;
+  return [...sections.slice(0, maxSections), { title: 'Other brokers', note }];
+}
+
 /** A broker withholds the values of the keys that it doesn't know, so those keys are only named, unless they have a caveat. */
-function brokerSection(facts: ScopeFacts, same: NonEmpty<Part>): Section {
-  const [{ values }] = same;
+function brokerOverrideSection(facts: ScopeFacts, brokers: NonEmpty<ResourceValues>): Section {
+  const [{ values }] = brokers;
   const isWithheld = ({ value, isSecret, caveat }: NotedValue) => value === null && isSecret && caveat === null;
   const rows = values.filter((last) => !isWithheld(last)).map((last) => ({ last }));
   const keys = say.joined(', ', ...values.filter(isWithheld).map(({ key }) => literal(visibleText(key))));
-  return indexTable(facts, 'Broker configs', rows, valueColumns(facts), {
-    note: values.length > 0 ? resourceNames(facts, same) : undefined,
-    facts: [keys.length > 0 && message`set, but the broker withholds their values: ${keys}`],
+
+  return configTable(facts, 'Broker configs', rows, valueColumns(facts), {
+    note: values.length > 0 ? resourceNames(facts, brokers) : undefined,
+    footnotes: [keys.length > 0 && message`set, but the broker withholds their values: ${keys}`],
   });
 }

@@ -1,4 +1,5 @@
-// Chooses the commands that end a page on the terminal. The report links to all related pages instead.
+// Chooses the commands that are suggested at the end of a page on the terminal. The report links to all related pages instead.
+// A page is identified by its options of `describe`, such as `['--topic', 'orders']`. Sets hold these arrays as strings.
 
 import { groupBy } from '../../../base/collections.ts';
 import type { DescribePage, Section } from '../../../wording/description.ts';
@@ -11,23 +12,28 @@ const MAX_COMMANDS = 2;
 
 /** The options of `describe` for the subjects that a page's abnormal rows name, apart from those in its title. */
 export function abnormalSubjects(title: Message, sections: readonly Section[]): string[][] {
-  const own = new Set(optionsFor(title).map(String));
-  // What all rows have in common is in the note.
-  const texts = sections.flatMap(({ rows = [], note = [] }) =>
-    rows.flatMap(({ isAbnormal, cells }) => (isAbnormal ? [...cells, note] : [])),
-  );
-  return texts.flatMap(optionsFor).filter((options) => !own.has(String(options)));
+  const titleSubjects = new Set(optionsFor(title).map(String));
+  return sections
+    .flatMap(abnormalTexts)
+    .flatMap(optionsFor)
+    .filter((options) => !titleSubjects.has(String(options)));
+}
+
+/** The cells of the abnormal rows. Each row also gets the section's note, which has the cells that all rows have in common. */
+function abnormalTexts({ rows = [], note = [] }: Section): Message[] {
+  return rows.filter(({ isAbnormal }) => isAbnormal).flatMap(({ cells }) => [...cells, note]);
 }
 
 /** Those of a page's related pages whose subject has a problem, or an abnormal row on this page. */
 export function pagesWithTrouble({ findings }: ScopeFacts, { title, sections, related }: DescribePage): DescribePage['related'] {
   const problems = findings.filter(({ row }) => row.severity === 'problem' || row.causedBy);
-  const withProblem = problems.flatMap(({ linked: { finding } }) => {
+  const subjectsWithProblem = problems.flatMap(({ linked: { finding } }) => {
     const { topics = [], groups = [], clients = [] } = finding.about;
     return [...topics.map(topicOption), ...groups.map(groupOption), ...clients.map(clientOption)];
   });
-  const troubled = new Set([...abnormalSubjects(title, sections), ...withProblem].map(String));
-  return related.filter((options) => troubled.has(String(options)));
+
+  const troubledSubjects = new Set([...abnormalSubjects(title, sections), ...subjectsWithProblem].map(String));
+  return related.filter((options) => troubledSubjects.has(String(options)));
 }
 
 /** The first few pages, each of another kind. */
@@ -36,6 +42,7 @@ export function firstOfEachKind(related: DescribePage['related']): DescribePage[
   return Array.from(byKind.values(), ([first]) => first).slice(0, MAX_COMMANDS);
 }
 
+/** The options for the page of each subject that a text names. */
 function optionsFor(text: Message): string[][] {
   return text.flatMap((part) => {
     if (typeof part === 'string') return [];

@@ -3,7 +3,7 @@ import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import { range } from '../../findings/wording/range.ts';
-import type { SentRequest } from '../../model/details/request-log.ts';
+import type { ApiUsage, SentRequest } from '../../model/details/request-log.ts';
 import type { Model } from '../../model/model.ts';
 import { SparseTimeHistogram } from '../../model/percentiles.ts';
 import * as say from '../../wording/say.ts';
@@ -17,63 +17,87 @@ const MIN_SILENCE_MILLIS = 5000;
 /** Worth a sentence even if the client has no usual interval: firewalls drop idle connections from about this long. */
 const LONG_SILENCE_MILLIS = 60_000;
 
-/** The size of a message is compared with limits, so it has their binary units, as in findings. */
-export const amount = (bytes: number) => say.bytes(Math.round(bytes));
+/** A size in binary units, like the limits that the reader compares it with. */
+export const messageSize = (bytes: number) => say.bytes(Math.round(bytes));
 
 /** `Produce v9 with acks=0` */
 export function requestName({ call, declared }: SentRequest): Message {
   return message`${say.api(call.apiKey)} v${call.apiVersion}${call.apiKey === PRODUCE && declared?.acks === 0 ? ' with acks=0' : ''}`;
 }
 
-/** `requests` are of one API. */
-export function contextOf(model: Model, requests: NonEmpty<SentRequest>, before: 'errors' | 'closes'): Sentences {
-  return [sizeSentence(requests, before), silenceSentence(requests), versionSentence(model, requests[0])];
+/** What followed the requests. */
+type Consequence = 'errors' | 'closes';
+
+/** What was unusual about some requests of one API: their size, the silence before them, or their version. */
+export function unusualRequestSentences(model: Model, requests: NonEmpty<SentRequest>, consequence: Consequence): Sentences {
+  return [sizeSentence(requests, consequence), silenceSentence(requests), versionSentence(model, requests[0])];
 }
 
-/** Before errors, `requests` are only the first of each episode, so they are compared with the requests that got no error. */
-function sizeSentence(requests: NonEmpty<SentRequest>, before: 'errors' | 'closes'): Message | false {
+function sizeSentence(requests: NonEmpty<SentRequest>, consequence: Consequence): Message | null {
   const usages = unique(requests, ({ usage }) => usage);
+  const affected = affectedTotals(requests, usages, consequence);
+  const otherCount = sumOf(usages, (usage) => usage.requests) - affected.count;
+  const otherMeanBytes = (sumOf(usages, ({ requestBytes }) => requestBytes) - affected.bytes) / otherCount;
+
+  // Without other requests the mean is NaN, so that only the minimum size applies.
+  const largestBytes = maxOf(requests, ({ bytes }) => bytes);
+  if (largestBytes < MIN_LARGE_BYTES || largestBytes < otherMeanBytes * UNUSUAL_FACTOR) return null;
+
   const sizes = requests.map(({ bytes }) => bytes);
-  const [count, bytes] =
-    before === 'errors'
-      ? [sumOf(usages, ({ failed }) => failed), sumOf(usages, ({ failedBytes }) => failedBytes)]
-      : [sizes.length, sumOf(sizes, (size) => size)];
-  const others = sumOf(usages, (usage) => usage.requests) - count;
-  const mean = (sumOf(usages, ({ requestBytes }) => requestBytes) - bytes) / others;
-  const largest = maxOf(sizes, (size) => size);
-  if (largest < MIN_LARGE_BYTES || largest < mean * UNUSUAL_FACTOR) return false;
-  const which = whichRequests(sizes.length, count);
-  const ofApi = message`${say.number(others)} ${say.api(requests[0].call.apiKey)} ${say.plural(others, 'request')}`;
-  const rest = before === 'errors' ? message`the ${ofApi} without an error` : message`the other ${ofApi}`;
-  return say.joined('; ', message`${which} had ${range(sizes, amount)}`, others > 0 && message`${rest} averaged ${amount(mean)}`);
+  const sizeText = message`${whichRequests(requests.length, affected.count)} had ${range(sizes, messageSize)}`;
+  if (otherCount <= 0) return sizeText;
+
+  const otherRequests = message`${say.number(otherCount)} ${say.api(requests[0].call.apiKey)} ${say.plural(otherCount, 'request')}`;
+  const baseline = consequence === 'errors' ? message`the ${otherRequests} without an error` : message`the other ${otherRequests}`;
+  return message`${sizeText}; ${baseline} averaged ${messageSize(otherMeanBytes)}`;
 }
 
-function whichRequests(known: number, total: number) {
+/** The number and the total size of all requests that had the consequence. */
+function affectedTotals(requests: readonly SentRequest[], usages: readonly ApiUsage[], consequence: Consequence) {
+  if (consequence === 'closes') return { count: requests.length, bytes: sumOf(requests, ({ bytes }) => bytes) };
+
+  // Of a run of equal errors, only the first request is kept. The client's counters include the others.
+  return { count: sumOf(usages, ({ failed }) => failed), bytes: sumOf(usages, ({ failedBytes }) => failedBytes) };
+}
+
+function whichRequests(keptCount: number, total: number) {
   if (total === 1) return 'that request';
-  return known < total ? 'the first request' : 'each of these requests';
+  return keptCount < total ? 'the first request' : 'each of these requests';
 }
 
-function silenceSentence(requests: NonEmpty<SentRequest>): Message | false {
-  const silences = requests.map(({ silenceMillis }) => silenceMillis).filter((millis) => millis >= MIN_SILENCE_MILLIS);
-  if (silences.length < requests.length) return false;
+/** Null unless every request followed an unusually long silence on its connection. */
+function silenceSentence(requests: NonEmpty<SentRequest>): Message | null {
+  const silences = requests.map(({ silenceMillis }) => silenceMillis);
+  if (!silences.every((millis) => millis >= MIN_SILENCE_MILLIS)) return null;
+
+  const usualMillis = usualIntervalMillis(requests);
+  const thresholdMillis = usualMillis === null ? LONG_SILENCE_MILLIS : usualMillis * UNUSUAL_FACTOR;
+  if (!silences.every((millis) => millis >= thresholdMillis)) return null;
+
+  const silenceText = message`the connection had been silent for ${range(silences, say.duration)} before`;
+  return usualMillis === null ? silenceText : message`${silenceText}; that request usually comes every ${say.duration(usualMillis)}`;
+}
+
+/** The median interval of the client's requests of that API. It takes at least two requests besides these. */
+function usualIntervalMillis(requests: NonEmpty<SentRequest>): number | null {
   const { usage } = requests[0];
-  const interval = usage.requests > requests.length + 1 ? SparseTimeHistogram.percentilesOf([usage.intervals])?.p50 : undefined;
-  const isUnusual = (millis: number) => millis >= (interval === undefined ? LONG_SILENCE_MILLIS : interval * UNUSUAL_FACTOR);
-  if (!silences.every(isUnusual)) return false;
-  const usual = interval !== undefined && message`that request usually comes every ${say.duration(interval)}`;
-  return say.joined('; ', message`the connection had been silent for ${range(silences, say.duration)} before`, usual);
+  if (usage.requests - requests.length < 2) return null;
+  return SparseTimeHistogram.percentilesOf([usage.intervals])?.p50 ?? null;
 }
 
-function versionSentence({ servers }: Model, { call: { apiKey, apiVersion }, usage }: SentRequest): Message | false {
+function versionSentence({ servers }: Model, { call: { apiKey, apiVersion }, usage }: SentRequest): Message | null {
   const { offer } = servers.of(usage.request.server);
-  const offered = offer?.versions.get(apiKey);
-  if (offer === null || (offered && apiVersion >= offered.min && apiVersion <= offered.max)) return false;
-  return offered ? message`the server offers only v${offered.min} to v${offered.max}` : message`the server does not offer that API`;
+  if (offer === null) return null;
+
+  const versions = offer.versions.get(apiKey);
+  if (versions === undefined) return message`the server does not offer that API`;
+  if (apiVersion >= versions.min && apiVersion <= versions.max) return null;
+  return message`the server offers only v${versions.min} to v${versions.max}`;
 }
 
-/** What a Fetch asked for, beside what became of it. */
-export function fetchLimitSentence({ call: { apiKey }, declared }: SentRequest, isWaiting: boolean): Message | false {
-  if (apiKey !== FETCH || declared === null) return false;
+/** The time limit of a Fetch that was still waiting for its response, or else its size limit. */
+export function fetchLimitSentence({ call: { apiKey }, declared }: SentRequest, isWaiting: boolean): Message | null {
+  if (apiKey !== FETCH || declared === null) return null;
   if (isWaiting) return message`that Fetch allowed the broker to wait ${say.duration(declared.maxWaitMs)}`;
-  return declared.maxBytes !== null && message`that Fetch asked for at most ${amount(declared.maxBytes)}`;
+  return declared.maxBytes === null ? null : message`that Fetch asked for at most ${messageSize(declared.maxBytes)}`;
 }

@@ -6,12 +6,14 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import type { SubjectKind } from '../../../wording/subject-kinds.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import * as say from '../../wording/say.ts';
+import { clientIdCell } from '../shared/cells.ts';
 import { type DescribeOptions, ScopeFacts, type SectionStyle } from '../shared/scope-facts.ts';
 import { chosenSubjects, type Subjects } from '../shared/subjects.ts';
-import { name, sentences, table } from '../shared/table.ts';
+import { punctuated, table } from '../shared/table.ts';
 import { captureCaveats } from './coverage.ts';
-import { brokerSection, groupSection, topicSection, trafficCaveats } from './overview.ts';
+import { trafficCaveats } from './overview.ts';
 import { volumeColumns } from './request-sections.ts';
+import { brokerSection, groupSection, topicSection } from './subject-sections.ts';
 
 const SECTIONS: Readonly<Record<SubjectKind, (facts: ScopeFacts, subjects: Subjects) => Section>> = {
   topic: (facts, { topics }) => topicSection(facts, topics),
@@ -30,7 +32,7 @@ export function subjectListPage(options: DescribeOptions, choice: SubjectChoice,
   return {
     title: literal(`${section.title} in the capture`),
     introduction: [],
-    caveats: [...captureCaveats(facts), ...sentences(trafficCaveats(facts))],
+    caveats: [...captureCaveats(facts), ...punctuated(trafficCaveats(facts))],
     sections: [section.rows?.length ? section : { title: section.title, absent: `${kind}s` }],
     related: [],
   };
@@ -50,12 +52,12 @@ function librarySection(facts: ScopeFacts, clients: readonly Client[]): Section 
     'Clients',
     rows.sort((one, other) => other.requests - one.requests),
     [
-      { heading: 'client', of: ({ client }) => (client.id ? name('client', client.id) : literal('(no id)')) },
+      { heading: 'client', of: ({ client }) => clientIdCell(client.id) },
       { heading: 'host', of: ({ client }) => say.host(client.host) },
       { heading: 'library', of: ({ library }) => library ?? literal('not seen') },
       ...volumes.map((column) => ({ ...column, isExtra: true })),
     ],
-    { facts: [rows.some(({ library }) => library === null) && LIBRARY_UNSEEN] },
+    { footnotes: [rows.some(({ library }) => library === null) && LIBRARY_UNSEEN] },
   );
 }
 

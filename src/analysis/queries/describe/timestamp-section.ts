@@ -1,53 +1,84 @@
 import { sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../wording/description.ts';
-import { literal } from '../../../wording/message.ts';
+import { literal, type Message } from '../../../wording/message.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
 import { OLD_RECORD_MILLIS, type RecordTimes } from '../../model/details/record-times.ts';
 import { secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { offsetsByFlow, sentByFlow } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { ABNORMAL, after, table } from '../shared/table.ts';
+import { ABNORMAL_WEIGHT, prefixedWith, table } from '../shared/table.ts';
 import { flowKey } from '../traffic.ts';
-import { type FlowView, nameColumns } from './flow-sections.ts';
+import { omittedSection } from './empty-sections.ts';
+import { type FlowView, nameColumns } from './flow-rows.ts';
+
+const TITLE = 'Record timestamps';
 
 /** The greatest time that a Date can hold. */
 const MAX_DATE_MILLIS = 8.64e15;
 
-/** Left out if all records have a recent timestamp of their producer, unless the page is printed in full. */
+/** The oldest and newest record that each client sent or read. It needs `--full` if all records have a recent time of their producer. */
 export function timestampSection(facts: ScopeFacts, view: FlowView): Section {
-  const title = 'Record timestamps';
-  const parts = { producer: sentByFlow(facts), consumer: offsetsByFlow(facts), follower: null };
-  const partsOf = (flow: Flow): readonly { times: RecordTimes; partition: Partition }[] => parts[flow.role]?.get(flowKey(flow)) ?? [];
-  const boundsOf = (flow: Flow) =>
-    partsOf(flow)
-      .flatMap(({ times }) => [times.oldest, times.newest])
-      .filter(Number.isFinite)
-      .sort((one, other) => one - other);
-  const missingOf = (flow: Flow) => sumOf(partsOf(flow), ({ times }) => times.missing);
-  const { start, end } = facts.scope.span;
-  const isDistant = (millis: number) =>
-    start !== null && (millis < 1000 * secondsAt(start) - OLD_RECORD_MILLIS || millis > 1000 * secondsAt(end) + OLD_RECORD_MILLIS);
-  const isUnusual = (flow: Flow) => missingOf(flow) > 0 || boundsOf(flow).some(isDistant);
-  const flows = view.flows.filter((flow) => missingOf(flow) + boundsOf(flow).length > 0);
-  const types = unique(flows.flatMap(partsOf), ({ partition }) => facts.logOf(partition)?.timestampType).flatMap((type) => type ?? []);
-  if (flows.length === 0 || !(facts.isFull || flows.some(isUnusual) || types.includes('LogAppendTime'))) return { title };
-  const date = (millis?: number) =>
-    millis === undefined ? null : literal(new Date(Math.min(millis, MAX_DATE_MILLIS)).toISOString().slice(0, -5).replace('T', ' '));
+  const flows = view.flows.filter((flow) => countWithoutTimestamp(facts, flow) > 0 || sortedTimestamps(facts, flow).length > 0);
+  if (flows.length === 0) return omittedSection(TITLE);
+
+  const partitionTimes = flows.flatMap((flow) => partitionTimesOf(facts, flow));
+  const types = unique(partitionTimes, ({ partition }) => facts.logOf(partition)?.timestampType).flatMap((type) => type ?? []);
+  const isWorthShowing = facts.isFull || flows.some((flow) => isUnusual(facts, flow)) || types.includes('LogAppendTime');
+  if (!isWorthShowing) return omittedSection(TITLE);
+
   return table(
     facts,
-    title,
+    TITLE,
     flows,
     [
       ...nameColumns(view),
-      { heading: 'sent or read', of: ({ role }) => literal(role === 'producer' ? 'sent' : 'read'), ifSame: after('records') },
-      { heading: 'oldest', of: (flow) => date(boundsOf(flow)[0]) },
-      { heading: 'newest', of: (flow) => date(boundsOf(flow).at(-1)) },
-      { heading: 'no timestamp', of: missingOf, isRare: true },
+      { heading: 'sent or read', of: ({ role }) => literal(role === 'producer' ? 'sent' : 'read'), noteIfSame: prefixedWith('records') },
+      { heading: 'oldest', of: (flow) => dateCell(sortedTimestamps(facts, flow)[0]) },
+      { heading: 'newest', of: (flow) => dateCell(sortedTimestamps(facts, flow).at(-1)) },
+      { heading: 'no timestamp', of: (flow) => countWithoutTimestamp(facts, flow), omitIfAllZero: true },
     ],
     {
       note: say.joined('; ', types.length > 0 && literal(`type ${types.join(' and ')}`), literal('in UTC, from the batch headers only')),
-      weightOf: (flow) => (isUnusual(flow) ? ABNORMAL : flow.bytes),
+      weightOf: (flow) => (isUnusual(facts, flow) ? ABNORMAL_WEIGHT : flow.bytes),
     },
   );
+}
+
+function partitionTimesOf(facts: ScopeFacts, flow: Flow): readonly { times: RecordTimes; partition: Partition }[] {
+  if (flow.role === 'producer') return sentByFlow(facts).get(flowKey(flow)) ?? [];
+  if (flow.role === 'consumer') return offsetsByFlow(facts).get(flowKey(flow)) ?? [];
+  return [];
+}
+
+function countWithoutTimestamp(facts: ScopeFacts, flow: Flow): number {
+  return sumOf(partitionTimesOf(facts, flow), ({ times }) => times.missing);
+}
+
+/** The oldest and the newest timestamp of each partition that has any, in milliseconds. */
+function sortedTimestamps(facts: ScopeFacts, flow: Flow): number[] {
+  return partitionTimesOf(facts, flow)
+    .flatMap(({ times }) => [times.oldest, times.newest])
+    .filter(Number.isFinite)
+    .sort((one, other) => one - other);
+}
+
+/** Whether a record has no timestamp, or one far outside the time window. */
+function isUnusual(facts: ScopeFacts, flow: Flow): boolean {
+  if (countWithoutTimestamp(facts, flow) > 0) return true;
+
+  const { start, end } = facts.scope.span;
+  if (start === null) return false;
+
+  const minUsualMillis = 1000 * secondsAt(start) - OLD_RECORD_MILLIS;
+  const maxUsualMillis = 1000 * secondsAt(end) + OLD_RECORD_MILLIS;
+  return sortedTimestamps(facts, flow).some((millis) => millis < minUsualMillis || millis > maxUsualMillis);
+}
+
+/** `2024-05-01 12:03:10` */
+function dateCell(millis: number | undefined): Message | null {
+  if (millis === undefined) return null;
+
+  const isoDate = new Date(Math.min(millis, MAX_DATE_MILLIS)).toISOString();
+  return literal(isoDate.slice(0, -'.000Z'.length).replace('T', ' '));
 }

@@ -13,10 +13,11 @@ import type { Scope } from '../../scope/scope.ts';
 import * as say from '../../wording/say.ts';
 import { linkedFindings } from '../findings.ts';
 import { isDuring } from '../other-failures.ts';
-import { hostsCell, table } from './table.ts';
+import { hostsCell } from './cells.ts';
+import { table } from './table.ts';
 
 /** The findings that already say who ended connections, or why. */
-const ABOUT_CLOSES: ReadonlySet<Rule['code']> = new Set([
+const CODES_ABOUT_CLOSES: ReadonlySet<Rule['code']> = new Set([
   'closed-after-handshake',
   'closed-unanswered',
   'connection-churn',
@@ -35,13 +36,17 @@ const ABOUT_CLOSES: ReadonlySet<Rule['code']> = new Set([
   'tls-to-plain',
 ] as const);
 
-/** Who keeps closing connections, and after how long: of all connections, or of these. It leaves out what a finding or a failure reports. */
-export function closeSection(scope: Scope, maxRows: number, among: readonly Connection[] = tcpConnections(scope.model)): Section {
+/**
+ * Who keeps closing connections, and after how long. It leaves out the closes that are reported elsewhere: as failed attempts, as part of
+ * an outage, or in a finding.
+ */
+export function closeSection(scope: Scope, maxRows: number, connections: readonly Connection[] = tcpConnections(scope.model)): Section {
   const { model } = scope;
-  const chosen = among.filter(
-    (each) => isChosen(scope, each) && !failedConnections(model).has(each) && !outageConnections(model).has(each),
+  const candidates = connections.filter(
+    (each) => closeMatchesFilter(scope, each) && !failedConnections(model).has(each) && !outageConnections(model).has(each),
   );
-  const rows = recurringCloses(model, chosen).filter((closes) => !closes.every(({ connection }) => isInFinding(model, connection)));
+  const rows = recurringCloses(model, candidates).filter((closes) => closes.some(({ connection }) => !isInFinding(model, connection)));
+
   return table(
     { style: { maxRows } },
     'Connections that were closed in the same way',
@@ -57,25 +62,34 @@ export function closeSection(scope: Scope, maxRows: number, among: readonly Conn
   );
 }
 
-function isChosen(scope: Scope, { client, server, ended, stream }: Connection): boolean {
+function closeMatchesFilter(scope: Scope, { client, server, ended, stream }: Connection): boolean {
   if (ended === null || !scope.hasOccurrence({ client, server: server.address, first: ended })) return false;
+  if (scope.filter === null || scope.filter.isNetworkOnly) return true;
+
+  // A filter on Kafka fields selects the connections of the clients whose requests match it.
   const sender = scope.model.network.byStream.get(stream)?.client;
-  return scope.filter === null || scope.filter.isNetworkOnly || (sender !== undefined && scope.matches.clients.has(sender));
+  return sender !== undefined && scope.matches.clients.has(sender);
 }
 
 const closeFindingsByHost = memoized((model) => {
-  const named = linkedFindings(model).flatMap(({ rule, finding }) => {
-    const { hosts = [], clients = [] } = ABOUT_CLOSES.has(rule.code) ? finding.about : {};
-    return Array.from(new Set([...hosts, ...clients.map(({ host }) => host)]), (host) => ({ host, finding }));
-  });
-  return groupBy(named, ({ host }) => host);
+  const entries = linkedFindings(model)
+    .filter(({ rule }) => CODES_ABOUT_CLOSES.has(rule.code))
+    .flatMap(({ finding }) => hostsOf(finding.about).map((host) => ({ host, finding })));
+  return groupBy(entries, ({ host }) => host);
 });
+
+function hostsOf({ hosts = [], clients = [] }: About): string[] {
+  return [...new Set([...hosts, ...clients.map(({ host }) => host)])];
+}
 
 function isInFinding(model: Model, connection: Connection): boolean {
   const { host, server, stream } = connection;
+  const hasTlsAlert = model.network.alerted.has(stream);
+  if (hasTlsAlert) return true;
+
   const isAtServer = ({ servers = [] }: About) => servers.length === 0 || servers.some(({ address }) => address === server.address);
-  const ofHost = closeFindingsByHost(model).get(host) ?? [];
-  return model.network.alerted.has(stream) || ofHost.some(({ finding }) => isAtServer(finding.about) && isDuring(finding, connection));
+  const hostFindings = closeFindingsByHost(model).get(host) ?? [];
+  return hostFindings.some(({ finding }) => isAtServer(finding.about) && isDuring(finding, connection));
 }
 
 function countCell(closes: readonly TimedClose[]): Message {

@@ -1,4 +1,4 @@
-import { groupBy, maxOf } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import type { Configured } from '../../../configs/last-values.ts';
 import { valueMessage } from '../../../configs/wording.ts';
 import { misplacedText } from '../../../protocol/schema/config-keys.ts';
@@ -26,38 +26,49 @@ export function symptomsOf(facts: ScopeFacts, configured: Configured): ConfigSym
   return [...(configured.resource.type === TOPIC ? oldRecords(facts, configured) : []), ...misplacedKeys(facts, configured)];
 }
 
-/** Records that were read although they were older than the retention of that time. */
+/** A record that was read although it was older than the topic's `retention.ms` at that time. */
+interface ExpiredRecord {
+  readonly ageMillis: number;
+  readonly retention: string;
+}
+
 function oldRecords(facts: ScopeFacts, configured: Configured): ConfigSymptom[] {
   const { model } = facts;
   const { resource, server } = configured;
-  const topic = topicOfConfig(model, configured);
-  const reads = clientOffsetsInTopics(facts, [topic]);
-  const tooOld = reads.flatMap(({ began, request, times }: SeenOffsets) => {
-    const at = (began?.request ?? request).sentAt;
-    const [retention, policy] = ['retention.ms', 'cleanup.policy'].map(
-      (key) => model.configs.undisputedValueAt(resource, key, at, server)?.value,
-    );
-    const ageMillis = secondsOf(at) * 1000 - times.oldest;
-    if (retention === undefined || Number(retention) < 0 || !listItems(policy ?? 'delete').includes('delete')) return [];
-    return ageMillis > Number(retention) + RETENTION_CHECK_MILLIS ? { ageMillis, retention } : [];
-  });
-  const greatestAge = maxOf(tooOld, ({ ageMillis }) => ageMillis);
-  const oldest = tooOld.find(({ ageMillis }) => ageMillis === greatestAge);
+  const reads = clientOffsetsInTopics(facts, [topicOfConfig(model, configured)]);
+  const expiredRecords = reads.flatMap((read) => oldestExpiredRecord(facts, configured, read) ?? []);
+  const [oldest] = expiredRecords.sort((one, other) => other.ageMillis - one.ageMillis);
   if (oldest === undefined) return [];
+
   const segmentMillis = Number(model.configs.undisputedValueAt(resource, 'segment.ms', undefined, server)?.value);
   const sentences = [
-    message`records with a timestamp ${say.duration(greatestAge)} old were read, although retention.ms was ${valueMessage('retention.ms', oldest.retention)}`,
+    message`records with a timestamp ${say.duration(oldest.ageMillis)} old were read, although retention.ms was ${valueMessage('retention.ms', oldest.retention)}`,
     literal('a broker deletes only whole segments, and only when their newest record has expired'),
     literal('a segment takes new records until it reaches segment.ms or segment.bytes'),
-    segmentMillis > greatestAge && literal('these records are younger than segment.ms, so their segment may still be the active one'),
+    segmentMillis > oldest.ageMillis && literal('these records are younger than segment.ms, so their segment may still be the active one'),
   ];
   return [{ keys: decidingConfigs.recordsOutliveRetention, sentences }];
 }
 
+function oldestExpiredRecord({ model }: ScopeFacts, { resource, server }: Configured, read: SeenOffsets): ExpiredRecord | null {
+  const readAt = (read.began?.request ?? read.request).sentAt;
+  const configValue = (key: string) => model.configs.undisputedValueAt(resource, key, readAt, server)?.value;
+
+  const retention = configValue('retention.ms');
+  const policies = listItems(configValue('cleanup.policy') ?? 'delete');
+  if (retention === undefined || Number(retention) < 0 || !policies.includes('delete')) return null;
+
+  const ageMillis = secondsOf(readAt) * 1000 - read.times.oldest;
+  return ageMillis > Number(retention) + RETENTION_CHECK_MILLIS ? { ageMillis, retention } : null;
+}
+
 /** A broker leaves a key of another resource type out of its response, without an error (`ConfigHelper.createResponseConfig`). */
 function misplacedKeys({ scope }: ScopeFacts, { resource }: Configured): ConfigSymptom[] {
-  const absent = resource.descriptions.flatMap(({ absentKeys, first, last }) => (scope.overlaps(first, last) ? absentKeys : []));
-  return Array.from(groupBy(new Set(absent), (key) => misplacedText(resource.type, key))).flatMap(([reason, keys]) => {
+  const descriptions = resource.descriptions.filter(({ first, last }) => scope.overlaps(first, last));
+  const absentKeys = new Set(descriptions.flatMap((description) => description.absentKeys));
+  const keysByReason = groupBy(absentKeys, (key) => misplacedText(resource.type, key));
+
+  return [...keysByReason].flatMap(([reason, keys]) => {
     if (reason === null) return [];
     const asked = message`a client asked for ${say.list(keys.map(say.configKey))}, and got no value`;
     return { keys: [], sentences: [message`${asked}: ${keys.length === 1 ? 'it' : 'each'} is ${literal(reason)}`] };

@@ -4,6 +4,7 @@ import { nonBreaking } from '../../../base/text/no-break.ts';
 import type { Configured } from '../../../configs/last-values.ts';
 import { isClusterDefault } from '../../../configs/values.ts';
 import { settingMessage } from '../../../configs/wording.ts';
+import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue, originOf } from '../../../protocol/schema/config-verdicts.ts';
@@ -13,9 +14,9 @@ import { literal, type Message, message, typed } from '../../../wording/message.
 import { plainName } from '../../../wording/resources.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import * as say from '../../wording/say.ts';
+import { name, type ShortenableList } from './cells.ts';
 import type { LastValue } from './last-values.ts';
 import type { ScopeFacts } from './scope-facts.ts';
-import { type List, name } from './table.ts';
 
 const MAX_NAMES = 12;
 /** Ends a list that was shortened. */
@@ -33,7 +34,9 @@ export function isBuiltIn(type: number, key: string, value: string | null): bool
 
 /** Whether a config only repeats that the resource is a broker, and which one. */
 export function isIdentity({ type, name }: Resource, { key, value }: LastValue): boolean {
-  return type === BROKER && (key === 'process.roles' ? value === 'broker' : (key === 'node.id' || key === 'broker.id') && value === name);
+  if (type !== BROKER) return false;
+  if (key === 'process.roles') return value === 'broker';
+  return (key === 'node.id' || key === 'broker.id') && value === name;
 }
 
 export function valueText({ options }: ScopeFacts, { key, value, isSecret }: Pick<LastValue, 'key' | 'value' | 'isSecret'>): Message {
@@ -60,23 +63,35 @@ export function doubtOf({ isOutdated, conflictsWith }: Pick<LastValue, 'isOutdat
   return isOutdated ? 'may have changed since' : null;
 }
 
-/** `overrides the broker's log.retention.hours=72`, for a topic's or group's own value. Null if the capture doesn't show what it hides. */
-export function overriddenText(facts: ScopeFacts, { resource, server }: Configured, last: LastValue): Message | null {
-  const { model, scope } = facts;
+/**
+ * `overrides the broker's log.retention.hours=72`, for a value that is set on a topic or group. Null if the capture doesn't show which
+ * value would apply without it.
+ */
+export function overriddenText(facts: ScopeFacts, configured: Configured, last: LastValue): Message | null {
+  const { resource } = configured;
   if (resource.type === BROKER || !last.isSet || last.isSecret || last.isDeleted) return null;
-  const levels = model.configs.history.levelsAt(server);
-  const brokers = new Set([...(last.broker === null ? [] : [last.broker]), ...levels.brokersLike(resource, null)]);
-  const hidden = [...brokers].flatMap((broker) =>
-    levels.synonyms(resource, last.key, broker, (at) => scope.overlaps(at, null)).slice(0, 1),
-  );
-  const [first] = hidden;
-  if (first === undefined || first.value === null || hidden.some(({ key, value }) => key !== first.key || value !== first.value))
-    return null;
 
-  const origin = originOf(first.key === last.key ? resource.type : BROKER, first);
-  const whose = first.source === DEFAULT_CONFIG ? literal(sourceText({ ...first, origin })) : "the broker's";
-  if (first.key === last.key && first.value === last.value && !last.isOutdated) return message`is the same as ${whose}`;
-  return message`overrides ${whose} ${settingText(facts, { ...first, isSecret: false, isOutdated: false })}`;
+  const fallback = fallbackOf(facts, configured, last);
+  if (fallback === null) return null;
+
+  const hasSameKey = fallback.key === last.key;
+  const origin = originOf(hasSameKey ? resource.type : BROKER, fallback);
+  const whose = fallback.source === DEFAULT_CONFIG ? literal(sourceText({ ...fallback, origin })) : "the broker's";
+  if (hasSameKey && fallback.value === last.value && !last.isOutdated) return message`is the same as ${whose}`;
+  return message`overrides ${whose} ${settingText(facts, { ...fallback, isSecret: false, isOutdated: false })}`;
+}
+
+/** The config that would apply without an override: its synonym of the highest precedence. Null if it is unknown or differs by broker. */
+function fallbackOf({ model, scope }: ScopeFacts, { resource, server }: Configured, last: LastValue) {
+  const levels = model.configs.history.levelsAt(server);
+  const describingBrokers = last.broker === null ? [] : [last.broker];
+  const brokers = new Set([...describingBrokers, ...levels.brokersLike(resource, null)]);
+  const hasHappened = (at: PacketTime) => scope.overlaps(at, null);
+  const fallbacks = [...brokers].flatMap((broker) => levels.synonyms(resource, last.key, broker, hasHappened).slice(0, 1));
+
+  const [first] = fallbacks;
+  if (first === undefined || first.value === null) return null;
+  return fallbacks.every(({ key, value }) => key === first.key && value === first.value) ? first : null;
 }
 
 /** Resources of one type in one cluster. */
@@ -84,17 +99,17 @@ type Resources = NonEmpty<{ readonly configured: Configured }>;
 
 /** `topic orders`, `topics a, b, c` */
 export function resourceNames(facts: ScopeFacts, parts: Resources): Message {
-  const all = parts.map(({ configured }) => configured);
   const [{ configured: first }] = parts;
-  if (all.length === 1 && isClusterDefault(first.resource)) return inCluster(facts, first, literal('the default for all brokers'));
+  if (parts.length === 1 && isClusterDefault(first.resource)) return inCluster(facts, first, literal('the default for all brokers'));
 
-  const named = facts.isFull || all.length <= MAX_NAMES + 1 ? all : all.slice(0, MAX_NAMES);
-  const more = named.length < all.length ? message` and ${say.number(all.length - named.length)} more` : '';
-  return inCluster(facts, first, message`${say.plural(all.length, nounOf(first))} ${say.joined(', ', ...named.map(resourceName))}${more}`);
+  const namedParts = facts.isFull || parts.length <= MAX_NAMES + 1 ? parts : parts.slice(0, MAX_NAMES);
+  const names = say.joined(', ', ...namedParts.map(({ configured }) => resourceName(configured)));
+  const more = namedParts.length < parts.length ? message` and ${say.number(parts.length - namedParts.length)} more` : '';
+  return inCluster(facts, first, message`${say.plural(parts.length, nounOf(first))} ${names}${more}`);
 }
 
 /** `40 topics: a, b, …`, with as many names as a table has room for. */
-export function resourceList(facts: ScopeFacts, parts: Resources): List {
+export function resourceList(facts: ScopeFacts, parts: Resources): ShortenableList {
   if (parts.length === 1) return () => resourceNames(facts, parts);
 
   const [{ configured: first }] = parts;

@@ -3,7 +3,7 @@ import { BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
 import { configuredResources } from './last-values.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
-/** Of more resources of one type than this, only the overrides of relevant ones get a line in `summary`. All are summed up. */
+/** If a type has more resources than this, `summary` sums them up, and lists only the overrides of the relevant ones. */
 export const MAX_LISTED_RESOURCES = 3;
 
 /** The resources in the DescribeConfigs responses that match the filter, without loggers. */

@@ -1,6 +1,6 @@
 import { literal, type Message, message } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
-import { numberRanges } from './table.ts';
+import { numberRanges } from './cells.ts';
 
 /** Up to this many partitions are named by their indexes. */
 const MAX_NAMED_PARTITIONS = 6;
@@ -12,8 +12,10 @@ export function roughly(value: number): Message {
 
 /** `partition 0`, `partitions 0 to 2`, `12 partitions` */
 export function partitionsText(indexes: Iterable<number>): Message {
-  const all = [...new Set(indexes)];
-  if (all.length > MAX_NAMED_PARTITIONS) return say.pluralize(all.length, 'partition');
-  const listed = all.length === 2 ? literal(all.sort((one, other) => one - other).join(' and ')) : numberRanges(all);
-  return message`${say.plural(all.length, 'partition')} ${listed}`;
+  const distinctIndexes = [...new Set(indexes)];
+  if (distinctIndexes.length > MAX_NAMED_PARTITIONS) return say.pluralize(distinctIndexes.length, 'partition');
+
+  const listed =
+    distinctIndexes.length === 2 ? literal(distinctIndexes.sort((one, other) => one - other).join(' and ')) : numberRanges(distinctIndexes);
+  return message`${say.plural(distinctIndexes.length, 'partition')} ${listed}`;
 }

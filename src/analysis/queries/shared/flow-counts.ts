@@ -1,35 +1,49 @@
 import { getOrCreate } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Flow } from '../../entities/topics.ts';
+import type { Model } from '../../model/model.ts';
 import { factsOf } from '../profiles/client-facts.ts';
 import { total } from '../traffic.ts';
 import { oncePerCapture } from './lookups.ts';
-import { count, type Quantity } from './quantity.ts';
+import { countOrLowerBound, type Quantity } from './quantity.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
-/** A sum of the rows of `traffic`. Of a group's reads it is an upper bound, if a client also reads in another group. */
+/** The records or bytes of those flows that have a role, as `traffic` counts them. It is a lower bound if the capture lacks some. */
 export function volumeOf(
   facts: ScopeFacts,
   flows: readonly Flow[],
   role: Flow['role'],
-  member: 'records' | 'bytes',
+  unit: 'records' | 'bytes',
   isOfGroup = false,
 ): Quantity | null {
-  const own = flows.filter((flow) => flow.role === role);
-  const sum = count(
-    total(own, role, member),
-    own.some((flow) => facts.isUndercounted(flow)),
-  );
-  if (!isOfGroup || own.every((flow) => facts.groupsOf(flow).length === 1)) return sum;
-  return sum === null || sum.bound ? null : { ...sum, bound: 'upper' };
+  const flowsInRole = flows.filter((flow) => flow.role === role);
+  const isUndercounted = flowsInRole.some((flow) => facts.isUndercounted(flow));
+  const sum = countOrLowerBound(total(flowsInRole, role, unit), isUndercounted);
+
+  // A Fetch names no group, so the sum for a group is too high if one of its clients also reads in another group.
+  const mayBeOvercounted = isOfGroup && flowsInRole.some((flow) => facts.groupsOf(flow).length !== 1);
+  if (!mayBeOvercounted) return sum;
+
+  // A sum that may be both too low and too high says nothing.
+  return sum === null || isUndercounted ? null : { ...sum, bound: 'upper' };
 }
 
-/** The records that a client read again, as in its profile. That covers the whole capture, so it is unknown for a time window. */
+/**
+ * Returns a function that tells how many records of a flow were read more than once. The count is from the client's profile, which covers
+ * the whole capture, so it is undefined if there is a filter.
+ */
 export const rereadCounter = oncePerCapture(({ model, scope }) => {
-  const known = new Map<Client, ReadonlyMap<Flow, number>>();
+  const countsByClient = new Map<Client, ReadonlyMap<Flow, number>>();
   return (flow: Flow) => {
-    const profile = scope.filter === null ? model.profiles.of(flow.request.client) : undefined;
-    const countsOf = () => new Map(profile && factsOf(model, profile).reads.map((read) => [read.flow, read.recordsAgain]));
-    return getOrCreate(known, flow.request.client, countsOf).get(flow);
+    if (scope.filter !== null) return undefined;
+
+    const { client } = flow.request;
+    return getOrCreate(countsByClient, client, () => rereadsByFlow(model, client)).get(flow);
   };
 });
+
+function rereadsByFlow(model: Model, client: Client): Map<Flow, number> {
+  const profile = model.profiles.of(client);
+  const reads = profile ? factsOf(model, profile).reads : [];
+  return new Map(reads.map(({ flow, recordsAgain }) => [flow, recordsAgain]));
+}

@@ -5,12 +5,14 @@ import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { hasDroppedPeers } from '../../entities/connection-counts.ts';
 import { type Connection, tcpConnections } from '../../entities/connections.ts';
+import type { Sentences } from '../../findings/rule.ts';
 import { bytesOf } from '../../inference/connections/header-only.ts';
 import type { Scope } from '../../scope/scope.ts';
 import * as say from '../../wording/say.ts';
 import { chosenHeaderOnly, headerMembers } from '../header-facts.ts';
+import { hostsCell, sizeCell } from './cells.ts';
 import type { SectionStyle } from './scope-facts.ts';
-import { hostsCell, size, table } from './table.ts';
+import { table } from './table.ts';
 
 const REPLY_LEGEND = literal("a low median doesn't show that a broker is fast: pipelined requests take longer than shown");
 const BACK_TO_BACK_LEGEND = literal(
@@ -20,38 +22,33 @@ const SILENT_LEGEND = literal(
   '"Silent": the server sent no data to any captured client while requests waited. A JoinGroup or a long poll can look the same',
 );
 
-/** For each server whose traffic can't be read, what the TCP headers of all its connections show, or of these. */
+/** A row for each server whose traffic can't be read, with what the TCP headers of its connections show. */
 export function headerSection(
   scope: Scope,
   style: Pick<SectionStyle, 'maxRows' | 'clock'>,
-  among: readonly Connection[] = tcpConnections(scope.model),
+  candidates: readonly Connection[] = tcpConnections(scope.model),
 ): Section {
-  const { model, filter } = scope;
-  const chosen = chosenHeaderOnly(scope, among);
-  const rows = Array.from(
-    groupBy(chosen, ({ server }) => server.address),
-    ([address, all]) => ({ address, all, bytes: bytesOf(all), ...headerMembers(scope, all) }),
-  ).sort((one, other) => other.silences - one.silences || other.bytes - one.bytes);
-  const hasOneHost = unique(chosen, ({ host }) => host).length === 1;
-  const notes = [
-    hasOneHost && message`client ${hostsCell(chosen)}`,
-    Boolean(model.capture.record?.connections.kafka) && literal('only the connections without a readable request'),
-    filter?.isNetworkOnly === false && literal('filtered only by address and time'),
-    chosen.some(hasDroppedPeers) && literal('bytes and times leave out the connections that were dropped at a limit'),
-    filter?.window && literal('connections are new if they opened in the capture, and bytes cover all of it'),
-  ];
+  const unreadable = chosenHeaderOnly(scope, candidates);
+  const byServer = groupBy(unreadable, ({ server }) => server.address);
+  const rows = [...byServer]
+    .map(([address, connections]) => ({ address, connections, bytes: bytesOf(connections), ...headerMembers(scope, connections) }))
+    .sort((one, other) => other.silences - one.silences || other.bytes - one.bytes);
+
+  const hasOneHost = unique(unreadable, ({ host }) => host).length === 1;
+  const notes = [hasOneHost && message`client ${hostsCell(unreadable)}`, ...coverageNotes(scope, unreadable)];
+
   return table(
     { style },
     'Servers, from TCP headers alone',
     rows,
     [
       { heading: 'server', of: ({ address }) => say.endpoint(address) },
-      !hasOneHost && { heading: 'clients', of: ({ all }) => hostsCell(all), isExtra: true },
+      !hasOneHost && { heading: 'clients', of: ({ connections }) => hostsCell(connections), isExtra: true },
       {
         heading: 'connections',
         of: (row) => say.atLeastIf(row.isLowerBound, message`${say.number(row.oldConnections)} old, ${say.number(row.newConnections)} new`),
       },
-      { heading: 'bytes', of: ({ bytes }) => size(bytes), isNumber: true },
+      { heading: 'bytes', of: ({ bytes }) => sizeCell(bytes), isNumber: true },
       { heading: 'median reply', of: ({ replyTime }) => replyCell(replyTime), isNumber: true },
       { heading: 'back to back', of: ({ backToBack }) => replyCell(backToBack), isNumber: true },
       { heading: 'silent', of: (row) => silenceCell(row, style.clock) },
@@ -59,13 +56,24 @@ export function headerSection(
     {
       note: rows.length > 0 ? say.joined('; ', ...notes) : undefined,
       toneOf: ({ silences }) => (silences > 0 ? 'notable' : undefined),
-      facts: [
+      footnotes: [
         rows.some((row) => row.replyTime ?? row.backToBack) && REPLY_LEGEND,
         rows.some((row) => row.backToBack) && BACK_TO_BACK_LEGEND,
         rows.some((row) => row.silences > 0) && SILENT_LEGEND,
       ],
     },
   );
+}
+
+/** What the numbers of the table include, and what they leave out. */
+function coverageNotes({ model, filter }: Scope, connections: readonly Connection[]): Sentences {
+  const hasReadableConnections = Boolean(model.capture.record?.connections.kafka);
+  return [
+    hasReadableConnections && literal('only the connections without a readable request'),
+    filter?.isNetworkOnly === false && literal('filtered only by address and time'),
+    connections.some(hasDroppedPeers) && literal('bytes and times leave out the connections that were dropped at a limit'),
+    filter?.window && literal('connections are new if they opened in the capture, and bytes cover all of it'),
+  ];
 }
 
 function replyCell(time: ReplyTime | null): Message | null {

@@ -3,7 +3,7 @@ import type { Configured, LastConfig } from '../../../configs/last-values.ts';
 import { timeOf, updatesOf } from '../../../configs/updates.ts';
 import type { LastValueRow } from '../../../contract/describe-rows.ts';
 import { isoTime } from '../../../contract/time.ts';
-import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { PacketPosition, PacketTime } from '../../../pipeline/capture/packet.ts';
 import { type ConfigOrigin, originOf } from '../../../protocol/schema/config-verdicts.ts';
 import { resourceTypes } from '../../../protocol/schema/enums.ts';
 import { isAfter } from '../../../request/instants.ts';
@@ -23,34 +23,55 @@ export function configuredResources({ configs }: Model): Configured[] {
   return [...resourceTypes.keys()].flatMap((type) => [...configs.inEachCluster(type)]);
 }
 
-/**
- * The values at the end of the time window, sorted by key. Those of a deleted topic are from before its deletion. Its overrides don't pass
- * to a new topic of that name.
- */
+/** The last deletion of a topic. */
+interface Deletion {
+  readonly at: PacketPosition;
+  readonly isCreatedAgain: boolean;
+}
+
+/** The config values of a resource at the end of the time window, sorted by key. */
 export function lastValuesOf(configured: Configured, { scope }: ConfigOptions): LastValue[] {
-  const { history } = scope.model.configs;
   const deletion = lastDeletionOf(scope, configured);
-  const isDeleted = deletion?.isCreatedAgain === false;
-  const all = history
-    .lastConfigs(configured, (at) => scope.overlaps(at, null) && !(isDeleted && isAfter(at, deletion.at)))
-    .filter(({ value, broker, isSecret }) => value !== null || broker !== null || isSecret)
-    .filter(({ isSet, at }) => !(isSet && deletion?.isCreatedAgain && isAfter(deletion.at, at)));
-  const otherEntry = (key: string) => all.find((last) => last.key === key);
-  return all
-    .map((last) => Object.assign(last, { origin: originOf(configured.resource.type, last, otherEntry), isDeleted }))
+  const isDeleted = deletion !== null && !deletion.isCreatedAgain;
+  const configs = lastConfigsOf(scope, configured, deletion).filter(isKnown);
+
+  const configOf = (key: string) => configs.find((last) => last.key === key);
+  return configs
+    .map((last) => Object.assign(last, { origin: originOf(configured.resource.type, last, configOf), isDeleted }))
     .sort((one, other) => (one.key < other.key ? -1 : 1));
 }
 
 /** A topic exists again if it was written or described after its deletion. */
-function lastDeletionOf(scope: Scope, { resource }: Configured): { at: PacketPosition; isCreatedAgain: boolean } | undefined {
-  if (resource.deletions.length + resource.records.length === 0) return undefined;
+function lastDeletionOf(scope: Scope, { resource }: Configured): Deletion | null {
+  // Only a request or a record of the metadata log can show a deletion.
+  if (resource.deletions.length === 0 && resource.records.length === 0) return null;
+
   const updates = updatesOf(resource).filter((update) => scope.overlaps(timeOf(update), null));
   const deletion = updates.findLast(({ kind }) => kind === 'deletion');
-  if (deletion === undefined) return undefined;
-  const isDescribed = resource.descriptions.some(
-    ({ last }) => isAfter(last, deletion.write?.answeredAt ?? deletion.at) && scope.overlaps(last, null),
-  );
-  return { at: timeOf(deletion), isCreatedAgain: deletion !== updates.at(-1) || isDescribed };
+  if (deletion === undefined) return null;
+
+  const completedAt = deletion.write?.answeredAt ?? deletion.at;
+  const isDescribedLater = resource.descriptions.some(({ last }) => isAfter(last, completedAt) && scope.overlaps(last, null));
+  const isWrittenLater = deletion !== updates.at(-1);
+  return { at: timeOf(deletion), isCreatedAgain: isWrittenLater || isDescribedLater };
+}
+
+function lastConfigsOf(scope: Scope, configured: Configured, deletion: Deletion | null): LastConfig[] {
+  const { history } = scope.model.configs;
+  const hasHappened = (at: PacketTime) => scope.overlaps(at, null);
+  if (deletion === null) return history.lastConfigs(configured, hasHappened);
+
+  // A deleted topic is shown with the values from before its deletion.
+  if (!deletion.isCreatedAgain) return history.lastConfigs(configured, (at) => hasHappened(at) && !isAfter(at, deletion.at));
+
+  // A new topic doesn't inherit the overrides of a deleted one with the same name.
+  const isOverrideOfDeletedTopic = ({ isSet, at }: LastConfig) => isSet && isAfter(deletion.at, at);
+  return history.lastConfigs(configured, hasHappened).filter((last) => !isOverrideOfDeletedTopic(last));
+}
+
+/** A null value means "unknown", unless a broker reported it or the config is a secret. */
+function isKnown({ value, broker, isSecret }: LastConfig): boolean {
+  return value !== null || broker !== null || isSecret;
 }
 
 export function lastValueRow({ resource, server }: Configured, last: LastValue, { scope, showSecrets }: ConfigOptions): LastValueRow {
@@ -76,6 +97,6 @@ export function configsOf(
   resourceName: string,
   clusterId: string | null,
 ): Configured | undefined {
-  const named = resourcesByName(model).get(resourceName);
-  return named?.find(({ resource, server }) => resource.type === type && clusterIdOf(model, server) === clusterId);
+  const candidates = resourcesByName(model).get(resourceName);
+  return candidates?.find(({ resource, server }) => resource.type === type && clusterIdOf(model, server) === clusterId);
 }

@@ -19,30 +19,41 @@ export type Lookup<Item> = (facts: ScopeFacts, keys: readonly unknown[]) => Item
 /** A key for the items that may concern any subject. Every lookup returns them. */
 export const ANY_SUBJECT = Symbol('any subject');
 
-/** Keys are compared by identity, so one index can have topics, groups and clients as its keys. Null and undefined are no keys. */
+/**
+ * Indexes the items of `itemsOf` under each of their `keysOf`, and returns a function that finds them by key. Keys are compared by
+ * identity, so one index can have topics, groups and clients as its keys. Null and undefined keys are ignored.
+ */
 export function lookup<Item>(
   itemsOf: (facts: ScopeFacts) => readonly Item[],
   keysOf: (item: Item, facts: ScopeFacts) => readonly unknown[],
 ): Lookup<Item> {
   const indexOf = oncePerCapture((facts) => {
     const items = itemsOf(facts);
-    // Most keys have one item, and an array for each would triple the memory.
-    const positions = new Map<unknown, number | number[]>();
-    for (const [at, item] of items.entries()) {
-      for (const key of keysOf(item, facts)) {
-        if (key === null || key === undefined) continue;
-        const known = positions.get(key);
-        if (typeof known === 'object') known.push(at);
-        else positions.set(key, known === undefined ? at : [known, at]);
-      }
-    }
-    return { items, positions };
+    return { items, positions: positionsByKey(items, (item) => keysOf(item, facts)) };
   });
+
   return (facts, keys) => {
     const { items, positions } = indexOf(facts);
-    const found = new Set([ANY_SUBJECT, ...keys].flatMap((key) => positions.get(key) ?? []));
-    return facts.visit([...found].sort((one, other) => one - other).map((at) => items[at] as Item));
+    const matches = new Set([ANY_SUBJECT, ...keys].flatMap((key) => positions.get(key) ?? []));
+    const sortedMatches = [...matches].sort((one, other) => one - other);
+    return facts.visit(sortedMatches.map((position) => items[position] as Item));
   };
+}
+
+/** A single position is stored without an array. Most keys have one item, and an array for each would triple the memory. */
+function positionsByKey<Item>(items: readonly Item[], keysOf: (item: Item) => readonly unknown[]): Map<unknown, number | number[]> {
+  const positions = new Map<unknown, number | number[]>();
+  for (const [position, item] of items.entries()) {
+    for (const key of keysOf(item)) {
+      if (key === null || key === undefined) continue;
+
+      const entry = positions.get(key);
+      if (entry === undefined) positions.set(key, position);
+      else if (typeof entry === 'number') positions.set(key, [entry, position]);
+      else entry.push(position);
+    }
+  }
+  return positions;
 }
 
 // The lookups that several sections use.
@@ -77,7 +88,7 @@ export const usagesAbout = lookup(
   ({ request }, { model }) => [request.client, brokerAt(model, request.server)],
 );
 
-/** By broker, and by client or else, if they carried no request, by host. */
+/** By broker or client. A connection that carried no request has no client, and is found by its host instead. */
 export const connectionsAbout = lookup(
   ({ connections }) => connections,
   (connection, facts) => [facts.clientOf(connection) ?? connection.host, brokerAt(facts.model, connection.server)],
@@ -94,3 +105,5 @@ export const failuresOfClients = lookup(
 );
 
 export const offsetsByFlow = oncePerCapture(({ clientOffsets }) => groupBy([...clientOffsets.values()].flat(), flowKey));
+
+export const deliveriesByFlow = oncePerCapture(({ shareDeliveries }) => groupBy(shareDeliveries, flowKey));

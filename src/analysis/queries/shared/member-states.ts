@@ -16,34 +16,44 @@ import type { ScopeFacts } from './scope-facts.ts';
 export function describedMembersOf(facts: ScopeFacts, group: Group): (DescribedMember & MemberTopics)[] {
   const description = facts.descriptionOf(group);
   if (description === undefined) return [];
-  const seen = new Set(membersOf(facts.model, group).flatMap(({ id, firstId }) => [id, firstId]));
-  return description.members.flatMap((member) => (seen.has(member.memberId) ? [] : { ...member, request: description.request }));
+
+  const capturedIds = new Set(membersOf(facts.model, group).flatMap(({ id, firstId }) => [id, firstId]));
+  return description.members
+    .filter(({ memberId }) => !capturedIds.has(memberId))
+    .map((member) => ({ ...member, request: description.request }));
 }
 
-export const departures = memoized((model) => new Map(departuresWithoutLeaving(model).map(({ member, at }) => [member, at])));
-
-/** Its coordinator redirected or disconnected it, so it may have gone on at a broker outside the capture. */
+/** Whether a member's coordinator redirected or disconnected it, so that it may have continued at a broker outside the capture. */
 export function isOutOfSight(facts: ScopeFacts, { lastRequest, hasLostCoordinator }: Member): boolean {
-  const { endedBy, ended } = connectionOf(facts.model, lastRequest) ?? {};
-  return hasLostCoordinator ? facts.hasHappened(lastRequest.sentAt) : endedBy === 'server' && !!ended && facts.hasHappened(ended);
+  if (hasLostCoordinator) return facts.hasHappened(lastRequest.sentAt);
+
+  const connection = connectionOf(facts.model, lastRequest);
+  if (!connection?.ended) return false;
+  return connection.endedBy === 'server' && facts.hasHappened(connection.ended);
 }
+
+const disconnectTimes = memoized((model) => new Map(departuresWithoutLeaving(model).map(({ member, at }) => [member, at])));
 
 /** What had become of a member by the end of the time window; null if it was still there. */
 export function absenceOf(facts: ScopeFacts, member: Member): Message | null {
   const { end, fencedAt, lastRequest, sessionTimeoutMillis } = member;
-  const departure = departures(facts.model).get(member);
   if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.when(fencedAt)}`;
-  // The capture shows only when a member learned of its removal.
+
   if (end && facts.hasHappened(end.request.sentAt)) {
     const time = facts.when(end.request.sentAt);
+    // The capture shows only when a member learned of its removal.
     return end.how === 'removed' ? message`removed before ${time}` : message`${literal(end.how)} at ${time}`;
   }
-  if (departure && facts.hasHappened(departure)) return message`disconnected at ${facts.when(departure)} without leaving`;
-  const lastSeen = () => message`last seen at ${facts.when(lastRequest.answeredAt)}`;
+
+  const disconnectedAt = disconnectTimes(facts.model).get(member);
+  if (disconnectedAt && facts.hasHappened(disconnectedAt)) return message`disconnected at ${facts.when(disconnectedAt)} without leaving`;
+
+  const lastSeenAt = lastRequest.answeredAt;
   const removal = removalsOf(facts.model).get(member);
-  if (removal && facts.hasHappened(removal.first)) return message`gone, ${lastSeen()}`;
-  if (isOutOfSight(facts, member)) return message`last group request at ${facts.when(lastRequest.answeredAt)}`;
-  // Without a rebalance, nothing shows that it is gone.
+  if (removal && facts.hasHappened(removal.first)) return message`gone, last seen at ${facts.when(lastSeenAt)}`;
+  if (isOutOfSight(facts, member)) return message`last group request at ${facts.when(lastSeenAt)}`;
+
+  // Without a rebalance, nothing proves that a silent member is gone, so the text says only when it was last seen.
   const sessionMillis = sessionTimeoutOf(facts.model, member)?.millis ?? sessionTimeoutMillis;
-  return elapsed(lastRequest.answeredAt, facts.end) > sessionMillis ? lastSeen() : null;
+  return elapsed(lastSeenAt, facts.end) > sessionMillis ? message`last seen at ${facts.when(lastSeenAt)}` : null;
 }

@@ -7,7 +7,7 @@ import * as say from '../../wording/say.ts';
 import { openConnectionRows } from '../open-connections.ts';
 import { table } from './table.ts';
 
-/** The table of `summary` with the services that hold the most of all connections, or of these. It has no rows if each has only a few. */
+/** The services that hold the most open connections, optionally only among `connections`. It has no rows if each holds only a few. */
 export function openConnectionsSection(scope: Scope, connections?: readonly Connection[]): Section {
   const rows = notableConnectionRows(openConnectionRows(scope, connections));
   return table(

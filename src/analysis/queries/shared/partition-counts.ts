@@ -1,6 +1,6 @@
 import { type Flow, logsOf, type Partition, type Topic } from '../../entities/topics.ts';
 import { firstValueOf } from './partition-offsets.ts';
-import { count, type Quantity } from './quantity.ts';
+import { countOrLowerBound, type Quantity } from './quantity.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
 /** A count of partitions comes from the wire, and may be absurd. */
@@ -13,19 +13,24 @@ export function partitionsOf(facts: ScopeFacts, topic: Topic): Partition[] {
 
 /** By how many offsets a log grew in the time window, at least. */
 export function growthOf(facts: ScopeFacts, partition: Partition): number {
-  const gauge = facts.logOf(partition)?.highWatermark;
-  const first = firstValueOf(facts, gauge);
-  return first === null || first.bound ? 0 : Math.max(0, (gauge?.value ?? 0) - first.value);
+  const highWatermark = facts.logOf(partition)?.highWatermark;
+  const first = firstValueOf(facts, highWatermark);
+  // If the first value is only a lower bound, the difference could overstate the growth.
+  if (first === null || first.bound) return 0;
+  return Math.max(0, (highWatermark?.value ?? 0) - first.value);
 }
 
 /** Returns a lookup of the records that were appended to a partition, as far as responses confirm that. `flows` are those of its topic. */
 export function writtenCounter(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): (partition: Partition) => Quantity | null {
   const traffic = logsOf(facts.model, facts.scope.filteredCounts.volumes.traffic);
   const isUndercounted = flows.some((flow) => flow.role === 'producer' && facts.isUndercounted(flow));
-  const hasMarkers = topic.hasTransactions;
+  const { hasTransactions } = topic;
+
   return (partition) => {
-    const { recordsProduced = null, recordsUnconfirmed } = traffic.get(partition) ?? {};
-    const hasOtherWriters = !hasMarkers && growthOf(facts, partition) > (recordsProduced ?? 0);
-    return count(recordsProduced, isUndercounted || hasOtherWriters || Boolean(recordsUnconfirmed));
+    const log = traffic.get(partition);
+    const recordsProduced = log?.recordsProduced ?? null;
+    // Transaction markers have offsets too, so with transactions a log grows by more than the records that were written.
+    const hasOtherWriters = !hasTransactions && growthOf(facts, partition) > (recordsProduced ?? 0);
+    return countOrLowerBound(recordsProduced, isUndercounted || hasOtherWriters || Boolean(log?.recordsUnconfirmed));
   };
 }

@@ -1,4 +1,4 @@
-import { groupBy, sumOf } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { LAG_AT_COMMITS, TIME_LAG, timeLagText } from '../../../wording/lag.ts';
@@ -7,34 +7,41 @@ import type { Partition, Topic } from '../../entities/topics.ts';
 import { isLogEndOld } from '../../inference/consumers/lag-coverage.ts';
 import { type Gauge, secondsAt } from '../../model/series.ts';
 import { hasLag, type Offset } from '../lag.ts';
-import { count, type Quantity, quantityColumn, quantityText } from './quantity.ts';
+import { offsetCell } from './cells.ts';
+import { countOrLowerBound, type Quantity, quantityColumn, quantityText } from './quantity.ts';
 import type { ScopeFacts } from './scope-facts.ts';
-import { type Column, offset } from './table.ts';
+import type { Column } from './table.ts';
 
 // The offsets of a partition at the end of a time window, and the lag of groups, each with its certainty.
 
-/** The high watermark. It is out of date if a group has committed a higher offset since. */
+/** The high watermark. It carries its time if it is out of date: if it is old, or if a group has committed a higher offset since. */
 export function logEndOf(facts: ScopeFacts, partition: Partition, committed?: Gauge): Quantity | null {
   const log = facts.logOf(partition);
-  const { value = null, seen = null } = log?.highWatermark ?? {};
-  if (log === undefined || value === null || seen === null) return null;
+  if (log === undefined) return null;
+
+  const { value, seen } = log.highWatermark;
+  if (value === null || seen === null) return null;
+
   const isOld = isLogEndOld(facts.model, log, secondsAt(facts.end));
   const isOvertaken = committed?.seen && (committed.value ?? 0) > value && isAfter(committed.seen, seen);
   return { value, asOf: isOld || isOvertaken ? isoTime(seen) : null };
 }
 
-/** An offset at the start of the time window, or else when it was first seen. A long series has only some of its values. */
+/** An offset at the start of the time window, or else when it was first seen. */
 export function firstValueOf({ scope }: ScopeFacts, gauge: Gauge | undefined): Quantity | null {
   const start = secondsAt(scope.span.start);
   const point = gauge?.points().findLast(({ time }) => time <= start) ?? gauge?.first;
   if (!point) return null;
-  return { value: point.value, bound: (gauge?.at(start) ?? 0) > point.value ? 'lower' : undefined };
+
+  // A long series keeps only some of its points. If the interpolated value is higher, the offset may have risen since this point.
+  const mayHaveRisen = (gauge?.at(start) ?? 0) > point.value;
+  return { value: point.value, bound: mayHaveRisen ? 'lower' : undefined };
 }
 
 /** `23 → 149`; one offset if it didn't move. */
 export function offsetMove(facts: ScopeFacts, first: Quantity | null, last: Quantity | null): Message | null {
-  const from = quantityText(facts, first, offset);
-  const to = quantityText(facts, last, offset);
+  const from = quantityText(facts, first, offsetCell);
+  const to = quantityText(facts, last, offsetCell);
   return from === null || to === null || first?.value === last?.value ? to : message`${from} → ${to}`;
 }
 
@@ -44,7 +51,7 @@ export interface Lag {
   readonly firstLag: number | null;
   /** `lag` was measured at the group's last commit, and the log has grown since. */
   readonly isAtCommits: boolean;
-  /** The offsets that were written after the time of `lag`: the group's last commit, or the last that the capture would show. */
+  /** The offsets that were written after `lag` was measured. */
   readonly writtenSince: number;
   /** How long the oldest uncommitted record has waited. A lower bound under a second is left out. */
   readonly seconds: Quantity | null;
@@ -52,33 +59,45 @@ export interface Lag {
   readonly markers: number;
 }
 
-/** The sum over some offsets of one group, as `traffic` has it. With `topics`, it stands for all the partitions of those. */
+const UNKNOWN_LAG: Lag = { lag: null, firstLag: null, isAtCommits: false, writtenSince: 0, seconds: null, markers: 0 };
+
+/** The total lag of some offsets of one group, as in `traffic`. With `topics`, it also says how many of their partitions it covers. */
 export function lagOver(facts: ScopeFacts, offsets: readonly Offset[], topics: readonly Topic[] = []): Lag {
-  const { lag, measuredLag, lastKnown, lagSeconds, lagSecondsAtLeast, markers } = facts.lag.members(offsets);
-  if (lag === null || measuredLag === null)
-    return { lag: null, firstLag: null, isAtCommits: false, writtenSince: 0, seconds: null, markers: 0 };
-  const known = offsets.filter(hasLag);
-  const byTopic = groupBy(offsets, ({ topic }) => topic);
-  const counts = topics.map((topic) => facts.partitionCountOf(topic)?.value);
-  const all = sumOf(topics, (topic) => Math.max(facts.partitionCountOf(topic)?.value ?? 0, byTopic.get(topic)?.length ?? 0));
-  const value = measuredLag.latest;
+  const { lag: lagToLogEnd, measuredLag, lastKnown, lagSeconds, lagSecondsAtLeast, markers } = facts.lag.members(offsets);
+  if (lagToLogEnd === null || measuredLag === null) return UNKNOWN_LAG;
+
+  const writtenSince = lagToLogEnd - measuredLag.latest;
+  const isTimeLagExact = lagSeconds !== null;
+  const isTimeLagUseful = isTimeLagExact || (lagSecondsAtLeast ?? 0) >= 1;
   return {
     lag: {
-      value,
+      value: measuredLag.latest,
       bound: measuredLag.isLowerBound ? 'lower' : undefined,
-      partitions: { known: known.length, all: counts.includes(undefined) ? null : all },
+      partitions: { known: offsets.filter(hasLag).length, all: totalPartitions(facts, topics, offsets) },
       asOf: lastKnown?.time,
     },
     firstLag: measuredLag.first,
-    isAtCommits: measuredLag.isAtCommits && lag !== value,
-    writtenSince: lag - value,
-    seconds: lagSeconds !== null || (lagSecondsAtLeast ?? 0) >= 1 ? count(lagSecondsAtLeast, lagSeconds === null) : null,
-    markers: lag === value ? (markers ?? 0) : 0,
+    isAtCommits: measuredLag.isAtCommits && writtenSince !== 0,
+    writtenSince,
+    seconds: isTimeLagUseful ? countOrLowerBound(lagSecondsAtLeast, !isTimeLagExact) : null,
+    markers: writtenSince === 0 ? (markers ?? 0) : 0,
   };
 }
 
-/** If a record was already in the log when that was first seen, its wait is only the time for which the capture watched it. */
-export function isWaitOpen({ lag, seconds }: Lag): boolean {
+/** Null if the partition count of any topic is unknown. A topic has at least as many partitions as a group has offsets in it. */
+function totalPartitions(facts: ScopeFacts, topics: readonly Topic[], offsets: readonly Offset[]): number | null {
+  const offsetsByTopic = groupBy(offsets, ({ topic }) => topic);
+  let total = 0;
+  for (const topic of topics) {
+    const partitionCount = facts.partitionCountOf(topic);
+    if (partitionCount === null) return null;
+    total += Math.max(partitionCount.value, offsetsByTopic.get(topic)?.length ?? 0);
+  }
+  return total;
+}
+
+/** Whether a current lag has records that were already in the log when it was first seen. Their time lag is only a lower bound. */
+export function mayPredateCapture({ lag, seconds }: Lag): boolean {
   return seconds?.bound !== undefined && lag?.value !== 0 && !lag?.asOf;
 }
 
@@ -93,10 +112,10 @@ export function lagLegend(items: readonly Lag[]): Message | null {
 }
 
 export function lagColumns<Item extends Lag>(facts: ScopeFacts, items: readonly Item[]): (Column<Item> | false)[] {
-  const hasWaits = items.some(({ seconds }) => (seconds?.value ?? 0) >= 1);
+  const hasTimeLag = items.some(({ seconds }) => (seconds?.value ?? 0) >= 1);
   return [
-    { ...quantityColumn(facts, 'lag', ({ lag }: Item) => lag), ifUnseen: 'the lag' },
-    hasWaits && { heading: TIME_LAG, of: timeLagCell, isNumber: true, isExtra: true },
-    { heading: 'written since', of: ({ lag, writtenSince }) => (lag ? writtenSince : null), isRare: true, isExtra: true },
+    { ...quantityColumn(facts, 'lag', ({ lag }: Item) => lag), nounIfUnseen: 'the lag' },
+    hasTimeLag && { heading: TIME_LAG, of: timeLagCell, isNumber: true, isExtra: true },
+    { heading: 'written since', of: ({ lag, writtenSince }) => (lag ? writtenSince : null), omitIfAllZero: true, isExtra: true },
   ];
 }

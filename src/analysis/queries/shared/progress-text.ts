@@ -14,7 +14,7 @@ import type { ScopeFacts } from './scope-facts.ts';
 
 const MAX_NAMED_OFFSETS = 4;
 
-/** What would show a group's progress, or why nothing would. */
+/** Why a group's progress is unknown, or what kind of capture would show it. */
 const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   incomplete: 'timestamps or commits are missing',
   'share-group': 'a share group commits no offsets',
@@ -51,6 +51,7 @@ function stallText(stalled: readonly PartitionProgress[], namesTopics: boolean):
       const where = message`partition ${index}${namesTopics ? message` of ${say.topic(topic)}` : ''}`;
       return committed === null ? message`in ${where} (no commit seen)` : message`at offset ${offset} of ${where}`;
     });
+
   if (places.length <= MAX_NAMED_OFFSETS) return say.list(places, MAX_NAMED_OFFSETS);
   return message`${places[0] ?? ''}, and in ${say.pluralize(places.length - 1, 'more partition')}`;
 }
@@ -76,18 +77,19 @@ function writesText({ state }: Progress, advance: Advance): Message | null {
   return null;
 }
 
-/** Null if the rates are those of one topic, and of the same partitions as the state. */
+/** Which partitions the rates cover. Null if that goes without saying: there is one topic, and its progress was judged by the same ones. */
 function placeText(progress: Progress, { partitions }: Advance): Message | null {
-  const isAsState = partitions.length === (progress.isPartial ? progress.judgedCount : progress.partitionCount);
+  const judgedCount = progress.isPartial ? progress.judgedCount : progress.partitionCount;
+  const coversAllJudged = partitions.length === judgedCount;
   if (progress.topicCount === 1)
-    return isAsState ? null : message`in ${partitionsText(partitions.map(({ partition }) => partition.index))}`;
+    return coversAllJudged ? null : message`in ${partitionsText(partitions.map(({ partition }) => partition.index))}`;
 
   const topics = unique(partitions, ({ partition }) => partition.topic);
   const topicsText = topics.length === 1 ? say.topics(topics) : say.pluralize(topics.length, 'topic');
-  return isAsState ? message`in ${topicsText}` : message`in ${say.pluralize(partitions.length, 'partition')} of ${topicsText}`;
+  return coversAllJudged ? message`in ${topicsText}` : message`in ${say.pluralize(partitions.length, 'partition')} of ${topicsText}`;
 }
 
-/** Null if the rates are those of most of the time window, up to its end. */
+/** Which period the rates cover. Null if that is most of the time window, up to its end. */
 function timeText(facts: ScopeFacts, { from, to }: Advance): Message | null {
   const start = secondsAt(facts.scope.span.start);
   const end = secondsAt(facts.end);

@@ -1,6 +1,8 @@
 import { literal, type Message, message } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
 
+const BOUND_SIGNS = { lower: '≥', upper: '≤' };
+
 /** The part of a page's facts that formats an ISO time. */
 interface Clock {
   readonly style: { clock(time: string): string };
@@ -18,7 +20,7 @@ export interface Quantity {
 }
 
 /** An incomplete count is a lower bound. A lower bound of 0 says nothing, so it is returned as unknown. */
-export function count(value: number | null, isIncomplete: boolean): Quantity | null {
+export function countOrLowerBound(value: number | null, isIncomplete: boolean): Quantity | null {
   if (value === null || (isIncomplete && value === 0)) return null;
   return { value, bound: isIncomplete ? 'lower' : undefined };
 }
@@ -29,19 +31,21 @@ export function quantityText(
   quantity: Quantity | null,
   valueText: (value: number) => Message | null = say.number,
 ): Message | null {
-  const text = quantity && valueText(quantity.value);
-  if (quantity === null || text === null) return null;
+  if (quantity === null) return null;
+  const text = valueText(quantity.value);
+  if (text === null) return null;
+
   const { bound, partitions, asOf } = quantity;
-  return say.joined(
-    ' ',
-    bound && literal(bound === 'lower' ? '≥' : '≤'),
-    text,
-    !!asOf && literal(`at ${style.clock(asOf)}`),
-    partitions?.all === null && message`(known for ${say.pluralize(partitions.known, 'partition')})`,
-    !!partitions?.all &&
-      partitions.known < partitions.all &&
-      message`(known for ${say.number(partitions.known)} of ${say.pluralize(partitions.all, 'partition')})`,
-  );
+  const sign = bound ? literal(BOUND_SIGNS[bound]) : null;
+  const time = asOf ? literal(`at ${style.clock(asOf)}`) : null;
+  return say.joined(' ', sign, text, time, partialSumText(partitions));
+}
+
+function partialSumText(partitions: Quantity['partitions']): Message | null {
+  if (partitions === undefined) return null;
+  if (partitions.all === null) return message`(known for ${say.pluralize(partitions.known, 'partition')})`;
+  if (partitions.known >= partitions.all) return null;
+  return message`(known for ${say.number(partitions.known)} of ${say.pluralize(partitions.all, 'partition')})`;
 }
 
 /** A column of quantities. */

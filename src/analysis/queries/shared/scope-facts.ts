@@ -1,4 +1,4 @@
-import { groupBy } from '../../../base/collections.ts';
+import { getOrCreate, groupBy } from '../../../base/collections.ts';
 import { type Instant, isoTime } from '../../../contract/time.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.ts';
@@ -79,7 +79,7 @@ export class ScopeFacts {
   readonly leaders: LeaderQuery;
   readonly brokers: BrokerQuery;
   readonly replicas: ReplicaQuery;
-  /** The largest first. */
+  /** What each client wrote to each topic or read from it, the largest first. */
   readonly flows: readonly Flow[];
   readonly offsets: readonly Offset[];
   readonly shareDeliveries: readonly ShareDelivery[];
@@ -89,19 +89,22 @@ export class ScopeFacts {
   readonly connections: readonly Connection[];
   /** The client of each connection that carried a request. */
   readonly clientsByBroker: ReadonlyMap<Broker, readonly Client[]>;
+  /** The request counters of each client, server and API. */
   readonly usages: readonly ApiUsage[];
   /** For totals by server or API: `usages`, and the sums of those that were dropped at the limit. */
   readonly serverUsages: readonly ApiUsage[];
   /** Those of `serverUsages` that have exchanges which can't be read whole. */
   readonly damagedUsages: readonly ApiUsage[];
+  /** What each client sent to each partition. */
   readonly sent: readonly InPartition<Sent>[];
   readonly clientOffsets: ReadonlyMap<Partition, readonly SeenOffsets[]>;
   readonly positions: ReadonlyMap<Partition, readonly FetchPosition[]>;
   readonly listedTopics: ReadonlyMap<Topic, readonly ListedTopic[]>;
   /** The items that all pages so far have gone through: a measure of their work that is the same on any machine. */
   visitedItems = 0;
-  readonly #participants: ReadonlyMap<Member | undefined, readonly Participant[]> | null;
-  readonly #damaged: ReadonlyMap<Client, readonly ApiUsage[]>;
+  /** Each member's joins up to `--until`; null without that option, since the model has the latest ones. */
+  readonly #participantsInWindow: ReadonlyMap<Member | undefined, readonly Participant[]> | null;
+  readonly #damagedUsagesByClient: ReadonlyMap<Client, readonly ApiUsage[]>;
   #findings: readonly Found[] | null = null;
 
   constructor(options: DescribeOptions, style: SectionStyle) {
@@ -112,28 +115,29 @@ export class ScopeFacts {
     this.scope = scope;
     this.model = model;
     this.details = details;
+
     this.lag = new LagQuery(scope);
     this.leaders = new LeaderQuery(scope);
     this.brokers = new BrokerQuery(scope, details.nodes, this.leaders);
     this.replicas = new ReplicaQuery(scope, details.replicas, this.leaders);
+
     this.flows = flowsOf(model, counts.volumes.traffic).toSorted((one, other) => other.bytes - one.bytes);
     this.offsets = [...committedOffsetsOf(model, counts.offsets), ...shareOffsetsIn(model, counts.offsets.shares)];
     this.shareDeliveries = shareDeliveriesIn(model, counts.volumes.shares);
     this.failures = failurePartsOf(model, counts.requests.errors);
     this.failuresByServer = details.errorsByServer ? failurePartsOf(model, details.errorsByServer) : this.failures;
+
     this.connections = tcpConnections(model).filter(({ first, ended }) => scope.overlaps(first, ended));
-    const used = groupBy(
-      this.connections.filter((each) => this.clientOf(each) !== null),
-      ({ broker }) => broker,
-    );
-    this.clientsByBroker = new Map(Array.from(used, ([broker, all]) => [broker, all.flatMap((each) => this.clientOf(each) ?? [])]));
+    this.clientsByBroker = this.#groupClientsByBroker();
+
     this.usages = [...details.requests.usages.values()];
     this.serverUsages = [...this.usages, ...details.requests.droppedUsages.values()];
     this.damagedUsages = this.serverUsages.filter(({ damaged }) => damaged > 0);
-    this.#damaged = groupBy(
+    this.#damagedUsagesByClient = groupBy(
       this.usages.filter(({ damaged }) => damaged > 0),
       ({ request }) => request.client,
     );
+
     this.sent = Array.from(details.partitions.sent.values(), (each) => inPartition(model, each));
     this.clientOffsets = groupBy(
       Array.from(details.partitions.offsets.values(), (each) => inPartition(model, each)),
@@ -144,11 +148,23 @@ export class ScopeFacts {
       ({ partition }) => partition,
     );
     this.listedTopics = groupBy(details.topics.values(), ({ name, server }) => topicAt(model, name, server));
-    const earlier = (each: Participant) => this.hasHappened((each.sync ?? each.request).sentAt);
-    this.#participants =
-      scope.filter?.options.until === undefined
-        ? null
-        : groupBy([...model.groups.participants.all()].filter(earlier), ({ member }) => member);
+    this.#participantsInWindow = scope.filter?.options.until === undefined ? null : this.#groupParticipantsByMember();
+  }
+
+  #groupClientsByBroker(): Map<Broker, Client[]> {
+    const clientsByBroker = new Map<Broker, Client[]>();
+    for (const connection of this.connections) {
+      const client = this.clientOf(connection);
+      if (client !== null) getOrCreate(clientsByBroker, connection.broker, (): Client[] => []).push(client);
+    }
+    return clientsByBroker;
+  }
+
+  #groupParticipantsByMember(): Map<Member | undefined, Participant[]> {
+    const participants = [...this.model.groups.participants.all()].filter(({ sync, request }) =>
+      this.hasHappened((sync ?? request).sentAt),
+    );
+    return groupBy(participants, ({ member }) => member);
   }
 
   /** The rules run only when this is first read, since the search for a subject's name needs no findings. */
@@ -162,7 +178,7 @@ export class ScopeFacts {
     return this.scope.span.end;
   }
 
-  /** The page is printed in full, and so also has what is of no interest while all is well. */
+  /** Whether the page is printed in full. It then also has the details that are otherwise left out while nothing is wrong. */
   get isFull(): boolean {
     return !Number.isFinite(this.style.maxRows);
   }
@@ -183,7 +199,7 @@ export class ScopeFacts {
     return logsOf(this.model, this.scope.filteredCounts.offsets.traffic).get(partition);
   }
 
-  /** It has a time if it was seen only after the window. */
+  /** A topic's number of partitions. If that was seen only after the time window, it carries the time at which it was seen. */
   partitionCountOf(topic: Topic): Quantity | null {
     const { count = topic.partitionCount, at = null } = this.listedTopics.get(topic)?.[0]?.partitions ?? {};
     if (count === null) return null;
@@ -194,18 +210,24 @@ export class ScopeFacts {
     return groupsOfFlow(this.model, flow);
   }
 
-  /** Whether a limit was reached, or the capture lacks batch headers of a flow or parts of requests that may have been for its topic. */
+  /** Whether a flow's counts may be too low: a limit was reached, batch headers are missing, or its client has damaged exchanges. */
   isUndercounted({ uncounted, role, request: { client } }: Flow): boolean {
     if (hasDropped(this.model, role === 'producer' ? 'writes' : 'reads')) return true;
+
     const apiKeys = role === 'producer' ? [PRODUCE] : [FETCH, SHARE_FETCH];
-    return uncounted > 0 || (this.#damaged.get(client) ?? []).some(({ request }) => apiKeys.includes(request.apiKey));
+    return uncounted > 0 || (this.#damagedUsagesByClient.get(client) ?? []).some(({ request }) => apiKeys.includes(request.apiKey));
   }
 
   /** A member's latest subscription and assignment. */
   topicsOf(member: Member): MemberTopics | undefined {
-    const own = this.#participants ? this.#participants.get(member)?.at(-1) : this.model.groups.participants.of(member);
-    const described = describedTopicsOf(this.model, member);
-    return filledIn(own, described && this.hasHappened(described.request.sentAt) ? described : undefined);
+    const participant = this.#participantsInWindow
+      ? this.#participantsInWindow.get(member)?.at(-1)
+      : this.model.groups.participants.of(member);
+
+    // A description of the group fills in what the member's own requests don't show.
+    const description = describedTopicsOf(this.model, member);
+    const isDescribedInTime = description && this.hasHappened(description.request.sentAt);
+    return filledIn(participant, isDescribedInTime ? description : undefined);
   }
 
   /** How its coordinator last described a group; undefined if that is out of date, or later than the time window. */
@@ -222,8 +244,8 @@ export class ScopeFacts {
 
   /** The members that a group had during the time window. */
   membersOf(group: Group): Member[] {
-    const all = this.visit(membersOf(this.model, group));
-    return all.filter(({ request, end }) => this.scope.overlaps(request.sentAt, end?.request.answeredAt ?? null));
+    const members = this.visit(membersOf(this.model, group));
+    return members.filter(({ request, end }) => this.scope.overlaps(request.sentAt, end?.request.answeredAt ?? null));
   }
 
   /** A request that shows a member's client and coordinator in the time window. Both may change later. */

@@ -24,6 +24,10 @@ export interface Subjects {
 
 export const NO_SUBJECTS: Subjects = { topics: [], groups: [], clients: [], hosts: [], brokers: [] };
 
+export function hasAnySubject(subjects: Subjects): boolean {
+  return Object.values(subjects).some(({ length }) => length > 0);
+}
+
 /** The client of a page that is about one client; its sentences needn't name it. */
 export function soleClient({ clients, hosts }: Subjects): Client | undefined {
   return clients.length === 1 && hosts.length > 0 ? clients[0] : undefined;
@@ -39,36 +43,67 @@ export interface Mentioned {
 }
 
 /** The keys under which a fact is indexed, or by which the facts about some subjects are looked up. */
-export function keysOf({ topics = [], groups = [], brokers = [], hosts = [], clients = [] }: Mentioned): unknown[] {
+export function lookupKeysOf({ topics = [], groups = [], brokers = [], hosts = [], clients = [] }: Mentioned): unknown[] {
   return [...topics, ...groups, ...brokers, ...hosts, ...clients.map(({ id, host }) => `${host} ${JSON.stringify(id)}`)];
 }
 
 /** Returns a test of whether a fact is about any of the subjects. */
 export function concerning(subjects: Subjects): (mentioned: Mentioned) => boolean {
-  const known = new Set(keysOf(subjects));
-  return (mentioned) => keysOf(mentioned).some((key) => known.has(key));
+  const subjectKeys = new Set(lookupKeysOf(subjects));
+  return (mentioned) => lookupKeysOf(mentioned).some((key) => subjectKeys.has(key));
 }
 
 /** The subjects that the capture names and that match the choice; all of them if nothing was chosen. */
 export function chosenSubjects(facts: ScopeFacts, choice: SubjectChoice): Subjects {
-  const isAll = choice.filter === null;
-  const ifAsked = <Item>(type: number, all: (facts: ScopeFacts) => Item[], namesOf: (item: Item) => (string | null)[]) =>
-    isAll || choice.asksFor(type)
-      ? [...new Set(all(facts))].filter((each) => isAll || namesOf(each).some((name) => name !== null && choice.hasResource(type, name)))
-      : [];
-  const profiled = Array.from(facts.model.profiles.all(), ({ client }) => client);
-  const clients = [...new Set([...facts.usages.map(({ request }) => request.client), ...(facts.scope.filter ? [] : profiled)])].filter(
-    (client) => isAll || choice.hasClient(client),
-  );
-  const isByHost = choice.isClient && choice.filter?.options.clientId === undefined;
-  const silent = isByHost ? unique(facts.connections, ({ host }) => host).filter((host) => choice.hasHost(host)) : [];
+  const clients = allClients(facts).filter((client) => choice.filter === null || choice.hasClient(client));
   return {
-    topics: ifAsked(TOPIC, allTopics, (topic) => [topic.name, topic.id]),
-    groups: ifAsked(GROUP, allGroups, ({ id }) => [id]),
+    topics: chosenOfKind(facts, choice, TOPICS),
+    groups: chosenOfKind(facts, choice, GROUPS),
     clients,
-    hosts: [...new Set([...clients.map(({ host }) => host), ...silent])],
-    brokers: ifAsked(BROKER, allBrokers, ({ nodeId, servers }) => [nodeId?.toString() ?? null, ...servers.map(({ address }) => address)]),
+    hosts: [...new Set([...clients.map(({ host }) => host), ...hostsChosenByAddress(facts, choice)])],
+    brokers: chosenOfKind(facts, choice, BROKERS),
   };
+}
+
+/** A kind of subject that is also a Kafka resource. */
+interface ResourceKind<Item> {
+  readonly type: number;
+  /** The result may have duplicates. */
+  findAll(facts: ScopeFacts): Item[];
+  /** The names by which a user can choose a subject. */
+  namesOf(item: Item): (string | null)[];
+}
+
+const TOPICS: ResourceKind<Topic> = { type: TOPIC, findAll: allTopics, namesOf: ({ name, id }) => [name, id] };
+const GROUPS: ResourceKind<Group> = { type: GROUP, findAll: allGroups, namesOf: ({ id }) => [id] };
+const BROKERS: ResourceKind<Broker> = {
+  type: BROKER,
+  findAll: allBrokers,
+  namesOf: ({ nodeId, servers }) => [nodeId?.toString() ?? null, ...servers.map(({ address }) => address)],
+};
+
+function chosenOfKind<Item>(facts: ScopeFacts, choice: SubjectChoice, { type, findAll, namesOf }: ResourceKind<Item>): Item[] {
+  if (choice.filter === null) return [...new Set(findAll(facts))];
+  if (!choice.asksFor(type)) return [];
+
+  const isChosenName = (name: string | null) => name !== null && choice.hasResource(type, name);
+  return [...new Set(findAll(facts))].filter((item) => namesOf(item).some(isChosenName));
+}
+
+/** This also finds the hosts whose connections carried no request. */
+function hostsChosenByAddress({ connections }: ScopeFacts, choice: SubjectChoice): string[] {
+  if (!isByHost(choice)) return [];
+  return unique(connections, ({ host }) => host).filter((host) => choice.hasHost(host));
+}
+
+function isByHost(choice: SubjectChoice): boolean {
+  return choice.isClient && choice.filter?.options.clientId === undefined;
+}
+
+function allClients({ model, scope, usages }: ScopeFacts): Client[] {
+  // Profiles cover the whole capture, so they count only without a filter.
+  const profiledClients = scope.filter ? [] : Array.from(model.profiles.all(), ({ client }) => client);
+  return [...new Set([...usages.map(({ request }) => request.client), ...profiledClients])];
 }
 
 function allTopics({ model, listedTopics, flows, offsets, failures }: ScopeFacts): Topic[] {
@@ -98,27 +133,34 @@ export function unidentifiedBrokers(facts: ScopeFacts): Broker[] {
 }
 
 function allBrokers({ model, brokers, serverUsages, connections }: ScopeFacts): Broker[] {
-  const tried = unique(connections, ({ server }) => server).filter((server) => isForKafka(model, server));
-  const described = [...model.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
-  const all = [
-    ...[...unique(serverUsages, ({ request }) => request.server), ...tried].map((server) => brokerAt(model, server)),
+  const contactedServers = unique(connections, ({ server }) => server).filter((server) => isForKafka(model, server));
+  const brokerConfigs = [...model.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
+  const namedBrokers = [
+    ...[...unique(serverUsages, ({ request }) => request.server), ...contactedServers].map((server) => brokerAt(model, server)),
     ...brokers.members,
-    ...described.map(({ resource, server }) => brokerWithId(model, Number(resource.name), server)),
+    ...brokerConfigs.map(({ resource, server }) => brokerWithId(model, Number(resource.name), server)),
   ];
-  return all.sort((one, other) => (one.nodeId ?? Number.MAX_SAFE_INTEGER) - (other.nodeId ?? Number.MAX_SAFE_INTEGER));
+  return namedBrokers.sort((one, other) => (one.nodeId ?? Number.MAX_SAFE_INTEGER) - (other.nodeId ?? Number.MAX_SAFE_INTEGER));
 }
 
 /**
- * The subjects of the pages that a choice asks for; null if it matches several names, which get an index. A name has a page for each
- * cluster. A client id or a service has one page for all its hosts, and a host one for all its client ids.
+ * The subjects of each page that a choice asks for. Null unless it matches exactly one name; several names get an overview instead.
+ * A topic, group or broker has a page for each cluster with that name. A client id or a service has one page for all its hosts, and a
+ * host has one for all its client ids.
  */
 export function subjectsOfPages({ topics, groups, clients, hosts, brokers }: Subjects, choice: SubjectChoice): Subjects[] | null {
   if (choice.isClient) {
-    const names = choice.filter?.options.clientId === undefined ? hosts : unique(clients, ({ id }) => serviceKey(id));
+    const names = isByHost(choice) ? hosts : unique(clients, ({ id }) => serviceKey(id));
     return names.length === 1 ? [{ ...NO_SUBJECTS, clients, hosts }] : null;
   }
-  const names = [...topics.map(({ name }) => `topic ${name}`), ...groups.map(({ id }) => `group ${id}`)];
-  if (new Set([...names, ...brokers.map((broker) => broker.nodeId ?? broker)]).size !== 1) return null;
+
+  const distinctNames = new Set([
+    ...topics.map(({ name }) => `topic ${name}`),
+    ...groups.map(({ id }) => `group ${id}`),
+    ...brokers.map((broker) => broker.nodeId ?? broker),
+  ]);
+  if (distinctNames.size !== 1) return null;
+
   const byCluster = (one: Topic | Group | Broker, other: Topic | Group | Broker) =>
     (one.clusterId ?? '') < (other.clusterId ?? '') ? -1 : 1;
   return [

@@ -1,0 +1,45 @@
+import { type Acl, ANY_PRINCIPAL, coversResource } from '../../../protocol/schema/acls.ts';
+import { type Quota, quotaEntitiesOf, quotaId } from '../../../protocol/schema/quotas.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { principalOf } from '../../entities/access.ts';
+import { namedResource } from '../../entities/resources.ts';
+import { quotaClientOf, userOfQuota } from '../../inference/requests/quota-decisions.ts';
+import type { NamedResource } from '../../model/errors.ts';
+import { failuresOfClients } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import type { Subjects } from '../shared/subjects.ts';
+
+/** Which ACLs and quotas concern the subjects of a page. */
+export class AccessConcerns {
+  readonly #facts: ScopeFacts;
+  /** A request of each of the subjects' clients, with its principal. */
+  readonly #requests: readonly RequestInfo[];
+  readonly #principals: ReadonlySet<string | null>;
+  /** The subjects, and the resources that they were refused. */
+  readonly #resources: readonly NamedResource[];
+
+  constructor(facts: ScopeFacts, { clients, topics, groups }: Subjects) {
+    const { model } = facts;
+    const profiles = clients.flatMap((client) => model.profiles.of(client) ?? []);
+    const refusedResources = failuresOfClients(facts, clients).flatMap(({ resource }) => resource ?? []);
+
+    this.#facts = facts;
+    this.#requests = profiles.map(({ lifeCycle, principals }) => ({ ...lifeCycle.lastRequest, principal: principals[0] ?? null }));
+    this.#principals = new Set(this.#requests.flatMap((request) => [ANY_PRINCIPAL, principalOf(model, request)]));
+    this.#resources = [...[...topics, ...groups].map(namedResource), ...refusedResources];
+  }
+
+  hasAcl(acl: Acl): boolean {
+    return this.#principals.has(acl.principal) || this.#resources.some((resource) => coversResource(acl, resource));
+  }
+
+  /** A request of one of the clients to which a quota may apply; undefined if there is no such client. */
+  limitedBy({ entity, key }: Pick<Quota, 'entity' | 'key'>): RequestInfo | undefined {
+    return this.#requests.find((request) => {
+      const { user, clientId } = quotaClientOf(this.#facts.model, request);
+      // A client whose login the capture lacks may be any user, including the one that the quota names.
+      const client = { user: user ?? userOfQuota({ entity }), clientId };
+      return quotaEntitiesOf(client).some((each) => quotaId({ entity: each, key }) === quotaId({ entity, key }));
+    });
+  }
+}

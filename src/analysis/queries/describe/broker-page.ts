@@ -1,0 +1,91 @@
+import { groupBy, sumOf } from '../../../base/collections.ts';
+import { BROKER, BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
+import type { Client } from '../../../request/request-info.ts';
+import type { DescribePage, Section } from '../../../wording/description.ts';
+import { type Broker, brokerAt } from '../../entities/brokers.ts';
+import type { ApiUsage } from '../../model/details/request-log.ts';
+import * as say from '../../wording/say.ts';
+import { chosenHeaderOnly } from '../header-facts.ts';
+import { closeSection } from '../shared/close-section.ts';
+import { headerSection } from '../shared/header-section.ts';
+import { configsOf } from '../shared/last-values.ts';
+import { connectionsAbout, lookup, usagesAbout } from '../shared/lookups.ts';
+import { openConnectionsSection } from '../shared/open-connections-section.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { clientOption, NO_SUBJECTS } from '../shared/subjects.ts';
+import { punctuated } from '../shared/table.ts';
+import { availabilitySection, brokerIntroduction, listenerSection } from './broker-sections.ts';
+import { brokerClientSection } from './client-sections.ts';
+import { brokerConfigSections, configSection } from './config-sections.ts';
+import { brokerCaveats, inferredNameCaveats } from './coverage.ts';
+import { leadershipSection } from './leadership-section.ts';
+import { brokerTopicSection, diskSection } from './load-sections.ts';
+import { loggerSection } from './logger-section.ts';
+import { openingSections } from './opening-sections.ts';
+import { brokerFollowerSection } from './replica-sections.ts';
+import { requestSection } from './request-sections.ts';
+
+const serverUsagesAt = lookup(
+  ({ serverUsages }) => serverUsages,
+  ({ request }, { model }) => [brokerAt(model, request.server)],
+);
+
+export function brokerPage(facts: ScopeFacts, broker: Broker): DescribePage {
+  const usages = usagesAbout(facts, [broker]);
+  const connections = connectionsAbout(facts, [broker]);
+  const unreadableConnections = chosenHeaderOnly(facts.scope, connections);
+  const clusterBrokers = facts.brokers.members.filter(({ clusterId }) => clusterId === broker.clusterId);
+
+  const sections = [
+    ...openingSections(facts, { ...NO_SUBJECTS, brokers: [broker] }, broker.clusterId),
+    headerSection(facts.scope, facts.style, unreadableConnections),
+    // The section of errors has the closes of the other connections, with their last requests.
+    closeSection(facts.scope, facts.style.maxRows, unreadableConnections),
+    availabilitySection(facts, broker),
+    leadershipSection(facts, clusterBrokers, broker),
+    brokerTopicSection(facts, broker),
+    brokerFollowerSection(facts, broker),
+    diskSection(facts, broker),
+    listenerSection(facts, broker),
+    ...configAndLoggerSections(facts, broker),
+    brokerClientSection(facts, usages, connections),
+    openConnectionsSection(facts.scope, connections),
+    requestSection(facts, serverUsagesAt(facts, [broker]), 'broker'),
+  ];
+
+  const busiest = busiestClient(usages);
+  return {
+    title: say.broker(broker),
+    introduction: brokerIntroduction(facts, broker),
+    caveats: punctuated([...brokerCaveats(facts, broker), ...inferredNameCaveats(facts.brokers.logs.get(broker) ?? [])]),
+    // If some traffic can't be read, the sections that say "none were seen" are left out, since they would read as "there were none".
+    sections: unreadableConnections.length > 0 ? sections.filter(({ absent }) => absent === undefined) : sections,
+    related: busiest ? [clientOption(busiest)] : [],
+  };
+}
+
+function configAndLoggerSections(facts: ScopeFacts, broker: Broker): Section[] {
+  const resourceName = configResourceName(facts, broker);
+  const configsOfType = (type: number) => (resourceName === undefined ? undefined : configsOf(facts, type, resourceName, broker.clusterId));
+  const configs = configsOfType(BROKER);
+  const loggers = configsOfType(BROKER_LOGGER);
+  const clusterDefaults = configsOf(facts, BROKER, '', broker.clusterId);
+
+  const sections = brokerConfigSections(facts, configs);
+  if (clusterDefaults && !configs) sections.push(configSection(facts, clusterDefaults, 'Defaults for all brokers'));
+  if (loggers) sections.push(loggerSection(facts, loggers));
+  return sections;
+}
+
+/** A broker's configs are named by its node id. If that is unknown, they are those that were described at one of its addresses. */
+function configResourceName({ model }: ScopeFacts, { nodeId, servers }: Broker): string | undefined {
+  if (nodeId !== null) return nodeId.toString();
+  return servers.flatMap((server) => model.configs.ofBrokerAt(server)?.name ?? [])[0];
+}
+
+/** The client that sent the most requests. */
+function busiestClient(usages: readonly ApiUsage[]): Client | undefined {
+  const byClient = groupBy(usages, ({ request }) => request.client);
+  const totals = Array.from(byClient, ([client, clientUsages]) => ({ client, requests: sumOf(clientUsages, ({ requests }) => requests) }));
+  return totals.sort((one, other) => other.requests - one.requests)[0]?.client;
+}

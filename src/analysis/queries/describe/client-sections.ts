@@ -1,0 +1,158 @@
+import { groupBy, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import type { Client } from '../../../request/request-info.ts';
+import type { Section } from '../../../wording/description.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import type { Connection } from '../../entities/connections.ts';
+import type { Flow } from '../../entities/topics.ts';
+import { apiOutweighingRecords } from '../../inference/requests/main-api.ts';
+import { isLongLived } from '../../model/clients.ts';
+import type { ApiUsage } from '../../model/details/request-log.ts';
+import { preparingApis } from '../../model/life-cycle.ts';
+import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
+import { byService, serviceCell } from '../../wording/services.ts';
+import { type Cell, clientIdCell, hostsCell, listOf, topicName } from '../shared/cells.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { type Column, table, topRowsOf } from '../shared/table.ts';
+import { connectionColumn, connectionsLeftOpen } from './connection-section.ts';
+import { apiCounts, volumeColumns } from './request-sections.ts';
+
+/** One client, or the instances of a service. */
+interface ClientSet {
+  readonly clients: NonEmpty<Client>;
+  nameCell(): Message;
+}
+
+interface Row extends ClientSet {
+  readonly usages: readonly ApiUsage[];
+  readonly requests: number;
+}
+
+/** The list of clients in an overview, the busiest first. */
+export function clientSection(facts: ScopeFacts, clients: readonly Client[]): Section {
+  const flowsByClient = groupBy(facts.flows, ({ request }) => request.client);
+  const flowsOf = (row: Row) => row.clients.flatMap((client) => flowsByClient.get(client) ?? []);
+
+  return table(
+    facts,
+    'Clients',
+    rowsOf(facts, clients, facts.usages),
+    [...commonColumns(), { heading: 'main work', of: (row) => mainWork(row.usages, flowsOf(row)) }],
+    { weightOf: ({ requests }) => requests },
+  );
+}
+
+/** The busiest clients of a broker. `usages` and `connections` are those at that broker. */
+export function brokerClientSection(facts: ScopeFacts, usages: readonly ApiUsage[], connections: readonly Connection[]): Section {
+  const clients = unique(usages, ({ request }) => request.client);
+  if (clients.length === 0) return { title: 'Clients', absent: 'clients' };
+
+  const rows = rowsOf(facts, clients, usages);
+  const connectionsByClient = groupBy(connections, (each) => facts.clientOf(each));
+  const connectionsOf = (row: Row) => row.clients.flatMap((client) => connectionsByClient.get(client) ?? []);
+  // Connections that were dropped at the limit are still counted, but for short-lived clients only together, not for each client.
+  const lacksConnections = (client: Client) => !isLongLived(client) && facts.model.network.withDroppedConnections.has(client);
+
+  return table(
+    topRowsOf(facts, rows.length),
+    'Clients',
+    rows,
+    [
+      ...commonColumns(),
+      connectionColumn('connections', connectionsOf, (row) => row.clients.some(lacksConnections)),
+      // A flow covers all brokers, so only the requests show a client's work at this one.
+      { heading: 'main work', of: (row) => mainWork(row.usages, []), isExtra: true },
+      { ...connectionColumn('still open', (row: Row) => connectionsLeftOpen(facts, connectionsOf(row))), isExtra: true },
+    ],
+    { weightOf: (row) => row.requests + connectionsOf(row).length },
+  );
+}
+
+/** A row for each client, or for each service if the clients don't fit the table. */
+function rowsOf({ model, style }: ScopeFacts, clients: readonly Client[], usages: readonly ApiUsage[]): Row[] {
+  const byClient = groupBy(usages, ({ request }) => request.client);
+  const usagesOf = (client: Client) => byClient.get(client) ?? [];
+  const clientSets = clients.length <= style.maxRows ? clients.map(singleClient) : servicesOf(model, clients, usagesOf);
+
+  const rows = clientSets.map((clientSet) => {
+    const rowUsages = clientSet.clients.flatMap(usagesOf);
+    return { ...clientSet, usages: rowUsages, requests: sumOf(rowUsages, ({ requests }) => requests) };
+  });
+  return rows.sort((one, other) => other.requests - one.requests);
+}
+
+function singleClient(client: Client): ClientSet {
+  return { clients: [client], nameCell: () => clientIdCell(client.id) };
+}
+
+/** An instance with another main API than the rest of its service stays apart. */
+function servicesOf(model: Model, clients: readonly Client[], usagesOf: (client: Client) => readonly ApiUsage[]): ClientSet[] {
+  const byMainApi = groupBy(clients, (client) => outweighingApi(usagesOf(client)));
+  const services = [...byMainApi.values()].flatMap((similarClients) => byService(model, similarClients, (client) => client));
+
+  return services.map(({ clients: instances, id }) => {
+    if (instances.length === 1) return singleClient(instances[0]);
+    return { clients: instances, nameCell: () => serviceCell(model, { clients: instances, name: id }) };
+  });
+}
+
+function commonColumns(): Column<Row>[] {
+  return [
+    { heading: 'client', of: (row) => row.nameCell(), isName: true },
+    {
+      heading: 'host',
+      of: ({ clients }) => hostsCell(clients),
+      isName: true,
+      noteIfSame: (host, { clients }) => (clients.length === 1 ? message`all on ${host}` : null),
+    },
+    ...volumeColumns(({ usages }: Row) => usages),
+  ];
+}
+
+const verbs = { producer: 'wrote', consumer: 'read', follower: 'replicated' } as const;
+
+/** `DescribeConfigs`, `wrote orders` */
+function mainWork(usages: readonly ApiUsage[], flows: readonly Flow[]): Cell {
+  const mainApi = outweighingApi(usages);
+  if (mainApi !== undefined) return say.api(mainApi);
+
+  const flow = largestFlow(flows);
+  if (flow !== undefined) return message`${verbs[flow.role]} ${flow.topic.isUnnamed ? 'an unnamed topic' : topicName(flow.topic)}`;
+
+  return listOf(mostFrequentApis(usages).map(say.api));
+}
+
+/** The key of an API with more requests and bytes than a client's writes and reads, if there is one. */
+function outweighingApi(usages: readonly ApiUsage[]): number | undefined {
+  const byApi = groupBy(usages, ({ request }) => request.apiKey);
+  return apiOutweighingRecords(Array.from(byApi.values(), apiCounts))?.apiKey;
+}
+
+/** Sums the bytes by role and topic, and returns a flow of the largest sum. */
+function largestFlow(flows: readonly Flow[]): Flow | undefined {
+  const byWork = groupBy(flows, ({ role, topic }) => `${role} ${topic.serial}`);
+  const totals = Array.from(byWork.values(), (workFlows) => ({ flow: workFlows[0], bytes: sumOf(workFlows, ({ bytes }) => bytes) }));
+  return totals.sort((one, other) => other.bytes - one.bytes)[0]?.flow;
+}
+
+function mostFrequentApis(usages: readonly ApiUsage[]): number[] {
+  const byApi = groupBy(usages, ({ request }) => request.apiKey);
+  const countOf = (apiKey: number) => sumOf(byApi.get(apiKey) ?? [], ({ requests }) => requests);
+
+  const candidates = withoutPreparation([...byApi.keys()]);
+  const highestCount = maxOf(candidates, countOf);
+  return candidates.filter((apiKey) => countOf(apiKey) === highestCount);
+}
+
+/** Admin tools send this before their actual request. */
+const clusterLookups = apiKeysOf('DescribeCluster');
+
+/** Leaves out the APIs that only prepare a client's work, as long as another one remains. */
+function withoutPreparation(apiKeys: readonly number[]): readonly number[] {
+  const workApis = apiKeys.filter((apiKey) => !preparingApis.has(apiKey));
+  if (workApis.length === 0) return apiKeys;
+
+  const specificApis = workApis.filter((apiKey) => !clusterLookups.has(apiKey));
+  return specificApis.length > 0 ? specificApis : workApis;
+}

@@ -1,0 +1,87 @@
+// The rows and columns that all tables of configs have in common.
+
+import { visibleText } from '../../../base/text/config-values.ts';
+import { nonBreaking } from '../../../base/text/no-break.ts';
+import type { Configured } from '../../../configs/last-values.ts';
+import { hasUnits } from '../../../configs/levels.ts';
+import { isClusterDefault } from '../../../configs/values.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import { BROKER, STATIC_BROKER_CONFIG } from '../../../protocol/schema/enums.ts';
+import { sourceText } from '../../../wording/config-source.ts';
+import { literal, type Message } from '../../../wording/message.ts';
+import * as say from '../../wording/say.ts';
+import { type NotedValue, withCaveats } from '../config-notes.ts';
+import { doubtOf, isIdentity, isOverride, valueText } from '../shared/config-text.ts';
+import { type LastValue, lastValuesOf } from '../shared/last-values.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { type Column, prefixedWith } from '../shared/table.ts';
+
+export interface ConfigRow {
+  /** The last value that the capture shows of one key. */
+  readonly last: NotedValue;
+}
+
+export function valuesOf({ model, options }: ScopeFacts, configured: Configured): NotedValue[] {
+  return withCaveats(model, configured, lastValuesOf(configured, options));
+}
+
+/** The values of a resource that a page lists: its overrides and those that `isListedAnyway` selects, or with `--key` those keys. */
+export function listedValues(
+  { options: { hasKey }, isFull }: ScopeFacts,
+  { resource }: Configured,
+  values: readonly NotedValue[],
+  isListedAnyway = (_: LastValue) => false,
+): NotedValue[] {
+  if (hasKey) return values.filter(({ key }) => hasKey(key));
+
+  return values.filter((last) => {
+    if (isListedAnyway(last)) return true;
+    if (!isOverride(resource.type, last) || isSetElsewhere(resource, last)) return false;
+    return isFull || !isIdentity(resource, last);
+  });
+}
+
+/**
+ * When a dynamic broker config is deleted, the static value takes its place. That value may be set elsewhere than the deleted one: in a
+ * broker's file instead of for all brokers, or under a key with another unit, such as `log.retention.hours` for `log.retention.ms`.
+ */
+function isSetElsewhere(resource: Resource, { key, source, isDescribed }: LastValue): boolean {
+  if (resource.type !== BROKER || source !== STATIC_BROKER_CONFIG) return false;
+  return isClusterDefault(resource) || (!isDescribed && hasUnits(key));
+}
+
+/** `timeOf` gives the time of a value, if the section's note doesn't. */
+export function valueColumns<Item extends ConfigRow>(
+  facts: ScopeFacts,
+  timeOf: (last: LastValue) => Message | null = () => null,
+): Column<Item>[] {
+  return [
+    { heading: 'key', of: ({ last }) => literal(visibleText(last.key)) },
+    { heading: 'value', of: ({ last }) => valueText(facts, last) },
+    {
+      heading: 'source',
+      of: ({ last }) => say.joined(', ', literal(nonBreaking(sourceOf(last))), timeOf(last)),
+      noteIfSame: prefixedWith('source:'),
+    },
+  ];
+}
+
+/** `set on the topic`, `set on the topic, not read back` */
+export function sourceOf(last: LastValue): string {
+  const { key, source, origin, isDescribed, isDeleted } = last;
+  const text = sourceText({ key, source: source || null, origin });
+  if (isDeleted) return `${text}, until the topic was deleted`;
+
+  const doubt = doubtOf(last);
+  if (doubt !== null) return `${text}, ${doubt}`;
+  return isDescribed ? text : `${text}, not read back`;
+}
+
+/** A column of remarks, and the `prose` option that makes a table print each below its row. Both are false if no row has a remark. */
+export function remarksBelow<Item>(
+  rows: readonly Item[],
+  remarkOf: (row: Item) => string | null,
+): { column: Column<Item> | false; prose: 'below' | false } {
+  if (!rows.some(remarkOf)) return { column: false, prose: false };
+  return { column: { heading: '', of: (row) => literal(remarkOf(row) ?? '') }, prose: 'below' };
+}

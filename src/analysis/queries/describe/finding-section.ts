@@ -1,0 +1,122 @@
+import { isCaveat, isSecurityRisk } from '../../../contract/findings.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import { routineLine } from '../../../wording/routine.ts';
+import type { Linked } from '../../findings/link.ts';
+import * as say from '../../wording/say.ts';
+import { type Found, foldedFindings } from '../findings.ts';
+import { ANY_SUBJECT, lookup } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { lookupKeysOf, type Mentioned, NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
+import { table } from '../shared/table.ts';
+
+/** A problem, a security risk, a notice, and a symptom of a finding above it. */
+type Mark = '✖' | '!' | '•' | '└';
+
+/** A list that is too long loses its symptoms first. */
+const FINDING_WEIGHTS: Readonly<Record<Mark, number>> = { '✖': 2, '!': 2, '•': 1, '└': 0 };
+
+interface FindingLine {
+  readonly mark: Mark;
+  readonly words: Message;
+}
+
+/** The titles of the findings about some subjects, or of all findings if `subjects` is null. */
+export function findingSection(facts: ScopeFacts, subjects: Subjects | null, dependencies?: Subjects): Section {
+  const findings = listedFindings(facts, subjects, dependencies);
+  if (findings.length === 0)
+    return { title: 'Findings', note: literal('none, which does not rule out a problem: only known faults are checked') };
+
+  return table(
+    facts,
+    'Findings',
+    linesOf(facts, findings),
+    [
+      { heading: '', of: ({ mark }) => literal(mark) },
+      { heading: '', of: ({ words }) => words },
+    ],
+    {
+      note: facts.scope.filter ? literal('each is judged on the whole capture') : literal('with the times at which the capture shows them'),
+      prose: true,
+      weightOf: ({ mark }) => FINDING_WEIGHTS[mark],
+      toneOf: ({ mark }) => (mark === '✖' ? 'bad' : undefined),
+    },
+  );
+}
+
+function listedFindings(facts: ScopeFacts, subjects: Subjects | null, dependencies?: Subjects): readonly Found[] {
+  const relevantFindings = subjects === null ? facts.findings : findingsAbout(facts, subjects, dependencies);
+  const findings = facts.style.listsAllFindings ? relevantFindings : foldedFindings(relevantFindings, facts.scope, facts.options.packets);
+  if (subjects === null) return findings;
+
+  // A subject's page has a section on changes, which says more than the notice of a change does.
+  return findings.filter(({ row }) => row.code !== 'config-changed' || row.severity === 'problem');
+}
+
+/** A line for each finding. Routine events share the last line, unless all findings are to be listed. */
+function linesOf(facts: ScopeFacts, findings: readonly Found[]): FindingLine[] {
+  if (facts.style.listsAllFindings) return findings.map((each) => findingLine(facts, each));
+
+  const lines = findings.filter(({ wording }) => wording.routine === null).map((each) => findingLine(facts, each));
+  const routineText = routineLine(findings.map(({ wording }) => wording.routine).filter((event) => event !== null));
+  if (routineText !== null) lines.push({ mark: '•', words: routineText });
+  return lines;
+}
+
+function findingLine(facts: ScopeFacts, { row, wording, linked: { finding } }: Found): FindingLine {
+  const time = finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
+  return { mark: markOf(row), words: say.joined(' ', wording.title, time) };
+}
+
+function markOf(row: Found['row']): Mark {
+  if (row.causedBy) return '└';
+  if (isSecurityRisk(row)) return '!';
+  return row.severity === 'problem' ? '✖' : '•';
+}
+
+/** The findings that name some subjects or affect what they depend on, and the causes of those findings. */
+export function findingsAbout(facts: ScopeFacts, subjects: Subjects, dependencies = NO_SUBJECTS): readonly Found[] {
+  const keys = [
+    ...lookupKeysOf(subjects),
+    ...subjects.brokers.flatMap(({ servers }) => servers),
+    ...subjects.clients.map(({ id }) => idKey(id)),
+  ];
+  const directFindings = [...findingsNaming(facts, keys), ...findingsAffecting(facts, lookupKeysOf(dependencies))];
+
+  const withCauses = new Set<Linked>();
+  for (const { linked } of directFindings) {
+    for (let link: Linked | null = linked; link !== null; link = link.cause) withCauses.add(link);
+  }
+  // The lookup returns them in the order of all findings.
+  return findingsByLink(facts, [...withCauses]);
+}
+
+/** A client id without a host, as a quota names it. */
+const idKey = (id: string | null) => `id ${JSON.stringify(id)}`;
+
+const findingsNaming = lookup(
+  ({ findings }) => findings,
+  ({ linked: { rule, finding } }) => {
+    if (isCaveat(rule)) return [ANY_SUBJECT];
+
+    const { servers = [], clientIds = [], clients, hosts } = finding.about;
+    // A host may run many clients, so it counts only where the finding can't name one.
+    return [...lookupKeysOf({ ...finding.about, hosts: clients?.length ? [] : hosts }), ...servers, ...clientIds.map(idKey)];
+  },
+);
+
+const findingsAffecting = lookup(
+  ({ findings }) => findings,
+  ({ linked }) => lookupKeysOf(affectedIn(linked)),
+);
+
+const findingsByLink = lookup(
+  ({ findings }) => findings,
+  ({ linked }) => [linked],
+);
+
+/** The topics or brokers whose users are all affected by a finding, whether it names them or not. */
+function affectedIn({ rule: { code }, finding: { about } }: Linked): Mentioned {
+  if (code === 'records-lost' || code === 'topic-replaced') return { topics: about.topics };
+  return code === 'broker-stopped' || code === 'broker-unresponsive' ? { brokers: about.brokers } : {};
+}

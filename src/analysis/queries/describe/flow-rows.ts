@@ -1,0 +1,148 @@
+import { groupBy, type NonEmpty, unique } from '../../../base/collections.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import type { Flow } from '../../entities/topics.ts';
+import { codecsText, sumOfFlows } from '../../entities/traffic.ts';
+import { blindSpotOf, type Subject } from '../../inference/blind-spots.ts';
+import * as say from '../../wording/say.ts';
+import { type Service, serviceCell } from '../../wording/services.ts';
+import { flowsByService } from '../service-flows.ts';
+import { clientIdCell, clientNames, hostsCell, namesOnOwnPage } from '../shared/cells.ts';
+import { oncePerCapture } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { type Column, prefixedWith, topicColumn } from '../shared/table.ts';
+import { emptySection } from './empty-sections.ts';
+
+// What the tables of writes and reads have in common. A flow is what one client wrote to one topic, or read from it.
+
+/** The flows of a page. */
+export interface FlowView {
+  readonly flows: readonly Flow[];
+  /** What the page is about, which its tables needn't name. `services` are many clients of several applications that share an id. */
+  readonly about: 'topic' | 'group' | 'client' | 'clients' | 'services';
+  /** If there are no flows, the section says whether the capture may hide those of this subject. */
+  readonly subject?: Subject;
+}
+
+/** More instances than this get one row for their service, except with `--full`. */
+const MAX_INSTANCE_ROWS = 3;
+
+/** A row of a table: the flow of one client, or the sum of the flows of a service's `instances`. */
+export interface FlowRow extends Flow {
+  readonly instances: NonEmpty<Flow>;
+  /** The name of the service, in a row that is a sum. */
+  readonly service?: Message;
+}
+
+export function flowRows(facts: ScopeFacts, flows: readonly Flow[], view: FlowView): FlowRow[] {
+  if (!sumsByService(facts, view, flows.length)) return flows.map(singleFlowRow);
+
+  return [...groupBy(flows, ({ topic }) => topic).values()].flatMap((topicFlows) => {
+    const services = flowsByService(facts.model, topicFlows, MAX_INSTANCE_ROWS);
+    if (services === null) return topicFlows.map(singleFlowRow);
+    return services.map((service) => serviceRow(facts, view, service));
+  });
+}
+
+function sumsByService({ isFull, style }: ScopeFacts, { about }: FlowView, flowCount: number): boolean {
+  if (about === 'topic') return flowCount > style.maxRows;
+  if (about === 'services') return !isFull;
+  // The page of a group or of one service is about its instances, so it has a row for each.
+  return false;
+}
+
+function singleFlowRow(flow: Flow): FlowRow {
+  return { ...flow, instances: [flow] };
+}
+
+function serviceRow({ model }: ScopeFacts, { about }: FlowView, service: Service<Flow>): FlowRow {
+  const sum = sumOfFlows(service.items);
+  // The title of a client's page has the id, so the hosts are enough there.
+  const label = about === 'topic' ? serviceCell(model, service, sum.topic.name, sum.group?.id) : hostsCell(service.clients);
+  return { ...sum, instances: service.items, service: label };
+}
+
+type NameColumn = Column<Flow & Pick<FlowRow, 'service'>>;
+
+/** The columns for the client and the topic, without the one that the page is about. */
+export function nameColumns({ flows, about }: FlowView): NameColumn[] {
+  const clients = flows.map(({ request }) => request.client);
+  const nameOf = about === 'clients' || about === 'services' ? namesOnOwnPage(clients) : clientNames(clients);
+  const client: NameColumn = {
+    heading: 'client',
+    of: (row) => row.service ?? nameOf(row.request.client),
+    isName: true,
+    noteIfSame: prefixedWith('client'),
+  };
+  const topic = topicColumn((flow: Flow) => flow.topic);
+
+  switch (about) {
+    case 'topic':
+      return [client];
+    case 'group':
+      return [client, topic];
+    case 'client':
+      return [topic];
+    case 'clients':
+    case 'services':
+      return [topic, client];
+  }
+}
+
+/** Like {@link nameColumns}, but a topic's page has each client's host beside it, unless all have the same host. */
+export function nameAndHostColumns(view: FlowView, rows: readonly FlowRow[]): Column<FlowRow>[] {
+  const needsHosts = view.about === 'topic' && !hasServiceRows(rows) && commonHostNote(view, rows) === undefined;
+  if (!needsHosts) return nameColumns(view);
+
+  return [
+    { heading: 'client', of: ({ request }) => clientIdCell(request.client.id), noteIfSame: prefixedWith('client') },
+    { heading: 'host', of: ({ request }) => say.host(request.client.host) },
+  ];
+}
+
+export function commonHostNote({ about }: FlowView, rows: readonly FlowRow[]): Message | undefined {
+  if (about !== 'topic') return undefined;
+
+  const flows = rows.flatMap(({ instances }) => instances);
+  const hosts = unique(flows, ({ request }) => request.client.host);
+  return hosts.length === 1 ? message`on ${say.hosts(hosts)}` : undefined;
+}
+
+export function hostsHint({ about }: FlowView, rows: readonly FlowRow[]): Message | null {
+  return about === 'topic' && hasServiceRows(rows) ? literal('To see the host of each client, run describe with --full') : null;
+}
+
+function hasServiceRows(rows: readonly FlowRow[]): boolean {
+  return rows.some(({ service }) => service !== undefined);
+}
+
+export const compressionColumn: Column<Flow> = {
+  heading: 'compression',
+  of({ codecs }) {
+    const text = codecsText(codecs);
+    return text === null ? null : literal(text);
+  },
+  isExtra: true,
+  noteIfSame: prefixedWith('compression'),
+};
+
+const flowsOfUnnamedTopics = oncePerCapture(({ flows }) => flows.filter(({ topic }) => topic.isUnnamed));
+
+/** If the capture doesn't show a topic's id, its page names the clients that may have used the topic by that id. */
+export function sectionWithoutFlows(
+  facts: ScopeFacts,
+  title: string,
+  noun: 'reads' | 'writes',
+  { about, subject = {} }: FlowView,
+): Section {
+  const blindSpot = blindSpotOf(facts.model, noun, subject);
+  const mayBeUsedById = blindSpot === 'topic-id' && about === 'topic' && subject.topics?.[0]?.id === null;
+  if (!mayBeUsedById) return emptySection(title, noun, blindSpot);
+
+  const role = noun === 'reads' ? 'consumer' : 'producer';
+  const flows = flowsOfUnnamedTopics(facts).filter((flow) => flow.role === role);
+  if (flows.length === 0) return emptySection(title, noun, blindSpot);
+
+  const clients = say.clientOrCount(flows.map(({ request }) => request.client));
+  return { title, note: message`unknown: the ${noun} of ${clients} have only a topic id` };
+}

@@ -1,0 +1,140 @@
+import { unique } from '../../../base/collections.ts';
+import { nearest } from '../../../base/text/nearest.ts';
+import { GROUP } from '../../../protocol/schema/enums.ts';
+import type { Client } from '../../../request/request-info.ts';
+import type { DescribePage, Section } from '../../../wording/description.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
+import { type Group, groupAt } from '../../entities/groups.ts';
+import { latestAssignor } from '../../inference/groups/assignors.ts';
+import { clientsWithPollInterval } from '../../inference/groups/poll-timeouts.ts';
+import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
+import { name } from '../shared/cells.ts';
+import { configsOf } from '../shared/last-values.ts';
+import { flowsAbout, lookup, offsetsAbout } from '../shared/lookups.ts';
+import { progressText, ratesText } from '../shared/progress-text.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { clientOption, NO_SUBJECTS, topicOption } from '../shared/subjects.ts';
+import { punctuated } from '../shared/table.ts';
+import { configSection } from './config-sections.ts';
+import { coordinatorCaveats, damageCaveat, inferredNameCaveats, leaderCaveats } from './coverage.ts';
+import { memberActivitySection } from './member-activity-section.ts';
+import { groupMemberSections } from './member-sections.ts';
+import { offsetSection } from './offset-section.ts';
+import { openingSections } from './opening-sections.ts';
+import { readSection } from './read-section.ts';
+import { rebalanceSection } from './rebalance-section.ts';
+import { topicsOfGroup } from './subject-sections.ts';
+import { writeSection } from './write-section.ts';
+
+export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
+  const members = facts.membersOf(group);
+  const clients = [...new Set(members.flatMap(({ request, lastRequest }) => [request.client, lastRequest.client]))];
+  const flows = flowsAbout(facts, [group]);
+  const offsets = offsetsAbout(facts, [group]);
+  const topics = topicsOfGroup(facts, group, flows, offsets);
+  const writes = flowsAbout(facts, clients).filter(({ role }) => role === 'producer');
+  const configured = configsOf(facts, GROUP, group.id, group.clusterId);
+  const coordinators = coordinatorsOf(facts, group);
+
+  const hasMembers = members.length > 0 || Boolean(facts.descriptionOf(group)?.members.length);
+  const hasOnlyConfigs = configured !== undefined && !hasMembers && offsets.length === 0;
+  const isConsuming = offsets.length > 0 || members.some(({ kind }) => kind === 'consumer');
+
+  return {
+    title: say.joined(' ', say.group(group), coordinators.length > 0 && message`(coordinator: ${say.brokers(coordinators)})`),
+    introduction: hasOnlyConfigs ? onlyConfigsNote(facts, group) : settingsText(facts, group, members, clients),
+    caveats: punctuated([
+      ...coordinatorCaveats(facts, coordinators),
+      ...leaderCaveats(facts, topics),
+      damageCaveat(facts.damagedUsages),
+      ...inferredNameCaveats(flows),
+    ]),
+    sections: [
+      ...openingSections(facts, { ...NO_SUBJECTS, groups: [group], clients }, group.clusterId, { topics, brokers: coordinators }),
+      ...(isConsuming ? [progressSection(facts, group)] : []),
+      ...(configured ? [configSection(facts, configured)] : []),
+      ...groupMemberSections(facts, group),
+      memberActivitySection(facts, group),
+      offsetSection(facts, [group], flows, null),
+      readSection(facts, 'Reads', { flows, about: 'group', subject: { topics, group } }),
+      ...(writes.length > 0 ? [writeSection(facts, 'Writes of its members', { flows: writes, about: 'group' })] : []),
+      rebalanceSection(facts, group),
+    ],
+    related: [...topics.map(topicOption), ...[...clients, ...flows.map(({ request }) => request.client)].map(clientOption)],
+  };
+}
+
+/** The coordinators that FindCoordinator responses named, by group. */
+const namedCoordinators = lookup(
+  ({ details }) => [...details.coordinators.values()],
+  ({ group, server }, { model }) => [groupAt(model, group, server)],
+);
+
+/** A coordinator may have moved, so there can be several. */
+function coordinatorsOf(facts: ScopeFacts, group: Group): Broker[] {
+  const { model } = facts;
+  const servers = [
+    ...facts.membersOf(group).map((member) => facts.requestOf(member).server),
+    ...offsetsAbout(facts, [group]).map((offset) => ('server' in offset ? offset.server : offset.request.server)),
+  ];
+  const description = facts.descriptionOf(group);
+  if (description) servers.push(description.request.server);
+
+  return [
+    ...servers.map((server) => brokerAt(model, server)),
+    ...namedCoordinators(facts, [group]).map(({ nodeId, server }) => brokerWithId(model, nodeId, server)),
+  ];
+}
+
+/** The id may be misspelled: Kafka's `ConfigHelper.describeConfigs` doesn't check whether a group exists. */
+function onlyConfigsNote(facts: ScopeFacts, { id }: Group): Message {
+  const { model } = facts;
+  const groupIds = [
+    ...Array.from(model.configs.resources(GROUP), (resource) => resource.name),
+    ...Array.from(model.groups.members(), ({ groupId }) => groupId),
+  ];
+  const otherIds = facts.visit(groupIds).filter((other) => other !== id);
+  const similarId = nearest(id, otherIds);
+
+  const note = literal('No member or offset was seen. Brokers describe the configs of any group id, even if there is no such group.');
+  return say.joined(' ', note, similarId !== null && message`The capture also has ${say.group({ id: similarId })}.`);
+}
+
+/** `classic protocol, assignor range, session timeout 45 s, poll interval 5 min` */
+function settingsText({ model, end }: ScopeFacts, group: Group, members: readonly Member[], clients: readonly Client[]): Message {
+  const protocols = unique(members, ({ protocol }) => protocol).filter((protocol) => protocol !== null);
+  const isOnlyClassic = protocols.length === 1 && protocols[0] === 'classic';
+  const assignor = latestAssignor(model, group, end);
+
+  // A profile has the rebalance timeout of a join under `max.poll.interval.ms`, but not every library sends its poll interval there.
+  const pollingClients = clientsWithPollInterval(model, group, clients);
+  const otherClients = clients.filter((client) => !pollingClients.has(client));
+
+  return say.joined(
+    ', ',
+    protocols.length > 0 && literal(`${protocols.join(' and ')} protocol`),
+    assignor !== null && message`assignor ${name('text', assignor)}`,
+    // In the newer protocols, the broker decides the session timeout.
+    isOnlyClassic && timeoutText(model, 'session timeout', 'session.timeout.ms', clients),
+    timeoutText(model, 'poll interval', 'max.poll.interval.ms', [...pollingClients]),
+    timeoutText(model, 'rebalance timeout', 'max.poll.interval.ms', otherClients),
+  );
+}
+
+function timeoutText(
+  model: Model,
+  label: string,
+  key: 'session.timeout.ms' | 'max.poll.interval.ms',
+  clients: readonly Client[],
+): Message | null {
+  const timeouts = clients.flatMap((client) => model.profiles.of(client)?.settings.get(key) ?? []).map(Number);
+  return timeouts.length > 0 ? message`${literal(label)} ${say.list(timeouts.map(say.duration))}` : null;
+}
+
+function progressSection(facts: ScopeFacts, group: Group): Section {
+  const progress = facts.lag.progressOf(group);
+  return { title: 'Consumption', note: say.joined('; ', progressText(progress), ratesText(facts, progress)) };
+}

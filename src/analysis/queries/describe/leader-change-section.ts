@@ -1,0 +1,32 @@
+import { groupByFields } from '../../../base/collections.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal } from '../../../wording/message.ts';
+import type { Topic } from '../../entities/topics.ts';
+import { leaderMoves } from '../../inference/brokers/leader-moves.ts';
+import * as say from '../../wording/say.ts';
+import { numberList, offsetCell } from '../shared/cells.ts';
+import { lookup } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { table } from '../shared/table.ts';
+
+export const leaderMovesOfTopics = lookup(
+  ({ model, scope }) => leaderMoves(model).filter(({ first }) => scope.overlaps(first)),
+  ({ partition }) => [partition.topic],
+);
+
+/** Partitions share a row if their leaders changed in the same way at the same time. */
+export function leaderChangeSection(facts: ScopeFacts, topic: Topic): Section {
+  const moves = leaderMovesOfTopics(facts, [topic]);
+  return table(
+    facts,
+    'Leader changes',
+    groupByFields(moves, ({ first, from, to }) => [facts.when(first), from.leader, to.leader, to.leaderEpoch]),
+    [
+      { heading: 'first seen', of: ([{ first }]) => facts.when(first) },
+      { heading: 'partition', of: (equalMoves) => numberList(equalMoves.map(({ partition }) => partition.index)) },
+      { heading: 'from', of: ([{ oldLeader }]) => say.broker(oldLeader) },
+      { heading: 'to', of: ([{ newLeader }]) => (newLeader ? say.broker(newLeader) : literal('no leader')) },
+      { heading: 'leader epoch', of: ([{ to }]) => offsetCell(to.leaderEpoch), isNumber: true },
+    ],
+  );
+}

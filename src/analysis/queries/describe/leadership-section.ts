@@ -1,0 +1,154 @@
+import { sumOf } from '../../../base/collections.ts';
+import type { BrokerRow } from '../../../contract/broker-rows.ts';
+import { BROKER } from '../../../protocol/schema/enums.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import type { Broker } from '../../entities/brokers.ts';
+import type { Partition, PartitionLog } from '../../entities/topics.ts';
+import type { Sentences } from '../../findings/rule.ts';
+import * as say from '../../wording/say.ts';
+import { name, sizeCell } from '../shared/cells.ts';
+import { configsOf, lastValuesOf } from '../shared/last-values.ts';
+import { countOrLowerBound, quantityColumn } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/table.ts';
+import { omittedSection } from './empty-sections.ts';
+import { volumeColumn } from './load-sections.ts';
+
+const TITLE = 'Leaders and load';
+
+interface Row {
+  readonly broker: Broker;
+  readonly state: BrokerRow;
+  readonly logs: readonly PartitionLog[];
+}
+
+/** Several brokers side by side. On the page of `pageBroker`, it also says why that one leads more or fewer partitions than it should. */
+export function leadershipSection(facts: ScopeFacts, brokers: readonly Broker[], pageBroker?: Broker): Section {
+  const rows = brokers
+    .filter(({ nodeId }) => nodeId !== null)
+    .map((broker) => ({ broker, state: facts.brokers.row(broker), logs: facts.brokers.logs.get(broker) ?? [] }));
+  const hasAnythingToCompare = rows.some(({ state }) => state.leads !== null || state.rack !== null || state.isListed === false);
+  if (rows.length < 2 || !hasAnythingToCompare) return omittedSection(TITLE);
+
+  // Traffic shows a partition's leader, but only Metadata shows its replicas, and so its preferred leader.
+  const knownLeaders = countInClusters(facts.brokers.led, brokers);
+  const lacksPreferredLeaders = countInClusters(facts.brokers.preferred, brokers) < knownLeaders;
+
+  const logsOf = ({ logs }: Row) => logs;
+  const columns: (Column<Row> | false)[] = [
+    {
+      heading: 'broker',
+      of: ({ state }) => message`${say.node(Number(state.broker))}${state.isListed === false ? ' (not in Metadata)' : ''}`,
+    },
+    !pageBroker && { heading: 'cluster', of: ({ state }) => (state.clusterId ? name('cluster', state.clusterId) : null) },
+    {
+      heading: 'rack',
+      of: ({ state }) => (state.rack === null ? null : name('text', state.rack)),
+      noteIfSame: prefixedWith('all in rack'),
+    },
+    { heading: 'leader of', of: ({ state }) => state.leads },
+    quantityColumn(facts, 'preferred leader of', ({ state }) => countOrLowerBound(state.preferredFor, lacksPreferredLeaders)),
+    volumeColumn(facts, 'records in', 'recordsProduced', logsOf),
+    volumeColumn(facts, 'bytes in', 'bytesProduced', logsOf),
+    volumeColumn(facts, 'bytes out', 'bytesConsumed', logsOf),
+    { heading: 'least free disk', of: ({ broker }) => sizeCell(leastFreeBytes(facts, broker)), isNumber: true, isExtra: true },
+  ];
+
+  return table(facts, TITLE, rows, columns, {
+    note: knownLeadersNote(knownLeaders),
+    weightOf: (row) => weightOf(row, pageBroker),
+    footnotes: [
+      rows.some(({ logs }) => logs.some(({ recordsUnconfirmed }) => recordsUnconfirmed)) &&
+        literal('"≥" marks a minimum: the capture lacks the responses to some requests'),
+      ...(pageBroker ? [replicaSentence(facts, pageBroker), ...preferredLeaderSentences(facts, pageBroker, brokers)] : []),
+    ],
+  });
+}
+
+/** Counts the partitions that are in the same cluster as any of `brokers`. */
+function countInClusters(
+  partitionsByBroker: ReadonlyMap<Broker | null | undefined, readonly Partition[]>,
+  brokers: readonly Broker[],
+): number {
+  const clusterIds = new Set(brokers.map(({ clusterId }) => clusterId));
+  return sumOf([...partitionsByBroker], ([broker, partitions]) => (broker && clusterIds.has(broker.clusterId) ? partitions.length : 0));
+}
+
+function leastFreeBytes({ brokers }: ScopeFacts, broker: Broker): number | null {
+  const freeBytes = (brokers.disks.get(broker) ?? []).flatMap(({ usableBytes }) => usableBytes ?? []);
+  return freeBytes.sort((one, other) => one - other)[0] ?? null;
+}
+
+function knownLeadersNote(partitionCount: number): Message | undefined {
+  if (partitionCount === 0) return undefined;
+  return message`the capture shows the ${say.plural(partitionCount, 'leader')} of ${say.pluralize(partitionCount, 'partition')}`;
+}
+
+/** The page's own broker and those missing from Metadata come first. Of the others, a long table keeps the most unbalanced. */
+function weightOf({ broker, state }: Row, pageBroker: Broker | undefined): number {
+  if (broker === pageBroker || state.isListed === false) return ABNORMAL_WEIGHT;
+  return Math.abs((state.leads ?? 0) - (state.preferredFor ?? 0));
+}
+
+/** `broker 1 holds a replica of 4 of the 6 known partitions`. Null if the capture lists no replicas in the broker's cluster. */
+function replicaSentence({ brokers, leaders }: ScopeFacts, broker: Broker): Message | null {
+  const { nodeId } = broker;
+  const knownCount = countInClusters(brokers.preferred, [broker]);
+  if (nodeId === null || knownCount === 0) return null;
+
+  const partitions = brokers.held.get(broker) ?? [];
+  const offlineCount = partitions.filter((partition) => leaders.stateOf(partition)?.offlineReplicas?.includes(nodeId)).length;
+  return say.joined(
+    '; ',
+    message`${say.broker(broker)} holds ${heldReplicasText(partitions.length, knownCount)}`,
+    offlineCount > 0 && message`${say.number(offlineCount)} of its replicas ${say.be(offlineCount, 'present')} offline`,
+  );
+}
+
+function heldReplicasText(heldCount: number, knownCount: number): Message {
+  const partitions = say.pluralize(knownCount, 'known partition');
+  if (heldCount === 0) return message`no replica of the ${partitions}`;
+  if (heldCount === knownCount && knownCount > 1) return message`a replica of all ${partitions}`;
+  return message`a replica of ${say.number(heldCount)} of the ${partitions}`;
+}
+
+/** The partitions that a broker should lead but doesn't, and the reverse. A partition's preferred leader is its first replica. */
+function preferredLeaderSentences(facts: ScopeFacts, broker: Broker, clusterBrokers: readonly Broker[]): Sentences {
+  const { brokers, leaders } = facts;
+  const ledByOthers = (brokers.preferred.get(broker) ?? []).filter((partition) => {
+    const leader = leaders.leadingBroker(partition);
+    return leader && leader !== broker;
+  });
+  const ledForOthers = (brokers.led.get(broker) ?? []).filter((partition) => {
+    const preferredId = leaders.stateOf(partition)?.replicas[0];
+    return preferredId !== undefined && preferredId !== broker.nodeId;
+  });
+  if (ledByOthers.length + ledForOthers.length === 0) return [];
+
+  const otherLeaders = ledByOthers.flatMap((partition) => leaders.leadingBroker(partition) ?? []);
+  const withoutBalancing = clusterBrokers.filter((each) => disablesLeaderRebalance(facts, each));
+  return [
+    ledByOthers.length > 0 &&
+      message`${say.broker(broker)} is the preferred leader of ${say.partitions(ledByOthers)}, led by ${say.brokers(otherLeaders)} instead`,
+    ledByOthers.length > 0 && message`${say.broker(broker)} is ${inSyncText(facts, broker, ledByOthers)}`,
+    ledForOthers.length > 0 && message`${say.broker(broker)} leads ${say.partitions(ledForOthers)} without being the preferred leader`,
+    withoutBalancing.length > 0 &&
+      message`the config auto.leader.rebalance.enable is false on ${say.brokers(withoutBalancing)}; if the controller has the same value, only a preferred leader election moves the leaders back`,
+  ];
+}
+
+function disablesLeaderRebalance(facts: ScopeFacts, { nodeId, clusterId }: Broker): boolean {
+  const configured = configsOf(facts, BROKER, `${nodeId}`, clusterId);
+  if (configured === undefined) return false;
+  return lastValuesOf(configured, facts.options).some(({ key, value }) => key === 'auto.leader.rebalance.enable' && value === 'false');
+}
+
+function inSyncText({ leaders }: ScopeFacts, broker: Broker, partitions: readonly Partition[]): Message {
+  const inSyncCount = partitions.filter((partition) => leaders.stateOf(partition)?.isr.includes(Number(broker.nodeId))).length;
+  const them = partitions.length === 1 ? 'that partition' : 'those partitions';
+
+  if (inSyncCount === 0) return message`not in sync for ${them}`;
+  if (inSyncCount === partitions.length) return message`in sync for ${them}`;
+  return message`in sync for only ${say.number(inSyncCount)} of ${them}`;
+}

@@ -1,0 +1,162 @@
+import { groupBy } from '../../../base/collections.ts';
+import { OFFSET_COMMIT } from '../../../protocol/schema/api-keys.ts';
+import type { Client } from '../../../request/request-info.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import type { Group } from '../../entities/groups.ts';
+import { isMemberOf } from '../../entities/memberships.ts';
+import { hasDropped } from '../../inference/blind-spots.ts';
+import { commitsWithoutJoining } from '../../inference/consumers/consumer-groups.ts';
+import { lastingStatuses } from '../../inference/groups/streams.ts';
+import type { GroupDescription } from '../../model/group-descriptions.ts';
+import type { Member } from '../../model/members.ts';
+import * as say from '../../wording/say.ts';
+import { type Cell, clientIdCell, name } from '../shared/cells.ts';
+import { lookup, usagesAbout } from '../shared/lookups.ts';
+import { absenceOf, describedMembersOf } from '../shared/member-states.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { type Column, prefixedWith, table } from '../shared/table.ts';
+import { emptySection } from './empty-sections.ts';
+import { assignmentOf, joinedText, memberNames, readsAllItsTopics, subscriptionOf } from './member-cells.ts';
+
+/** The members whose requests are in the capture, and those that only the coordinator listed. */
+export function groupMemberSections(facts: ScopeFacts, group: Group): Section[] {
+  const capturedMembers = memberSection(facts, 'Members', [group]);
+  const hasCapturedMembers = !capturedMembers.absent;
+
+  const describedMembers = describedMemberSection(facts, hasCapturedMembers ? 'Other members' : 'Members', group);
+  if (describedMembers === null) return [capturedMembers];
+  return hasCapturedMembers ? [capturedMembers, describedMembers] : [describedMembers];
+}
+
+/** Each membership is a row, so a client that joined again has several. */
+export function memberSection(facts: ScopeFacts, title: string, groups: readonly Group[]): Section {
+  const members = groups.flatMap((group) => facts.membersOf(group));
+  const committers = committersOutside(facts, groups);
+  if (members.length + committers.length === 0) return emptySection(title, 'members', hasDropped(facts.model, 'members') ? 'limit' : null);
+
+  return table(facts, title, members, memberColumns(facts, groups, members), {
+    note: members.length === 0 ? literal('none seen') : undefined,
+    weightOf,
+    footnotes: [
+      ...members.map((member) => takeoverSentence(facts, member)),
+      ...leaveReasonSentences(facts, members),
+      ...members.flatMap((member) => streamsStatusSentences(facts, member)),
+      committers.length > 0 && message`${say.clients(committers)} committed offsets without joining the group`,
+    ],
+  });
+}
+
+const outsideCommitsToGroups = lookup(
+  ({ model }) => commitsWithoutJoining(model),
+  ({ group }) => [group],
+);
+
+/** The clients that committed offsets to the groups without being members. */
+function committersOutside(facts: ScopeFacts, groups: readonly Group[]): Client[] {
+  const hasCommitted = (client: Client) => usagesAbout(facts, [client]).some(({ request }) => request.apiKey === OFFSET_COMMIT);
+  return outsideCommitsToGroups(facts, groups)
+    .filter(({ request }) => facts.hasHappened(request.sentAt) && hasCommitted(request.client))
+    .filter(({ request, group }) => !isMemberOf(facts.model, request.client, group))
+    .map(({ request }) => request.client);
+}
+
+function memberColumns(facts: ScopeFacts, groups: readonly Group[], members: readonly Member[]): (Column<Member> | false)[] {
+  const nameOf = memberNames(facts, members);
+  const isSubscriptionImplied = members.every((member) => readsAllItsTopics(facts, facts.topicsOf(member)));
+
+  return [
+    groups.length > 1 && { heading: 'group', of: ({ groupId }) => name('group', groupId) },
+    { heading: 'client', of: nameOf, isName: true, noteIfSame: prefixedWith('client') },
+    { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
+    {
+      heading: 'subscribed to',
+      of: orNotSeen(members, (member) => subscriptionOf(facts, facts.topicsOf(member))),
+      isExtra: isSubscriptionImplied,
+      nounIfUnseen: 'their subscriptions',
+      noteIfSame: isSubscriptionImplied ? () => literal('each subscribed to its assigned topics') : prefixedWith('each subscribed to'),
+    },
+    {
+      heading: 'last assigned',
+      of: orNotSeen(members, (member) => assignmentOf(facts, facts.topicsOf(member))),
+      nounIfUnseen: 'their assignments',
+    },
+    members.some(({ isNew }) => isNew) && { heading: 'joined', of: (member) => joinedText(facts, member) },
+    {
+      heading: 'at the end',
+      of: (member) => absenceOf(facts, member) ?? literal('member'),
+      noteIfSame: (_, member) => (absenceOf(facts, member) ? null : literal('all present at the end')),
+    },
+  ];
+}
+
+/** Writes "not seen" into the empty cells of a column. A column without any value stays empty, so that the table leaves it out. */
+function orNotSeen(members: readonly Member[], cellOf: (member: Member) => Cell): (member: Member) => Cell {
+  if (!members.some(cellOf)) return cellOf;
+  return (member) => cellOf(member) ?? literal('not seen');
+}
+
+/** A table that is too long keeps the fenced members first, and then those that haven't left. */
+function weightOf({ end, fencedAt }: Member): number {
+  if (fencedAt) return 2;
+  return end === null ? 1 : 0;
+}
+
+function takeoverSentence(facts: ScopeFacts, { request, lastRequest, instanceId }: Member): Message | null {
+  if (instanceId === null || request.client === lastRequest.client || !facts.hasHappened(lastRequest.sentAt)) return null;
+  return message`${say.clientOnHost(lastRequest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(request.client)}`;
+}
+
+function leaveReasonSentences(facts: ScopeFacts, members: readonly Member[]): Message[] {
+  const leavesWithReason = members.flatMap(({ end }) => {
+    if (!end?.reason || !facts.hasHappened(end.request.sentAt)) return [];
+    return [{ client: end.request.client, reason: end.reason }];
+  });
+
+  return [...groupBy(leavesWithReason, ({ reason }) => reason)].map(([reason, leaves]) => {
+    const who = say.clientOrCount(leaves.map(({ client }) => client));
+    return message`${who} left${leaves.length > 1 ? message` ${say.times(leaves.length)}` : ''} with the reason ${say.quoted(reason)}`;
+  });
+}
+
+function streamsStatusSentences(facts: ScopeFacts, member: Member): Message[] {
+  const statuses = lastingStatuses(member).filter(({ since }) => facts.hasHappened(since.sentAt));
+  return statuses.map(
+    (status) =>
+      message`the heartbeats of ${say.client(member.lastRequest.client)} returned the status ${literal(status.name)}: ${say.quoted(status.detail)}`,
+  );
+}
+
+/** The members that only the coordinator's description lists, or that it lists none. Null if it adds nothing to the captured requests. */
+function describedMemberSection(facts: ScopeFacts, title: string, group: Group): Section | null {
+  const description = facts.descriptionOf(group);
+  if (description === undefined) return null;
+
+  const members = describedMembersOf(facts, group);
+  const areAllCaptured = members.length === 0 && description.members.length > 0;
+  if (areAllCaptured) return null;
+
+  const source = descriptionText(facts, description);
+  return table(
+    facts,
+    title,
+    members,
+    [
+      { heading: 'client', of: ({ clientId }) => clientIdCell(clientId) },
+      { heading: 'host', of: ({ host }) => say.host(host), noteIfSame: prefixedWith('all on') },
+      { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
+      { heading: 'subscribed to', of: (member) => subscriptionOf(facts, member), noteIfSame: prefixedWith('each subscribed to') },
+      { heading: 'assigned', of: (member) => assignmentOf(facts, member) },
+    ],
+    {
+      note: members.length > 0 ? message`from ${source}; their own requests are not in the capture` : message`none, according to ${source}`,
+    },
+  );
+}
+
+function descriptionText(facts: ScopeFacts, { request, confirmed, state }: GroupDescription): Message {
+  const at = facts.when(facts.hasHappened(confirmed) ? confirmed : request.answeredAt);
+  // Kafka's states are single words, which need neither quotes nor a pseudonym.
+  const stateName = /^[A-Za-z]+$/.test(state) ? literal(state) : name('text', state);
+  return message`${say.api(request.apiKey)} at ${at}, when the group's state was ${stateName}`;
+}

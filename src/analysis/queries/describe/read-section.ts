@@ -1,0 +1,111 @@
+import { sumOf, unique } from '../../../base/collections.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import { totalDeliveries } from '../../entities/shares.ts';
+import type { Flow, Partition } from '../../entities/topics.ts';
+import { partialConsumersOf } from '../../inference/consumers/partial-consumers.ts';
+import * as say from '../../wording/say.ts';
+import { listOf, name, numberRanges, type ShortenableList, sizeCell } from '../shared/cells.ts';
+import { rereadCounter, volumeOf } from '../shared/flow-counts.ts';
+import { deliveriesByFlow } from '../shared/lookups.ts';
+import { quantityColumn } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { type Column, prefixedWith, table } from '../shared/table.ts';
+import { flowKey } from '../traffic.ts';
+import {
+  commonHostNote,
+  compressionColumn,
+  type FlowRow,
+  type FlowView,
+  flowRows,
+  hostsHint,
+  nameAndHostColumns,
+  sectionWithoutFlows,
+} from './flow-rows.ts';
+import { beginningText, type PartitionRead, partitionReadsOf } from './partition-reads.ts';
+
+/** What each consumer read from each topic. */
+export function readSection(facts: ScopeFacts, title: string, view: FlowView): Section {
+  const flows = view.flows.filter(({ role }) => role === 'consumer');
+  if (flows.length === 0) return sectionWithoutFlows(facts, title, 'reads', view);
+
+  const rows = flowRows(facts, flows, view);
+  const isOfGroup = view.about === 'group';
+  const volume = (row: FlowRow, unit: 'records' | 'bytes') => volumeOf(facts, row.instances, 'consumer', unit, isOfGroup);
+  const hasAborts = flows.some(({ recordsAborted }) => recordsAborted);
+
+  const columns: (Column<FlowRow> | false)[] = [
+    ...nameAndHostColumns(view, rows),
+    !isOfGroup && { heading: 'group', of: (row) => groupsCell(facts, row), noteIfSame: prefixedWith('group') },
+    view.about === 'topic' && {
+      heading: 'began reading',
+      of: (row) => beginningText(readsOf(facts, row).flatMap(({ began }) => began ?? [])),
+      noteIfSame: prefixedWith('all began reading'),
+    },
+    quantityColumn(facts, 'records', (row) => volume(row, 'records')),
+    { heading: 'of which discarded', of: (row) => discardedRecords(facts, row), omitIfAllZero: true },
+    { heading: 'of which read again', of: (row) => rereadRecords(facts, row), omitIfAllZero: true },
+    // A broker names aborted transactions only to a consumer with read_committed.
+    hasAborts && { heading: 'of which aborted', of: ({ recordsAborted }) => recordsAborted ?? literal('unknown') },
+    { heading: 'accepted', of: (row) => shareTotalsOf(facts, row)?.accepted ?? null },
+    { heading: 'released', of: (row) => shareTotalsOf(facts, row)?.released ?? null },
+    { heading: 'rejected', of: (row) => shareTotalsOf(facts, row)?.rejected ?? null },
+    { ...quantityColumn(facts, 'bytes', (row: FlowRow) => volume(row, 'bytes'), sizeCell), isExtra: true },
+    compressionColumn,
+  ];
+
+  return table(facts, title, rows, columns, {
+    note: commonHostNote(view, rows),
+    weightOf: ({ bytes }) => bytes,
+    footnotes: [
+      hostsHint(view, rows),
+      rows.some((row) => discardedRecords(facts, row) > 0) &&
+        literal('a broker sends whole batches, so a client discards the records before the offset that it asked for'),
+      severalGroupsSentence(facts, flows),
+      ...flows.map((flow) => partialConsumerSentence(facts, flow)),
+    ],
+  });
+}
+
+function groupsCell(facts: ScopeFacts, { instances }: FlowRow): ShortenableList | null {
+  const groups = instances.flatMap((flow) => facts.groupsOf(flow));
+  return listOf(groups.map(({ id }) => name('group', id)));
+}
+
+function readsOf(facts: ScopeFacts, { instances }: FlowRow): PartitionRead[] {
+  return instances.flatMap((flow) => partitionReadsOf(facts, flow));
+}
+
+function discardedRecords(facts: ScopeFacts, row: FlowRow): number {
+  return sumOf(readsOf(facts, row), ({ discarded }) => discarded);
+}
+
+function rereadRecords(facts: ScopeFacts, row: FlowRow): number {
+  const rereadsIn = rereadCounter(facts);
+  return shareTotalsOf(facts, row)?.deliveredAgain ?? sumOf(row.instances, (flow) => rereadsIn(flow) ?? 0);
+}
+
+/** What share consumers (KIP-932) did with the records that they acquired; null for other consumers. */
+function shareTotalsOf(facts: ScopeFacts, { instances }: FlowRow) {
+  const deliveries = instances.flatMap((flow) => deliveriesByFlow(facts).get(flowKey(flow)) ?? []);
+  return deliveries.length > 0 ? totalDeliveries(deliveries) : null;
+}
+
+function severalGroupsSentence(facts: ScopeFacts, flows: readonly Flow[]): Message | null {
+  const ambiguousFlows = flows.filter((flow) => facts.groupsOf(flow).length > 1);
+  if (ambiguousFlows.length === 0) return null;
+
+  const clients = unique(ambiguousFlows, ({ request }) => request.client);
+  return message`a Fetch names no group, so the counts of ${say.clients(clients)} are of several groups together`;
+}
+
+/** About a client that fetches only some partitions of a topic. That is known only for the whole capture, so not with a filter. */
+function partialConsumerSentence({ model, scope }: ScopeFacts, { request: { client }, topic }: Flow): Message | undefined {
+  const consumer = scope.filter === null ? partialConsumersOf(model, topic).get(client) : undefined;
+  if (consumer === undefined) return undefined;
+
+  const indexesText = (partitions: readonly Partition[]) =>
+    message`${say.plural(partitions.length, 'partition')} ${numberRanges(partitions.map(({ index }) => index))}`;
+  const reads = message`${say.clientOnHost(client)} fetches ${indexesText(consumer.fetched)} of ${say.topic(topic)}`;
+  return message`${reads}, which has ${say.pluralize(topic.partitionCount ?? 0, 'partition')}, but not ${indexesText(consumer.omitted)}`;
+}

@@ -1,0 +1,54 @@
+import { elapsed } from '../../../request/instants.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal } from '../../../wording/message.ts';
+import type { Group } from '../../entities/groups.ts';
+import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
+import type { Member } from '../../model/members.ts';
+import * as say from '../../wording/say.ts';
+import { listOf } from '../shared/cells.ts';
+import { lookup } from '../shared/lookups.ts';
+import { type Quantity, quantityColumn } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { prefixedWith, table } from '../shared/table.ts';
+import { memberNames } from './member-cells.ts';
+
+const rebalancesOfGroups = lookup(
+  ({ model }) => rebalancesOf(model),
+  ({ group }) => [group],
+);
+
+export function rebalanceSection(facts: ScopeFacts, group: Group): Section {
+  const rebalances = rebalancesOfGroups(facts, [group]).filter(({ first, last }) => facts.scope.overlaps(first, last));
+  const nameOf = memberNames(facts, facts.membersOf(group));
+  const names = (members: readonly Member[]) => listOf(members.map(nameOf));
+
+  return table(
+    facts,
+    'Rebalances',
+    rebalances,
+    [
+      { heading: 'began', of: ({ first }) => facts.when(first) },
+      { heading: 'generation', of: ({ generation }) => generation ?? literal('unfinished'), isNumber: true },
+      quantityColumn(facts, 'took', durationOf, say.duration),
+      { heading: 'members seen', of: ({ participants }) => participants.length },
+      { heading: 'waited for', of: ({ late }) => names(late) },
+      { heading: 'did not rejoin', of: ({ absent }) => names(absent) },
+      {
+        heading: 'session timeout',
+        of: ({ absent: [member] }) => (member ? say.duration(member.sessionTimeoutMillis) : null),
+        isNumber: true,
+        noteIfSame: prefixedWith('session timeout'),
+      },
+    ],
+    { weightOf: (rebalance) => durationOf(rebalance).value || 0 },
+  );
+}
+
+/**
+ * In milliseconds. It is exact only for a finished rebalance of the classic protocol. The newer protocols have no common SyncGroup, so a
+ * member may get its partitions in a later heartbeat of the same epoch (KIP-848).
+ */
+function durationOf({ first, last, isClassic, generation }: Rebalance): Quantity {
+  const isExact = isClassic && generation !== null;
+  return { value: elapsed(first, last), bound: isExact ? undefined : 'lower' };
+}

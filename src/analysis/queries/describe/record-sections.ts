@@ -1,0 +1,117 @@
+import { sumOf } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { isAfter } from '../../../request/instants.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import { type Flow, type Topic, topicAt } from '../../entities/topics.ts';
+import type { Sentences } from '../../findings/rule.ts';
+import { lacksResponses } from '../../model/details/partitions.ts';
+import type { RecordTally } from '../../model/details/record-counts.ts';
+import * as say from '../../wording/say.ts';
+import { volumeOf } from '../shared/flow-counts.ts';
+import { sentToTopics } from '../shared/lookups.ts';
+import { partitionsOf, writtenCounter } from '../shared/partition-counts.ts';
+import { countOrLowerBound, type Quantity, quantityColumn } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { table } from '../shared/table.ts';
+import { omittedSection } from './empty-sections.ts';
+
+/** One row with the totals of a topic's records, if there are several producers or consumers to add up. */
+export function recordSection(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Section {
+  const producers = flows.filter(({ role }) => role === 'producer');
+  const consumers = flows.filter(({ role }) => role === 'consumer');
+  if (producers.length < 2 && consumers.length < 2) return omittedSection('Records');
+
+  const writes = sentToTopics(facts, [topic]);
+  const sentRecords = sumOf(writes, ({ records }) => records);
+  const acknowledgedRecords = sumOf(writes, ({ acknowledged }) => acknowledged);
+  const isUndercounted = writes.length === 0 || producers.some((flow) => facts.isUndercounted(flow));
+  const mayLackAcks = isUndercounted || writes.some(lacksResponses);
+
+  return table(
+    facts,
+    'Records',
+    [topic],
+    [
+      quantityColumn(facts, 'sent', () => countOrLowerBound(sentRecords, isUndercounted)),
+      producers.some(({ acks }) => acks !== 0) &&
+        quantityColumn(facts, 'acknowledged', () => countOrLowerBound(acknowledgedRecords, mayLackAcks)),
+      producers.length > 0 && quantityColumn(facts, 'appended', () => appendedRecords(facts, topic, flows, writes)),
+      quantityColumn(facts, 'fetched (sum of all readers)', () => volumeOf(facts, consumers, 'consumer', 'records')),
+    ],
+  );
+}
+
+function appendedRecords(facts: ScopeFacts, topic: Topic, flows: readonly Flow[], writes: ScopeFacts['sent']): Quantity | null {
+  const partitions = new Set([...partitionsOf(facts, topic), ...writes.map(({ partition }) => partition)]);
+  const counts = [...partitions].map(writtenCounter(facts, topic, flows));
+
+  const total = sumOf(counts, (each) => each?.value ?? 0);
+  const isIncomplete = counts.some((each) => each === null || each.bound);
+  return countOrLowerBound(total, isIncomplete);
+}
+
+/** How many records lack a key or a value, and how many distinct keys there are. */
+export function keySection(facts: ScopeFacts, topic: Topic): Section {
+  const tally = tallyOf(facts, topic);
+  if (tally === undefined) return omittedSection('Keys and values');
+
+  const hasReachedLimit = facts.details.records.isFull;
+  const hasNoAcks = tally.source === 'written' && topic.flows.some(({ acks }) => acks === 0);
+  const records = message`${hasReachedLimit ? 'the first ' : ''}${say.pluralize(tally.records, 'record')} ${tally.source}`;
+
+  const clauses = [message`${records}${hasNoAcks ? ' or sent with acks=0' : ''}`, missingContentText(tally), distinctKeysText(tally)];
+  return { title: 'Keys and values', note: say.joined('; ', ...clauses.filter(({ length }) => length > 0)) };
+}
+
+/** The counts over the records that were written, or else over those that were read. */
+function tallyOf({ model, details }: ScopeFacts, topic: Topic): RecordTally | undefined {
+  const tallies = [...details.records.tallies.values()].filter(
+    (each) => topicAt(model, each.topic, each.server) === topic && each.records > 0,
+  );
+  return tallies.find(({ source }) => source === 'written') ?? tallies[0];
+}
+
+/** `3 have no key, 1 has a null value` */
+function missingContentText(tally: RecordTally): Message {
+  const clause = (count: number, property: string) => {
+    if (count === 0) return null;
+    if (count === 1) return message`1 has ${literal(property)}`;
+    return message`${count === tally.records ? 'all' : say.number(count)} have ${literal(property)}`;
+  };
+
+  return say.joined(
+    ', ',
+    tally.withoutKey === tally.records ? literal('none has a key') : clause(tally.withoutKey, 'no key'),
+    clause(tally.nullValues, 'a null value'),
+    clause(tally.emptyValues, 'an empty value'),
+  );
+}
+
+function distinctKeysText(tally: RecordTally): Message {
+  return say.joined(
+    ', and ',
+    tally.keys > 0 && message`they have ${say.pluralize(tally.keys, 'distinct key')}`,
+    tally.keyMoves.length > 0 && message`${say.pluralize(tally.keyMoves.length, 'key')} occurred in more than one partition`,
+  );
+}
+
+/**
+ * How many keys were written to another partition after partitions were added at `since`. Keys that had moved even before show that the
+ * new partition count isn't the cause.
+ */
+export function movedKeySentences(facts: ScopeFacts, topic: Topic, since: PacketPosition): Sentences {
+  const tally = tallyOf(facts, topic);
+  if (tally?.source !== 'written') return [];
+
+  const movedCount = tally.keyMoves.filter((at) => isAfter(at, since)).length;
+  const earlierCount = tally.keyMoves.length - movedCount;
+  if (movedCount === 0) return [];
+
+  const hasReachedLimit = facts.details.records.isFull;
+  const keys = message`${say.number(movedCount)} of the ${say.pluralize(tally.keys, 'key')} ${hasReachedLimit ? 'that were inspected' : 'in the capture'}`;
+  return [
+    message`after that, ${keys} moved to another partition, and Kafka keeps no order between partitions`,
+    earlierCount > 0 && message`${say.pluralize(earlierCount, 'key')} had been in several partitions even before`,
+  ];
+}

@@ -1,0 +1,94 @@
+// Selects the config changes and writes for a page in two steps: an index finds the candidates, and each of those is then tested.
+
+import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
+import { isAccepted, isCreation } from '../../../configs/writes.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import { configKey, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
+import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
+import type { Client } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
+import { type Broker, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
+import { groupAt } from '../../entities/groups.ts';
+import { type Topic, topicAt } from '../../entities/topics.ts';
+import { ANY_SUBJECT, lookup } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { concerning, lookupKeysOf, type Mentioned, NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
+
+/** The config changes that concern the subjects, or that they made. */
+export function configChangesAbout(facts: ScopeFacts, subjects: Subjects): ConfigChange[] {
+  const isConcerned = concerning(subjects);
+  return candidateChanges(facts, lookupKeysOf(subjects)).filter((change) =>
+    isConcerned(mentionedIn(facts, targetOfChange(change), subjects)),
+  );
+}
+
+/** Likewise, the creations of topics, and the writes that led to no known change: those refused, only validated, or unanswered. */
+export function otherWritesAbout(facts: ScopeFacts, subjects: Subjects): ConfigWrite[] {
+  const isConcerned = concerning(subjects);
+  return candidateWrites(facts, lookupKeysOf(subjects)).filter((write) => isConcerned(mentionedIn(facts, targetOfWrite(write), subjects)));
+}
+
+/** What a change or a write applies to, and who sent it. */
+interface Target {
+  readonly resource: Resource;
+  readonly configKeys: readonly string[];
+  readonly server: Server;
+  /** The sender; empty if the request is not in the capture. */
+  readonly clients: readonly Client[];
+}
+
+function targetOfChange({ resource, key, server, by }: ConfigChange): Target {
+  return { resource, configKeys: [key], server, clients: by ? [by.client] : [] };
+}
+
+function targetOfWrite({ resource, edits, server, client }: ConfigWrite): Target {
+  return { resource, configKeys: edits.map(({ key }) => key), server, clients: [client] };
+}
+
+const candidateChanges = lookup(
+  ({ model, scope }) => model.configs.changes().filter(({ at, op }) => op !== 'CREATE' && scope.overlaps(at)),
+  (change, facts) => indexKeysOf(facts, targetOfChange(change)),
+);
+
+const candidateWrites = lookup(otherWrites, (write, facts) => indexKeysOf(facts, targetOfWrite(write)));
+
+function otherWrites({ model: { configs }, scope }: ScopeFacts): ConfigWrite[] {
+  const appliedWrites = new Set(configs.changes().map(({ by }) => by));
+  const isListedAsChange = (write: ConfigWrite) => {
+    if (isCreation(write)) return false;
+    const isUnanswered = write.errorCode === null;
+    return isAccepted(write) || (isUnanswered && appliedWrites.has(write));
+  };
+  return configs.writes().filter((write) => !isListedAsChange(write) && scope.overlaps(write.sentAt));
+}
+
+/** A broker's config may concern all topics and brokers of its cluster, so it is a candidate for every page. */
+function indexKeysOf(facts: ScopeFacts, target: Target): unknown[] {
+  return isOfBroker(target.resource) ? [ANY_SUBJECT] : lookupKeysOf(mentionedIn(facts, target, NO_SUBJECTS));
+}
+
+function isOfBroker({ type }: Resource): boolean {
+  return type === BROKER || type === BROKER_LOGGER;
+}
+
+/** The sender and the affected resources. Where all topics or brokers are affected, only those among `subjects` are returned. */
+function mentionedIn({ model }: ScopeFacts, { resource, configKeys, server, clients }: Target, subjects: Subjects): Mentioned {
+  const { type, name } = resource;
+  if (type === TOPIC) return { clients, topics: [topicAt(model, name, server)] };
+  if (type === GROUP) return { clients, groups: [groupAt(model, name, server)] };
+  if (!isOfBroker(resource)) return { clients };
+
+  const isInCluster = ({ clusterId }: Topic | Broker) => clusterId === clusterIdOf(model, server);
+  const isForAllBrokers = name === '';
+  const isForTopics = type === BROKER && configKeys.some(concernsTopics);
+  return {
+    clients,
+    brokers: isForAllBrokers ? subjects.brokers.filter(isInCluster) : [brokerWithId(model, Number(name), server)],
+    topics: isForTopics ? subjects.topics.filter(isInCluster) : [],
+  };
+}
+
+/** A broker's config concerns topics if it is a topic's key that was set on brokers by mistake, or if topics inherit it. */
+function concernsTopics(brokerKey: string): boolean {
+  return configKey(TOPIC, brokerKey) !== undefined || topicKeyOf(brokerKey) !== null;
+}

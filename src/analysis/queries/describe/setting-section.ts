@@ -1,0 +1,104 @@
+import { groupBy, groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
+import { valueSuffix } from '../../../base/text/config-values.ts';
+import type { Client } from '../../../request/request-info.ts';
+import { defaultOf, keyInLibrary, libraryOf } from '../../../wording/client-libraries.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal, type Message, message, messageOf } from '../../../wording/message.ts';
+import * as say from '../../wording/say.ts';
+import { listOf, namesOnOwnPage } from '../shared/cells.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { table } from '../shared/table.ts';
+import { type Profiled, sampleNote } from './profile-sections.ts';
+
+/** One setting of one client. */
+interface Setting extends Profiled {
+  readonly key: string;
+  readonly value: string;
+  /** Null if no default is known. */
+  readonly byDefault: string | null;
+}
+
+const isDefault = ({ value, byDefault }: Setting) => value === byDefault;
+const isChanged = ({ value, byDefault }: Setting) => byDefault !== null && value !== byDefault;
+
+/** The heading of the page has the mechanism, and its tables have the group. */
+const isShownElsewhere = (key: string) => key === 'group.id' || key === 'sasl.mechanism';
+
+/** The client settings that requests reveal. Those that differ from their default come first. */
+export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[], clients: readonly Client[]): Section {
+  const settings = profiles.flatMap(settingsOf);
+  if (settings.length === 0) return { title: 'Settings', note: literal('not seen') };
+
+  // Each key has a list of settings, one for each client. A key that has the same default value in all is only counted, except in full.
+  const settingsPerKey = [...groupBy(settings, ({ key }) => key).values()];
+  const relevantKeys = facts.isFull ? settingsPerKey : settingsPerKey.filter(([{ key }]) => !isShownElsewhere(key));
+  const listedKeys = facts.isFull ? relevantKeys : relevantKeys.filter((keySettings) => !haveSameDefault(keySettings));
+  const rows = listedKeys.toSorted((one, other) => rankOf(other) - rankOf(one)).flatMap(groupByValue);
+
+  const libraries = unique(settings, ({ row }) => libraryOf(row)?.name);
+  const nameOf = namesOnOwnPage(clients);
+  const clientsCell = (equalSettings: NonEmpty<Setting>) =>
+    equalSettings.length === profiles.length ? literal('all') : listOf(equalSettings.map(({ client }) => nameOf(client)));
+  const differsByClient = rows.some((equalSettings) => equalSettings.length < profiles.length);
+
+  return table(
+    facts,
+    'Settings',
+    rows,
+    [
+      { heading: 'key', of: ([{ row, key }]) => literal(keyInLibrary(row, key)) },
+      { heading: 'value', of: ([{ row, key, value }]) => withMeaning(key, value, messageOf(row.configs, key) ?? []) },
+      {
+        heading: libraries.length > 1 ? "its library's default" : `${libraries[0]}'s default`,
+        of: ([{ key, byDefault }]) => (byDefault === null ? null : withMeaning(key, byDefault, literal(byDefault))),
+      },
+      differsByClient && { heading: 'clients', of: clientsCell },
+    ],
+    {
+      note: say.joined(
+        '; ',
+        sampleNote(profiles, clients),
+        libraries.every((library) => library === undefined) && literal('the library and its defaults are not known'),
+        omittedKeysNote(relevantKeys.length - listedKeys.length, listedKeys.length, libraries),
+      ),
+      weightOf: rankOf,
+      toneOf: ([setting]) => toneOf(setting),
+    },
+  );
+}
+
+function settingsOf({ client, row }: Profiled): Setting[] {
+  return Object.entries(row.configs).map(([key, value]) => ({ client, row, key, value, byDefault: defaultOf(row, key) }));
+}
+
+function haveSameDefault(settings: NonEmpty<Setting>): boolean {
+  return settings.every((setting) => isDefault(setting) && setting.value === settings[0].value);
+}
+
+/** Clients share a row if they have the same value, and their libraries have the same name and default for the key. */
+function groupByValue(settings: readonly Setting[]): NonEmpty<Setting>[] {
+  return groupByFields(settings, ({ row, key, value, byDefault }) => [keyInLibrary(row, key), value, byDefault]);
+}
+
+/** Changed settings rank highest, then those with an unknown default, and then the defaults. */
+function rankOf(settings: readonly Setting[]): number {
+  if (settings.some(isChanged)) return 2;
+  return settings.every(isDefault) ? 0 : 1;
+}
+
+function omittedKeysNote(omittedCount: number, listedCount: number, libraries: readonly (string | undefined)[]): Message | null {
+  if (omittedCount === 0) return null;
+
+  const whose = literal(libraries.length > 1 ? "their libraries'" : `${libraries[0]}'s`);
+  return message`${say.pluralize(omittedCount, listedCount > 0 ? 'other setting' : 'setting')} at ${whose} defaults`;
+}
+
+function toneOf(setting: Setting) {
+  if (isChanged(setting)) return 'notable';
+  return isDefault(setting) ? 'muted' : undefined;
+}
+
+/** `300000 (5 min)` */
+function withMeaning(key: string, value: string, text: Message): Message {
+  return message`${text}${literal(valueSuffix(key, value))}`;
+}

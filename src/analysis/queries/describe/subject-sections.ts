@@ -1,0 +1,160 @@
+// The lists of topics, groups and brokers.
+
+import { groupBy, sumOf } from '../../../base/collections.ts';
+import type { Section } from '../../../wording/description.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import { topicsByGroup } from '../../entities/assignments.ts';
+import { type Broker, brokerAt, hasSeveralClusters } from '../../entities/brokers.ts';
+import type { Group } from '../../entities/groups.ts';
+import type { Flow, Topic } from '../../entities/topics.ts';
+import { blindSpotOf } from '../../inference/blind-spots.ts';
+import type { Member } from '../../model/members.ts';
+import * as say from '../../wording/say.ts';
+import type { Offset } from '../lag.ts';
+import { listOf, name, sizeCell, topicName } from '../shared/cells.ts';
+import { volumeOf } from '../shared/flow-counts.ts';
+import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
+import { absenceOf, isOutOfSight } from '../shared/member-states.ts';
+import { type Lag, lagColumns, lagOver } from '../shared/partition-offsets.ts';
+import { countOrLowerBound, type Quantity, quantityColumn } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { type Column, prefixedWith, table } from '../shared/table.ts';
+import { volumeColumns } from './request-sections.ts';
+
+/** Topics without traffic are only counted, unless there are no others or the page is printed in full. */
+export function topicSection(facts: ScopeFacts, topics: readonly Topic[]): Section {
+  const flowsByTopic = groupBy(facts.flows, ({ topic }) => topic);
+  const flowsOf = (topic: Topic) => flowsByTopic.get(topic) ?? [];
+  const bytesOf = (topic: Topic) => sumOf(flowsOf(topic), ({ bytes }) => bytes);
+
+  const busyTopics = topics.filter((topic) => flowsByTopic.has(topic));
+  const idleTopics = topics.filter((topic) => !flowsByTopic.has(topic));
+  const omitsIdleTopics = busyTopics.length > 0 && !facts.isFull;
+  const listedTopics = omitsIdleTopics ? busyTopics : topics;
+
+  return table(
+    facts,
+    'Topics',
+    listedTopics.toSorted((one, other) => bytesOf(other) - bytesOf(one)),
+    [
+      { heading: 'topic', of: topicName, isName: true },
+      clusterColumn(facts),
+      { heading: 'requests', of: (topic) => (flowsByTopic.has(topic) ? sumOf(flowsOf(topic), ({ requests }) => requests) : null) },
+      quantityColumn(facts, 'records in', (topic: Topic) => volumeOf(facts, flowsOf(topic), 'producer', 'records')),
+      quantityColumn(facts, 'bytes in', (topic: Topic) => volumeOf(facts, flowsOf(topic), 'producer', 'bytes'), sizeCell),
+      quantityColumn(facts, 'records out', (topic: Topic) => volumeOf(facts, flowsOf(topic), 'consumer', 'records')),
+      quantityColumn(facts, 'bytes out', (topic: Topic) => volumeOf(facts, flowsOf(topic), 'consumer', 'bytes'), sizeCell),
+      { ...quantityColumn(facts, 'partitions', (topic: Topic) => facts.partitionCountOf(topic)), isExtra: true },
+    ],
+    { note: omitsIdleTopics ? idleTopicsNote(facts, idleTopics) : undefined, weightOf: bytesOf },
+  );
+}
+
+function idleTopicsNote({ model }: ScopeFacts, topics: readonly Topic[]): Message | undefined {
+  if (topics.length === 0) return undefined;
+
+  const mayHaveTraffic = blindSpotOf(model, 'writes', { topics }) !== null || blindSpotOf(model, 'reads', { topics }) !== null;
+  return message`${say.number(topics.length)} more had no ${mayHaveTraffic ? 'known ' : ''}Produce or Fetch`;
+}
+
+interface GroupRow extends Lag {
+  readonly group: Group;
+  readonly clusterId: string | null;
+  readonly flows: readonly Flow[];
+  readonly topics: readonly Topic[];
+  readonly members: readonly Member[];
+}
+
+/** On the page of `pageTopic`, the lag is only that in this topic, and the volumes are left to the page's table of readers. */
+export function groupSection(facts: ScopeFacts, groups: readonly Group[], pageTopic?: Topic): Section {
+  const rows = groupRowsOf(facts, groups, pageTopic);
+  const isOverview = pageTopic === undefined;
+  const readVolume = ({ flows }: GroupRow, unit: 'records' | 'bytes') => volumeOf(facts, flows, 'consumer', unit, true);
+
+  return table(
+    facts,
+    'Groups',
+    rows,
+    [
+      { heading: 'group', of: ({ group }) => name('group', group.id), isName: true },
+      isOverview && clusterColumn(facts),
+      quantityColumn(facts, 'members seen at the end', ({ members }: GroupRow) => presentMemberCount(facts, members)),
+      isOverview && { ...quantityColumn(facts, 'records', (row: GroupRow) => readVolume(row, 'records')), isExtra: true },
+      isOverview && { ...quantityColumn(facts, 'bytes', (row: GroupRow) => readVolume(row, 'bytes'), sizeCell), isExtra: true },
+      ...lagColumns(facts, rows),
+      { heading: 'markers in the lag', of: ({ lag, markers }) => (lag === null ? null : markers), omitIfAllZero: true, isExtra: true },
+      isOverview && {
+        heading: 'topics',
+        of: ({ topics }) => listOf(topics.map(topicName)),
+        isExtra: true,
+        noteIfSame: prefixedWith('all read'),
+      },
+    ],
+    { weightOf: weightOfGroup },
+  );
+}
+
+function groupRowsOf(facts: ScopeFacts, groups: readonly Group[], pageTopic: Topic | undefined): GroupRow[] {
+  const offsetsByGroup = groupBy(pageTopic ? offsetsAbout(facts, [pageTopic]) : facts.offsets, ({ group }) => group);
+  return groups.map((group) => {
+    const flows = flowsAbout(facts, [group]);
+    const offsets = offsetsByGroup.get(group) ?? [];
+    const topics = topicsOfGroup(facts, group, flows, offsets).filter((topic) => pageTopic === undefined || topic === pageTopic);
+    return { group, clusterId: group.clusterId, flows, topics, members: facts.membersOf(group), ...lagOver(facts, offsets, topics) };
+  });
+}
+
+/** The topics that a group reads or has offsets in, and those that its members name. */
+export function topicsOfGroup({ model }: ScopeFacts, group: Group, flows: readonly Flow[], offsets: readonly Offset[]): Topic[] {
+  const usedTopics = [...flows, ...offsets].map(({ topic }) => topic);
+  const memberTopics = topicsByGroup(model).get(group) ?? [];
+  return [...new Set([...usedTopics, ...memberTopics])];
+}
+
+function presentMemberCount(facts: ScopeFacts, members: readonly Member[]): Quantity | null {
+  if (members.length === 0) return null;
+
+  const presentMembers = members.filter((member) => absenceOf(facts, member) === null);
+  const mayHaveMore = members.some((member) => member.end === null && isOutOfSight(facts, member));
+  return countOrLowerBound(presentMembers.length, mayHaveMore);
+}
+
+/** A long table keeps the groups that are furthest behind. Among equals, it prefers those that were reading. */
+function weightOfGroup({ lag, writtenSince, flows }: GroupRow): number {
+  return (lag?.value ?? 0) + writtenSince + (flows.length > 0 ? 1 : 0);
+}
+
+export function brokerSection(facts: ScopeFacts, brokers: readonly Broker[]): Section {
+  const usages = groupBy(facts.serverUsages, ({ request }) => brokerAt(facts.model, request.server));
+  return table(
+    facts,
+    'Brokers',
+    brokers,
+    [
+      { heading: 'broker', of: brokerCell },
+      clusterColumn(facts),
+      { heading: 'address', of: ({ servers }) => addressesOf(servers) },
+      ...volumeColumns((broker: Broker) => usages.get(broker) ?? []),
+    ],
+    { weightOf: (broker) => sumOf(usages.get(broker) ?? [], ({ requests }) => requests) },
+  );
+}
+
+function brokerCell({ nodeId, role }: Broker): Message {
+  const id = nodeId === null ? null : say.node(nodeId);
+  if (role === 'controller') return say.joined(' ', literal('controller'), id);
+  return id ?? literal('id not seen');
+}
+
+/** `10.0.0.3:9092 and 1 other port` */
+function addressesOf([first, ...others]: Broker['servers']): Message | null {
+  if (first === undefined) return null;
+  const noun = others.every(({ host }) => host === first.host) ? 'port' : 'address';
+  return say.firstAndCount(say.server(first), others.length + 1, noun);
+}
+
+function clusterColumn<Item extends { readonly clusterId: string | null }>({ model }: ScopeFacts): Column<Item> | false {
+  return (
+    hasSeveralClusters(model) && { heading: 'cluster', of: ({ clusterId }) => (clusterId === null ? null : name('cluster', clusterId)) }
+  );
+}
