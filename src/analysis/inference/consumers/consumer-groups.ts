@@ -17,14 +17,18 @@ export const commitsWithoutJoining = memoized((model) => {
 
 /**
  * The groups in which a consumer reads a topic, as a member or without joining. A Fetch names no group, so there are several if processes
- * with one client id on one host are in different groups. A topic that the capture has only by its id may be any of those whose id it
- * doesn't show.
+ * with one client id on one host are in different groups.
  */
 export function groupsOfFlow(model: Model, { role, request, topic, group }: Flow): Group[] {
-  const named = role === 'consumer' ? groupsByConsumer(model).get(keyOf(request.client, topic)) : undefined;
-  const known = [...new Set([...(group ? [group] : []), ...(named ?? [])])];
-  const mayBeNamed = known.length === 0 && role === 'consumer' && topic.isUnnamed;
-  return mayBeNamed ? [...(groupsByConsumer(model).get(keyOf(request.client, null)) ?? [])] : known;
+  const groups = new Set(group ? [group] : []);
+  if (role !== 'consumer') return [...groups];
+
+  const index = groupsByConsumer(model);
+  for (const each of index.get(keyOf(request.client, topic)) ?? []) groups.add(each);
+  if (groups.size > 0 || !topic.isUnnamed) return [...groups];
+
+  // The capture has only the id of this topic, so it may be any of the topics of which the capture has only the name.
+  return [...(index.get(keyOf(request.client, null)) ?? [])];
 }
 
 /** A `topic` of null stands for all topics whose id is unknown. */
@@ -38,13 +42,21 @@ const groupsByConsumer = memoized((model) => {
     for (const topic of topics) getOrCreate(groups, keyOf(client, topic), () => new Set()).add(group);
     if (topics.some(({ id }) => id === null)) getOrCreate(groups, keyOf(client, null), () => new Set()).add(group);
   };
+
   for (const member of model.groups.members()) {
-    const known = topicsOfMember(model, member);
-    if (known === undefined) continue;
-    const assigned = unique(assignedPartitions(model, known), ({ topic }) => topic);
-    add(member.lastRequest.client, groupOfMember(model, member), subscribedTopics(model, known) ?? assigned);
+    const memberTopics = topicsOfMember(model, member);
+    if (memberTopics === undefined) continue;
+
+    const assignedTopics = unique(assignedPartitions(model, memberTopics), ({ topic }) => topic);
+    add(member.lastRequest.client, groupOfMember(model, member), subscribedTopics(model, memberTopics) ?? assignedTopics);
   }
-  for (const { member, group, topic } of committedOffsetsOf(model)) if (member !== null) add(member.lastRequest.client, group, [topic]);
-  for (const { request, group, topics, isReset } of commitsWithoutJoining(model)) if (!isReset) add(request.client, group, topics);
+
+  for (const { member, group, topic } of committedOffsetsOf(model)) {
+    if (member !== null) add(member.lastRequest.client, group, [topic]);
+  }
+
+  for (const { request, group, topics, isReset } of commitsWithoutJoining(model)) {
+    if (!isReset) add(request.client, group, topics);
+  }
   return groups;
 });

@@ -1,4 +1,4 @@
-import { getOrCreate, groupBy } from '../../../base/collections.ts';
+import { getOrCreate, groupBy, groupByFields } from '../../../base/collections.ts';
 import { assignedPartitions, topicsOfMember } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships, membersOf } from '../../entities/memberships.ts';
@@ -8,6 +8,7 @@ import type { Partition } from '../../entities/topics.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
+import { middleThirdOf, type SecondsSpan } from './commit-rhythm.ts';
 
 // Identifies consumers. A consumer is either a group member or a connection that fetches. A Fetch names no group, so only the client id and
 // host relate the two.
@@ -25,38 +26,56 @@ export function consumerKey({ request, partition }: Reading): string {
 const assigneesByGroup = memoized(() => new Map<Group, Map<Partition, Member>>());
 
 /** The member that is assigned a partition, or was last; null if the capture doesn't show one. */
-export function ownerOf(model: Model, lag: CommittedOffset): Member | null {
-  const { member, committer, group, partition } = lag;
+export function ownerOf(model: Model, offset: CommittedOffset): Member | null {
+  const { member: committingMember, committer: lastCommit, group, partition } = offset;
   const assignees = getOrCreate(assigneesByGroup(model), group, () => assigneesOf(model, group));
   const assignee = assignees.get(partition);
-  if (assignee !== undefined && assignee.generation >= (member?.generation ?? 0)) return assignee;
-  return member !== null && secondsOf(member.steadySince) <= secondsAt(committer?.answeredAt) ? member : null;
+  const isAssignmentCurrent = assignee !== undefined && assignee.generation >= (committingMember?.generation ?? 0);
+  if (isAssignmentCurrent) return assignee;
+  if (committingMember === null) return null;
+
+  // A commit shows ownership only until the member rebalances or reconnects.
+  const isCommitCurrent = secondsOf(committingMember.steadySince) <= secondsAt(lastCommit?.answeredAt);
+  return isCommitCurrent ? committingMember : null;
 }
 
+/** For each partition, the member of the latest generation that was assigned it. */
 function assigneesOf(model: Model, group: Group): Map<Partition, Member> {
   const assignees = new Map<Partition, Member>();
-  for (const member of [...membersOf(model, group)].sort((one, other) => one.generation - other.generation)) {
-    const known = topicsOfMember(model, member);
-    for (const partition of known ? assignedPartitions(model, known) : []) assignees.set(partition, member);
+  for (const member of membersOf(model, group).toSorted((one, other) => one.generation - other.generation)) {
+    const memberTopics = topicsOfMember(model, member);
+    if (memberTopics === undefined) continue;
+    for (const partition of assignedPartitions(model, memberTopics)) assignees.set(partition, member);
   }
   return assignees;
 }
 
+/** Groups offsets by their owner, or else by the endpoint that committed them. The key is undefined for offsets with neither. */
+export function offsetsByConsumer(model: Model, offsets: readonly CommittedOffset[]) {
+  return groupBy(offsets, (offset) => ownerOf(model, offset) ?? offset.committer?.endpoint);
+}
+
+/** When a consumer last got records of a partition, in seconds since 1970; 0 if it never did. Each such response updates `behind`. */
+export function lastRecordsTime({ behind }: FetchPosition): number {
+  return secondsAt(behind?.seen);
+}
+
 /**
- * Whether the log grew, in the middle third of a period, at the broker that a consumer fetched it from. If so, the consumer had no reason
+ * Whether the log grew, in the middle third of a span, at the broker that a consumer fetched it from. If so, the consumer had no reason
  * to switch to another broker.
  */
-export function grewAt({ request, partition }: FetchPosition, from: number, to: number): boolean {
-  const third = (to - from) / 3;
+export function hasLogGrownAtBroker({ request, partition }: FetchPosition, span: SecondsSpan): boolean {
+  const { from, to } = middleThirdOf(span);
   // Compare hosts, because producers may use another listener of the broker, and the capture may not show its node id.
   return partition.logsByServer.some(
-    ({ server, highWatermark }) => server.host === request.server.host && highWatermark.at(from + third) !== highWatermark.at(to - third),
+    ({ server, highWatermark }) => server.host === request.server.host && highWatermark.at(from) !== highWatermark.at(to),
   );
 }
 
+/** The members that have the same client id as another member of their group. */
 export const withSharedId = memoized((model) => {
-  const namesakes = [...memberships(model).values()].flatMap(({ members }) => [
-    ...groupBy(members, ({ request }) => request.client.id).values(),
-  ]);
-  return new Set(namesakes.filter(({ length }) => length > 1).flat());
+  const membersPerId = [...memberships(model).values()].flatMap(({ members }) =>
+    groupByFields(members, ({ request }) => request.client.id),
+  );
+  return new Set(membersPerId.filter((members) => members.length > 1).flat());
 });

@@ -1,4 +1,4 @@
-import { sumOf } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { membersOf } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
@@ -7,28 +7,38 @@ import { secondsOf } from '../../model/series.ts';
 import { positionsOfGroup } from './partition-consumers.ts';
 
 /**
- * If a group's consumers all started within the capture, and read nothing because its earlier commits equal the log ends: the number of
- * offsets that the logs have before these commits. Otherwise null. `offsets` are those of one group in one topic.
+ * Explains why a group reads nothing from a topic that has records: its consumers all started within the capture, and resumed from earlier
+ * commits that equal the log ends. `offsets` are those of one group in one topic.
+ *
+ * Returns the number of offsets that the logs have before these commits. Null if that is unknown or 0, or the explanation doesn't apply.
  */
 export function offsetsBeforeResumption(model: Model, offsets: readonly CommittedOffset[]): number | null {
-  const members = offsets[0] ? membersOf(model, offsets[0].group) : [];
-  const [first] = members;
-  if (first === undefined || !members.every(({ isNew }) => isNew)) return null;
-  const hasResumedAtEnd = (offset: CommittedOffset) => {
-    const commit = offset.committed.first;
-    if (commit === null || commit.value !== offset.log?.highWatermark.value) return false;
-    const positions = positionsOfGroup(model, offset);
-    return (
-      positions.length > 0 &&
-      positions.every(
-        ({ request, firstOffset, reset }) =>
-          firstOffset === commit.value &&
-          reset === null &&
-          commit.time <= secondsOf(request.sentAt) &&
-          isAfter(request.sentAt, first.request.sentAt),
-      )
-    );
-  };
-  if (!offsets.every(hasResumedAtEnd)) return null;
-  return sumOf(offsets, ({ committed, log }) => (committed.value ?? 0) - (log?.logStartOffset ?? Number.NaN)) || null;
+  if (offsets[0] === undefined) return null;
+
+  const members = membersOf(model, offsets[0].group);
+  const [firstMember] = members;
+  if (firstMember === undefined || !members.every(({ isNew }) => isNew)) return null;
+  if (!offsets.every((offset) => hasResumedAtLogEnd(model, offset, firstMember.request.sentAt))) return null;
+
+  let count = 0;
+  for (const { committed, log } of offsets) {
+    const logStart = log?.logStartOffset ?? null;
+    if (logStart === null) return null;
+    count += (committed.value ?? 0) - logStart;
+  }
+  return count === 0 ? null : count;
+}
+
+function hasResumedAtLogEnd(model: Model, offset: CommittedOffset, firstJoinAt: PacketPosition): boolean {
+  const commit = offset.committed.first;
+  if (commit === null || commit.value !== offset.log?.highWatermark.value) return false;
+
+  const positions = positionsOfGroup(model, offset);
+  if (positions.length === 0) return false;
+
+  return positions.every(({ request: firstFetch, firstOffset, reset }) => {
+    const startsAtCommit = firstOffset === commit.value && reset === null;
+    const followsCommitAndJoin = commit.time <= secondsOf(firstFetch.sentAt) && isAfter(firstFetch.sentAt, firstJoinAt);
+    return startsAtCommit && followsCommitAndJoin;
+  });
 }

@@ -30,20 +30,36 @@ interface GroupTopics {
 export function isUnsubscribed(model: Model, offsets: readonly CommittedOffset[], end: Instant | null): boolean {
   const [first] = offsets;
   if (first === undefined || first.topic.isUnnamed) return false;
-  const known = getOrCreate(topicsOfGroups(model), first.group, () => topicsOfAllMembers(model, first.group));
-  if (known === null || known.topics.has(first.topic) || elapsed(end, known.since) > 0) return false;
-  const since = secondsOf(known.since);
-  const hasMoved = ({ committed }: CommittedOffset) => committed.first?.value !== committed.value && (committed.last?.time ?? 0) > since;
-  return !offsets.some((offset) => hasMoved(offset) || elapsed(known.since, offset.committer?.sentAt ?? null) > 0);
+
+  const subscriptions = getOrCreate(topicsOfGroups(model), first.group, () => topicsOfAllMembers(model, first.group));
+  if (subscriptions === null || subscriptions.topics.has(first.topic)) return false;
+
+  const isKnownOnlyAfterEnd = elapsed(end, subscriptions.since) > 0;
+  if (isKnownOnlyAfterEnd) return false;
+
+  // A later commit shows that the group reads the topic after all.
+  return !offsets.some((offset) => wasCommittedAfter(offset, subscriptions.since));
+}
+
+function wasCommittedAfter({ committed, committer }: CommittedOffset, time: PacketPosition): boolean {
+  if (committer !== null && elapsed(time, committer.sentAt) > 0) return true;
+
+  // An OffsetFetch may reveal a commit that the capture lacks.
+  const hasMoved = committed.first?.value !== committed.value;
+  return hasMoved && (committed.last?.time ?? 0) > secondsOf(time);
 }
 
 /** Whether the capture shows all present members of a group. One taken on a client's host may have only those on that host. */
 export function showsAllMembers(model: Model, group: Group): boolean {
   if (currentDescription(model, group) !== undefined) return true;
   if (hasDropped(model, 'members')) return false;
-  const listed = membersListedToLeader(model, group);
+
+  // The leader's list also has the members whose own requests were not captured. Their `member` is undefined.
+  const listedMembers = membersListedToLeader(model, group);
+  if (listedMembers.length > 0) return listedMembers.every(({ member }) => member !== undefined);
+
   const coordinator = memberships(model).get(group)?.lastRequest.server;
-  return listed.length > 0 ? listed.every(({ member }) => member) : coordinator !== undefined && isCapturedAtServer(model, coordinator);
+  return coordinator !== undefined && isCapturedAtServer(model, coordinator);
 }
 
 const topicsOfGroups = memoized(() => new Map<Group, GroupTopics | null>());
@@ -53,6 +69,7 @@ function topicsOfAllMembers(model: Model, group: Group): GroupTopics | null {
   const members = describedMembers(model, group) ?? membersListedToLeader(model, group);
   const [first] = members;
   if (first === undefined || members.some(({ topics, pattern }) => topics === undefined || pattern)) return null;
+
   const topicsOf = (member: MemberTopics) => [
     ...(subscribedTopics(model, member) ?? []),
     ...assignedPartitions(model, member).map(({ topic }) => topic),
@@ -60,18 +77,24 @@ function topicsOfAllMembers(model: Model, group: Group): GroupTopics | null {
   return { topics: new Set(members.flatMap(topicsOf)), since: first.request.answeredAt };
 }
 
-/** A group that is not stable is about to change, so none of its members are returned. */
+/** Undefined without a current description. Empty if the group is not stable, since its members are then about to change. */
 function describedMembers(model: Model, group: Group): MemberTopics[] | undefined {
   const description = currentDescription(model, group);
   if (description === undefined) return undefined;
+
   const { state, members, request } = description;
   return state === 'Stable' ? members.map((member) => ({ ...member, request })) : [];
 }
 
 /** The members of the latest generation, if the capture has the JoinGroup of its leader and that leader is still in it. */
 function membersListedToLeader(model: Model, group: Group): Participant[] {
-  const { participants = [] } = memberships(model).get(group) ?? {};
-  const latest = participants.filter(({ generation }) => generation === participants.at(-1)?.generation);
-  const leader = latest.find(({ memberId, leaderId }) => memberId === leaderId);
-  return leader?.join && leader.member?.end === null && leader.member.generation === leader.generation ? latest : [];
+  const participants = memberships(model).get(group)?.participants ?? [];
+  const latestGeneration = participants.at(-1)?.generation;
+  const members = participants.filter(({ generation }) => generation === latestGeneration);
+
+  const leader = members.find(({ memberId, leaderId }) => memberId === leaderId);
+  if (leader?.join === undefined || leader.member === undefined) return [];
+
+  const isLeaderStillInGeneration = leader.member.end === null && leader.member.generation === latestGeneration;
+  return isLeaderStillInGeneration ? members : [];
 }

@@ -5,25 +5,24 @@ import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
-const choices = memoized((model) => {
-  const all = [...model.groups.participants.all()].filter(({ assignor }) => assignor);
-  all.sort((one, other) => compareTimes(one.request.answeredAt, other.request.answeredAt));
-  return groupBy(all, ({ groupId, request }) => groupAt(model, groupId, request.server));
+/** The joins of each group whose responses name an assignor, in order of time. */
+const choicesByGroup = memoized((model) => {
+  const choices = [...model.groups.participants.all()].filter(({ assignor }) => assignor);
+  choices.sort((one, other) => compareTimes(one.request.answeredAt, other.request.answeredAt));
+  return groupBy(choices, ({ groupId, request }) => groupAt(model, groupId, request.server));
 });
 
 /** The assignor that the coordinator had last chosen for a group by a time. A null time is the end of the capture. */
 export function latestAssignor(model: Model, group: Group, until: Instant | null): string | null {
-  return (
-    choices(model)
-      .get(group)
-      ?.findLast(({ request }) => !(elapsed(until, request.answeredAt) > 0))?.assignor ?? null
-  );
+  const choices = choicesByGroup(model).get(group) ?? [];
+  const isTooLate = (time: PacketPosition) => until !== null && elapsed(until, time) > 0;
+  return choices.findLast(({ request }) => !isTooLate(request.answeredAt))?.assignor ?? null;
 }
 
 /** The assignor that the coordinator last chose for a group before `at` or, if there is none, the first that it chose afterwards. */
 export function assignorOf(model: Model, group: Group, at: PacketPosition): { name: string; isLater: boolean } | null {
-  const all = choices(model).get(group) ?? [];
-  const earlier = all.findLast(({ request }) => !isAfter(request.answeredAt, at));
-  const name = (earlier ?? all[0])?.assignor;
-  return name === undefined ? null : { name, isLater: earlier === undefined };
+  const choices = choicesByGroup(model).get(group) ?? [];
+  const earlierChoice = choices.findLast(({ request }) => !isAfter(request.answeredAt, at));
+  const name = (earlierChoice ?? choices[0])?.assignor;
+  return name === undefined ? null : { name, isLater: earlierChoice === undefined };
 }

@@ -1,4 +1,4 @@
-import { getOrCreate, groupBy, lastWhere } from '../../../base/collections.ts';
+import { getOrCreate, groupBy, isNonEmpty, lastWhere } from '../../../base/collections.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { assignedPartitions } from '../../entities/assignments.ts';
 import { brokerAt } from '../../entities/brokers.ts';
@@ -21,81 +21,137 @@ export interface Expiry {
   readonly partitions: readonly Partition[];
 }
 
+type SilentOwner = Pick<Expiry, 'member' | 'partitions'>;
+
 /**
  * The members that the coordinator removed after their session timeout, by rebalance. No message states that. Members that a rebalance
  * waited for are not included: they are in its `absent`.
  */
 export const expiriesOf = memoized((model): ReadonlyMap<Rebalance, readonly Expiry[]> => {
-  const completed = rebalancesOf(model).filter(({ generation }) => generation !== null);
-  const absent = new Set(rebalancesOf(model).flatMap((rebalance) => rebalance.absent));
-  const expiries = [...groupBy(completed, ({ group }) => group)].flatMap(([group, rebalances]) => {
-    const silent = membersOf(model, group).filter((member) => isSilentIn(member, rebalances.at(-1)) && !absent.has(member));
-    return expiriesIn(model, silent, rebalances);
+  const awaitedMembers = new Set(rebalancesOf(model).flatMap((rebalance) => rebalance.absent));
+  const rebalancesByGroup = groupBy(completedRebalances(model), ({ group }) => group);
+
+  const candidates = [...rebalancesByGroup].flatMap(([group, rebalances]) => {
+    const silentMembers = membersOf(model, group).filter(
+      (member) => fellSilentBefore(member, rebalances.at(-1)) && !awaitedMembers.has(member),
+    );
+    return possibleExpiries(model, silentMembers, rebalances);
   });
-  const byRebalance = groupBy(expiries, ({ rebalance }) => rebalance);
-  return new Map(Array.from(byRebalance, ([rebalance, all]) => [rebalance, certainAmong(model, rebalance, all)]));
+
+  const byRebalance = groupBy(candidates, ({ rebalance }) => rebalance);
+  return new Map(Array.from(byRebalance, ([rebalance, expiries]) => [rebalance, certainExpiries(model, rebalance, expiries)]));
 });
 
 /** For each member that was gone without leaving, the rebalance in which its group went on without it. */
 export const removalsOf = memoized((model): ReadonlyMap<Member, Rebalance> => {
-  const completed = rebalancesOf(model).filter(({ generation }) => generation !== null);
-  const goneIn = (rebalance: Rebalance) => [...rebalance.absent, ...(expiriesOf(model).get(rebalance) ?? []).map(({ member }) => member)];
-  return new Map(completed.flatMap((rebalance) => goneIn(rebalance).map((member) => [member, rebalance] as const)));
+  const removals = new Map<Member, Rebalance>();
+  for (const rebalance of completedRebalances(model)) {
+    for (const member of rebalance.absent) removals.set(member, rebalance);
+    for (const { member } of expiriesOf(model).get(rebalance) ?? []) removals.set(member, rebalance);
+  }
+  return removals;
 });
 
-function isSilentIn({ end, generation, lastRequest }: Member, rebalance: Rebalance | undefined): boolean {
+function completedRebalances(model: Model): Rebalance[] {
+  return rebalancesOf(model).filter(({ generation }) => generation !== null);
+}
+
+/** Whether a member sent its last request before a rebalance began, without leaving the group. */
+function fellSilentBefore({ end, generation, lastRequest }: Member, rebalance: Rebalance | undefined): boolean {
   if (rebalance === undefined || end !== null) return false;
-  return generation > 0 && generation < (rebalance.generation ?? 0) && isAfter(rebalance.first, lastRequest.answeredAt);
+
+  const isOfEarlierGeneration = generation > 0 && generation < (rebalance.generation ?? 0);
+  return isOfEarlierGeneration && isAfter(rebalance.first, lastRequest.answeredAt);
 }
 
 /**
- * In a consumer or Streams group the broker sets the session timeout, so the proof is that another member got the partitions. Otherwise it
- * is the first rebalance after the session timeout. That includes share groups, whose members may share partitions.
+ * Finds the rebalance that removed each silent member. In a consumer or Streams group, no request states the session timeout, so it is
+ * the rebalance that reassigned the member's partitions. Otherwise it is the first one after the session timeout.
  */
-function expiriesIn(model: Model, silent: readonly Member[], rebalances: readonly Rebalance[]): Expiry[] {
-  const expiries = new Map<Member, Expiry>();
-  const owners = new Map<Partition, Omit<Expiry, 'rebalance'>[]>();
+function possibleExpiries(model: Model, silentMembers: readonly Member[], rebalances: readonly Rebalance[]): Expiry[] {
   const latestFirst = rebalances.toReversed();
-  for (const member of silent) {
-    const participant = member.protocol === 'share' ? undefined : model.groups.participants.of(member);
-    const partitions = participant ? assignedPartitions(model, participant) : [];
+  const expiriesByTimeout: Expiry[] = [];
+  const silentOwners: SilentOwner[] = [];
+
+  for (const member of silentMembers) {
+    const partitions = exclusivePartitionsOf(model, member);
+    const hasEmptyAssignment = member.assignment?.partitions === 0;
     if (member.protocol !== 'classic' && partitions.length > 0) {
-      for (const partition of partitions) getOrCreate(owners, partition, () => []).push({ member, partitions });
-    } else if (member.assignment?.partitions !== 0) {
-      const rebalance = firstAfterTimeout(model, member, latestFirst);
-      if (rebalance !== undefined) expiries.set(member, { member, rebalance, partitions });
+      silentOwners.push({ member, partitions });
+    } else if (!hasEmptyAssignment) {
+      const rebalance = firstRebalanceAfterTimeout(model, member, latestFirst);
+      if (rebalance !== undefined && mayHaveRemoved(rebalance, member)) expiriesByTimeout.push({ member, rebalance, partitions });
     }
   }
-  for (const rebalance of owners.size > 0 ? rebalances : [])
-    for (const partition of rebalance.participants.flatMap((each) => assignedPartitions(model, each))) {
-      const waiting = owners.get(partition) ?? [];
-      while (waiting[0] && isSilentIn(waiting[0].member, rebalance)) {
-        const owner = waiting.shift() as Omit<Expiry, 'rebalance'>;
+  return [...expiriesByTimeout, ...expiriesByReassignment(model, silentOwners, rebalances)];
+}
+
+/** A member of a share group has none, because several members may read one partition. */
+function exclusivePartitionsOf(model: Model, member: Member): readonly Partition[] {
+  if (member.protocol === 'share') return [];
+
+  const participant = model.groups.participants.of(member);
+  return participant ? assignedPartitions(model, participant) : [];
+}
+
+function firstRebalanceAfterTimeout(model: Model, member: Member, latestFirst: readonly Rebalance[]): Rebalance | undefined {
+  // This is a binary search. The list is reversed, so its last match is the earliest in time.
+  const firstAfterSilenceOf = (millis: number) =>
+    lastWhere(latestFirst, ({ first }) => elapsed(member.lastRequest.answeredAt, first) >= millis - TOLERANCE_MILLIS);
+
+  const statedTimeout = sessionTimeoutOf(model, member);
+  if (statedTimeout !== null) return firstAfterSilenceOf(statedTimeout.millis);
+
+  // The broker's timeout may be shorter than the default. So an earlier rebalance counts too, unless something else explains it.
+  if (member.protocol !== 'classic') {
+    const earliestPossible = firstAfterSilenceOf(shortestSessionMillis(model, member));
+    if (earliestPossible !== undefined && !hasJoinOrLeave(earliestPossible)) return earliestPossible;
+  }
+  return firstAfterSilenceOf(member.sessionTimeoutMillis);
+}
+
+function hasJoinOrLeave({ left, participants }: Rebalance): boolean {
+  return left.length > 0 || participants.some(({ isNew }) => isNew);
+}
+
+function mayHaveRemoved(rebalance: Rebalance, member: Member): boolean {
+  // A classic rebalance waits for all members, so the very next generation is the first without this one.
+  if (rebalance.isClassic && rebalance.generation !== member.generation + 1) return false;
+  return fellSilentBefore(member, rebalance);
+}
+
+/** Pairs each silent owner with the first later rebalance that assigned one of its partitions. */
+function expiriesByReassignment(model: Model, owners: readonly SilentOwner[], rebalances: readonly Rebalance[]): Expiry[] {
+  if (owners.length === 0) return [];
+
+  // A partition may have had several such owners in turn. They queue in the order in which they appeared.
+  const queues = new Map<Partition, SilentOwner[]>();
+  for (const owner of owners) {
+    for (const partition of owner.partitions) getOrCreate(queues, partition, () => []).push(owner);
+  }
+
+  const expiries = new Map<Member, Expiry>();
+  for (const rebalance of rebalances) {
+    for (const partition of rebalance.participants.flatMap((participant) => assignedPartitions(model, participant))) {
+      const queue = queues.get(partition) ?? [];
+      while (isNonEmpty(queue) && fellSilentBefore(queue[0].member, rebalance)) {
+        const [owner] = queue;
         if (!expiries.has(owner.member)) expiries.set(owner.member, { ...owner, rebalance });
+        queue.shift();
       }
     }
+  }
   return [...expiries.values()];
 }
 
-function firstAfterTimeout(model: Model, member: Member, latestFirst: readonly Rebalance[]): Rebalance | undefined {
-  const firstAfter = (millis: number) =>
-    lastWhere(latestFirst, ({ first }) => elapsed(member.lastRequest.answeredAt, first) >= millis - TOLERANCE_MILLIS);
-  const stated = sessionTimeoutOf(model, member);
-  // If the timeout is unknown, an earlier rebalance counts too, unless a member that joined or left explains it.
-  const earliest = stated === null && member.protocol !== 'classic' ? firstAfter(shortestSessionMillis(model, member)) : undefined;
-  const isUnexplained = earliest?.left.length === 0 && !earliest.participants.some(({ isNew }) => isNew);
-  const rebalance = isUnexplained ? earliest : firstAfter(stated?.millis ?? member.sessionTimeoutMillis);
-  // A classic group forms no generation while it still counts on a member.
-  const isNext = !rebalance?.isClassic || rebalance.generation === member.generation + 1;
-  return isNext && isSilentIn(member, rebalance) ? rebalance : undefined;
-}
-
-function certainAmong(model: Model, { participants, server, first }: Rebalance, expiries: readonly Expiry[]): Expiry[] {
+/** Leaves out the members that may have gone on sending heartbeats that the capture lacks. */
+function certainExpiries(model: Model, rebalance: Rebalance, expiries: readonly Expiry[]): Expiry[] {
   // Without a member that was there before, the group may have been empty for any time.
-  if (!participants.some(({ isNew }) => isNew === false)) return [];
-  const listed = new Set(participants.map(({ memberId }) => memberId));
+  if (!rebalance.participants.some(({ isNew }) => isNew === false)) return [];
+
+  const remainingIds = new Set(rebalance.participants.map(({ memberId }) => memberId));
   return expiries.filter(({ member: { id, lastRequest, hasLostCoordinator } }) => {
-    const hasSameCoordinator = !hasLostCoordinator && brokerAt(model, lastRequest.server) === brokerAt(model, server);
-    return hasSameCoordinator && !listed.has(id) && wouldShow(model, lastRequest, lastRequest.answeredAt, first);
+    const hasSameCoordinator = !hasLostCoordinator && brokerAt(model, lastRequest.server) === brokerAt(model, rebalance.server);
+    return hasSameCoordinator && !remainingIds.has(id) && wouldShow(model, lastRequest, lastRequest.answeredAt, rebalance.first);
   });
 }

@@ -1,33 +1,24 @@
 import { groupByFields, lastWhere } from '../../../base/collections.ts';
-import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../../request/instants.ts';
-import type { RequestInfo } from '../../../request/request-info.ts';
-import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { compareTimes, elapsed, isAfter, spanOf } from '../../../request/instants.ts';
+import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, offsetsByGroup } from '../../entities/offsets.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
-import { wouldShow } from '../coverage.ts';
+import { finalRequestOf, type Rejoin, rejoinChainsOf } from './rejoin-chains.ts';
 
-/** Joins further apart are separate events: three times the default `max.poll.interval.ms`. */
-const CYCLE_MILLIS = 900_000;
+// Finds consumers that leave and rejoin their group again and again. Each time, the consumer becomes a new member: a `Rejoin` links the
+// member `before` to the member `after`, and a chain lists the successive rejoins of one consumer.
+
 /** The number of consecutive memberships that make a loop. Two are just one restart. */
 const MIN_MEMBERSHIPS = 3;
-/** The most ended memberships to remember. The limit keeps the search for a member's predecessor linear. */
-const MAX_ENDED_MEMBERS = 256;
 /** A supervisor restarts a process within this time. */
 const RESPAWN_MILLIS = 10_000;
 
-/** A member that replaced an earlier one on the same host. Its client id may differ, because the Java client numbers its default ids. */
-export interface Rejoin {
-  readonly before: Member;
-  readonly after: Member;
-  /** The new member uses the connection of the earlier one, so the process kept running. */
-  readonly isSameProcess: boolean;
-}
-
 /** One consumer that left and rejoined repeatedly. */
-export interface Loop {
+export interface RejoinLoop {
   readonly rejoins: readonly Rejoin[];
   /**
    * During its last complete membership, no long-lived member shared the group, and the consumer committed all available records. Null if
@@ -44,101 +35,100 @@ export const rejoinLoops = memoized((model) => {
   return new Map(unstable.map((membership) => [membership, loopsOf(model, membership)]));
 });
 
+/** Whether a test holds for at least half of the rejoins. */
 export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => boolean): boolean {
   return rejoins.filter(holds).length * 2 >= rejoins.length;
 }
 
-/** Whether a consumer finished its work, and then stayed away for longer than a restart takes. */
-function isBetweenRuns({ before, after, isSameProcess }: Rejoin, commitsAllRecords: boolean | null): boolean {
-  const present = elapsed(before.request.sentAt, endOf(before).answeredAt);
-  const away = elapsed(endOf(before).answeredAt, after.request.sentAt);
-  return !isSameProcess && away > RESPAWN_MILLIS && (commitsAllRecords ?? (before.end?.how === 'left' && away > present));
-}
-
-function loopsOf(model: Model, { group, members }: Membership): Loop[] {
-  const runs = groupByFields(members, ({ request }) => request.client.host)
-    .flatMap((ofHost) => runsOf(model, ofHost))
-    .filter((run) => run.length + (run[0]?.before.isNew || run[0]?.isSameProcess ? 1 : 0) >= MIN_MEMBERSHIPS)
+function loopsOf(model: Model, membership: Membership): RejoinLoop[] {
+  const chains = groupByFields(membership.members, ({ request }) => request.client.host)
+    .flatMap((hostMembers) => rejoinChainsOf(model, hostMembers))
+    .filter((chain) => countMemberships(chain) >= MIN_MEMBERSHIPS)
     .sort((one, other) => other.length - one.length);
-  if (runs.length === 0) return [];
-  const lastOf = (run: readonly Rejoin[]) => run.at(-1) as Rejoin;
-  const lags = (offsetsByGroup(model).get(group) ?? []).filter((lag) => knownSince(lag) !== null);
-  // If other members stay in the group, they do the work of the failing one, and each of its rejoins interrupts them.
-  const hasStayingMember = stayingMemberTest(members);
-  const alone = runs.map(lastOf).filter((rejoin) => !hasStayingMember(rejoin));
-  const verdicts = new Map<Rejoin, boolean | null>(runs.map((run) => [lastOf(run), false]));
-  // Consumers of the same generations share the partitions, so they are judged together.
-  for (const together of groupByFields(alone, ({ before, after }) => `${before.generation} ${after.generation}`)) {
-    const verdict = hasDrained(lags, together);
-    for (const rejoin of together) verdicts.set(rejoin, verdict);
-  }
-  return runs.map((rejoins) => {
-    const commitsAllRecords = verdicts.get(lastOf(rejoins)) ?? null;
-    return { rejoins, commitsAllRecords, isJob: mostly(rejoins, (rejoin) => isBetweenRuns(rejoin, commitsAllRecords)) };
+  if (chains.length === 0) return [];
+
+  const verdicts = commitVerdictsOf(model, membership, chains.map(lastRejoinOf));
+  return chains.map((rejoins) => {
+    const commitsAllRecords = verdicts.get(lastRejoinOf(rejoins)) ?? null;
+    return { rejoins, commitsAllRecords, isJob: mostly(rejoins, (rejoin) => isNextRunOfJob(rejoin, commitsAllRecords)) };
   });
 }
 
-/**
- * Returns a test, by binary search, of whether some member joined before `rejoin.before` and was still active after `rejoin.after` joined.
- */
-function stayingMemberTest(members: readonly Member[]): (rejoin: Rejoin) => boolean {
-  const byJoin = members.toSorted((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
-  /** Each join, with the last packet of any member that had joined by then. */
-  const joins: Span[] = [];
-  for (const { request, lastRequest } of byJoin) {
-    const heard = joins.at(-1)?.last ?? lastRequest.answeredAt;
-    joins.push({ first: request.sentAt, last: isAfter(heard, lastRequest.answeredAt) ? heard : lastRequest.answeredAt });
+/** Each rejoin starts a membership. The one before the first rejoin counts too, unless it is another process from before the capture. */
+function countMemberships(chain: readonly Rejoin[]): number {
+  const [firstRejoin] = chain;
+  return firstRejoin?.before.isNew || firstRejoin?.isSameProcess ? chain.length + 1 : chain.length;
+}
+
+function lastRejoinOf(chain: readonly Rejoin[]): Rejoin {
+  return chain.at(-1) as Rejoin;
+}
+
+/** Decides {@link RejoinLoop.commitsAllRecords} for the last rejoin of each loop. */
+function commitVerdictsOf(model: Model, { group, members }: Membership, rejoins: readonly Rejoin[]): Map<Rejoin, boolean | null> {
+  const verdicts = new Map<Rejoin, boolean | null>();
+
+  // If other members stay in the group, they do the work of the failing one, and each of its rejoins interrupts them.
+  const joins = indexJoins(members);
+  for (const rejoin of rejoins) {
+    if (hasStayingMember(joins, rejoin)) verdicts.set(rejoin, false);
   }
-  return ({ before, after }) => {
-    const earlier = lastWhere(joins, ({ first }) => isAfter(before.request.sentAt, first));
-    return earlier !== undefined && isAfter(earlier.last, after.request.sentAt);
-  };
-}
 
-/**
- * Whether the consumers committed all records that existed when they joined; null if no offsets are known. The period includes the next
- * member, whose OffsetFetch reveals a commit that the capture missed.
- */
-function hasDrained(lags: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean | null {
-  const { first, last } = spanOf(
-    rejoins.map(({ before, after }) => ({ first: before.request.sentAt, last: after.lastRequest.answeredAt })),
-  );
-  const isDrained = (lag: CommittedOffset) => {
-    const end = lag.log?.highWatermark.at(secondsOf(first)) ?? 0;
-    return (lag.committed.at(secondsOf(last)) ?? end) >= end - MAX_UNSEEN_MARKERS;
-  };
-  return lags.length === 0 ? null : lags.every(isDrained);
-}
-
-/** The last request that a member sent as a member. */
-export function endOf({ end, lastRequest }: Member): RequestInfo {
-  return end?.request ?? lastRequest;
-}
-
-/**
- * Chains the memberships of one host into runs of rejoins. Each join continues the membership that ended last, preferably one with the same
- * client id, so that a rolling restart gives runs of length one.
- */
-function runsOf(model: Model, members: readonly Member[]): Rejoin[][] {
-  const isSeenGone = (member: Member) =>
-    member.end !== null || (isGone(model, member) && wouldShow(model, member.lastRequest, member.lastRequest.answeredAt, null));
-  const admitted = members.filter(({ generation, isNew }) => generation > 0 || !isNew);
-  const events = [
-    ...admitted.filter(({ isNew }) => isNew).map((member) => ({ member, isJoin: true, at: member.request.sentAt })),
-    ...admitted.filter(isSeenGone).map((member) => ({ member, isJoin: false, at: endOf(member).sentAt })),
-  ].sort((one, other) => compareTimes(one.at, other.at));
-  const ended: Member[] = [];
-  const runs = new Map<Member, Rejoin[]>();
-  for (const { member, isJoin, at } of events) {
-    if (!isJoin && ended.push(member) > MAX_ENDED_MEMBERS) ended.shift();
-    const isOwn = ({ request }: Member) => request.client === member.request.client;
-    // If no client id matches, the index is -1, and `splice` takes the last entry.
-    const [before] = isJoin ? ended.splice(ended.findLastIndex(isOwn), 1) : [];
-    if (before === undefined || elapsed(before.request.sentAt, at) > CYCLE_MILLIS) continue;
-    const run = runs.get(before) ?? [];
-    run.push({ before, after: member, isSameProcess: endOf(before).endpoint === member.request.endpoint });
-    runs.delete(before);
-    runs.set(member, run);
+  // Consumers of the same generations share the partitions, so they are judged together.
+  const undecidedRejoins = rejoins.filter((rejoin) => !verdicts.has(rejoin));
+  const offsets = (offsetsByGroup(model).get(group) ?? []).filter((offset) => knownSince(offset) !== null);
+  for (const simultaneousRejoins of groupByFields(undecidedRejoins, ({ before, after }) => [before.generation, after.generation])) {
+    const verdict = offsets.length === 0 ? null : hasCommittedAllRecords(offsets, simultaneousRejoins);
+    for (const rejoin of simultaneousRejoins) verdicts.set(rejoin, verdict);
   }
-  return [...runs.values()];
+  return verdicts;
+}
+
+interface IndexedJoin {
+  readonly joinedAt: PacketPosition;
+  /** The last packet of any member that had joined by then. */
+  readonly activeUntil: PacketPosition;
+}
+
+/** The joins in order of time, for a binary search. */
+function indexJoins(members: readonly Member[]): IndexedJoin[] {
+  const joins: IndexedJoin[] = [];
+  let activeUntil: PacketPosition | null = null;
+  for (const { request, lastRequest } of members.toSorted((one, other) => compareTimes(one.request.sentAt, other.request.sentAt))) {
+    if (activeUntil === null || !isAfter(activeUntil, lastRequest.answeredAt)) activeUntil = lastRequest.answeredAt;
+    joins.push({ joinedAt: request.sentAt, activeUntil });
+  }
+  return joins;
+}
+
+/** Whether some member joined earlier than the old member of a rejoin, and was still active when the new one joined. */
+function hasStayingMember(joins: readonly IndexedJoin[], { before, after }: Rejoin): boolean {
+  const previousJoin = lastWhere(joins, ({ joinedAt }) => isAfter(before.request.sentAt, joinedAt));
+  return previousJoin !== undefined && isAfter(previousJoin.activeUntil, after.request.sentAt);
+}
+
+/** Whether the consumers committed all records that existed when they joined. */
+function hasCommittedAllRecords(offsets: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean {
+  // The period includes the next member, whose OffsetFetch reveals a commit that the capture missed.
+  const period = spanOf(rejoins.map(({ before, after }) => ({ first: before.request.sentAt, last: after.lastRequest.answeredAt })));
+
+  return offsets.every(({ log, committed }) => {
+    const initialLogEnd = log?.highWatermark.at(secondsOf(period.first)) ?? 0;
+    const finalOffset = committed.at(secondsOf(period.last));
+    return finalOffset === null || finalOffset >= initialLogEnd - MAX_UNSEEN_MARKERS;
+  });
+}
+
+/** Whether a consumer finished its work, and then stayed away for longer than a restart takes. */
+function isNextRunOfJob({ before, after, isSameProcess }: Rejoin, commitsAllRecords: boolean | null): boolean {
+  if (isSameProcess) return false;
+
+  const endedAt = finalRequestOf(before).answeredAt;
+  const presentMillis = elapsed(before.request.sentAt, endedAt);
+  const awayMillis = elapsed(endedAt, after.request.sentAt);
+
+  // If the offsets are unknown, a clean leave and a long absence suggest that the work was done.
+  const seemsFinished = before.end?.how === 'left' && awayMillis > presentMillis;
+  const hasFinished = commitsAllRecords ?? seemsFinished;
+  return hasFinished && awayMillis > RESPAWN_MILLIS;
 }

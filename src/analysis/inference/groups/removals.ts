@@ -27,11 +27,13 @@ export interface Removal extends Span {
 export function removalOf(model: Model, member: Member): Removal | null {
   const silence = silenceOf(model, member);
   if (silence === null) return null;
+
   const { request, first, last } = silence;
   const millis = elapsed(first, last);
   const timeout = sessionTimeoutOf(model, member);
   const isExpired = millis >= (timeout?.millis ?? shortestSessionMillis(model, member));
   if (!isExpired || !wouldShow(model, request, first, last)) return null;
+
   return { member, ...silence, millis, timeout, wasAlreadyRemoved: isRemovedAt(member, first) };
 }
 
@@ -42,15 +44,19 @@ export function isRemovedAt({ end }: Member, at: PacketPosition): boolean {
 
 function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'request'>) | null {
   const { end, silence, lastRequest, generation, hasLostCoordinator } = member;
-  if (end !== null) return end.how === 'removed' && silence !== null ? { ...silence, request: end.request } : null;
+  if (end?.how === 'removed' && silence !== null) return { ...silence, request: end.request };
+
+  const isInGroup = end === null && generation > 0;
+  if (!isInGroup || hasLostCoordinator) return null;
+
   // librdkafka notices by itself that its session has timed out, and joins as a new member (`rd_kafka_cgrp_session_timeout_check`).
-  const request = generation > 0 && !hasLostCoordinator ? successorOf(model, member)?.request : undefined;
-  return request ? { first: lastRequest.answeredAt, last: request.sentAt, request } : null;
+  const rejoin = successorOf(model, member)?.request;
+  return rejoin ? { first: lastRequest.answeredAt, last: rejoin.sentAt, request: rejoin } : null;
 }
 
 /** The first packet of each request that was refused because of a removal, or that ended its silence. */
 const refusedRequests = memoized((model) => {
-  const removals = Array.from(model.groups.members(), (member) => removalOf(model, member) ?? []).flat();
+  const removals = [...model.groups.members()].flatMap((member) => removalOf(model, member) ?? []);
   return new Set(removals.flatMap(({ request, last }) => [request.sentAt, last]));
 });
 

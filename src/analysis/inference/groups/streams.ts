@@ -19,13 +19,18 @@ export function lastingStatuses({ statuses, lastRequest }: Member): Status[] {
   );
 }
 
+/** For each client, one set of internal topic names per Streams group. Members of one group share that set, to save memory. */
 const internalTopicsByClient = memoized(({ groups }) => {
   const byTopology = new Map<readonly Subtopology[], Set<string>>();
   const byClient = new Map<Client, Set<ReadonlySet<string>>>();
+
   for (const { groupId, lastRequest, protocol } of groups.members()) {
-    const topology = protocol === 'streams' ? groups.topologies.get(lastRequest.server, groupId) : undefined;
-    const topics = topology && getOrCreate(byTopology, topology, () => new Set(topology.flatMap(({ internalTopics }) => internalTopics)));
-    if (topics) getOrCreate(byClient, lastRequest.client, () => new Set()).add(topics);
+    if (protocol !== 'streams') continue;
+    const topology = groups.topologies.get(lastRequest.server, groupId);
+    if (topology === undefined) continue;
+
+    const topics = getOrCreate(byTopology, topology, () => new Set(topology.flatMap(({ internalTopics }) => internalTopics)));
+    getOrCreate(byClient, lastRequest.client, () => new Set()).add(topics);
   }
   return byClient;
 });
@@ -36,7 +41,9 @@ const internalTopicsByClient = memoized(({ groups }) => {
  */
 export function isForAwaitedInternalTopic(model: Model, { code, request, topic }: Failure): boolean {
   if (code !== UNKNOWN_TOPIC || request.apiKey !== METADATA || topic === null) return false;
-  return [...(internalTopicsByClient(model).get(request.client) ?? [])].some((topics) => topics.has(topic.name));
+
+  const topicSets = internalTopicsByClient(model).get(request.client) ?? [];
+  return [...topicSets].some((topics) => topics.has(topic.name));
 }
 
 /** Kafka Streams appends these to its `client.id` (`ClientUtils`). With the first version of exactly-once, each task has a producer. */

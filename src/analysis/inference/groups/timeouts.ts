@@ -7,7 +7,7 @@ import { brokerAt } from '../../entities/brokers.ts';
 import { groupOfMember, memberships } from '../../entities/memberships.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { endOf } from './rejoins.ts';
+import { finalRequestOf } from './rejoin-chains.ts';
 
 // Which timeouts a member has depends on its protocol and its library. Only a join states their values, so for a member that joined before
 // the capture they come from a later join.
@@ -30,51 +30,68 @@ export interface Timeout {
   readonly isOwn: boolean;
 }
 
-const statingMembers = memoized((model) => {
-  const all = Array.from(memberships(model).values(), ({ group, members }) => {
-    const stating = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
-    return [group, { first: stating[0], byClient: groupBy(stating, ({ request }) => request.client) }] as const;
+/** For each group, the members whose join is in the capture: the first of them, and all by client. */
+const timeoutSourcesByGroup = memoized((model) => {
+  const entries = Array.from(memberships(model).values(), ({ group, members }) => {
+    const sources = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
+    return [group, { first: sources[0], byClient: groupBy(sources, ({ request }) => request.client) }] as const;
   });
-  return new Map(all);
+  return new Map(entries);
 });
 
 /** The member whose join states the timeouts of this one: itself, another membership of its client, or else any member of its group. */
 export function timeoutSourceOf(model: Model, member: Member): Member | undefined {
   if (member.hasStatedTimeouts) return member;
-  const stating = statingMembers(model).get(groupOfMember(model, member));
-  return successorOf(model, member) ?? stating?.byClient.get(member.lastRequest.client)?.[0] ?? stating?.first;
+
+  const sources = timeoutSourcesByGroup(model).get(groupOfMember(model, member));
+  const memberOfSameClient = sources?.byClient.get(member.lastRequest.client)?.[0];
+  return successorOf(model, member) ?? memberOfSameClient ?? sources?.first;
 }
 
 /** Null if the capture doesn't show it. Only classic members state it; for the others the broker sets it (KIP-848). */
 export function sessionTimeoutOf(model: Model, member: Member): Timeout | null {
   const source = timeoutSourceOf(model, member);
-  if (source?.protocol !== 'classic' || (member.protocol ?? 'classic') !== 'classic') return null;
+  if (source?.protocol !== 'classic' || !mayBeClassic(member)) return null;
   return { millis: source.sessionTimeoutMillis, isOwn: source.lastRequest.client === member.lastRequest.client };
 }
 
-/** The shortest silence that can end a session whose timeout no join states. */
+/** The protocol is unknown if the capture has only the member's commits. */
+function mayBeClassic({ protocol }: Member): boolean {
+  return protocol === 'classic' || protocol === null;
+}
+
+/** A lower bound for a session timeout that no join states. */
 export function shortestSessionMillis(model: Model, member: Member): number {
   const heartbeatMillis =
     member.heartbeatIntervalMillis ?? successorOf(model, member)?.heartbeatIntervalMillis ?? HEARTBEAT_INTERVAL_MILLIS;
-  const byHeartbeats = Math.max(MIN_SESSION_MILLIS, 2 * heartbeatMillis);
-  if ((member.protocol ?? 'classic') === 'classic') return byHeartbeats;
-  // A shorter heartbeat interval shows that the broker's minimums were lowered.
-  return configuredSessionMillis(model, member) ?? (heartbeatMillis < HEARTBEAT_INTERVAL_MILLIS ? byHeartbeats : MIN_BROKER_SESSION_MILLIS);
+  // A session is assumed to last for at least two heartbeats.
+  const shortestPlausibleMillis = Math.max(MIN_SESSION_MILLIS, 2 * heartbeatMillis);
+  if (mayBeClassic(member)) return shortestPlausibleMillis;
+
+  const configuredMillis = configuredSessionMillis(model, member);
+  if (configuredMillis !== null) return configuredMillis;
+
+  const hasBrokerLoweredMinimums = heartbeatMillis < HEARTBEAT_INTERVAL_MILLIS;
+  return hasBrokerLoweredMinimums ? shortestPlausibleMillis : MIN_BROKER_SESSION_MILLIS;
 }
 
 /** The group's session timeout or else its coordinator's minimum, if the capture has that config. */
 function configuredSessionMillis(model: Model, { protocol, groupId, lastRequest: { server, sentAt } }: Member): number | null {
-  const valueIn = (type: number, name: string, key: string) =>
+  const numericConfig = (type: number, name: string, key: string) =>
     Number(model.configs.undisputedValueAt({ type, name }, key, sentAt, server)?.value) || null;
-  return (
-    valueIn(GROUP, groupId, `${protocol}.session.timeout.ms`) ??
-    valueIn(BROKER, String(brokerAt(model, server).nodeId), `group.${protocol}.min.session.timeout.ms`)
-  );
+
+  const groupTimeout = numericConfig(GROUP, groupId, `${protocol}.session.timeout.ms`);
+  if (groupTimeout !== null) return groupTimeout;
+  return numericConfig(BROKER, String(brokerAt(model, server).nodeId), `group.${protocol}.min.session.timeout.ms`);
 }
 
-/** Without any join of its group, only its reason for leaving shows a Connect worker (`WorkerCoordinator.handlePollTimeoutExpiry`). */
+/** Whether a member is a consumer, a Connect worker or something else. */
 export function kindOfMember(model: Model, member: Member): Member['kind'] {
-  return timeoutSourceOf(model, member)?.kind ?? (member.end?.reason?.startsWith('worker poll') ? 'connect' : 'consumer');
+  const source = timeoutSourceOf(model, member);
+  if (source !== undefined) return source.kind;
+
+  // Without any join of the group, only the reason for leaving identifies a worker (`WorkerCoordinator.handlePollTimeoutExpiry`).
+  return member.end?.reason?.startsWith('worker poll') ? 'connect' : 'consumer';
 }
 
 /** The config that limits the time between a member's polls; null if it has none. An unknown library may have one. */
@@ -94,7 +111,8 @@ export function libraryOfClient(model: Model, client: Client): ReturnType<typeof
 /** Whether a client's library sends its `max.poll.interval.ms` as the rebalance timeout; null if the library is unknown. */
 export function sendsPollInterval(model: Model, client: Client): boolean | null {
   const identity = identityOf(model, client);
-  return libraryOf(identity) && keyInLibrary(identity, POLL_KEY) === POLL_KEY;
+  if (libraryOf(identity) === null) return null;
+  return keyInLibrary(identity, POLL_KEY) === POLL_KEY;
 }
 
 function identityOf({ profiles }: Model, client: Client) {
@@ -102,6 +120,7 @@ function identityOf({ profiles }: Model, client: Client) {
   return { clientId: client.id, software: software.length > 0 ? software : null };
 }
 
+/** The members that joined on each connection, the latest first. */
 const joinsByConnection = memoized((model) => {
   const joined = [...model.groups.members()].filter(({ isNew }) => isNew);
   return groupBy(joined.reverse(), connectionKey);
@@ -109,8 +128,9 @@ const joinsByConnection = memoized((model) => {
 
 /** The next membership on the same connection, which shows that the process kept running. */
 export function successorOf(model: Model, member: Member): Member | undefined {
-  const request = endOf(member);
+  const request = finalRequestOf(member);
   const latestFirst = joinsByConnection(model).get(connectionKey({ groupId: member.groupId, request })) ?? [];
+  // This is a binary search. The list is reversed, so its last match is the earliest in time.
   return lastWhere(latestFirst, (each) => isAfter(each.request.sentAt, request.sentAt));
 }
 

@@ -8,31 +8,29 @@ import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { isCapturedAtCoordinator } from '../consumers/commit-coverage.ts';
-import type { Span } from '../consumers/commit-rhythm.ts';
+import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { commitsSeenUntil } from '../consumers/lag-coverage.ts';
 import { isUnsubscribed } from '../consumers/subscribers.ts';
-import { committedPartitions, type PartitionProgress, UNKNOWN_CONSUMER, uncommittedPartition } from './partitions.ts';
+import { type Consumer, committedPartitions, type PartitionProgress, UNKNOWN_CONSUMER, uncommittedPartition } from './partitions.ts';
 
 /** What the capture shows of one group. */
 export interface GroupEvidence {
   readonly group: Group;
-  readonly span: Span;
-  /** Those that are in the group at the end. */
+  readonly span: SecondsSpan;
+  /** The members that are in the group at the end of the span. */
   readonly members: readonly Member[];
   readonly topics: readonly Topic[];
   readonly offsets: readonly CommittedOffset[];
-  /** Without those whose latest commits the capture would not show. */
+  /** The progress in each partition whose latest commits the capture would show. */
   readonly partitions: readonly PartitionProgress[];
-  /** Of all its topics, including the partitions that only Metadata shows. */
+  /** The number of partitions in all its topics, including those that only Metadata shows. */
   readonly partitionCount: number;
 }
 
-const readsByGroup = memoized((model) =>
-  groupBy(
-    flowsOf(model).filter(({ role }) => role === 'consumer'),
-    ({ group }) => group,
-  ),
-);
+const readsByGroup = memoized((model) => {
+  const reads = flowsOf(model).filter(({ role }) => role === 'consumer');
+  return groupBy(reads, ({ group }) => group);
+});
 
 /** Finds the evidence about any group, in the stores as they were at the end of a time window. */
 export class EvidenceIndex {
@@ -47,37 +45,59 @@ export class EvidenceIndex {
     this.#growingLogs = groupBy(growing, ({ topic }) => topic);
   }
 
-  of(group: Group, span: Span): GroupEvidence {
+  of(group: Group, span: SecondsSpan): GroupEvidence {
     const model = this.#model;
     const members = membersOf(model, group).filter((member) => isMemberAt(model, member, span.to));
-    const byTopic = groupBy(this.#offsets.get(group) ?? [], ({ topic }) => topic);
-    const offsets = [...byTopic.values()].filter((inTopic) => !isUnsubscribed(model, inTopic, instantAt(span.to))).flat();
-    const topics = unique([...offsets, ...(readsByGroup(model).get(group) ?? [])], ({ topic }) => topic);
+    const offsets = this.#subscribedOffsets(group, span.to);
+    const reads = readsByGroup(model).get(group) ?? [];
+    const topics = unique([...offsets, ...reads], ({ topic }) => topic);
 
-    const isCurrent = (offset: CommittedOffset) =>
-      offset.committed.value !== null && !isInDoubt(offset) && commitsSeenUntil(model, offset, span.to) === null;
-    const evidence = { group, span, members, topics, offsets, partitions: committedPartitions(model, offsets.filter(isCurrent), span) };
-    const partitions = [...evidence.partitions, ...this.#uncommittedPartitions(evidence)];
-    return { ...evidence, partitions, partitionCount: countPartitions(topics, [...offsets, ...partitions]) };
+    const currentOffsets = offsets.filter((offset) => isKnownAt(model, offset, span.to));
+    const withCommits = committedPartitions(model, currentOffsets, span);
+
+    // Many clients commit only the offsets that have changed, so a partition in which they hang has no commit at all.
+    const consumer = soleConsumerOf(members, withCommits);
+    const withoutCommits = this.#logsLackingCommits(members, topics, offsets).map((log) => uncommittedPartition(log, consumer, span.to));
+
+    const partitions = [...withCommits, ...withoutCommits];
+    return { group, span, members, topics, offsets, partitions, partitionCount: countPartitions(topics, [...offsets, ...partitions]) };
   }
 
-  /** Many clients commit only the offsets that have changed, so a partition in which they hang has no commit at all. */
-  #uncommittedPartitions({ span, members, topics, offsets, partitions }: Omit<GroupEvidence, 'partitionCount'>): PartitionProgress[] {
-    const model = this.#model;
+  /** The group's offsets, except in the topics that it no longer subscribes to at a time. */
+  #subscribedOffsets(group: Group, time: number): CommittedOffset[] {
+    const offsetsByTopic = groupBy(this.#offsets.get(group) ?? [], ({ topic }) => topic);
+    return [...offsetsByTopic.values()].filter((offsets) => !isUnsubscribed(this.#model, offsets, instantAt(time))).flat();
+  }
+
+  /** The growing logs for which the capture should have a commit of the group, but has none. */
+  #logsLackingCommits(members: readonly Member[], topics: readonly Topic[], offsets: readonly CommittedOffset[]): PartitionLog[] {
     // A consumer that doesn't join its group may assign itself only some of a topic's partitions.
     if (members.length === 0) return [];
 
-    const [first] = offsets;
-    const showsAllCommits = first === undefined || isCapturedAtCoordinator(model, first);
-    const withOffset = new Set(offsets.map(({ partition }) => partition));
+    const growingLogsOf = (topic: Topic) => this.#growingLogs.get(topic) ?? [];
+    const [anyOffset] = offsets;
+    if (anyOffset === undefined) return topics.flatMap(growingLogsOf);
+
     // A topic with fetches but without any commit is left out: its fetches may have only its id, and its commits only its name (KIP-516).
-    const expected = first === undefined ? topics : unique(offsets, ({ topic }) => topic);
-    const logs = expected.flatMap((topic) => this.#growingLogs.get(topic) ?? []).filter(({ partition }) => !withOffset.has(partition));
-    const soleConsumer = members.length === 1 ? partitions.find(({ consumer }) => consumer.member === members[0])?.consumer : undefined;
-    return logs
-      .filter((log) => showsAllCommits || (log.bytesConsumed && topicsWithOneReader(model).has(log.topic)))
-      .map((log) => uncommittedPartition(log, soleConsumer ?? UNKNOWN_CONSUMER, span.to));
+    const committedTopics = unique(offsets, ({ topic }) => topic);
+    const partitionsWithOffset = new Set(offsets.map(({ partition }) => partition));
+    const logs = committedTopics.flatMap(growingLogsOf).filter(({ partition }) => !partitionsWithOffset.has(partition));
+    if (isCapturedAtCoordinator(this.#model, anyOffset)) return logs;
+
+    // Members outside the capture may commit the others, so keep only the logs that this group was seen to fetch.
+    return logs.filter((log) => log.bytesConsumed && topicsWithOneReader(this.#model).has(log.topic));
   }
+}
+
+/** Whether the offset is known at a time: no transaction leaves it in doubt, and the capture would show each commit until then. */
+function isKnownAt(model: Model, offset: CommittedOffset, time: number): boolean {
+  return offset.committed.value !== null && !isInDoubt(offset) && commitsSeenUntil(model, offset, time) === null;
+}
+
+/** If a group has only one member, that member has all partitions. */
+function soleConsumerOf(members: readonly Member[], partitions: readonly PartitionProgress[]): Consumer {
+  if (members.length !== 1) return UNKNOWN_CONSUMER;
+  return partitions.find(({ consumer }) => consumer.member === members[0])?.consumer ?? UNKNOWN_CONSUMER;
 }
 
 /** Whether the group had members, and has none at the end. */
@@ -97,14 +117,15 @@ export function isShareGroup(model: Model, group: Group): boolean {
 
 /** The records that were fetched from these topics can have gone to only one group. */
 const topicsWithOneReader = memoized((model) => {
-  const oncePerGroup = [...readsByGroup(model).values()].flatMap((reads) => unique(reads, ({ topic }) => topic));
-  return new Set([...groupBy(oncePerGroup, (topic) => topic)].flatMap(([topic, readers]) => (readers.length === 1 ? topic : [])));
+  const groupCounts = new Map<Topic, number>();
+  for (const reads of readsByGroup(model).values()) {
+    for (const topic of unique(reads, (read) => read.topic)) groupCounts.set(topic, (groupCounts.get(topic) ?? 0) + 1);
+  }
+  return new Set([...groupCounts.keys()].filter((topic) => groupCounts.get(topic) === 1));
 });
 
-function countPartitions(topics: readonly Topic[], facts: readonly Pick<PartitionProgress, 'partition'>[]): number {
-  const seen = groupBy(
-    unique(facts, ({ partition }) => partition),
-    ({ topic }) => topic,
-  );
-  return sumOf(topics, (topic) => Math.max(topic.partitionCount ?? 0, seen.get(topic)?.length ?? 0));
+function countPartitions(topics: readonly Topic[], observations: readonly Pick<PartitionProgress, 'partition'>[]): number {
+  const observedPartitions = unique(observations, ({ partition }) => partition);
+  const observedByTopic = groupBy(observedPartitions, ({ topic }) => topic);
+  return sumOf(topics, (topic) => Math.max(topic.partitionCount ?? 0, observedByTopic.get(topic)?.length ?? 0));
 }

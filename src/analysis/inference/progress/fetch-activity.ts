@@ -1,4 +1,4 @@
-import { groupBy, unique } from '../../../base/collections.ts';
+import { unique } from '../../../base/collections.ts';
 import { isLoopback } from '../../../contract/address.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { brokerAt, brokerCount } from '../../entities/brokers.ts';
@@ -10,9 +10,10 @@ import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { STORE_NAMES } from '../../model/store-names.ts';
 import { hasUnreadTraffic } from '../blind-spots.ts';
-import type { Span } from '../consumers/commit-rhythm.ts';
+import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 
-// `traffic` must decide as `summary` does, so this file uses neither TCP analysis nor fetch positions.
+// Decides whether a consumer is still fetching. The commands `traffic` and `summary` must agree on that, so this file uses neither TCP
+// analysis nor fetch positions, which `traffic` lacks.
 
 /**
  * - `none`: the client sent no Fetch, and the capture would show one.
@@ -21,23 +22,26 @@ import type { Span } from '../consumers/commit-rhythm.ts';
  */
 export type FetchActivity = 'none' | 'empty' | 'active' | 'unknown';
 
-export function fetchActivityOf(model: Model, client: Client, { from, to }: Span): FetchActivity {
-  // The model has only the latest Fetch of each connection.
+export function fetchActivityOf(model: Model, client: Client, { from, to }: SecondsSpan): FetchActivity {
+  // The model has only the latest Fetch of each connection, so it can't tell about an earlier time.
   const endsEarly = to < secondsAt(model.capture.end);
   if (endsEarly || model.limits.dropped.has(STORE_NAMES.fetchers)) return 'unknown';
 
   const fetchers = fetchersByClient(model).get(client) ?? [];
   const reads = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'consumer');
-  if (fetchers.length + reads.length === 0) return showsAllFetches(model) && !hasUnreadTraffic(model) ? 'none' : 'unknown';
+  if (fetchers.length === 0 && reads.length === 0) {
+    const wouldShowFetch = showsAllFetches(model) && !hasUnreadTraffic(model);
+    return wouldShowFetch ? 'none' : 'unknown';
+  }
 
   // A Fetch names no group, so it may be that of another process with this client id.
   if (clientsInSeveralGroups(model).has(client)) return 'unknown';
 
-  const current = fetchers.filter(({ latest }) => to - secondsOf(latest.request.answeredAt) < MIN_STALL_SECONDS);
-  if (current.length === 0) return 'unknown';
+  const activeFetchers = fetchers.filter(({ latest }) => to - secondsOf(latest.request.answeredAt) < MIN_STALL_SECONDS);
+  if (activeFetchers.length === 0) return 'unknown';
 
   const mayHaveRecords = secondsAt(model.fetchers.lastRecordsAt(client)) >= from || reads.some(({ uncounted }) => uncounted > 0);
-  return !mayHaveRecords && current.every(({ isEmpty }) => isEmpty) ? 'empty' : 'active';
+  return !mayHaveRecords && activeFetchers.every(({ isEmpty }) => isEmpty) ? 'empty' : 'active';
 }
 
 /** Whether all writes, fetches and heartbeats come from one host, on which the capture was then probably taken. */
@@ -50,7 +54,7 @@ export const isCapturedAtClient = memoized((model) => {
   const [host, otherHost] = unique(requests, ({ client }) => client.host);
   if (host === undefined || otherHost !== undefined || isLoopback(host)) return false;
 
-  // A broker that only this host uses has the same packets, but none of those to the other brokers.
+  // A capture at a broker that only this host uses looks similar, but lacks the requests to the other brokers.
   return brokerCount(model) <= 1 || unique(requests, ({ server }) => server.host).length > 1;
 });
 
@@ -58,15 +62,23 @@ export const isCapturedAtClient = memoized((model) => {
 export const showsAllFetches = memoized((model) => {
   if (isCapturedAtClient(model)) return true;
 
-  const usedByClients = model.traffic
-    .logs()
-    .filter(({ recordsProduced, bytesConsumed }) => recordsProduced !== null || bytesConsumed !== null);
-  const servers = [...usedByClients, ...Array.from(model.groups.members(), ({ lastRequest }) => lastRequest)].map(({ server }) => server);
-  const brokers = unique([...new Set(servers)], (server) => brokerAt(model, server));
+  // Otherwise, the capture must have client traffic of every broker in the cluster.
+  const usedLogs = model.traffic.logs().filter(({ recordsProduced, bytesConsumed }) => recordsProduced !== null || bytesConsumed !== null);
+  const servers = new Set(usedLogs.map(({ server }) => server));
+  for (const { lastRequest } of model.groups.members()) servers.add(lastRequest.server);
+
+  const brokers = unique([...servers], (server) => brokerAt(model, server));
   return brokerCount(model) > 0 && brokers.length >= brokerCount(model);
 });
 
 const clientsInSeveralGroups = memoized((model) => {
-  const oncePerGroup = [...memberships(model).values()].flatMap(({ members }) => unique(members, ({ lastRequest }) => lastRequest.client));
-  return new Set([...groupBy(oncePerGroup, (client) => client)].flatMap(([client, groups]) => (groups.length > 1 ? client : [])));
+  const inAnyGroup = new Set<Client>();
+  const inSeveralGroups = new Set<Client>();
+  for (const { members } of memberships(model).values()) {
+    for (const client of unique(members, ({ lastRequest }) => lastRequest.client)) {
+      if (inAnyGroup.has(client)) inSeveralGroups.add(client);
+      inAnyGroup.add(client);
+    }
+  }
+  return inSeveralGroups;
 });

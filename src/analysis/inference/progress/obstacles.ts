@@ -27,29 +27,41 @@ export type Obstacle =
   | 'steady-lag'
   | 'too-short';
 
+/** The first reason that applies. `advance` has the group's commits and the writes over time, if those could be measured. */
 export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advance | null): Obstacle {
-  const { members, offsets, partitions, topics, span } = evidence;
+  const { members, offsets, partitions, span } = evidence;
+  const hasOffsets = offsets.length > 0;
   if (offsets.some(isInDoubt)) return 'transactions-unseen';
-  if (offsets.length > 0 && offsets.every(({ committed }) => committed.value === null)) return 'no-offset';
+  if (hasOffsets && offsets.every(({ committed }) => committed.value === null)) return 'no-offset';
   if (hasStopped(model, evidence)) return 'no-members';
-
-  const lacksCommits =
-    offsets.length > 0
-      ? partitions.every(({ committed }) => committed === null)
-      : members.every(({ hasLostCoordinator }) => hasLostCoordinator);
-  if (lacksCommits) return 'coordinator-unseen';
+  if (lacksCoordinator(evidence)) return 'coordinator-unseen';
 
   const isWithinPollInterval = lengthOf(span) <= maxOf(members, pollSecondsOf);
-  if (offsets.length === 0 && !isWithinPollInterval) return 'never-commits';
+  if (!hasOffsets && !isWithinPollInterval) return 'never-commits';
 
   const isBehind = partitions.some(({ status }) => status === 'behind');
   const hasAdvanced = partitions.some(({ consumer }) => consumer.advancedAt !== null);
-  if (!hasAdvanced && members.length === 0) return 'no-members';
-  if (!hasAdvanced && (isBehind || offsets.length === 0)) return isWithinPollInterval ? 'may-be-long-batch' : 'too-short';
+  if (!hasAdvanced) {
+    if (members.length === 0) return 'no-members';
+    if (isBehind || !hasOffsets) return isWithinPollInterval ? 'may-be-long-batch' : 'too-short';
+  }
 
-  const lacksLogEnds =
-    partitions.some(({ status, committed }) => committed !== null && status === 'unknown') || (advance !== null && !showsWrites(advance));
-  if (!lacksLogEnds) return isBehind && advance !== null && lengthOf(advance) >= STEADY_SECONDS ? 'steady-lag' : 'too-short';
+  const lacksLogEnd = partitions.some(({ status, committed }) => committed !== null && status === 'unknown');
+  const lacksWriteRate = advance !== null && !showsWrites(advance);
+  if (lacksLogEnd || lacksWriteRate) return whyLogEndsAreMissing(model, evidence);
+
+  const isMeasuredLongEnough = advance !== null && lengthOf(advance) >= STEADY_SECONDS;
+  return isBehind && isMeasuredLongEnough ? 'steady-lag' : 'too-short';
+}
+
+function lacksCoordinator({ members, offsets, partitions }: GroupEvidence): boolean {
+  if (offsets.length === 0) return members.every(({ hasLostCoordinator }) => hasLostCoordinator);
+
+  // `partitions` has only those of the offsets whose latest commits the capture would show.
+  return partitions.every(({ committed }) => committed === null);
+}
+
+function whyLogEndsAreMissing(model: Model, { partitions, topics }: GroupEvidence): Obstacle {
   if (partitions.some(({ partition, logEnd }) => logEnd === null && mayHaveOtherName(partition.topic, topics))) return 'topic-unnamed';
   if (isCapturedAtClient(model)) return 'captured-at-client';
   return showsAllFetches(model) ? 'too-short' : 'leaders-unseen';

@@ -4,8 +4,8 @@ import type { Partition, PartitionLog } from '../../entities/topics.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
-import { type Gauge, secondsAt } from '../../model/series.ts';
-import type { Span } from '../consumers/commit-rhythm.ts';
+import { type Gauge, type Point, secondsAt } from '../../model/series.ts';
+import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS, ownerOf } from '../consumers/consumers.ts';
 import { type FetchActivity, fetchActivityOf } from './fetch-activity.ts';
 
@@ -26,8 +26,9 @@ export interface Consumer {
   readonly fetches: FetchActivity;
   /** When any of its offsets last changed; null if none did. */
   readonly advancedAt: number | null;
-  /** The times between the commits that changed an offset, and their median, which is 0 if there are none. */
+  /** The seconds between successive commits that changed an offset. */
   readonly intervals: readonly number[];
+  /** The median of `intervals`; 0 if there are none. */
   readonly usualSeconds: number;
 }
 
@@ -47,19 +48,23 @@ export interface PartitionProgress {
 
 export const UNKNOWN_CONSUMER: Consumer = { member: null, fetches: 'unknown', advancedAt: null, intervals: [], usualSeconds: 0 };
 
-export function committedPartitions(model: Model, offsets: readonly CommittedOffset[], span: Span): PartitionProgress[] {
+export function committedPartitions(model: Model, offsets: readonly CommittedOffset[], span: SecondsSpan): PartitionProgress[] {
   const byConsumer = groupBy(offsets, (offset) => memberOf(model, offset) ?? offset.committer?.client);
 
-  return [...byConsumer.values()].flatMap((own) => {
-    const consumer = consumerOf(model, own, span);
-    return own.map((each) => {
-      const { partition, committed, committer, log } = each;
-      const offset = firstUncommittedOffset(each);
-      const logEnd = log?.highWatermark.first ? log.highWatermark : null;
-      const status = logEnd ? statusOf(logEnd, offset, consumer, span.to) : 'unknown';
-      return { partition, consumer, committed, committedAt: committer && secondsAt(committer.answeredAt), logEnd, offset, status };
-    });
+  return [...byConsumer.values()].flatMap((consumerOffsets) => {
+    const consumer = consumerOf(model, consumerOffsets, span);
+    return consumerOffsets.map((offset) => committedPartition(offset, consumer, span.to));
   });
+}
+
+function committedPartition(committedOffset: CommittedOffset, consumer: Consumer, end: number): PartitionProgress {
+  const { partition, committed, committer, log } = committedOffset;
+  const committedAt = committer ? secondsAt(committer.answeredAt) : null;
+  const offset = firstUncommittedOffset(committedOffset);
+  const logEnd = log?.highWatermark.first ? log.highWatermark : null;
+
+  const status = logEnd ? statusOf(logEnd, offset, consumer, end) : 'unknown';
+  return { partition, consumer, committed, committedAt, logEnd, offset, status };
 }
 
 /** A partition in which records have arrived, but the group has not committed. */
@@ -73,20 +78,23 @@ export function uncommittedPartition(
   return { partition, consumer, committed: null, committedAt: null, logEnd, offset, status: isDue ? 'behind' : 'unknown' };
 }
 
-/** Whether records that are still uncommitted were certainly in the log by a time. */
+/** Whether records that are still uncommitted were certainly in the log by a time. Up to `markers` offsets may be transaction markers. */
 export function hasWaitedSince(
   { logEnd, offset }: Pick<PartitionProgress, 'logEnd' | 'offset'>,
   time: number,
   markers = MAX_UNSEEN_MARKERS,
 ): boolean {
   if (logEnd === null) return false;
-  return (logEnd.at(time) ?? 0) - logEnd.error(time) - offset > markers;
+
+  const minLogEnd = (logEnd.at(time) ?? 0) - logEnd.error(time);
+  return minLogEnd - offset > markers;
 }
 
 /** Whether even one record has waited longer than is normal. That is too little for `behind`, but rules out that the group keeps up. */
 export function hasLateRecord({ partition: { log }, consumer, committed, logEnd, offset }: PartitionProgress, end: number): boolean {
   if (committed === null) return false;
 
+  // Only fetched records show whether a log has transaction markers.
   const mayHaveMarkers = !log?.bytesConsumed || Boolean(log.markers?.length);
   return hasWaitedSince({ logEnd, offset }, judgedAt(consumer, end) - NORMAL_WAIT_SECONDS, mayHaveMarkers ? MAX_UNSEEN_MARKERS : 0);
 }
@@ -96,10 +104,22 @@ export function changedAt(offset: Gauge | null): number | null {
   return offset?.last && offset.changes > 0 ? offset.last.time : null;
 }
 
+/** The points at which an offset went back to a lower value. */
+export function rewindsAmong(points: readonly Point[]): Point[] {
+  return points.filter((point, index) => {
+    const previous = points[index - 1];
+    return previous !== undefined && point.value < previous.value;
+  });
+}
+
 /** The times from `from` on at which any of these offsets was first seen or changed, in order. */
 export function commitTimesFrom(offsets: readonly { readonly committed: Gauge | null }[], from: number): number[] {
   const times = new Set<number>();
-  for (const { committed } of offsets) for (const { time } of committed?.samples() ?? []) if (time >= from) times.add(time);
+  for (const { committed } of offsets) {
+    for (const { time } of committed?.samples() ?? []) {
+      if (time >= from) times.add(time);
+    }
+  }
   return [...times].sort((one, other) => one - other);
 }
 
@@ -107,9 +127,19 @@ function memberOf(model: Model, offset: CommittedOffset): Member | null {
   return ownerOf(model, offset) ?? offset.member;
 }
 
-function consumerOf(model: Model, offsets: NonEmpty<CommittedOffset>, span: Span): Consumer {
+function consumerOf(model: Model, offsets: NonEmpty<CommittedOffset>, span: SecondsSpan): Consumer {
   const member = memberOf(model, offsets[0]);
-  const times = commitTimesFrom(offsets, span.from);
+  const fetches = member === null ? 'unknown' : fetchActivityOf(model, member.lastRequest.client, span);
+  const lastChangeAt = maxOf(offsets, ({ committed }) => changedAt(committed) ?? 0);
+
+  const intervals = intervalsBetween(commitTimesFrom(offsets, span.from));
+  const medianIndex = Math.floor((intervals.length - 1) / 2);
+  const usualSeconds = intervals.toSorted((one, other) => one - other)[medianIndex] ?? 0;
+
+  return { member, fetches, advancedAt: lastChangeAt > 0 ? lastChangeAt : null, intervals, usualSeconds };
+}
+
+function intervalsBetween(times: readonly number[]): number[] {
   const intervals: number[] = [];
   let previous = times[0] ?? 0;
   for (const time of times) {
@@ -117,14 +147,7 @@ function consumerOf(model: Model, offsets: NonEmpty<CommittedOffset>, span: Span
     intervals.push(time - previous);
     previous = time;
   }
-
-  return {
-    member,
-    fetches: member === null ? 'unknown' : fetchActivityOf(model, member.lastRequest.client, span),
-    advancedAt: maxOf(offsets, ({ committed }) => changedAt(committed) ?? 0) || null,
-    intervals,
-    usualSeconds: intervals.toSorted((one, other) => one - other)[Math.floor((intervals.length - 1) / 2)] ?? 0,
-  };
+  return intervals;
 }
 
 /** A consumer that commits rarely, such as a sink, is judged at its last commit until the next one is due. */
@@ -137,13 +160,14 @@ function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number
   if (hasWaitedSince({ logEnd, offset }, dueAt)) return 'behind';
 
   // The records that a log had when it was first seen may be of any age.
-  const ofUnknownAge = (logEnd.first?.value ?? 0) - offset;
-  if (ofUnknownAge > FEW_OFFSETS) return 'behind';
-  if (ofUnknownAge > MAX_UNSEEN_MARKERS) return 'unknown';
+  const recordsOfUnknownAge = (logEnd.first?.value ?? 0) - offset;
+  if (recordsOfUnknownAge > FEW_OFFSETS) return 'behind';
+  if (recordsOfUnknownAge > MAX_UNSEEN_MARKERS) return 'unknown';
 
-  if (secondsAt(logEnd.seen) >= dueAt) return 'up-to-date';
+  const isLogEndRecent = secondsAt(logEnd.seen) >= dueAt;
+  if (isLogEndRecent) return 'up-to-date';
 
-  // No response names a partition without new records, if its consumers use fetch sessions (KIP-227).
+  // In a fetch session, responses omit a partition without new records (KIP-227). So an old log end holds while the consumer fetches.
   const wouldShowRecords = consumer.fetches === 'empty' || consumer.fetches === 'active';
   const isLogEndStale = offset > (logEnd.value ?? 0);
   return wouldShowRecords && !isLogEndStale ? 'up-to-date' : 'unknown';

@@ -1,10 +1,10 @@
 // Decides whether a consumer group keeps up, from its committed offsets and the log ends of all its topics. The result describes the
-// offsets at the end of a time window. It is no finding: the rules also judge past episodes, and need more evidence.
+// offsets at the end of a time window. It is not a finding: the rules also judge past episodes, and need more evidence.
 //
 // - `evidence.ts` collects a group's members and partitions.
 // - `partitions.ts` says for each partition whether the group is up to date.
 // - `stalls.ts` finds the partitions in which it makes no progress.
-// - `rates.ts` compares its commits with the writes.
+// - `rates.ts` compares its commits with the writes, and `trends.ts` says whether the lag grows or shrinks.
 // - `fetch-activity.ts` says whether a consumer fetches, which tells an idle one from a stuck one.
 // - `obstacles.ts` says why the progress is unknown.
 
@@ -16,13 +16,14 @@ import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { hasDropped, hasUnreadTraffic } from '../blind-spots.ts';
-import { lengthOf, type Span } from '../consumers/commit-rhythm.ts';
+import { lengthOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { EvidenceIndex, type GroupEvidence, hasStopped, isShareGroup } from './evidence.ts';
 import { fetchActivityOf, isCapturedAtClient, showsAllFetches } from './fetch-activity.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
 import { changedAt, hasLateRecord, type PartitionProgress } from './partitions.ts';
-import { type Advance, groupAdvance, isOutpaced, trendOf } from './rates.ts';
+import { type Advance, groupAdvance, isOutpaced } from './rates.ts';
 import { stalledPartitions } from './stalls.ts';
+import { trendOf } from './trends.ts';
 
 /** Only the end of a long capture says how a group is doing now. This is three times the default `max.poll.interval.ms`. */
 const RECENT_SECONDS = 900;
@@ -33,9 +34,11 @@ type Verdict =
   | { readonly state: 'unknown'; readonly obstacle: Obstacle };
 
 export type Progress = Verdict & {
+  /** How many offsets were committed and written; null if that was not measured. */
   readonly advance: Advance | null;
-  /** The number of partitions in the group's topics, as far as the capture shows them, and of those whose lag it shows. */
+  /** The number of partitions in the group's topics, as far as the capture shows them. */
   readonly partitionCount: number;
+  /** The number of partitions whose lag the capture shows. */
   readonly judgedCount: number;
   readonly topicCount: number;
   /** The state may be worse in partitions that the capture doesn't show. */
@@ -47,12 +50,12 @@ const NOT_MEASURED = { advance: null, partitionCount: 0, judgedCount: 0, topicCo
 /** The progress of all groups in one time window. */
 export class GroupProgress {
   readonly #model: Model;
-  readonly #span: Span | null;
+  readonly #span: SecondsSpan | null;
   readonly #evidence: EvidenceIndex;
   readonly #results = new Map<Group, Progress>();
 
   /** `stores` are as they were at the end of `window`, which is null if the capture has no timestamps. */
-  constructor(model: Model, stores: Pick<Model, 'offsets' | 'traffic'>, window: Span | null) {
+  constructor(model: Model, stores: Pick<Model, 'offsets' | 'traffic'>, window: SecondsSpan | null) {
     this.#model = model;
     this.#span = window && { from: Math.max(window.from, window.to - RECENT_SECONDS), to: window.to };
     this.#evidence = new EvidenceIndex(model, stores);
@@ -93,12 +96,13 @@ function decide(model: Model, evidence: GroupEvidence): Verdict & Pick<Progress,
   return { state: 'unknown', obstacle: obstacleOf(model, evidence, advance), advance };
 }
 
+/** Whether the group has nothing to read: it is at the end of logs that don't grow, or all its members get empty Fetch responses. */
 function isIdle(model: Model, { members, offsets, partitions, span }: GroupEvidence): boolean {
   if (offsets.some(isInDoubt) || partitions.some(({ status }) => status === 'behind')) return false;
 
-  const isAtQuietEnd = ({ status, logEnd, offset }: PartitionProgress) =>
+  const isAtEndOfIdleLog = ({ status, logEnd, offset }: PartitionProgress) =>
     status === 'up-to-date' && offset >= (logEnd?.value ?? 0) && (changedAt(logEnd) ?? 0) <= span.from;
-  if (partitions.length > 0 && partitions.every(isAtQuietEnd)) return true;
+  if (partitions.length > 0 && partitions.every(isAtEndOfIdleLog)) return true;
 
   const readers = members.filter(({ assignment }) => assignment?.partitions !== 0);
   const getsNothing = ({ lastRequest }: Member) => fetchActivityOf(model, lastRequest.client, span) === 'empty';
@@ -113,20 +117,24 @@ function keepsUp(model: Model, evidence: GroupEvidence, advance: Advance | null)
   const hasLag = ({ logEnd, offset }: PartitionProgress) => (logEnd?.value ?? 0) > offset;
   if (hasStopped(model, evidence) && partitions.some(hasLag)) return false;
 
-  // A consumer that commits records without fetching them has fetched them earlier, as a backlog.
+  // If the capture has all fetches but no log end, the committed records were fetched before it began. So they are a backlog.
   const advancing = partitions.filter(({ committed }) => (changedAt(committed) ?? 0) > span.from);
   if (showsAllFetches(model) && advancing.some(({ logEnd }) => logEnd === null)) return false;
 
   // A single commit shows progress too, if it includes records that were written during the capture.
-  const withNewRecords = partitions.filter(({ logEnd, offset }) => offset > (logEnd?.at(span.from) ?? logEnd?.first?.value ?? offset));
+  const withNewRecords = partitions.filter(({ logEnd, offset }) => {
+    const initialLogEnd = logEnd?.at(span.from) ?? logEnd?.first?.value;
+    return initialLogEnd !== undefined && offset > initialLogEnd;
+  });
   return [...advancing, ...withNewRecords].some(({ status }) => status === 'up-to-date');
 }
 
 function isPartial(model: Model, evidence: GroupEvidence, state: ProgressState, judgedCount: number): boolean {
+  // Further partitions could not change these states.
   if (state === 'unknown' || state === 'no-progress' || state === 'falls-behind') return false;
-
-  // Such a capture has every partition that gets records.
-  const hasWholeCluster = showsAllFetches(model) && !isCapturedAtClient(model);
   if (judgedCount === 0 || judgedCount < evidence.partitionCount) return true;
+
+  // A topic without Metadata may have more partitions, but a capture of the whole cluster shows every partition that gets records.
+  const hasWholeCluster = showsAllFetches(model) && !isCapturedAtClient(model);
   return !hasWholeCluster && evidence.topics.some(({ partitionCount }) => partitionCount === null);
 }

@@ -1,22 +1,20 @@
-import { maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { maxOf, sumOf } from '../../../base/collections.ts';
 import { AUTO_COMMIT_MILLIS } from '../../model/members.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { type Gauge, secondsAt } from '../../model/series.ts';
-import { lengthOf, middleOf, type Span } from '../consumers/commit-rhythm.ts';
-import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
-import { commitTimesFrom, FEW_OFFSETS, hasWaitedSince, type PartitionProgress } from './partitions.ts';
+import { lengthOf, middleOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
+import { commitTimesFrom, FEW_OFFSETS, type PartitionProgress, rewindsAmong } from './partitions.ts';
 
 // Compares a group's commits with the writes. All partitions are measured over one span, because a consumer with a backlog commits one
 // partition at a time. The span goes from a commit to a commit, because any lag rises between two commits.
+// Times are seconds since 1970.
 
-const COMMIT_SECONDS = AUTO_COMMIT_MILLIS / 1000;
-const MIN_RATE_SECONDS = 2;
-const MIN_TREND_SECONDS = 10;
+export const COMMIT_SECONDS = AUTO_COMMIT_MILLIS / 1000;
 /** Commits and writes that differ by less than this share count as equal. */
-const TOLERANCE = 0.15;
+export const RATE_TOLERANCE = 0.15;
+const MIN_RATE_SECONDS = 2;
 
 /** By how many offsets the commits and the log ends of some partitions advanced in a span. */
-export interface Advance extends Span {
+export interface Advance extends SecondsSpan {
   readonly partitions: readonly PartitionProgress[];
   readonly committed: number;
   /** A log end that is seen rarely gives only bounds. Without one, they are 0 and infinite. */
@@ -24,126 +22,47 @@ export interface Advance extends Span {
   readonly writtenAtMost: number;
 }
 
-export interface Trend {
-  readonly direction: 'falls-behind' | 'catches-up';
-  readonly advance: Advance;
-}
-
 /** The commits of a group, with the writes if those are known for most of the time. Null without two commits that differ. */
-export function groupAdvance(partitions: readonly PartitionProgress[], span: Span): Advance | null {
-  const committed = partitions.filter((each) => each.committed !== null);
-  const ofCommits = advanceBetweenCommits(committed, span, commitsKnownFrom);
-  if (ofCommits === null) return null;
+export function groupAdvance(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
+  const withCommits = partitions.filter(({ committed }) => committed !== null);
+  const commitsOnly = advanceBetweenCommits(withCommits, span, ({ committed }) => risingSince(committed));
+  if (commitsOnly === null) return null;
 
-  const withLogEnd = committed.filter(({ status }) => status !== 'unknown');
-  const isRepresentative = withLogEnd.length === committed.length || withLogEnd.every(({ status }) => status === 'up-to-date');
-  const ofBoth = isRepresentative ? advanceBetweenCommits(withLogEnd, span, bothKnownFrom) : null;
-  return ofBoth !== null && showsWrites(ofBoth) && lengthOf(ofBoth) >= lengthOf(ofCommits) / 2 ? ofBoth : ofCommits;
+  // Some partitions can represent the whole group only if none of them has a backlog.
+  const withKnownLag = withCommits.filter(({ status }) => status !== 'unknown');
+  const isRepresentative = withKnownLag.length === withCommits.length || withKnownLag.every(({ status }) => status === 'up-to-date');
+  if (!isRepresentative) return commitsOnly;
+
+  const commitsAndWrites = advanceWithWrites(withKnownLag, span);
+  if (commitsAndWrites === null || !showsWrites(commitsAndWrites)) return commitsOnly;
+  return lengthOf(commitsAndWrites) >= lengthOf(commitsOnly) / 2 ? commitsAndWrites : commitsOnly;
 }
 
 /** Whether the bounds of the writes are close enough to be given as one rate. */
 export function showsWrites({ writtenAtLeast, writtenAtMost }: Advance): boolean {
-  return writtenAtMost <= (1 + 2 * TOLERANCE) * writtenAtLeast;
+  return writtenAtMost <= (1 + 2 * RATE_TOLERANCE) * writtenAtLeast;
 }
 
 /** Whether far more was written than committed, even if that is too little, or for too short a time, to be a trend. */
 export function isOutpaced({ committed, writtenAtLeast }: Advance): boolean {
-  return writtenAtLeast > (1 + 2 * TOLERANCE) * committed + FEW_OFFSETS / 2;
+  return writtenAtLeast > (1 + 2 * RATE_TOLERANCE) * committed + FEW_OFFSETS / 2;
 }
 
-/**
- * Null if the lag neither grows nor shrinks for certain. If the direction has changed, as after a repair, the later one counts.
- * `partitionCount` includes the group's partitions of which the capture shows nothing.
- */
-export function trendOf(partitions: readonly PartitionProgress[], span: Span, partitionCount: number): Trend | null {
-  const overall = trendIn(partitions, span);
-  const recent = trendIn(partitions, { ...span, from: span.to - Math.max(lengthOf(span) / 3, 2 * MIN_STALL_SECONDS) });
-  const trend = recent !== null && recent.direction !== overall?.direction ? recent : overall;
-  return trend === null || mayBeBalancedElsewhere(trend, partitions, partitionCount) ? null : trend;
+/** The advance in the part of a span in which both the commits and the log ends are known. */
+export function advanceWithWrites(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
+  return advanceBetweenCommits(partitions, span, ({ committed, logEnd }) => Math.max(risingSince(committed), logEnd?.first?.time ?? 0));
 }
 
-function trendIn(partitions: readonly PartitionProgress[], span: Span): Trend | null {
-  const whole = advanceBetweenCommits(
-    partitions.filter(({ status }) => status !== 'unknown'),
-    span,
-    bothKnownFrom,
-  );
-  if (whole === null || lengthOf(whole) < MIN_TREND_SECONDS) return null;
-
-  // The partitions that keep up would hide a single slow one.
-  const advance = advanceIn(
-    whole.partitions.filter((each) => !isSteady(each, whole)),
-    whole,
-  );
-  const direction = directionOf(advance);
-  if (direction === null) return null;
-  if (direction === 'falls-behind') return { direction, advance };
-
-  const untilEnd = advanceIn(advance.partitions, { from: advance.from, to: span.to });
-  const hasLagGrownBack = untilEnd.writtenAtLeast >= untilEnd.committed;
-  return hasLagGrownBack ? null : { direction, advance };
-}
-
-function isSteady(partition: PartitionProgress, span: Span): boolean {
-  if (partition.status !== 'up-to-date') return false;
-
-  const { committed, writtenAtLeast } = advanceIn([partition], span);
-  return Math.abs(writtenAtLeast - committed) <= TOLERANCE * committed + MAX_UNSEEN_MARKERS;
-}
-
-function directionOf(advance: Advance): Trend['direction'] | null {
-  const { partitions, committed, writtenAtLeast, writtenAtMost } = advance;
-  const margin = marginOf(advance);
-  const leftRecordsWaiting = (each: PartitionProgress) => hasWaitedSince(each, (each.consumer.advancedAt ?? advance.to) - COMMIT_SECONDS);
-
-  if (writtenAtLeast - committed > margin && partitions.some(leftRecordsWaiting)) return 'falls-behind';
-  if (committed - writtenAtMost > margin && partitions.some(({ status }) => status === 'behind')) return 'catches-up';
-  return null;
-}
-
-/** By how many offsets the commits may differ from the writes by chance. */
-function marginOf(advance: Advance): number {
-  const seconds = lengthOf(advance);
-  const consumers = unique(advance.partitions, ({ consumer }) => consumer);
-  // Several consumers don't commit at the same times, so each may be up to one interval behind at an end of the span.
-  const skewSeconds = consumers.length > 1 ? maxOf(consumers, ({ usualSeconds }) => usualSeconds) : 0;
-  const marginSeconds = Math.max(skewSeconds, Math.min(TOLERANCE * seconds, MIN_STALL_SECONDS));
-  const samplingError = sumOf(
-    advance.partitions,
-    ({ committed, logEnd }) => (committed?.error(advance.from) ?? 0) + (logEnd?.error(advance.from) ?? 0),
-  );
-  return FEW_OFFSETS + samplingError + (advance.committed * marginSeconds) / seconds;
-}
-
-/**
- * Whether the partitions whose lag is unknown may cancel a trend. For example, the lag at the captured broker grows while a consumer
- * works off its backlog at another.
- */
-function mayBeBalancedElsewhere({ direction, advance }: Trend, partitions: readonly PartitionProgress[], partitionCount: number): boolean {
-  const consumers = new Set(advance.partitions.map(({ consumer }) => consumer));
-  const unseen = partitions.filter(({ status, consumer }) => status === 'unknown' && consumers.has(consumer));
-  // A partition without any commit may be waiting for its turn, which can only make the lag worse.
-  const withoutCommit = direction === 'catches-up' ? partitionCount - partitions.length : 0;
-  if (unseen.length + withoutCommit === 0) return false;
-
-  // This assumes that those partitions get as many records as the others.
-  const scale = 1 + (unseen.length + withoutCommit) / advance.partitions.length;
-  const committed = advance.committed + advanceIn(unseen, advance).committed;
-  return (
-    directionOf({ ...advance, committed, writtenAtLeast: scale * advance.writtenAtLeast, writtenAtMost: scale * advance.writtenAtMost }) !==
-    direction
-  );
-}
-
+/** The advance from the first commit at which all partitions can be measured, to the last commit. `knownFrom` says when each one can. */
 function advanceBetweenCommits(
-  all: readonly PartitionProgress[],
-  span: Span,
+  candidates: readonly PartitionProgress[],
+  span: SecondsSpan,
   knownFrom: (partition: PartitionProgress) => number,
 ): Advance | null {
-  // A partition with few records appears late, and would leave no span for the others.
-  const earliest = all.reduce((time, each) => Math.min(time, knownFrom(each)), span.to);
-  const lateFrom = middleOf({ from: Math.max(earliest, span.from), to: span.to });
-  const partitions = all.filter((each) => each.status !== 'up-to-date' || knownFrom(each) <= lateFrom);
+  // A partition with few records appears late, and would leave no span for the others. It is left out if it is up to date.
+  const firstKnownAt = candidates.reduce((time, partition) => Math.min(time, knownFrom(partition)), span.to);
+  const halfway = middleOf({ from: Math.max(firstKnownAt, span.from), to: span.to });
+  const partitions = candidates.filter((partition) => partition.status !== 'up-to-date' || knownFrom(partition) <= halfway);
 
   const times = commitTimesFrom(partitions, Math.max(span.from, maxOf(partitions, knownFrom)));
   const [from] = times;
@@ -154,23 +73,17 @@ function advanceBetweenCommits(
   return advance.committed > 0 ? advance : null;
 }
 
-function commitsKnownFrom({ committed }: PartitionProgress): number {
-  return risesFrom(committed);
-}
-
-function bothKnownFrom({ committed, logEnd }: PartitionProgress): number {
-  return Math.max(risesFrom(committed), logEnd?.first?.time ?? 0);
-}
-
 /** When an offset was first seen, or was last reset to a lower value. */
-function risesFrom(offset: Gauge | null): number {
+function risingSince(offset: Gauge | null): number {
   const points = offset?.points() ?? [];
-  return points.findLast(({ value }, index) => value < (points[index - 1]?.value ?? Number.POSITIVE_INFINITY))?.time ?? 0;
+  const start = rewindsAmong(points).at(-1) ?? points[0];
+  return start?.time ?? 0;
 }
 
-function advanceIn(partitions: readonly PartitionProgress[], { from, to }: Span): Advance {
+export function advanceIn(partitions: readonly PartitionProgress[], { from, to }: SecondsSpan): Advance {
   const committedAt = ({ committed }: PartitionProgress, time: number) => committed?.at(time) ?? committed?.first?.value ?? 0;
   const logEnds = partitions.map((each) => ({ before: logEndAt(each, from), after: logEndAt(each, to) }));
+
   return {
     from,
     to,
@@ -188,6 +101,12 @@ function logEndAt({ logEnd, status }: PartitionProgress, time: number): { atLeas
   if (status === 'up-to-date') return { atLeast, atMost: atLeast };
 
   const [interval] = logEnd.intervals(time, time);
-  if (interval !== undefined) return { atLeast, atMost: interval.dropped === null ? interval.to.value : atLeast + logEnd.error(time) };
-  return { atLeast, atMost: time - secondsAt(logEnd.seen) <= COMMIT_SECONDS ? atLeast : Number.POSITIVE_INFINITY };
+  if (interval === undefined) {
+    // There is no later value, and the last one holds only for a short time.
+    const isCurrent = time - secondsAt(logEnd.seen) <= COMMIT_SECONDS;
+    return { atLeast, atMost: isCurrent ? atLeast : Number.POSITIVE_INFINITY };
+  }
+
+  const isInterpolated = interval.dropped !== null;
+  return { atLeast, atMost: isInterpolated ? atLeast + logEnd.error(time) : interval.to.value };
 }

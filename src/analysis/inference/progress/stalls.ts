@@ -1,14 +1,16 @@
 import { groupBy, maxOf } from '../../../base/collections.ts';
+import type { Partition } from '../../entities/topics.ts';
 import { type Member, POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt } from '../../model/series.ts';
 import { MIN_INTERVALS, STALL_FACTOR } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
-import { type Consumer, changedAt, hasWaitedSince, type PartitionProgress } from './partitions.ts';
+import { type Consumer, changedAt, hasWaitedSince, type PartitionProgress, rewindsAmong } from './partitions.ts';
 
-// An offset that stands still is not enough for "no progress":
+// Finds the partitions in which a group makes no progress. Times are seconds since 1970. An unchanged offset is not enough, because it also
+// occurs in these normal situations:
 //
-//   look-alike                   how it differs
+//   situation                    how it differs
 //   ---------------------------  ------------------------------------------------------------------------------
 //   nothing to read              no record waits, and the consumer goes on fetching
 //   backlog                      the consumer commits old records of another partition, one partition at a time
@@ -18,16 +20,31 @@ const STARVED_SECONDS = 2 * MIN_STALL_SECONDS;
 
 /** The partitions in which a group makes no progress at the time `end`. With `mayLackCommits`, the absence of a commit proves nothing. */
 export function stalledPartitions(partitions: readonly PartitionProgress[], end: number, mayLackCommits: boolean): PartitionProgress[] {
-  const retried = partitions.flatMap((each) => atRetriedOffset(each, end) ?? []);
-  const standing = [...groupBy(partitions, ({ consumer }) => consumer)].flatMap(([consumer, own]) => {
-    const isAdvancing = consumer.advancedAt !== null && end - consumer.advancedAt <= longestNormalPause(consumer);
-    if (isAdvancing) return starvedPartitions(own, end);
+  const partitionsByConsumer = groupBy(partitions, ({ consumer }) => consumer);
+  const stalled = new Map<Partition, PartitionProgress>();
+  for (const [consumer, consumerPartitions] of partitionsByConsumer) {
+    for (const progress of stalledAtConsumer(consumer, consumerPartitions, end, mayLackCommits)) stalled.set(progress.partition, progress);
+  }
 
-    const deadline = commitDeadline(consumer, end, mayLackCommits);
-    return own.filter((each) => repeatsItsCommit(each) || (deadline !== null && standsSince(each, end - deadline)));
-  });
+  for (const progress of partitions) {
+    const retried = atRetriedOffset(progress, end);
+    if (retried !== null) stalled.set(progress.partition, retried);
+  }
+  return [...stalled.values()];
+}
 
-  return [...new Map([...standing, ...retried].map((each) => [each.partition, each])).values()];
+function stalledAtConsumer(
+  consumer: Consumer,
+  partitions: readonly PartitionProgress[],
+  end: number,
+  mayLackCommits: boolean,
+): PartitionProgress[] {
+  const isAdvancing = consumer.advancedAt !== null && end - consumer.advancedAt <= longestNormalPause(consumer);
+  if (isAdvancing) return starvedPartitions(partitions, end);
+
+  const deadlineSeconds = commitDeadline(consumer, end, mayLackCommits);
+  const isOverdue = (partition: PartitionProgress) => deadlineSeconds !== null && isStalledSince(partition, end - deadlineSeconds);
+  return partitions.filter((partition) => repeatsItsCommit(partition) || isOverdue(partition));
 }
 
 function longestNormalPause({ intervals }: Consumer): number {
@@ -57,17 +74,21 @@ export function pollSecondsOf(member: Member | null): number {
  */
 function atRetriedOffset(partition: PartitionProgress, end: number): PartitionProgress | null {
   const points = partition.committed?.points() ?? [];
-  const returns = points.filter(({ value }, index) => value < (points[index - 1]?.value ?? value));
-  const latest = returns.at(-1);
-  if (latest === undefined || returns.at(-2)?.value !== latest.value) return null;
+  const rewinds = rewindsAmong(points);
+  const lastRewind = rewinds.at(-1);
+  const previousRewind = rewinds.at(-2);
+  if (lastRewind === undefined || previousRewind?.value !== lastRewind.value) return null;
 
-  const isOngoing = latest === points.at(-1) || (latest === points.at(-2) && end - latest.time < MIN_STALL_SECONDS);
-  const retried = { ...partition, offset: latest.value };
-  return isOngoing && hasWaitedSince(retried, end - MIN_STALL_SECONDS) ? retried : null;
+  const isStillThere = lastRewind === points.at(-1);
+  const mayRewindAgain = lastRewind === points.at(-2) && end - lastRewind.time < MIN_STALL_SECONDS;
+  if (!isStillThere && !mayRewindAgain) return null;
+
+  const retried = { ...partition, offset: lastRewind.value };
+  return hasWaitedSince(retried, end - MIN_STALL_SECONDS) ? retried : null;
 }
 
 /** Whether records have waited since a time, and the offset hasn't changed since. */
-function standsSince(partition: PartitionProgress, time: number): boolean {
+function isStalledSince(partition: PartitionProgress, time: number): boolean {
   return (changedAt(partition.committed) ?? 0) <= time && hasWaitedSince(partition, time);
 }
 
@@ -77,17 +98,18 @@ function repeatsItsCommit(partition: PartitionProgress): boolean {
   if (committedAt === null || status === 'up-to-date') return false;
 
   const since = committedAt - MIN_STALL_SECONDS;
-  if ((committed?.last?.time ?? committedAt) > since) return false;
+  const lastChangeAt = committed?.last?.time ?? committedAt;
+  if (lastChangeAt > since) return false;
   return hasWaitedSince(partition, since) || consumer.fetches === 'none';
 }
 
 /** The partitions of one consumer whose old records wait, while it commits newer records of another. */
-function starvedPartitions(own: readonly PartitionProgress[], end: number): PartitionProgress[] {
+function starvedPartitions(partitions: readonly PartitionProgress[], end: number): PartitionProgress[] {
   const since = end - STARVED_SECONDS;
   const commitsNewRecords = ({ status, offset, logEnd }: PartitionProgress) =>
     status === 'up-to-date' && offset > (logEnd?.at(since) ?? offset) + MAX_UNSEEN_MARKERS;
   const worksOnBacklog = ({ status, committed }: PartitionProgress) => status === 'behind' && (changedAt(committed) ?? 0) > since;
-  if (!own.some(commitsNewRecords) || own.some(worksOnBacklog)) return [];
+  if (!partitions.some(commitsNewRecords) || partitions.some(worksOnBacklog)) return [];
 
-  return own.filter((each) => each.status === 'behind' && standsSince(each, since));
+  return partitions.filter((each) => each.status === 'behind' && isStalledSince(each, since));
 }

@@ -9,8 +9,8 @@ import { instantAt, secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { fullNames } from './shared/wording.ts';
 
-/** A sign is a reread, or a low commit that was not corrected soon. With only one or two, the last record may just have taken long to process. */
-const MIN_SIGNS = 3;
+/** The number of rereads and uncorrected low commits that is needed. With fewer, the last record may just have taken long to process. */
+const MIN_OCCURRENCES = 3;
 /** The default of `auto.commit.interval.ms`. Within this time, the next commit may still correct the offset. */
 const COMMIT_SECONDS = 5;
 
@@ -27,26 +27,30 @@ export const commitTooLow: Rule = {
       'each restart repeats one record of each partition.',
   },
   *find(model) {
-    for (const lags of offsetsByGroup(model).values()) {
-      const moved = lags.filter((lag) => lag.commits > 1 && lag.log?.highWatermark.seen);
-      for (const ofTopic of groupBy(moved, ({ topic }) => topic).values()) {
-        const finding = lowCommitsAmong(model, ofTopic);
+    for (const groupOffsets of offsetsByGroup(model).values()) {
+      const candidates = groupOffsets.filter(({ commits, log }) => commits > 1 && log?.highWatermark.seen);
+      for (const topicOffsets of groupBy(candidates, ({ topic }) => topic).values()) {
+        const finding = lowCommitsAmong(model, topicOffsets);
         if (finding !== null) yield finding;
       }
     }
   },
 };
 
-/** `all` are a group's offsets in one topic. */
-function lowCommitsAmong(model: Model, all: readonly CommittedOffset[]): Finding | null {
-  const short = all.filter((lag) => endsOneShort(lag));
+/** `offsets` are those of one group in one topic. */
+function lowCommitsAmong(model: Model, offsets: readonly CommittedOffset[]): Finding | null {
+  const oneShortOffsets = offsets.filter(endsOneShort);
+  if (oneShortOffsets.length === 0) return null;
+
   // In a topic with transactions the last offset is a marker, so a commit that is one short is normal.
-  if (short.length === 0 || all.some((lag) => lag.log?.skipped || everCaughtUp(lag))) return null;
-  const lags = short.filter((lag) => hasFetchedLast(model, lag));
-  const [example, ...others] = lags;
-  const rereads = sumOf(lags, (lag) => countRereads(model, lag));
-  const signs = rereads + sumOf(lags, (lag) => countLastingCommits(model, lag));
-  if (!example?.committer || signs < MIN_SIGNS) return null;
+  const hasTransactions = offsets.some(({ log }) => log?.skipped);
+  if (hasTransactions || offsets.some(everCaughtUp)) return null;
+
+  const lowOffsets = oneShortOffsets.filter((each) => hasFetchedLastRecord(model, each) && wouldShowAllCommits(model, each));
+  const rereads = sumOf(lowOffsets, (each) => countRereads(model, each));
+  const occurrences = rereads + sumOf(lowOffsets, (each) => countUncorrectedCommits(model, each));
+  const [example, ...others] = lowOffsets;
+  if (!example?.committer || occurrences < MIN_OCCURRENCES) return null;
 
   const { group, topic, partition, committed, committer } = example;
   const offset = committed.value ?? 0;
@@ -54,12 +58,12 @@ function lowCommitsAmong(model: Model, all: readonly CommittedOffset[]): Finding
     title: message`${say.group(group)} commits the last read offset of ${say.topic(topic)}, not the next`,
     text: [
       message`${fullNames([{ request: committer, group }])} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
-      others.length > 0 && message`the same happened in ${say.partitions(others.map((lag) => lag.partition))}`,
+      others.length > 0 && message`the same happened in ${say.partitions(others.map((each) => each.partition))}`,
       rereads > 0 && message`the client fetched the last record again at the start of ${say.pluralize(rereads, 'connection')}`,
     ],
     probableCause: message`the client commits the offset that it last processed, which is one too low`,
     about: { groups: [group], topics: [topic] },
-    count: signs,
+    count: occurrences,
     first: instantAt(committed.first?.time ?? 0),
     proof: committer.sentAt,
     resource: group,
@@ -69,49 +73,59 @@ function lowCommitsAmong(model: Model, all: readonly CommittedOffset[]): Finding
 }
 
 /** Whether a commit ever reached the high watermark. The first value is ignored: it may predate the bug, or any record. */
-function everCaughtUp(lag: CommittedOffset): boolean {
-  const { committed, log } = lag;
+function everCaughtUp(offset: CommittedOffset): boolean {
+  const { committed, log } = offset;
   if (committed.value === log?.highWatermark.value) return true;
-  return committed.points().some(({ time, value }, at) => at > 0 && value >= (exactLogEnd(lag, time) ?? Number.NaN));
+
+  const commits = committed.points().slice(1);
+  return commits.some(({ time, value }) => {
+    const logEnd = exactLogEnd(offset, time);
+    return logEnd !== null && value >= logEnd;
+  });
 }
 
-/** Null where points were dropped, because an interpolated offset can't show a difference of one. */
+/** Null where the log end is only interpolated, as in a long capture. Such a value can't show a difference of one. */
 function exactLogEnd({ log }: CommittedOffset, time: number): number | null {
   return log?.highWatermark.error(time) === 0 ? log.highWatermark.at(time) : null;
 }
 
 /** Whether the latest commit is the offset of the log's last record at that time, rather than the next offset. */
-function endsOneShort(lag: CommittedOffset): boolean {
-  return exactLogEnd(lag, secondsAt(lag.committer?.answeredAt)) === (lag.committed.value ?? 0) + 1;
+function endsOneShort(offset: CommittedOffset): boolean {
+  return exactLogEnd(offset, secondsAt(offset.committer?.answeredAt)) === (offset.committed.value ?? 0) + 1;
 }
 
-/** Whether the consumer fetched the record at the committed offset and did not seek back to it, and the capture has all its commits. */
-function hasFetchedLast(model: Model, lag: CommittedOffset): boolean {
-  const { committed, committer } = lag;
-  const next = (committed.value ?? 0) + 1;
-  const positions = positionsOfGroup(model, lag);
-  const hasFetched = positions.some(({ deliveredTo }) => deliveredTo >= next) && positions.every(({ reread }) => reread === null);
-  return hasFetched && committer !== null && wouldShow(model, committer, instantAt(committed.first?.time ?? 0), null);
+/** Whether the consumer fetched the record at the committed offset, and did not seek back to it. */
+function hasFetchedLastRecord(model: Model, offset: CommittedOffset): boolean {
+  const nextOffset = (offset.committed.value ?? 0) + 1;
+  const positions = positionsOfGroup(model, offset);
+  return positions.some(({ deliveredTo }) => deliveredTo >= nextOffset) && positions.every(({ reread }) => reread === null);
+}
+
+function wouldShowAllCommits(model: Model, { committed, committer }: CommittedOffset): boolean {
+  return committer !== null && wouldShow(model, committer, instantAt(committed.first?.time ?? 0), model.capture.end);
 }
 
 /**
- * Counts the commits of the last record's offset that were left uncorrected: the log then did not grow for COMMIT_SECONDS, or the next
- * commit was for the very next record.
+ * Counts the commits of the last record's offset that were left uncorrected: the next commit was for the very next record, or the log did
+ * not grow for COMMIT_SECONDS.
  */
-function countLastingCommits(model: Model, lag: CommittedOffset): number {
-  const { log } = lag;
-  const end = secondsAt(model.capture.end);
-  const points = lag.committed.points();
-  return points.filter(({ time, value }, at) => {
-    if (at === 0 || exactLogEnd(lag, time) !== value + 1) return false;
-    return points[at + 1]?.value === value + 1 || (log?.highWatermark.roseAboveAt(value + 1) ?? end) - time > COMMIT_SECONDS;
-  }).length;
+function countUncorrectedCommits(model: Model, offset: CommittedOffset): number {
+  const commits = offset.committed.points().slice(1);
+  const uncorrectedCommits = commits.filter(({ time, value }, index) => {
+    const nextOffset = value + 1;
+    if (exactLogEnd(offset, time) !== nextOffset) return false;
+    if (commits[index + 1]?.value === nextOffset) return true;
+
+    const logIdleUntil = offset.log?.highWatermark.roseAboveAt(nextOffset) ?? secondsAt(model.capture.end);
+    return logIdleUntil - time > COMMIT_SECONDS;
+  });
+  return uncorrectedCommits.length;
 }
 
 /** Counts the connections that began fetching at the committed offset, after which the same offset was committed again. */
-function countRereads(model: Model, lag: CommittedOffset): number {
-  const { committed, committer } = lag;
-  return positionsOfGroup(model, lag).filter(
+function countRereads(model: Model, offset: CommittedOffset): number {
+  const { committed, committer } = offset;
+  return positionsOfGroup(model, offset).filter(
     ({ firstOffset, request }) => firstOffset === committed.value && secondsAt(request.answeredAt) < secondsAt(committer?.sentAt),
   ).length;
 }

@@ -35,11 +35,12 @@ export const deliveryLimitReached: Rule = {
   },
   causedBy: ['lock-expired'],
   *find(model) {
-    const all = sharePartitionsOf(model)
-      .flatMap((share) => share.acquisitions.flatMap((acquisition) => atLimit(model, share, acquisition) ?? []))
+    const discards = sharePartitionsOf(model)
+      .flatMap((share) => share.acquisitions.flatMap((acquisition) => discardOf(model, share, acquisition) ?? []))
       .sort((one, other) => compareTimes(one.acquisition.request.sentAt, other.acquisition.request.sentAt));
-    for (const same of groupByFields(all, ({ share, knownFrom }) => [share.group.serial, share.topic.serial, knownFrom === 'default']))
-      yield describe(same);
+
+    const keyOf = ({ share, knownFrom }: Discarded) => [share.group.serial, share.topic.serial, knownFrom === 'default'];
+    yield* groupByFields(discards, keyOf).map(describe);
   },
 };
 
@@ -55,20 +56,36 @@ interface Discarded {
 
 const deliveriesByGroup = memoized((model) => groupBy(shareDeliveriesIn(model), ({ group }) => group));
 
-function atLimit(model: Model, share: SharePartition, acquisition: Acquisition): Discarded | null {
-  const { deliveryCount, isArchived, session, lastRequest } = acquisition;
+/** Null unless the acquired records reached the delivery limit. */
+function discardOf(model: Model, share: SharePartition, acquisition: Acquisition): Discarded | null {
+  const { deliveryCount, isArchived, lastRequest } = acquisition;
   const outcome = outcomeOf(acquisition);
-  if (deliveryCount < MIN_DELIVERY_LIMIT || (outcome === 'acquired' && !isArchived)) return null;
-  const limit = groupConfigAt(model, share, LIMIT_KEY, lastRequest.sentAt);
-  if (limit !== null) return deliveryCount >= Number(limit) ? { share, acquisition, outcome, knownFrom: 'config' } : null;
-  const isAtDefault = deliveryCount === defaultLimit(model, acquisition);
-  // Records that were archived without an acknowledgement may have been rejected in a request that the capture lacks.
-  if (isArchived) return outcome !== 'acquired' || isAtDefault ? { share, acquisition, outcome, knownFrom: 'archived' } : null;
+  const mayStillBeAccepted = outcome === 'acquired' && !isArchived;
+  if (deliveryCount < MIN_DELIVERY_LIMIT || mayStillBeAccepted) return null;
+
+  const records = { share, acquisition, outcome };
+  const configuredLimit = groupConfigAt(model, share, LIMIT_KEY, lastRequest.sentAt);
+  if (configuredLimit !== null) return deliveryCount >= Number(configuredLimit) ? { ...records, knownFrom: 'config' } : null;
+
+  const isAtDefaultLimit = deliveryCount === defaultLimit(model, acquisition);
+  if (isArchived) {
+    // Records that were archived without an acknowledgement may have been rejected in a request that the capture lacks.
+    const mayBeRejected = outcome === 'acquired' && !isAtDefaultLimit;
+    return mayBeRejected ? null : { ...records, knownFrom: 'archived' };
+  }
+  if (!isAtDefaultLimit || !wouldHaveBeenRedelivered(records)) return null;
+
+  // A record that was delivered more often shows that the group has a higher limit.
+  const highestCount = maxOf(deliveriesByGroup(model).get(share.group) ?? [], (each) => each.highestDeliveryCount);
+  return highestCount === deliveryCount ? { ...records, knownFrom: 'default' } : null;
+}
+
+/** Whether a member went on fetching for long enough after the records were released. */
+function wouldHaveBeenRedelivered({ share, acquisition, outcome }: Omit<Discarded, 'knownFrom'>): boolean {
+  const { session, lastRequest } = acquisition;
   const releasedAt = outcome === 'closed' ? session.knownUntil : secondsOf(lastRequest.answeredAt);
-  const fetchedAt = maxOf([session, share.latestSession], (each) => secondsAt(each?.lastRequest.sentAt));
-  if (!isAtDefault || !(fetchedAt - releasedAt >= REDELIVERY_SECONDS)) return null;
-  const highest = maxOf(deliveriesByGroup(model).get(share.group) ?? [], (each) => each.highestDeliveryCount);
-  return highest === deliveryCount ? { share, acquisition, outcome, knownFrom: 'default' } : null;
+  const lastFetchAt = maxOf([session, share.latestSession], (each) => secondsAt(each?.lastRequest.sentAt));
+  return lastFetchAt - releasedAt >= REDELIVERY_SECONDS;
 }
 
 /** The broker releases the records of a session that ends (`SharePartition.releaseAcquiredRecords`). */
@@ -81,41 +98,59 @@ function outcomeOf(acquisition: Acquisition): Discarded['outcome'] {
 
 function defaultLimit({ configs }: Model, { request: { server, sentAt } }: Acquisition): number {
   const broker = configs.ofBrokerAt(server);
-  return Number((broker && configs.undisputedValueAt(broker, `group.${LIMIT_KEY}`, sentAt, server))?.value ?? DEFAULT_LIMIT);
+  const brokerConfig = broker ? configs.undisputedValueAt(broker, `group.${LIMIT_KEY}`, sentAt, server) : null;
+  return Number(brokerConfig?.value ?? DEFAULT_LIMIT);
 }
 
-function describe(all: NonEmpty<Discarded>): Finding {
-  const [first] = all;
+function describe(discards: NonEmpty<Discarded>): Finding {
+  const [first] = discards;
   const { group, topic } = first.share;
-  const records = sumOf(all, ({ acquisition }) => sizeOf(acquisition));
-  const isOne = records === 1;
+  const records = sumOf(discards, ({ acquisition }) => sizeOf(acquisition));
   const isCertain = first.knownFrom !== 'default';
-  const counts = unique(all, ({ acquisition }) => acquisition.deliveryCount);
-  const times = counts.length === 1 ? say.times(first.acquisition.deliveryCount) : message`up to ${say.times(Math.max(...counts))}`;
-  const expired = all.filter(({ outcome }) => outcome === 'expired');
-  const requests = all.flatMap(({ acquisition }) => [acquisition.request, acquisition.lastRequest]);
+  const haveAllLocksExpired = discards.every(({ outcome }) => outcome === 'expired');
+  const requests = discards.flatMap(({ acquisition }) => [acquisition.request, acquisition.lastRequest]);
+
   return findingFrom(requests, {
     title: message`${say.pluralize(records, 'record')} of ${say.topic(topic)} reached the ${isCertain ? '' : 'default '}delivery limit of share ${say.group(group)}`,
     text: [
-      message`in ${say.topic(topic)}, ${say.list(all.map(({ share, acquisition }) => offsetsIn(share, acquisition)))} ${isOne ? 'was' : 'were'} delivered ${times} to share ${say.group(group)}`,
-      message`on the last delivery, ${say.list(all.map((each) => outcomeText(each, isOne)))}`,
-      isCertain
-        ? message`that is the delivery limit (${say.configKey(LIMIT_KEY)}), so the group will not get ${isOne ? 'the record' : 'the records'} again`
-        : message`that is the default delivery limit, and the capture shows no further delivery`,
-      !isCertain && message`the capture does not show whether the group overrides ${say.configKey(LIMIT_KEY)}`,
+      deliverySentence(discards, records),
+      message`on the last delivery, ${say.list(discards.map((each) => outcomeText(each, records)))}`,
+      ...limitSentences(first, records),
     ],
     about: { groups: [group], topics: [topic], configKeys: [LIMIT_KEY] },
     count: records,
     resource: group,
     evidence: { view: 'lines', apis: shareApis, resource: group },
     harm: { kind: 'records-lost', count: records },
-    explainedBy: expired.length === all.length ? expired.map(({ share }) => share) : [],
+    explainedBy: haveAllLocksExpired ? discards.map(({ share }) => share) : [],
   });
 }
 
-function outcomeText({ acquisition, outcome }: Discarded, isOne: boolean): Message {
+function deliverySentence(discards: NonEmpty<Discarded>, recordCount: number): Message {
+  const { group, topic } = discards[0].share;
+  const offsets = say.list(discards.map(({ share, acquisition }) => offsetsIn(share, acquisition)));
+  const deliveryCounts = unique(discards, ({ acquisition }) => acquisition.deliveryCount);
+  const times = message`${deliveryCounts.length > 1 ? 'up to ' : ''}${say.times(Math.max(...deliveryCounts))}`;
+  return message`in ${say.topic(topic)}, ${offsets} ${say.be(recordCount, 'past')} delivered ${times} to share ${say.group(group)}`;
+}
+
+function outcomeText({ acquisition, outcome }: Discarded, recordCount: number): Message {
   const client = say.client(acquisition.request.client);
-  if (outcome === 'released') return message`${client} released ${isOne ? 'it' : 'them'}`;
-  if (outcome === 'closed') return message`${client} ended its share session without acknowledging ${isOne ? 'it' : 'them'}`;
-  return outcome === 'expired' ? message`the lock of ${client} expired` : message`the capture shows no acknowledgement by ${client}`;
+  const them = recordCount === 1 ? 'it' : 'them';
+
+  if (outcome === 'released') return message`${client} released ${them}`;
+  if (outcome === 'closed') return message`${client} ended its share session without acknowledging ${them}`;
+  if (outcome === 'expired') return message`the lock of ${client} expired`;
+  return message`the capture shows no acknowledgement by ${client}`;
+}
+
+function limitSentences({ knownFrom }: Discarded, recordCount: number): Message[] {
+  const key = say.configKey(LIMIT_KEY);
+  if (knownFrom === 'default') {
+    return [
+      message`that is the default delivery limit, and the capture shows no further delivery`,
+      message`the capture does not show whether the group overrides ${key}`,
+    ];
+  }
+  return [message`that is the delivery limit (${key}), so the group will not get the ${say.plural(recordCount, 'record')} again`];
 }

@@ -11,9 +11,10 @@ import type { Model } from '../../model/model.ts';
 import type { OccurrenceCount } from '../../model/occurrences.ts';
 import * as say from '../../wording/say.ts';
 
-const MIN_SPINS = 100;
+/** A busy loop gets at least this many immediate, empty responses within one time window. */
+const MIN_EMPTY_RESPONSES = 100;
 /** A correctly configured client may spin for up to this long while it looks for a new leader. */
-const MOMENT_MILLIS = 5000;
+const LEADER_SEARCH_MILLIS = 5000;
 
 /** The empty responses of one connection, and the settings of its latest Fetch. */
 type Loop = OccurrenceCount & FetchRound & Pick<Fetcher, 'isLibrdkafka'>;
@@ -29,15 +30,19 @@ export const fetchBusyLoop: Rule = {
   *find(model) {
     const loops = model.fetchers.all().flatMap((fetcher) => loopOf(fetcher) ?? []);
     const keyOf = (loop: Loop) => [clusterIdOf(model, loop.request.server), loop.minBytes, loop.maxWaitMs, loop.isLibrdkafka];
-    for (const same of groupByFields(loops, keyOf)) {
-      const isLasting = maxOf(same, ({ first, last }) => elapsed(first, last)) >= MOMENT_MILLIS;
-      if (isLasting || faultySetting(same[0]) !== null) yield describe(model, same);
+
+    for (const similarLoops of groupByFields(loops, keyOf)) {
+      const isLasting = maxOf(similarLoops, ({ first, last }) => elapsed(first, last)) >= LEADER_SEARCH_MILLIS;
+      if (isLasting || faultySetting(similarLoops[0]) !== null) yield describe(model, similarLoops);
     }
   },
 };
 
-function loopOf({ busyLoopResponses: spins, rounds, latest, isLibrdkafka }: Fetcher): Loop | null {
-  return spins && spins.mostInWindow >= MIN_SPINS && spins.count >= rounds / 2 ? { ...spins, ...latest, isLibrdkafka } : null;
+function loopOf({ busyLoopResponses, rounds: fetchCount, latest, isLibrdkafka }: Fetcher): Loop | null {
+  if (!busyLoopResponses || busyLoopResponses.mostInWindow < MIN_EMPTY_RESPONSES) return null;
+
+  const isMostlyEmpty = busyLoopResponses.count >= fetchCount / 2;
+  return isMostlyEmpty ? { ...busyLoopResponses, ...latest, isLibrdkafka } : null;
 }
 
 /** The setting that keeps the broker from waiting for records, if there is one. */
@@ -46,19 +51,20 @@ function faultySetting({ minBytes, maxWaitMs, isLibrdkafka }: Loop): Message | n
   return maxWaitMs < BUSY_LOOP_MILLIS ? message`${literal(waitKeyOf(isLibrdkafka))} is ${maxWaitMs}` : null;
 }
 
-function describe(model: Model, same: NonEmpty<Loop>): Finding {
-  const requests = same.map(({ request }) => request);
+function describe(model: Model, loops: NonEmpty<Loop>): Finding {
+  const requests = loops.map(({ request }) => request);
   const clients = requests.map(({ client }) => client);
-  const count = sumOf(same, (loop) => loop.count);
-  const { first, last } = spanOf(same);
-  const setting = faultySetting(same[0]);
+  const count = sumOf(loops, (loop) => loop.count);
+  const { first, last } = spanOf(loops);
+  const setting = faultySetting(loops[0]);
+
   return findingFrom(requests, {
     title: message`${say.clientOrCount(clients)} sent ${say.pluralize(count, 'Fetch request')} in a busy loop`,
     text: [
       message`${say.clients(clients)} fetched in a busy loop and got ${say.pluralize(count, 'empty response')} in ${say.duration(elapsed(first, last))}`,
       setting && message`the broker does not wait for records because ${setting}`,
     ],
-    action: adviceFor(model, same[0], clients),
+    action: adviceFor(model, loops[0], clients),
     count,
     first,
     last,
@@ -67,14 +73,13 @@ function describe(model: Model, same: NonEmpty<Loop>): Finding {
 }
 
 function adviceFor(model: Model, { minBytes, maxWaitMs }: Loop, clients: readonly Client[]): Message {
+  const changes: Message[] = [];
+  if (minBytes <= 0) changes.push(message`${clientSetting(model, clients, 'fetch.min.bytes')} to at least 1`);
+  if (maxWaitMs < BUSY_LOOP_MILLIS) changes.push(message`${clientSetting(model, clients, 'fetch.max.wait.ms')} to 100 ms or more`);
+
   const who = say.clientsInBrief(clients);
-  const settings = [
-    ...(minBytes <= 0 ? [message`${clientSetting(model, clients, 'fetch.min.bytes')} to at least 1`] : []),
-    ...(maxWaitMs < BUSY_LOOP_MILLIS ? [message`${clientSetting(model, clients, 'fetch.max.wait.ms')} to 100 ms or more`] : []),
-  ];
-  return settings.length > 0
-    ? message`in ${who}, set ${say.list(settings)}`
-    : message`check which partitions the requests of ${who} name, since its settings would let the broker wait`;
+  if (changes.length > 0) return message`in ${who}, set ${say.list(changes)}`;
+  return message`check which partitions the requests of ${who} name, since its settings would let the broker wait`;
 }
 
 function waitKeyOf(isLibrdkafka: boolean | null): string {

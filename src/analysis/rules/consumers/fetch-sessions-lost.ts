@@ -1,11 +1,15 @@
-import { groupBy, sumOf } from '../../../base/collections.ts';
+import { groupBy, isNonEmpty, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
+import type { Broker } from '../../entities/brokers.ts';
 import { fetchersByBroker } from '../../entities/positions.ts';
-import { findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFrom, type OwnFields, type Rule } from '../../findings/rule.ts';
 import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH } from '../../model/fetchers.ts';
+import type { Model } from '../../model/model.ts';
+import type { OccurrenceCount } from '../../model/occurrences.ts';
 import * as say from '../../wording/say.ts';
 
 /** A connection loses a session or two when a broker restarts or its consumer pauses. */
@@ -13,11 +17,8 @@ const MIN_LOSSES = 3;
 /** A client that opens this many sessions and never reuses one is leaking them. */
 const MIN_LEAKED = 10;
 
-/** The members of a fetcher that count its lost sessions, with the error behind each. */
-const errorsByKind = [
-  ['sessionsEvicted', FETCH_SESSION_ID_NOT_FOUND],
-  ['wrongEpochs', INVALID_FETCH_SESSION_EPOCH],
-] as const;
+/** How often one connection lost its session. `request` is its latest Fetch. */
+type SessionLosses = OccurrenceCount & { readonly request: RequestInfo };
 
 export const fetchSessionsLost: Rule = {
   code: 'fetch-sessions-lost',
@@ -35,45 +36,68 @@ export const fetchSessionsLost: Rule = {
   },
   *find(model) {
     for (const [broker, fetchers] of fetchersByBroker(model)) {
-      for (const [kind, errorCode] of errorsByKind) {
-        const losses = fetchers.flatMap(({ [kind]: lost, latest: { request } }) =>
-          lost && lost.mostInWindow >= MIN_LOSSES ? { ...lost, request } : [],
-        );
-        const [first] = losses;
-        if (first === undefined) continue;
-        const isEviction = kind === 'sessionsEvicted';
-        const leaking = isEviction ? leakingAmong(fetchers) : [];
-        const requests = losses.map(({ request }) => request);
-        const clients = requests.map(({ client }) => client);
-        const servers = requests.map(({ server }) => server);
-        const count = sumOf(losses, (each) => each.count);
-        yield findingFrom(requests, {
-          title: message`${say.clientOrCount(clients)} lost ${say.pluralize(count, 'fetch session')} at ${say.broker(broker)}`,
-          text: [
-            message`${say.clients(clients)} got ${say.error(errorCode)} ${say.times(count)} from ${say.listener(model, first.request.server)}, and lost a fetch session each time`,
-            !isEviction && message`the requests did not have the session epoch that the broker expected`,
-          ],
-          probableCause: isEviction && evictionCause(leaking),
-          action: isEviction
-            ? evictionAdvice(leaking)
-            : message`look for Fetch timeouts in the log of ${say.clientsInBrief(clients)}, and upgrade its library if there are none`,
-          about: { brokers: [broker], servers, clients: [...clients, ...leaking.map(clientOf)], errors: [errorCode] },
-          showValuesOf: isEviction ? decidingConfigs.fetchSessionEvicted : [],
-          count,
-          ...spanOf(losses),
-          evidence: { view: 'lines', apis: [FETCH], errors: [errorCode] },
-        });
-      }
+      const evictions = frequentLosses(fetchers, ({ sessionsEvicted }) => sessionsEvicted);
+      if (isNonEmpty(evictions)) yield describeEvictions(model, broker, evictions, leakingAmong(fetchers));
+
+      const epochErrors = frequentLosses(fetchers, ({ wrongEpochs }) => wrongEpochs);
+      if (isNonEmpty(epochErrors)) yield describeEpochErrors(model, broker, epochErrors);
     }
   },
 };
 
+function frequentLosses(fetchers: readonly Fetcher[], lossesOf: (fetcher: Fetcher) => OccurrenceCount | null): SessionLosses[] {
+  return fetchers.flatMap((fetcher) => {
+    const losses = lossesOf(fetcher);
+    if (losses === null || losses.mostInWindow < MIN_LOSSES) return [];
+    return [{ ...losses, request: fetcher.latest.request }];
+  });
+}
+
+function describeEvictions(model: Model, broker: Broker, losses: NonEmpty<SessionLosses>, leakingFetchers: readonly Fetcher[]): Finding {
+  const fields = commonFields(model, broker, losses, FETCH_SESSION_ID_NOT_FOUND);
+  return findingFrom(requestsOf(losses), {
+    ...fields,
+    probableCause: evictionCause(leakingFetchers),
+    action: evictionAdvice(leakingFetchers),
+    about: { ...fields.about, clients: [...fields.about.clients, ...leakingFetchers.map(clientOf)] },
+    showValuesOf: decidingConfigs.fetchSessionEvicted,
+  });
+}
+
+function describeEpochErrors(model: Model, broker: Broker, losses: NonEmpty<SessionLosses>): Finding {
+  const fields = commonFields(model, broker, losses, INVALID_FETCH_SESSION_EPOCH);
+  return findingFrom(requestsOf(losses), {
+    ...fields,
+    text: [...fields.text, message`the requests did not have the session epoch that the broker expected`],
+    action: message`look for Fetch timeouts in the log of ${say.clientsInBrief(fields.about.clients)}, and upgrade its library if there are none`,
+    showValuesOf: [],
+  });
+}
+
+function commonFields(model: Model, broker: Broker, losses: NonEmpty<SessionLosses>, errorCode: number) {
+  const clients = losses.map(({ request }) => request.client);
+  const servers = losses.map(({ request }) => request.server);
+  const count = sumOf(losses, (each) => each.count);
+  const errors = message`${say.error(errorCode)} ${say.times(count)} from ${say.listener(model, losses[0].request.server)}`;
+
+  return {
+    title: message`${say.clientOrCount(clients)} lost ${say.pluralize(count, 'fetch session')} at ${say.broker(broker)}`,
+    text: [message`${say.clients(clients)} got ${errors}, and lost a fetch session each time`],
+    about: { brokers: [broker], servers, clients, errors: [errorCode] },
+    count,
+    ...spanOf(losses),
+    evidence: { view: 'lines', apis: [FETCH], errors: [errorCode] },
+  } satisfies OwnFields;
+}
+
+const requestsOf = (losses: readonly SessionLosses[]) => losses.map(({ request }) => request);
 const clientOf = ({ latest }: Fetcher) => latest.request.client;
 const countOpened = (fetchers: readonly Fetcher[]) => sumOf(fetchers, ({ sessionsAdded }) => sessionsAdded);
 
-/** The connections of clients that leak sessions. A session is evicted only when a new one is created (`FetchSessionCacheShard.tryEvict`). */
+/** The connections of clients that leak sessions. Only the creation of a session evicts another (`FetchSessionCacheShard.tryEvict`). */
 function leakingAmong(fetchers: readonly Fetcher[]): Fetcher[] {
-  const isLeaking = (own: readonly Fetcher[]) => countOpened(own) >= MIN_LEAKED && !own.some(({ reusesSessions }) => reusesSessions);
+  const isLeaking = (clientFetchers: readonly Fetcher[]) =>
+    countOpened(clientFetchers) >= MIN_LEAKED && !clientFetchers.some(({ reusesSessions }) => reusesSessions);
   return [...groupBy(fetchers, clientOf).values()].filter(isLeaking).flat();
 }
 

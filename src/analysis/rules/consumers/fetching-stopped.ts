@@ -7,22 +7,23 @@ import { memberships } from '../../entities/memberships.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import { flowsByClient } from '../../entities/topics.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import { MIN_INTERVALS, type Span, STALL_FACTOR, waitingSince } from '../../inference/consumers/commit-rhythm.ts';
+import { MIN_INTERVALS, type SecondsSpan, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { MIN_RECORDS } from '../../inference/consumers/commit-stalls.ts';
-import { grewAt, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
-import { lagsOfConsumer, startsIn } from '../../inference/consumers/partition-consumers.ts';
+import { hasLogGrownAtBroker, lastRecordsTime, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
+import { committedOffsetsOfConsumer, startsIn } from '../../inference/consumers/partition-consumers.ts';
+import { waitingSince } from '../../inference/consumers/waiting-records.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import { usualSilenceSeconds } from '../../inference/rare-pauses.ts';
 import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
-import { instantAt, secondsAt } from '../../model/series.ts';
+import { type Gauge, instantAt, secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { aboutConsumers, countedPartitions, fullNames } from './shared/wording.ts';
 
-/** The time in which records arrived in a partition and a connection did not fetch them. */
-interface Stop extends Span {
+/** The time, in seconds since 1970, in which records arrived in a partition and a connection did not fetch them. */
+interface Stop extends SecondsSpan {
   readonly position: FetchPosition;
   readonly records: number;
 }
@@ -44,42 +45,76 @@ export const fetchingStopped: Rule = {
   causedBy: ['change-broke-requests', 'throttled', 'right-missing', 'broker-unresponsive', ...networkCauses],
   *find(model) {
     const stops = positionsOf(model).flatMap((position) => stopOf(model, position) ?? []);
-    for (const same of groupByFields(stops, ({ position }) => [position.request.client.serial, position.topic])) {
-      if (sumOf(same, ({ records }) => records) >= MIN_RECORDS && !isOwnChangelog(same[0].position) && !skipsOwnRecords(model, same))
-        yield describe(same);
+    for (const topicStops of groupByFields(stops, ({ position }) => [position.request.client.serial, position.topic])) {
+      if (countUnreadRecords(topicStops) < MIN_RECORDS) continue;
+
+      const isIntended = isOwnChangelog(topicStops[0].position) || skipsOwnRecords(model, topicStops);
+      if (!isIntended) yield describe(topicStops);
     }
   },
 };
 
-/** A consumer that was not keeping up stops fetching whenever its buffer is full, so only a long stop counts. */
+function stopOf(model: Model, position: FetchPosition): Stop | null {
+  const { request, partition, deliveredTo } = position;
+  const lastRecordsAt = position.behind?.seen;
+  const logEnd = partition.log?.highWatermark;
+  if (!lastRecordsAt || logEnd === undefined) return null;
+
+  const waitsForTransaction = position.wait !== null;
+  if (waitsForTransaction || position.errorCode !== 0) return null;
+
+  const span = longUnreadSpan(model, position, logEnd);
+  if (span === null) return null;
+
+  // The consumer may have gone on in packets that the capture lacks, or at another broker.
+  const wouldShowFetches = wouldShow(model, request, lastRecordsAt, connectionOf(model, request)?.ended ?? model.capture.end);
+  if (!wouldShowFetches || !hasLogGrownAtBroker(position, span)) return null;
+  if (awaitsResponse(model, position, (span.from + span.to) / 2)) return null;
+
+  // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.
+  if (committedOffsetsOfConsumer(model, position).length > 0) return null;
+  if (mayBeReassigned(model, position, secondsAt(lastRecordsAt))) return null;
+
+  return { position, ...span, records: (logEnd.at(span.to) ?? 0) - deliveredTo };
+}
+
+/** The time in which unread records were waiting and the connection was open; null unless it is unusually long. */
+function longUnreadSpan(model: Model, position: FetchPosition, logEnd: Gauge): SecondsSpan | null {
+  const lastReadAt = lastRecordsTime(position);
+  const minSeconds = minStopSeconds(position);
+  const logEndSeenAt = secondsAt(logEnd.seen);
+  // This cheap check rules out most consumers.
+  if (Math.min(secondsAt(model.capture.end), logEndSeenAt) - lastReadAt < minSeconds) return null;
+
+  const closedAt = connectionOf(model, position.request)?.ended;
+  const to = closedAt ? Math.min(logEndSeenAt, secondsAt(closedAt)) : logEndSeenAt;
+  const firstUnreadOffset = Math.max(position.deliveredTo, position.offset);
+  const from = waitingSince(logEnd, firstUnreadOffset, lastReadAt);
+  return from === null || to - from < minSeconds ? null : { from, to };
+}
+
+function minStopSeconds(position: FetchPosition): number {
+  const { request, longestPauseMillis, pausedMillis } = position;
+  const activeSeconds = lastRecordsTime(position) - secondsAt(request.sentAt);
+  const usualPauseSeconds = usualSilenceSeconds(longestPauseMillis / 1000, pausedMillis / 1000, activeSeconds);
+
+  // A consumer that was not keeping up stops fetching whenever its buffer is full, so only a long stop counts.
+  const minSeconds = wasKeepingUp(position) ? MIN_STALL_SECONDS : RESTART_SECONDS;
+  return Math.max(minSeconds, STALL_FACTOR * usualPauseSeconds);
+}
+
+/** Whether several responses took the consumer to the log end. */
 function wasKeepingUp({ catchUps }: FetchPosition): boolean {
   return catchUps > MIN_INTERVALS;
 }
 
-function stopOf(model: Model, position: FetchPosition): Stop | null {
-  const { request, partition, deliveredTo, longestPauseMillis, pausedMillis } = position;
-  const lastRead = position.behind?.seen;
-  const usual = usualSilenceSeconds(longestPauseMillis / 1000, pausedMillis / 1000, secondsAt(lastRead) - secondsAt(request.sentAt));
-  const allowedSeconds = Math.max(wasKeepingUp(position) ? MIN_STALL_SECONDS : RESTART_SECONDS, STALL_FACTOR * usual);
-  if (!lastRead || secondsAt(model.capture.end) - secondsAt(lastRead) < allowedSeconds) return null;
-  if (position.wait !== null || position.errorCode !== 0) return null;
-
-  const end = partition.log?.highWatermark;
-  if (end === undefined || secondsAt(end.seen) - secondsAt(lastRead) < allowedSeconds) return null;
-  const closed = connectionOf(model, request)?.ended ?? null;
-  const to = Math.min(secondsAt(end.seen), secondsAt(closed ?? end.seen));
-  const from = waitingSince(end, Math.max(deliveredTo, position.offset), secondsAt(lastRead)) ?? to;
-  if (to - from < allowedSeconds || !wouldShow(model, request, lastRead, closed) || !grewAt(position, from, to)) return null;
-  if (awaitsResponse(model, position, (from + to) / 2)) return null;
-
-  // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.
-  if (lagsOfConsumer(model, position).length > 0 || mayBeReassigned(model, position, secondsAt(lastRead))) return null;
-  return { position, from, to, records: (end.at(to) ?? 0) - deliveredTo };
+function countUnreadRecords(stops: readonly Stop[]): number {
+  return sumOf(stops, ({ records }) => records);
 }
 
 /**
  * Whether the topic is a changelog to which the consumer's host writes. A stream processor reads it only to restore its state. Faust and
- * Kafka Streams end its name alike, and Streams restores with a client of its own (`ProcessorStateManager.storeChangelogTopic`,
+ * Kafka Streams use the same suffix for it, and Streams restores with a client of its own (`ProcessorStateManager.storeChangelogTopic`,
  * `ClientUtils`).
  */
 function isOwnChangelog({ request: { client }, topic }: FetchPosition): boolean {
@@ -94,28 +129,28 @@ function isOwnChangelog({ request: { client }, topic }: FetchPosition): boolean 
 function skipsOwnRecords(model: Model, stops: NonEmpty<Stop>): boolean {
   const { request, topic } = stops[0].position;
   const flows = flowsByClient(model).get(request.client) ?? [];
-  const written = sumOf(flows, (flow) => (flow.role === 'producer' && flow.topic === topic ? flow.records : 0));
-  const middle = maxOf(stops, ({ from, to }) => (from + to) / 2);
-  return (
-    written >= sumOf(stops, ({ records }) => records) &&
-    flows.some((flow) => flow.role === 'consumer' && flow.topic !== topic && secondsAt(flow.request.answeredAt) > middle)
-  );
+  const writes = flows.filter((flow) => flow.role === 'producer' && flow.topic === topic);
+  if (sumOf(writes, ({ records }) => records) < countUnreadRecords(stops)) return false;
+
+  const otherReads = flows.filter((flow) => flow.role === 'consumer' && flow.topic !== topic);
+  const middleOfStop = maxOf(stops, ({ from, to }) => (from + to) / 2);
+  return otherReads.some((flow) => secondsAt(flow.request.answeredAt) > middleOfStop);
 }
 
 const unansweredByEndpoint = memoized(({ connections }) => groupBy(connections.unanswered.values(), ({ request }) => request.endpoint));
 
 /** Whether the connection sent a Fetch before `time` that got no response. Then it is the broker or the network that stopped. */
-function awaitsResponse(model: Model, { request: { endpoint, server, sentAt } }: FetchPosition, time: number): boolean {
-  return (unansweredByEndpoint(model).get(endpoint) ?? []).some(
-    ({ request }) =>
-      request.apiKey === FETCH && request.server === server && isAfter(request.sentAt, sentAt) && secondsAt(request.sentAt) < time,
-  );
+function awaitsResponse(model: Model, { request: firstFetch }: FetchPosition, time: number): boolean {
+  const unanswered = unansweredByEndpoint(model).get(firstFetch.endpoint) ?? [];
+  return unanswered
+    .filter(({ request }) => request.apiKey === FETCH && request.server === firstFetch.server)
+    .some(({ request }) => isAfter(request.sentAt, firstFetch.sentAt) && secondsAt(request.sentAt) < time);
 }
 
 /** Whether, after `since`, another connection began to read the partition or the consumer's group rebalanced. */
 function mayBeReassigned(model: Model, { group, partition }: FetchPosition, since: number): boolean {
-  const rebalancedAt = secondsAt(group && memberships(model).get(group)?.rebalances?.last);
-  return startsIn(model, partition).latest > since || rebalancedAt > since;
+  if (startsIn(model, partition).latest > since) return true;
+  return group !== null && secondsAt(memberships(model).get(group)?.rebalances?.last) > since;
 }
 
 function describe(stops: NonEmpty<Stop>): Finding {
@@ -125,8 +160,11 @@ function describe(stops: NonEmpty<Stop>): Finding {
   const { client } = position.request;
   const { topic } = position;
   const partitions = stops.map((stop) => stop.position.partition);
-  const records = sumOf(stops, (stop) => stop.records);
+
+  const records = countUnreadRecords(stops);
+  // In a long capture, the log end may be interpolated.
   const isEstimate = stops.some((stop) => stop.position.partition.log?.highWatermark.error(stop.to));
+
   return findingFrom([position.request], {
     title: message`${say.client(client)} stopped fetching ${countedPartitions(partitions)}`,
     text: [

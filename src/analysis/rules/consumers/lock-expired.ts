@@ -1,7 +1,8 @@
 import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { compareTimes, spanOf } from '../../../request/instants.ts';
-import { message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
+import type { Group } from '../../entities/groups.ts';
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
@@ -12,6 +13,7 @@ import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
 const LOCK_KEY = 'share.record.lock.duration.ms';
 const RENEW_KEY = 'share.renew.acknowledge.enable';
 const LOCK_LIMIT = 'Brokers limit a lock to group.share.max.record.lock.duration.ms (60 s by default), and raising that needs restarts';
+const RENEWAL_IS_DISABLED = message`${say.configKey(RENEW_KEY)} is false for the group`;
 
 export const lockExpired: Rule = {
   code: 'lock-expired',
@@ -32,12 +34,13 @@ export const lockExpired: Rule = {
       `${LOCK_LIMIT}.`,
   },
   *find(model) {
-    const all = sharePartitionsOf(model)
+    const allExpiries = sharePartitionsOf(model)
       .flatMap((share) => Array.from(share.expiredLocks?.values() ?? [], (locks) => ({ ...locks, share })))
       .sort((one, other) => compareTimes(one.first.request.sentAt, other.first.request.sentAt));
     const lateErrors = failuresOf(model).filter(({ code }) => code === INVALID_RECORD_STATE);
     const errorsByTopic = groupBy(lateErrors, ({ topic }) => topic);
-    for (const expiries of groupByFields(all, ({ share }) => [share.group.serial, share.topic.serial]))
+
+    for (const expiries of groupByFields(allExpiries, ({ share }) => [share.group.serial, share.topic.serial]))
       yield describe(model, expiries, errorsByTopic.get(expiries[0].share.topic) ?? []);
   },
 };
@@ -51,39 +54,60 @@ function describe(
   const { group, topic } = share;
   const requests = expiries.map((each) => each.first.request);
   const clients = unique(requests, ({ client }) => client);
+
   const records = sumOf(expiries, (each) => each.records);
-  const again = sumOf(expiries, (each) => each.deliveredAgain);
-  const refused = sumOf(expiries, (each) => each.refused);
+  const redeliveredCount = sumOf(expiries, (each) => each.deliveredAgain);
+  const refusedCount = sumOf(expiries, (each) => each.refused);
+  // A record whose lock expired several times may be counted more than once.
   const upTo = expiries.some(({ hasRepeats }) => hasRepeats) ? 'up to ' : '';
+
   const { refusedRenewal } = first;
-  const mayRenew = refusedRenewal && groupConfigAt(model, share, RENEW_KEY, refusedRenewal.sentAt);
-  const isDisabled = message`${say.configKey(RENEW_KEY)} is false for the group`;
-  const ownErrors = errors.filter(({ request }) => (refused > 0 || refusedRenewal !== null) && clients.includes(request.client));
+  const wasRenewalRefused = refusedRenewal !== null;
+  const renewalConfig = wasRenewalRefused ? groupConfigAt(model, share, RENEW_KEY, refusedRenewal.sentAt) : null;
+  const mayRenewalBeDisabled = wasRenewalRefused && renewalConfig !== 'true';
+
+  const hasRefusals = refusedCount > 0 || wasRenewalRefused;
+  const relatedErrors = hasRefusals ? errors.filter(({ request }) => clients.includes(request.client)) : [];
+
   return findingFrom(requests, {
     title: message`locks of share ${say.group(group)} on ${say.topic(topic)} expired`,
     text: [
       message`${say.clients(clients)} of share ${say.group(group)} did not acknowledge ${upTo}${say.pluralize(records, 'record')} of ${say.topic(topic)} before the lock expired`,
-      again > 0 && message`the broker delivered ${upTo}${say.number(again)} of them again`,
-      refused > 0 && message`it refused the late acknowledgement of ${upTo}${say.pluralize(refused, 'record')}`,
+      redeliveredCount > 0 && message`the broker delivered ${upTo}${say.number(redeliveredCount)} of them again`,
+      refusedCount > 0 && message`it refused the late acknowledgement of ${upTo}${say.pluralize(refusedCount, 'record')}`,
       message`the first lock to expire was on ${offsetsIn(share, first)}, and lasted ${say.duration(first.lockMillis)} (${say.configKey(LOCK_KEY)})`,
-      refusedRenewal && message`the broker had refused to renew it${mayRenew === 'false' ? message`, because ${isDisabled}` : ''}`,
+      wasRenewalRefused && refusedRenewalSentence(renewalConfig),
     ],
-    probableCause: refusedRenewal && mayRenew === null && isDisabled,
-    action:
-      refusedRenewal && mayRenew !== 'true'
-        ? message`if the application should renew its locks, set ${say.configKey(RENEW_KEY)}=true for ${say.group(group)}. Otherwise raise its ${say.configKey(LOCK_KEY)}. ${LOCK_LIMIT}`
-        : message`raise ${say.configKey(LOCK_KEY)} of ${say.group(group)} above the processing time, or take fewer records at a time (max.poll.records with share.acquire.mode=record_limit, or your library's equivalent). ${LOCK_LIMIT}`,
+    probableCause: wasRenewalRefused && renewalConfig === null ? RENEWAL_IS_DISABLED : null,
+    action: mayRenewalBeDisabled ? enableRenewalAdvice(group) : longerLockAdvice(group),
     about: {
       groups: [group],
       topics: [topic],
-      errors: ownErrors.length > 0 ? [INVALID_RECORD_STATE] : [],
-      configKeys: refusedRenewal ? [LOCK_KEY, RENEW_KEY] : [LOCK_KEY],
+      errors: relatedErrors.length > 0 ? [INVALID_RECORD_STATE] : [],
+      configKeys: wasRenewalRefused ? [LOCK_KEY, RENEW_KEY] : [LOCK_KEY],
     },
     count: records,
     last: spanOf(expiries.map(({ lastRequest }) => lastRequest)).last,
     resource: group,
     evidence: { view: 'lines', apis: shareApis, resource: group },
     harm: { kind: 'failed', count: records },
-    subjects: [...expiries.map((each) => each.share), ...ownErrors],
+    subjects: [...expiries.map((each) => each.share), ...relatedErrors],
   });
+}
+
+/** `renewalConfig` is null if the capture doesn't show it. */
+function refusedRenewalSentence(renewalConfig: string | null): Message {
+  const refusal = message`the broker had refused to renew it`;
+  return renewalConfig === 'false' ? message`${refusal}, because ${RENEWAL_IS_DISABLED}` : refusal;
+}
+
+function enableRenewalAdvice(group: Group): Message {
+  const enableRenewal = message`if the application should renew its locks, set ${say.configKey(RENEW_KEY)}=true for ${say.group(group)}`;
+  return message`${enableRenewal}. Otherwise raise its ${say.configKey(LOCK_KEY)}. ${LOCK_LIMIT}`;
+}
+
+function longerLockAdvice(group: Group): Message {
+  const raiseDuration = message`raise ${say.configKey(LOCK_KEY)} of ${say.group(group)} above the processing time`;
+  const settings = message`max.poll.records with share.acquire.mode=record_limit, or your library's equivalent`;
+  return message`${raiseDuration}, or take fewer records at a time (${settings}). ${LOCK_LIMIT}`;
 }

@@ -1,4 +1,4 @@
-import { groupBy, groupByFields, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
@@ -6,10 +6,11 @@ import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import { type Writer, writersOf } from '../../entities/producers.ts';
 import { guessByTopic } from '../../entities/topics.ts';
 import { countClients, type Harm } from '../../findings/harm.ts';
-import { aboutResource, type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { aboutResource, type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
 import { tooShortToTell } from '../../findings/wording/doubts.ts';
-import { RARE_SHARE, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
+import { STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
+import { RARE_SHARE } from '../../inference/consumers/usual-wait.ts';
 import { wouldShow } from '../../inference/coverage.ts';
 import { type StableOffsetWait, waitMillis } from '../../model/fetch-position.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -27,7 +28,12 @@ const MAY_COMMIT_RARELY = tooShortToTell(
   message`check with kafka-transactions describe-producers whether the transaction is still open`,
 );
 
-interface Blocked {
+const PRESENT_VERBS = { is: 'is', hasBeen: 'has been', hasBlocked: 'has blocked', withholds: 'withholds' } as const;
+const PAST_VERBS = { is: 'was', hasBeen: 'was', hasBlocked: 'blocked', withholds: 'withheld' } as const;
+type Verbs = typeof PRESENT_VERBS | typeof PAST_VERBS;
+
+/** A read_committed consumer that waited at the last stable offset of one partition. */
+interface BlockedConsumer {
   readonly position: FetchPosition;
   readonly wait: StableOffsetWait;
   /** The producer that began a transaction at the last stable offset. */
@@ -57,48 +63,135 @@ export const transactionOpen: Rule = {
   },
   causedBy: ['broker-stopped', 'broker-unresponsive'],
   *find(model) {
-    const all = [...blockedIn(model)].sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
-    const keyOf = ({ position, owner, wait }: Blocked) => [position.topic, owner?.transactionalId, wait.isOver];
-    for (const same of groupByFields(all, keyOf)) yield describe(model, same);
+    const consumers = [...blockedConsumers(model)].sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
+    const keyOf = ({ position, owner, wait }: BlockedConsumer) => [position.topic, owner?.transactionalId, wait.isOver];
+    for (const consumersOfTransaction of groupByFields(consumers, keyOf)) yield describe(model, consumersOfTransaction);
   },
 };
 
-const writersByNumberAndServer = memoized((model) =>
+const writersByIndexAndServer = memoized((model) =>
   groupBy(writersOf(model), ({ partition, request }) => `${partition.index} ${request.server}`),
 );
 const writersByPartition = memoized((model) => groupBy(writersOf(model), ({ partition }) => partition));
 const writersById = memoized((model) => groupBy(writersOf(model), ({ transactionalId }) => transactionalId));
 
-function* blockedIn(model: Model): Generator<Blocked> {
+function* blockedConsumers(model: Model): Generator<BlockedConsumer> {
   for (const position of positionsOf(model)) {
     for (const wait of longWaitsOf(position)) {
       const owner = writerAt(model, position, wait.offset);
-      const suspects = (owner ? writersById(model).get(owner.transactionalId) : writersByPartition(model).get(position.partition)) ?? [];
+      const possibleOwners = owner ? writersById(model).get(owner.transactionalId) : writersByPartition(model).get(position.partition);
+      const isAbandoned = haveStoppedWriting(model, possibleOwners ?? [], wait);
+
       // The end of the transaction may be visible only on another connection.
-      const stable = position.partition.log?.lastStableOffset ?? 0;
-      const isOver = wait.isOver || stable > wait.offset;
-      yield { position, wait: { ...wait, isOver }, owner, isAbandoned: haveStoppedWriting(model, suspects, wait) };
+      const lastStableOffset = position.partition.log?.lastStableOffset ?? 0;
+      const isOver = wait.isOver || lastStableOffset > wait.offset;
+      yield { position, wait: { ...wait, isOver }, owner, isAbandoned };
     }
   }
 }
 
-/** The current wait, and the longest earlier one unless the two are alike. */
+/** The current wait and the longest earlier one, if they are long. Both are reported only if the earlier one is much longer. */
 function longWaitsOf({ wait, longestWait }: FetchPosition): StableOffsetWait[] {
-  const waits = [wait ?? [], longestWait ?? []].flat().filter((each) => waitMillis(each) >= MIN_MILLIS);
-  return waitMillis(longestWait) > STALL_FACTOR * waitMillis(wait) ? waits : waits.slice(0, 1);
+  const longWaits = [wait, longestWait].filter((each) => each !== null).filter((each) => waitMillis(each) >= MIN_MILLIS);
+  const isEarlierMuchLonger = waitMillis(longestWait) > STALL_FACTOR * waitMillis(wait);
+  return isEarlierMuchLonger ? longWaits : longWaits.slice(0, 1);
 }
 
 /** The producer that began a transaction at an offset of a consumer's partition. */
 function writerAt(model: Model, { partition, request }: FetchPosition, offset: number): Writer | undefined {
   const beganThere = ({ starts, longestStart }: Writer) => longestStart === offset || starts.includes(offset);
-  const alike = writersByNumberAndServer(model).get(`${partition.index} ${request.server}`) ?? [];
-  return writersByPartition(model).get(partition)?.find(beganThere) ?? guessByTopic(partition.topic, alike.filter(beganThere));
+  const writer = writersByPartition(model).get(partition)?.find(beganThere);
+  if (writer !== undefined) return writer;
+
+  // One side may give the topic by name and the other by id. So guess among the writers of this partition number at this broker.
+  const candidates = writersByIndexAndServer(model).get(`${partition.index} ${request.server}`) ?? [];
+  return guessByTopic(partition.topic, candidates.filter(beganThere));
 }
 
-/** Null if the writers seem to have stopped, but the capture would not show their requests. */
+/** Null if no writer is known, or if they seem to have stopped but the capture would not show their requests. */
 function haveStoppedWriting(model: Model, writers: readonly Writer[], { until }: StableOffsetWait): boolean | null {
-  if (!writers.every(({ request }) => elapsed(request.answeredAt, until.last) >= MIN_MILLIS)) return false;
-  return writers.length > 0 && writers.every(({ request }) => wouldShow(model, request, request.answeredAt, until.last)) ? true : null;
+  if (writers.length === 0) return null;
+
+  const areAllSilent = writers.every(({ request }) => elapsed(request.answeredAt, until.last) >= MIN_MILLIS);
+  if (!areAllSilent) return false;
+
+  const wouldShowWrites = writers.every(({ request }) => wouldShow(model, request, request.answeredAt, until.last));
+  return wouldShowWrites ? true : null;
+}
+
+/** `consumers` are those that one transaction blocks in one topic, with the longest wait first. */
+function describe(model: Model, consumers: NonEmpty<BlockedConsumer>): Finding {
+  const [longest] = consumers;
+  const { position, wait, owner } = longest;
+  const { topic } = position;
+  const { clients: consumerClients, groups } = aboutConsumers(consumers.map((each) => each.position));
+  const clients = owner ? [owner.request.client, ...consumerClients] : consumerClients;
+
+  // A consumer that stops fetching the partition doesn't learn when the transaction ends.
+  const isPast = wait.isOver || elapsed(wait.until.last, model.capture.end) >= MIN_MILLIS;
+  const verbs = isPast ? PAST_VERBS : PRESENT_VERBS;
+  const isUndecided = !isPast && !isRepeated(wait);
+  const isOwnerGuessed = owner !== undefined && certainOwnerOf(longest) === null;
+
+  return {
+    title: message`an open transaction ${verbs.hasBlocked} consumers of ${say.topic(topic)} for ${say.duration(waitMillis(wait))}`,
+    text: [
+      ...blockingSentences(consumers, verbs),
+      isPast && !wait.isOver && message`the capture does not show when the transaction ended`,
+      repetitionSentence(longest),
+    ],
+    probableCause: isOwnerGuessed && message`it ${verbs.is} ${transactionName(owner)}`,
+    ...(isUndecided && MAY_COMMIT_RARELY),
+    action: adviceFor(longest),
+    about: { topics: [topic], clients, groups },
+    count: countWithheldOffsets(consumers),
+    first: wait.first,
+    last: wait.until.last,
+    ...senderAndEvidence(longest),
+    ...aboutResource(topic),
+    harm: harmOf(consumers),
+    subjects: [...clients, ...groups],
+  };
+}
+
+/** Null if the owner is unknown, or if {@link writerAt} only guessed it. */
+function certainOwnerOf({ owner, position }: BlockedConsumer): Writer | null {
+  return owner?.topic === position.topic ? owner : null;
+}
+
+function transactionName({ transactionalId, request }: Writer): Message {
+  return message`transaction ${say.quoted(transactionalId)} of ${say.client(request.client)}`;
+}
+
+function blockingSentences(consumers: NonEmpty<BlockedConsumer>, verbs: Verbs): Sentences {
+  const [{ wait }] = consumers;
+  const positions = consumers.map(({ position }) => position);
+  const partitions = unique(positions, ({ partition }) => partition);
+  const owner = certainOwnerOf(consumers[0]);
+
+  const transaction = owner ? transactionName(owner) : 'a transaction';
+  // Offsets also count transaction markers.
+  const records = message`up to ${say.pluralize(countWithheldOffsets(consumers), 'record')}`;
+  const untilEnd = wait.isOver ? ' until the transaction ended' : '';
+  return [
+    message`${transaction} ${verbs.hasBeen} open for at least ${say.duration(waitMillis(wait))} in ${say.partitions(partitions)}`,
+    partitions.length === 1 &&
+      message`the last stable offset ${verbs.is} ${wait.offset}, and the log end ${verbs.is} ${wait.highWatermark}`,
+    message`with read_committed, the broker ${verbs.withholds} ${records} from ${fullNames(positions)}${untilEnd}`,
+  ];
+}
+
+/** Each partition counts once, with its longest wait. */
+function countWithheldOffsets(consumers: readonly BlockedConsumer[]): number {
+  const byPartition = groupBy(consumers, ({ position }) => position.partition);
+  return sumOf([...byPartition.values()], ([{ wait }]) => wait.highWatermark - wait.offset);
+}
+
+function repetitionSentence(consumer: BlockedConsumer): Message | null {
+  if (!isRepeated(consumer.wait)) return null;
+
+  const otherTransaction = message`another transaction there was open for at least ${say.duration(consumer.wait.otherMillis)}`;
+  return isRegular(consumer) ? message`this may be normal, because ${otherTransaction}` : otherTransaction;
 }
 
 /** Whether another transaction in the partition took about as long. */
@@ -107,68 +200,47 @@ function isRepeated(wait: StableOffsetWait): boolean {
 }
 
 /** Whether such waits are normal. They are a recurring fault if the consumer nearly always got its records much sooner. */
-function isRegular({ wait, position: { waitedMillis, pastWaits, catchUps } }: Blocked): boolean {
-  return isRepeated(wait) && waitedMillis / (pastWaits + catchUps) >= RARE_SHARE * waitMillis(wait);
+function isRegular({ wait, position: { waitedMillis, pastWaits, catchUps } }: BlockedConsumer): boolean {
+  // A response that reached the log end counts as a wait of no length.
+  const meanWaitMillis = waitedMillis / (pastWaits + catchUps);
+  return isRepeated(wait) && meanWaitMillis >= RARE_SHARE * waitMillis(wait);
 }
 
-function harmOf(same: NonEmpty<Blocked>): Harm | null {
-  const [{ wait, isAbandoned }] = same;
-  const millis = waitMillis(wait);
-  const isUnusual = isAbandoned ?? (!wait.isOver && wait.otherMillis > 0 && millis >= RESTART_SECONDS * 1000);
-  if (isRegular(same[0]) || !(isUnusual || millis > CHECKPOINT_MILLIS)) return null;
-  return { kind: 'blocked', clients: countClients(same.map(({ position }) => position.request)), millis };
+/** Points to the producer's requests if it is known, and otherwise to the consumer's. */
+function senderAndEvidence({ position, wait, owner }: BlockedConsumer): Pick<Finding, 'server' | 'proof' | 'evidence'> {
+  if (owner === undefined) {
+    const { server, client } = position.request;
+    return { server, proof: null, evidence: { view: 'lines', apis: [FETCH], clients: [client] } };
+  }
+
+  const { request } = owner;
+  const proof = isAfter(request.sentAt, wait.first) ? null : request.sentAt;
+  return { ...sentBy(request), proof, evidence: { view: 'lines', apis: apiKeysOf('Produce', 'EndTxn'), clients: [request.client] } };
 }
 
-/** `same` are the consumers that one transaction blocks in one topic, with the longest wait first. */
-function describe(model: Model, same: NonEmpty<Blocked>): Finding {
-  const [{ position, wait, owner }] = same;
-  const { topic } = position;
-  const positions = same.map((each) => each.position);
-  const byPartition = groupBy(same, (each) => each.position.partition);
-  const records = sumOf([...byPartition.values()], ([longest]) => longest.wait.highWatermark - longest.wait.offset);
-  const { clients: consumers, groups } = aboutConsumers(positions);
-  const clients = owner ? [owner.request.client, ...consumers] : consumers;
-  const isOwnerCertain = owner !== undefined && owner.topic === topic;
-
-  const name = owner && message`transaction ${say.quoted(owner.transactionalId)} of ${say.client(owner.request.client)}`;
-  const duration = say.duration(waitMillis(wait));
-  // A consumer that stops fetching the partition doesn't learn when the transaction ends.
-  const isPast = wait.isOver || elapsed(wait.until.last, model.capture.end) >= MIN_MILLIS;
-  const isUndecided = !isPast && !isRepeated(wait);
-  const isOpen = message`${isPast ? 'was' : 'has been'} open for at least ${duration} in ${say.partitions([...byPartition.keys()])}`;
-  const is = isPast ? 'was' : 'is';
-  // Offsets also count transaction markers.
-  const unread = message`up to ${say.pluralize(records, 'record')}`;
-  return {
-    title: message`an open transaction ${isPast ? 'blocked' : 'has blocked'} consumers of ${say.topic(topic)} for ${duration}`,
-    text: [
-      message`${name && isOwnerCertain ? name : 'a transaction'} ${isOpen}`,
-      byPartition.size === 1 && message`the last stable offset ${is} ${wait.offset}, and the log end ${is} ${wait.highWatermark}`,
-      message`with read_committed, the broker ${isPast ? 'withheld' : 'withholds'} ${unread} from ${fullNames(positions)}${wait.isOver ? ' until the transaction ended' : ''}`,
-      isPast && !wait.isOver && message`the capture does not show when the transaction ended`,
-      isRepeated(wait) &&
-        message`${isRegular(same[0]) ? 'this may be normal, because ' : ''}another transaction there was open for at least ${say.duration(wait.otherMillis)}`,
-    ],
-    probableCause: name && !isOwnerCertain && message`it ${is} ${name}`,
-    ...(isUndecided && MAY_COMMIT_RARELY),
-    action: adviceFor(same[0]),
-    about: { topics: [topic], clients, groups },
-    count: records,
-    first: wait.first,
-    last: wait.until.last,
-    ...(owner ? sentBy(owner.request) : { server: position.request.server }),
-    ...aboutResource(topic),
-    proof: owner && !isAfter(owner.request.sentAt, wait.first) ? owner.request.sentAt : null,
-    evidence: { view: 'lines', apis: owner ? apiKeysOf('Produce', 'EndTxn') : [FETCH], clients: [(owner ?? position).request.client] },
-    harm: harmOf(same),
-    subjects: [...clients, ...groups],
-  };
+function harmOf(consumers: NonEmpty<BlockedConsumer>): Harm | null {
+  const [longest] = consumers;
+  if (!isProblem(longest)) return null;
+  return { kind: 'blocked', clients: countClients(consumers.map(({ position }) => position.request)), millis: waitMillis(longest.wait) };
 }
 
-function adviceFor({ position, wait, owner, isAbandoned }: Blocked): Message {
-  const producer = owner?.topic === position.topic ? say.client(owner.request.client) : null;
-  if (wait.isOver || (producer && isAbandoned === false))
+function isProblem(consumer: BlockedConsumer): boolean {
+  const { wait, isAbandoned } = consumer;
+  if (isRegular(consumer)) return false;
+  if (waitMillis(wait) > CHECKPOINT_MILLIS) return true;
+  if (isAbandoned !== null) return isAbandoned;
+
+  // The capture doesn't show the producer. Then the wait must still last, and there must be another one to compare it with.
+  return !wait.isOver && wait.otherMillis > 0 && waitMillis(wait) >= RESTART_SECONDS * 1000;
+}
+
+function adviceFor(consumer: BlockedConsumer): Message {
+  const owner = certainOwnerOf(consumer);
+  const producer = owner ? say.client(owner.request.client) : null;
+  const isOwnerStillWriting = owner !== null && consumer.isAbandoned === false;
+  if (consumer.wait.isOver || isOwnerStillWriting)
     return message`make ${producer ?? 'the producer'} end its transactions sooner. A lower transaction timeout limits the wait after a crash, but aborts any transaction that takes longer`;
+
   const restart = message`If it hangs or has crashed, restart it with the same transactional.id; that aborts the transaction, whose records must be sent again`;
   return producer
     ? message`check why ${producer} does not commit. ${restart}`

@@ -1,10 +1,12 @@
-import { groupBy, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, isNonEmpty, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
-import { literal, message } from '../../../wording/message.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
 import { failuresOf } from '../../entities/failures.ts';
 import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
+import type { Topic } from '../../entities/topics.ts';
 import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { wouldShow } from '../../inference/coverage.ts';
@@ -20,7 +22,7 @@ import { groupFields } from './shared/group-findings.ts';
  */
 const HANDOVER_MILLIS = 12_000;
 
-/** A status that a member still gets in its next heartbeat. */
+/** A status does harm if a member still gets it in its next heartbeat, after this time. */
 const LASTING_MILLIS = 5000;
 
 interface Explanation {
@@ -72,14 +74,15 @@ export const assignmentEmpty: Rule = {
   },
   *find(model) {
     for (const membership of memberships(model).values()) {
-      const finding = blockedByStatus(model, membership) ?? idleMembers(model, membership);
+      const finding = blockedByStatus(model, membership) ?? idleMembersFinding(model, membership);
       if (finding !== null) yield finding;
     }
   },
 };
 
 function blockingStatus(member: Member): Status | undefined {
-  return member.assignment?.partitions ? undefined : lastingStatuses(member).find(({ name }) => blockingStatuses.has(name));
+  if (member.assignment !== null && member.assignment.partitions > 0) return undefined;
+  return lastingStatuses(member).find(({ name }) => blockingStatuses.has(name));
 }
 
 /** A finding for the members of a Streams group whose coordinator said, in their last heartbeat, why it assigns no tasks. */
@@ -87,74 +90,118 @@ function blockedByStatus(model: Model, membership: Membership): Finding | null {
   const { group, members } = membership;
   const status = members.map(blockingStatus).find(Boolean);
   if (status === undefined) return null;
+
   const { name, detail, since } = status;
   const { cause, action } = blockingStatuses.get(name) as Explanation;
-  const blocked = members.filter((member) => blockingStatus(member)?.name === name);
-  const clients = unique(blocked, ({ lastRequest }) => lastRequest.client);
-  const { first, last } = spanOf([since.answeredAt, ...blocked.map(({ lastRequest }) => lastRequest.answeredAt)]);
+  const blockedMembers = members.filter((member) => blockingStatus(member)?.name === name);
+  const clients = unique(blockedMembers, ({ lastRequest }) => lastRequest.client);
+
+  const { first, last } = spanOf([since.answeredAt, ...blockedMembers.map(({ lastRequest }) => lastRequest.answeredAt)]);
   const millis = elapsed(first, last);
   const hasRecovered = members.some(({ assignment }) => assignment?.partitions && isAfter(assignment.since, last));
-  const unknownTopics = clients.flatMap((client) => failuresByClient(model).get(client) ?? []).filter(({ code }) => code === UNKNOWN_TOPIC);
+  const unknownTopicErrors = clients
+    .flatMap((client) => failuresByClient(model).get(client) ?? [])
+    .filter(({ code }) => code === UNKNOWN_TOPIC);
+
   return {
     title: message`${name === 'STALE_TOPOLOGY' ? 'a member of ' : ''}Streams ${say.group(group)} got no tasks because ${literal(cause)}`,
     text: [
-      message`the coordinator gave ${say.list(blocked.map((each) => memberName(model, each)))} the status ${literal(name)}`,
+      message`the coordinator gave ${say.list(blockedMembers.map((each) => memberName(model, each)))} the status ${literal(name)}`,
       message`it said ${say.quoted(detail)}`,
       hasRecovered && message`another member got tasks later`,
     ],
     action,
-    about: { groups: [group], clients, topics: unknownTopics.flatMap(({ topic }) => topic ?? []) },
-    count: blocked.length,
+    about: { groups: [group], clients, topics: unknownTopicErrors.flatMap(({ topic }) => topic ?? []) },
+    count: blockedMembers.length,
     first,
     last,
     ...sentBy(since),
     ...groupFields(membership, since.sentAt),
-    harm: hasRecovered || millis < LASTING_MILLIS ? null : { kind: 'blocked', clients: blocked.length, millis },
-    subjects: [group, ...unknownTopics],
+    harm: hasRecovered || millis < LASTING_MILLIS ? null : { kind: 'blocked', clients: blockedMembers.length, millis },
+    subjects: [group, ...unknownTopicErrors],
   };
 }
 
-function idleMembers(model: Model, membership: Membership): Finding | null {
-  const { group } = membership;
+/** The members of a group that have had no partition for too long. */
+interface IdleMembers {
+  readonly members: NonEmpty<Member>;
+  readonly topics: readonly Topic[];
+  /** The regular expression by which they subscribe, if any. */
+  readonly pattern: string | undefined;
+  /** Null unless the group is known to have more members than partitions. */
+  readonly surplus: { readonly memberCount: number; readonly partitionCount: number } | null;
+}
+
+function idleMembersOf(model: Model, { group, members }: Membership): IdleMembers | null {
+  const admittedMembers = members.filter(({ generation }) => generation > 0);
+  const emptyMembers = admittedMembers.filter((member) => hasEmptyAssignment(model, member));
+  const assignedAt = emptyMembers.at(-1)?.assignment?.since;
+  if (assignedAt === undefined) return null;
+
   const topics = [...(topicsByGroup(model).get(group) ?? [])];
-  const members = membership.members.filter(({ generation }) => generation > 0);
-  const empty = members.filter(
-    ({ assignment, lastRequest }) =>
-      assignment?.partitions === 0 && wouldShow(model, lastRequest, assignment.since, lastRequest.answeredAt),
+  const pattern = emptyMembers.map((member) => model.groups.participants.of(member)?.pattern).find(Boolean);
+  if (topics.length === 0 && pattern === undefined) return null;
+
+  // The capture shows only those matches of a pattern that were assigned, so their partitions can't be counted.
+  const surplus = pattern === undefined ? surplusAt(assignedAt, admittedMembers, topics) : null;
+
+  // If there may be enough partitions, a member may just be waiting for the others to revoke some.
+  const allowedMillis = surplus === null ? HANDOVER_MILLIS : 0;
+  const idleMembers = emptyMembers.filter(
+    ({ assignment, lastRequest }) => elapsed(assignment?.since ?? null, lastRequest.answeredAt) > allowedMillis,
   );
-  const since = empty.at(-1)?.assignment?.since;
-  const pattern = empty.map((member) => model.groups.participants.of(member)?.pattern).find(Boolean);
-  if (since === undefined || (topics.length === 0 && pattern === undefined)) return null;
-  // The capture shows only those matches of a pattern that were assigned.
-  const partitionCount = pattern === undefined ? sumOf(topics, (topic) => topic.partitionCount ?? Number.NaN) : Number.NaN;
-  const memberCount = members.filter(
-    ({ request, lastRequest }) => !isAfter(request.sentAt, since) && isAfter(lastRequest.answeredAt, since),
-  ).length;
-  const allowedMillis = memberCount > partitionCount ? 0 : HANDOVER_MILLIS;
-  const idle = empty.filter(({ assignment, lastRequest }) => elapsed(assignment?.since ?? null, lastRequest.answeredAt) > allowedMillis);
-  const [member] = idle;
-  if (member === undefined) return null;
-  const who = idle.length === 1 ? say.client(member.lastRequest.client) : say.pluralize(idle.length, 'member');
-  const when = idle.some(({ hadPartitions }) => hadPartitions) ? ' by the latest rebalance' : '';
+  return isNonEmpty(idleMembers) ? { members: idleMembers, topics, pattern, surplus } : null;
+}
+
+/** Whether the member's last assignment was empty, and the capture would show a later one. */
+function hasEmptyAssignment(model: Model, { assignment, lastRequest }: Member): boolean {
+  return assignment?.partitions === 0 && wouldShow(model, lastRequest, assignment.since, lastRequest.answeredAt);
+}
+
+function surplusAt(time: PacketPosition, members: readonly Member[], topics: readonly Topic[]): IdleMembers['surplus'] {
+  if (topics.some((topic) => topic.partitionCount === null)) return null;
+
+  const isPresent = ({ request, lastRequest }: Member) => !isAfter(request.sentAt, time) && isAfter(lastRequest.answeredAt, time);
+  const memberCount = members.filter(isPresent).length;
+  const partitionCount = sumOf(topics, (topic) => topic.partitionCount ?? 0);
+  return memberCount > partitionCount ? { memberCount, partitionCount } : null;
+}
+
+function idleMembersFinding(model: Model, membership: Membership): Finding | null {
+  const idle = idleMembersOf(model, membership);
+  if (idle === null) return null;
+
+  const { group } = membership;
+  const { members, topics, surplus } = idle;
+  const [member] = members;
+  const areAllGone = members.every((each) => isGone(model, each));
+  const who = members.length === 1 ? say.client(member.lastRequest.client) : say.pluralize(members.length, 'member');
+  const when = members.some(({ hadPartitions }) => hadPartitions) ? ' by the latest rebalance' : '';
+
   return {
-    title: message`${say.group(group)} ${idle.every((each) => isGone(model, each)) ? 'had' : 'has'} no partition for ${who}`,
+    title: message`${say.group(group)} ${areAllGone ? 'had' : 'has'} no partition for ${who}`,
     text: [
-      message`no partition was assigned to ${say.list(idle.map((each) => memberName(model, each)))} in ${say.group(group)}${when}`,
-      memberCount > partitionCount
-        ? message`the capture shows ${memberCount} members for ${say.pluralize(partitionCount, 'partition')} of ${say.topics(topics)}`
-        : message`the group subscribes to ${pattern === undefined ? say.topics(topics) : message`the pattern ${say.quoted(pattern)}`}`,
+      message`no partition was assigned to ${say.list(members.map((each) => memberName(model, each)))} in ${say.group(group)}${when}`,
+      subscriptionSentence(idle),
     ],
-    action:
-      memberCount > partitionCount
-        ? message`unless standbys are intended, run at most ${say.pluralize(partitionCount, 'member')}. More partitions would also help, but they move keys and cannot be removed`
-        : message`check that the subscription of ${who} matches existing topics, and that these have a partition for each member`,
-    about: { groups: [group], topics, clients: idle.map(({ lastRequest }) => lastRequest.client) },
-    count: idle.length,
+    action: surplus
+      ? message`unless standbys are intended, run at most ${say.pluralize(surplus.partitionCount, 'member')}. More partitions would also help, but they move keys and cannot be removed`
+      : message`check that the subscription of ${who} matches existing topics, and that these have a partition for each member`,
+    about: { groups: [group], topics, clients: members.map(({ lastRequest }) => lastRequest.client) },
+    count: members.length,
     first: member.assignment?.since ?? null,
     last: member.lastRequest.answeredAt,
     ...sentBy(member.request),
-    // The JoinGroup has the subscription that led to the assignment.
     ...groupFields(membership),
+    // The JoinGroup has the subscription that led to the assignment.
     evidence: { view: 'trace', resource: group, since: model.groups.participants.of(member)?.join?.sentAt, page: group },
   };
+}
+
+function subscriptionSentence({ topics, pattern, surplus }: IdleMembers): Message {
+  if (pattern !== undefined) return message`the group subscribes to the pattern ${say.quoted(pattern)}`;
+  if (surplus === null) return message`the group subscribes to ${say.topics(topics)}`;
+
+  const { memberCount, partitionCount } = surplus;
+  return message`the capture shows ${memberCount} members for ${say.pluralize(partitionCount, 'partition')} of ${say.topics(topics)}`;
 }

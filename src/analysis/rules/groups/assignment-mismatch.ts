@@ -3,10 +3,10 @@ import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import { assignedPartitions, subscribedTopics } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
-import { memberships } from '../../entities/memberships.ts';
+import { type Membership, memberships } from '../../entities/memberships.ts';
 import { offsetsByGroup } from '../../entities/offsets.ts';
 import type { Partition, Topic } from '../../entities/topics.ts';
-import type { Rule, Sentences } from '../../findings/rule.ts';
+import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
 import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
 import type { Model } from '../../model/model.ts';
@@ -39,65 +39,83 @@ export const assignmentMismatch: Rule = {
   *find(model) {
     const latestRebalances = new Map(rebalancesOf(model).map((rebalance) => [rebalance.group, rebalance]));
     for (const membership of memberships(model).values()) {
-      const { group, members, lastRequest } = membership;
-      const rebalance = latestRebalances.get(group);
-      if (!rebalance?.isClassic || members.some(({ generation }) => generation > (rebalance.generation ?? 0))) continue;
-      const millis = elapsed(rebalance.last, lastRequest.answeredAt);
-      if (millis < LASTING_MILLIS) continue;
-      const wrong = rebalance.participants.flatMap((each) => wrongAssignmentOf(model, rebalance, each) ?? []);
-      const unassigned = unassignedTopics(model, rebalance);
-      if (wrong.length + unassigned.length === 0) continue;
-      yield {
-        title: message`the assignment of ${say.group(group)} does not match its members' subscriptions`,
-        text: [
-          ...describeWrong(model, group, wrong),
-          unassigned.length > 0 &&
-            message`nobody was assigned ${say.topics(unassigned)}, although members of ${say.group(group)} subscribe to ${unassigned.length === 1 ? 'it' : 'them'}`,
-        ],
-        about: {
-          groups: [group],
-          topics: [...wrong.flatMap(({ subscribed, topic }) => [topic, ...subscribed]), ...unassigned],
-          clients: wrong.flatMap(({ participant }) => participant.member?.lastRequest.client ?? []),
-        },
-        count: wrong.length + unassigned.length,
-        first: rebalance.first,
-        last: lastRequest.answeredAt,
-        proof: rebalance.leader?.sync?.sentAt ?? null,
-        ...groupFields(membership),
-        evidence: { view: 'trace', resource: group, page: group },
-        harm: { kind: 'blocked', clients: wrong.length, millis },
-        subjects: [group],
-      };
+      const rebalance = latestRebalances.get(membership.group);
+      if (!rebalance?.isClassic) continue;
+
+      const finding = mismatchIn(model, membership, rebalance);
+      if (finding !== null) yield finding;
     }
   },
 };
 
+function mismatchIn(model: Model, membership: Membership, rebalance: Rebalance): Finding | null {
+  const { group, members, lastRequest } = membership;
+  const isSuperseded = members.some(({ generation }) => generation > (rebalance.generation ?? 0));
+  const millis = elapsed(rebalance.last, lastRequest.answeredAt);
+  if (isSuperseded || millis < LASTING_MILLIS) return null;
+
+  const wrongAssignments = rebalance.participants.flatMap((each) => wrongAssignmentOf(model, rebalance, each) ?? []);
+  const unassigned = unassignedTopics(model, rebalance);
+  if (wrongAssignments.length === 0 && unassigned.length === 0) return null;
+
+  return {
+    title: message`the assignment of ${say.group(group)} does not match its members' subscriptions`,
+    text: [
+      ...describeWrong(model, group, wrongAssignments),
+      unassigned.length > 0 &&
+        message`nobody was assigned ${say.topics(unassigned)}, although members of ${say.group(group)} subscribe to ${unassigned.length === 1 ? 'it' : 'them'}`,
+    ],
+    about: {
+      groups: [group],
+      topics: [...wrongAssignments.flatMap(({ subscribed, topic }) => [topic, ...subscribed]), ...unassigned],
+      clients: wrongAssignments.flatMap(({ participant }) => participant.member?.lastRequest.client ?? []),
+    },
+    count: wrongAssignments.length + unassigned.length,
+    first: rebalance.first,
+    last: lastRequest.answeredAt,
+    proof: rebalance.leader?.sync?.sentAt ?? null,
+    ...groupFields(membership),
+    evidence: { view: 'trace', resource: group, page: group },
+    harm: { kind: 'blocked', clients: wrongAssignments.length, millis },
+    subjects: [group],
+  };
+}
+
 function wrongAssignmentOf(model: Model, { group }: Rebalance, participant: Participant): WrongAssignment | null {
   const subscribed = subscribedTopics(model, participant);
   if (subscribed === null) return null;
+
   const assigned = assignedPartitions(model, participant);
-  const wanted = new Set(subscribed);
-  const topic = assigned.find((partition) => !wanted.has(partition.topic))?.topic;
+  const subscribedSet = new Set(subscribed);
+  const topic = assigned.find((partition) => !subscribedSet.has(partition.topic))?.topic;
   if (topic === undefined) return null;
+
   // A member that subscribes by pattern may read the topic anyway, which its commits show.
-  const lags = offsetsByGroup(model).get(group) ?? [];
-  if (lags.some((lag) => lag.member === participant.member && lag.topic === topic)) return null;
+  const offsets = offsetsByGroup(model).get(group) ?? [];
+  if (offsets.some((offset) => offset.member === participant.member && offset.topic === topic)) return null;
+
   return { participant, subscribed, topic, partitions: assigned.filter((partition) => partition.topic === topic) };
 }
 
 /** Existing topics that nobody was assigned, and that only members other than the leader subscribe to. */
 function unassignedTopics(model: Model, { leader, participants }: Rebalance): Topic[] {
   if (!leader?.topics || participants.some(({ assignment }) => assignment === undefined)) return [];
+
   const topicsOf = (participant: Participant) => subscribedTopics(model, participant) ?? [];
-  const assigned = participants.flatMap((each) => assignedPartitions(model, each).map(({ topic }) => topic));
-  const known = new Set([...topicsOf(leader), ...assigned]);
-  // Members mostly share one list of topics.
-  const subscribed = new Set([...groupBy(participants, ({ topics }) => topics).values()].flatMap(([first]) => topicsOf(first)));
-  return [...subscribed].filter((topic) => !known.has(topic) && topic.partitionCount);
+  const leaderTopics = new Set(topicsOf(leader));
+  const assignedTopics = new Set(participants.flatMap((each) => assignedPartitions(model, each).map(({ topic }) => topic)));
+
+  // Members mostly share one list of topics, so resolve each list only once.
+  const participantsByList = groupBy(participants, ({ topics }) => topics);
+  const groupTopics = new Set([...participantsByList.values()].flatMap(([first]) => topicsOf(first)));
+
+  const existingTopics = [...groupTopics].filter(({ partitionCount }) => partitionCount);
+  return existingTopics.filter((topic) => !leaderTopics.has(topic) && !assignedTopics.has(topic));
 }
 
 function describeWrong(model: Model, group: Group, [first, ...others]: readonly WrongAssignment[]): Sentences {
   if (first === undefined) return [];
+
   const { participant, subscribed, partitions } = first;
   const who = participant.member ? memberName(model, participant.member) : message`member ${say.quoted(participant.memberId)}`;
   return [

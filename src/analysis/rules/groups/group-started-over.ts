@@ -1,13 +1,14 @@
-import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { isNonEmpty } from '../../../base/collections.ts';
 import { elapsed, isAfter, type Span, spanOf } from '../../../request/instants.ts';
-import { literal, type Message, message } from '../../../wording/message.ts';
-import type { Membership } from '../../entities/memberships.ts';
-import { type CountedSpan, effectiveRebalances, isGone } from '../../entities/memberships.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import type { Group } from '../../entities/groups.ts';
+import { type CountedSpan, effectiveRebalances, isGone, type Membership } from '../../entities/memberships.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { burstsOf } from '../../inference/episodes.ts';
-import { endOf, rejoinLoops } from '../../inference/groups/rejoins.ts';
-import type { Member } from '../../model/members.ts';
-import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
+import { finalRequestOf } from '../../inference/groups/rejoin-chains.ts';
+import { rejoinLoops } from '../../inference/groups/rejoins.ts';
+import { type Member, POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { groupFields, rebalanced } from './shared/group-findings.ts';
@@ -42,19 +43,16 @@ function describe(model: Model, membership: Membership, rebalances: CountedSpan)
   const { group, members } = membership;
   const clients = members.map(({ request }) => request.client);
   const changes = changesDuring(model, members, rebalances);
-  const replaced = replacementText(changes, rebalances);
-  const events = replaced ? [replaced] : changeTexts(changes);
+  const { events, ...diagnosis } = isRollingDeployment(changes, rebalances) ? deploymentWording(group, changes) : otherWording(changes);
+  const title = rebalanced(group, rebalances);
+
   return {
-    title: rebalanced(group, rebalances),
+    title,
     text: [
-      message`${rebalanced(group, rebalances)}${events.length > 0 ? message`, while ${say.list(events)}` : ''}`,
+      events.length > 0 ? message`${title}, while ${say.list(events)}` : title,
       message`its members in the capture were ${say.clients(clients)}`,
     ],
-    probableCause: replaced && literal('this was a rolling deployment or restart'),
-    routine: replaced && message`a rolling deployment or restart of ${say.group(group)} (${replaced})`,
-    action: replaced
-      ? 'To avoid these rebalances, give each consumer its own stable group.instance.id. Its partitions then stay unread while it restarts.'
-      : `Unless the application was deployed or scaled at that time, look in its log for ${events.length > 0 ? 'why members come and go' : 'subscriptions that change'}.`,
+    ...diagnosis,
     about: { groups: [group], clients },
     ...rebalances,
     ...groupFields(membership),
@@ -62,48 +60,79 @@ function describe(model: Model, membership: Membership, rebalances: CountedSpan)
   };
 }
 
-/** The members that joined, and those that left or dropped out. */
-interface Changes {
+interface MemberChanges {
   readonly joined: readonly Member[];
+  /** The members that left or dropped out. */
   readonly gone: readonly Member[];
+  /** The members that joined and stayed. */
+  readonly added: readonly Member[];
 }
 
 /** Only the changes that can have caused a rebalance in this span. */
-function changesDuring(model: Model, members: readonly Member[], { first, last }: Span): Changes {
-  const isInTime = (member: Member, at: PacketPosition) => !isAfter(at, last) && !(elapsed(at, first) > member.sessionTimeoutMillis);
+function changesDuring(model: Model, members: readonly Member[], { first, last }: Span): MemberChanges {
+  const mayBeCause = ({ sentAt }: RequestInfo, maxDelayMillis: number) => {
+    const isTooEarly = elapsed(sentAt, first) > maxDelayMillis;
+    return !isTooEarly && !isAfter(sentAt, last);
+  };
+
   // A JoinGroup waits for the other members for at most the rebalance timeout, which is their `max.poll.interval.ms`.
-  const isJoinInTime = (at: PacketPosition) => !isAfter(at, last) && !(elapsed(at, first) > POLL_INTERVAL_MILLIS);
+  const joined = members.filter(({ isNew, generation, request }) => isNew && generation > 0 && mayBeCause(request, POLL_INTERVAL_MILLIS));
+  const gone = members.filter((member) => isGone(model, member) && mayBeCause(finalRequestOf(member), member.sessionTimeoutMillis));
+
+  const goneSet = new Set(gone);
+  return { joined, gone, added: joined.filter((member) => !goneSet.has(member)) };
+}
+
+/** Whether the old members left in an orderly way, new processes took their places in turn, and that accounts for the rebalances. */
+function isRollingDeployment({ joined, gone, added }: MemberChanges, rebalances: CountedSpan): boolean {
+  if (gone.length < MIN_REPLACED || added.length < MIN_REPLACED || !gone.every(hasLeft)) return false;
+
+  // The counts may differ by one, because the capture may begin or end between a join and a leave.
+  if (Math.abs(gone.length - added.length) > 1) return false;
+  if (rebalances.count > REBALANCES_PER_CHANGE * (joined.length + gone.length)) return false;
+
+  const joins = spanOf(added.map(({ request }) => request.sentAt));
+  const leaves = spanOf(gone.map((member) => finalRequestOf(member).sentAt));
+  const areInterleaved = isAfter(leaves.last, joins.first) && isAfter(joins.last, leaves.first);
+  const hasReplacementLeft = gone.some(({ isNew, request }) => isNew && isAfter(request.sentAt, leaves.first));
+  if (!areInterleaved || hasReplacementLeft) return false;
+
+  // A new process has a new connection. A consumer that polls too late leaves and joins again on the one that it already has.
+  const oldEndpoints = new Set(gone.map((member) => finalRequestOf(member).endpoint));
+  return added.every(({ request }) => !oldEndpoints.has(request.endpoint));
+}
+
+function hasLeft({ end }: Member): boolean {
+  return end?.how === 'left';
+}
+
+interface Wording extends Pick<Finding, 'probableCause' | 'routine' | 'action'> {
+  /** Clauses that say what happened during the rebalances. */
+  readonly events: readonly Message[];
+}
+
+function deploymentWording(group: Group, { added, gone }: MemberChanges): Wording {
+  const replacement = message`${say.number(added.length)} new members replaced ${say.number(gone.length)} old ones`;
   return {
-    joined: members.filter(({ isNew, generation, request }) => isNew && generation > 0 && isJoinInTime(request.sentAt)),
-    gone: members.filter((member) => isGone(model, member) && isInTime(member, endOf(member).sentAt)),
+    events: [replacement],
+    probableCause: message`this was a rolling deployment or restart`,
+    routine: message`a rolling deployment or restart of ${say.group(group)} (${replacement})`,
+    action:
+      'To avoid these rebalances, give each consumer its own stable group.instance.id. Its partitions then stay unread while it restarts.',
   };
 }
 
-const hasLeft = ({ end }: Member) => end?.how === 'left';
+/** `members joined 3 times`, `left once`. This counts events, because one consumer can be several members in a row. */
+function otherWording({ joined, gone }: MemberChanges): Wording {
+  const leaveCount = gone.filter(hasLeft).length;
+  const dropOutCount = gone.length - leaveCount;
 
-/** `members joined 3 times`, `left once`. They count events, because one consumer can be several members in a row. */
-function changeTexts({ joined, gone }: Changes): Message[] {
-  const left = gone.filter(hasLeft).length;
-  return Object.entries({ joined: joined.length, left, 'dropped out': gone.length - left })
-    .filter(([, count]) => count > 0)
-    .map(([what, count], index) => message`${index === 0 ? 'members ' : ''}${literal(what)} ${say.times(count)}`);
-}
+  const events: Message[] = [];
+  if (joined.length > 0) events.push(message`joined ${say.times(joined.length)}`);
+  if (leaveCount > 0) events.push(message`left ${say.times(leaveCount)}`);
+  if (dropOutCount > 0) events.push(message`dropped out ${say.times(dropOutCount)}`);
+  if (isNonEmpty(events)) events[0] = message`members ${events[0]}`;
 
-/**
- * `3 new members replaced 3 old ones`, if the changes are those of a rolling deployment and account for the rebalances. The old members
- * leave in an orderly way, and new processes take their places in turn and stay. The capture may begin or end between a join and a leave.
- */
-function replacementText({ joined, gone }: Changes, rebalances: CountedSpan): Message | null {
-  const old = new Set(gone);
-  const added = joined.filter((member) => !old.has(member));
-  if (Math.min(gone.length, added.length) < MIN_REPLACED || Math.abs(gone.length - added.length) > 1 || !gone.every(hasLeft)) return null;
-  if (rebalances.count > REBALANCES_PER_CHANGE * (joined.length + gone.length)) return null;
-  const joins = spanOf(added.map(({ request }) => request.sentAt));
-  const leaves = spanOf(gone.map((member) => endOf(member).sentAt));
-  const isInTurn = isAfter(leaves.last, joins.first) && isAfter(joins.last, leaves.first);
-  const hasNewOneLeft = gone.some(({ isNew, request }) => isNew && isAfter(request.sentAt, leaves.first));
-  // A consumer that polls too late leaves and joins again, on the connection that it already has.
-  const endpoints = new Set(gone.map((member) => endOf(member).endpoint));
-  if (!isInTurn || hasNewOneLeft || added.some(({ request }) => endpoints.has(request.endpoint))) return null;
-  return message`${say.number(added.length)} new members replaced ${say.number(gone.length)} old ones`;
+  const suspect = events.length > 0 ? 'why members come and go' : 'subscriptions that change';
+  return { events, action: `Unless the application was deployed or scaled at that time, look in its log for ${suspect}.` };
 }

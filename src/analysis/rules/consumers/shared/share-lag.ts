@@ -15,24 +15,28 @@ const MIN_GROWTH_FACTOR = 1.5;
 
 /** The findings of `lag-growing` about share groups, from the first and the last lag that a broker reported. They are notices. */
 export function* growingShareLags(model: Model): Generator<Finding> {
-  const known = shareOffsetsIn(model).filter(({ first, latest }) => first.lag !== null && latest.lag !== null);
-  for (const offsets of groupByFields(known, ({ group, topic }) => [group, topic])) {
+  const offsetsWithLag = shareOffsetsIn(model).filter(({ first, latest }) => first.lag !== null && latest.lag !== null);
+  for (const offsets of groupByFields(offsetsWithLag, ({ group, topic }) => [group, topic])) {
     const [{ group, topic }] = offsets;
-    const from = sumOf(offsets, ({ first }) => first.lag ?? 0);
-    const to = sumOf(offsets, ({ latest }) => latest.lag ?? 0);
+    const firstLag = sumOf(offsets, ({ first }) => first.lag ?? 0);
+    const latestLag = sumOf(offsets, ({ latest }) => latest.lag ?? 0);
     const requests = offsets.flatMap(({ first, latest }) => [first.request, latest.request]);
     const { first, last } = spanOf(requests);
     const millis = elapsed(first, last);
+
     const minGrowth = MIN_GROWTH_RECORDS * Math.max(1, millis / WINDOW_MILLIS);
-    if (to - from < minGrowth || to < from * MIN_GROWTH_FACTOR || !(millis >= MIN_RISE_SECONDS * 1000)) continue;
+    const hasGrown = latestLag - firstLag >= minGrowth && latestLag >= firstLag * MIN_GROWTH_FACTOR;
+    const isLongEnough = millis >= MIN_RISE_SECONDS * 1000;
+    if (!hasGrown || !isLongEnough) continue;
+
     yield findingFrom(requests, {
-      title: message`the lag of share ${say.group(group)} on ${say.topic(topic)} grew to ${say.pluralize(to, 'record')}`,
+      title: message`the lag of share ${say.group(group)} on ${say.topic(topic)} grew to ${say.pluralize(latestLag, 'record')}`,
       seen: [
-        message`the broker reported a lag of ${say.pluralize(from, 'record')} in ${say.partitions(offsets.map(({ partition }) => partition))}, and of ${say.number(to)} after ${say.duration(millis)}`,
+        message`the broker reported a lag of ${say.pluralize(firstLag, 'record')} in ${say.partitions(offsets.map(({ partition }) => partition))}, and of ${say.number(latestLag)} after ${say.duration(millis)}`,
       ],
       action: 'Speed up the processing, or add members. A share group can use more members than the topic has partitions.',
       about: { groups: [group], topics: [topic], clients: [] },
-      count: to - from,
+      count: latestLag - firstLag,
       resource: group,
       evidence: { view: 'lines', apis: apiKeysOf('DescribeShareGroupOffsets'), resource: group },
     });

@@ -16,10 +16,11 @@ export function shortName({ request, group }: Consumer): Message {
 
 /** `client "worker-1" of group "billing"`, `clients "a" and "b" of group "billing" and client "c"` */
 export function fullNames(consumers: readonly Consumer[]): Message {
-  const names = Array.from(
-    groupBy(consumers, ({ group }) => group),
-    ([group, same]) => say.joined(' of ', say.clients(same.map(({ request }) => request.client)), group && say.group(group)),
-  );
+  const consumersByGroup = groupBy(consumers, ({ group }) => group);
+  const names = Array.from(consumersByGroup, ([group, groupConsumers]) => {
+    const clients = say.clients(groupConsumers.map(({ request }) => request.client));
+    return group === null ? clients : message`${clients} of ${say.group(group)}`;
+  });
   return say.list(names);
 }
 
@@ -28,8 +29,8 @@ export function aboutConsumers(consumers: readonly Consumer[]): Required<Pick<Ab
 }
 
 /** For titles: `1 partition of topic "a"`, `9 partitions of 3 topics` */
-export function countedPartitions(all: readonly Partition[]): Message {
-  const [first, ...others] = new Set(all.map(({ topic }) => topic));
+export function countedPartitions(partitions: readonly Partition[]): Message {
+  const [first, ...others] = new Set(partitions.map(({ topic }) => topic));
   const topics = first && others.length === 0 ? say.topic(first) : say.pluralize(others.length + 1, 'topic');
-  return message`${say.pluralize(new Set(all).size, 'partition')} of ${topics}`;
+  return message`${say.pluralize(new Set(partitions).size, 'partition')} of ${topics}`;
 }

@@ -1,0 +1,182 @@
+import { groupByFields, groupByFieldsWithin, isNonEmpty, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Group } from '../../entities/groups.ts';
+import { type CommittedOffset, commitTimes, committedOffsetsOf, knownSince, lagAt } from '../../entities/offsets.ts';
+import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
+import type { PartitionLog, Topic } from '../../entities/topics.ts';
+import type { Model } from '../../model/model.ts';
+import { byTime, type Gauge, type Point, secondsAt, secondsOf } from '../../model/series.ts';
+import { replacementsOf } from '../requests/replacements.ts';
+import { MIN_RISE_SECONDS, risesIn } from '../trend.ts';
+import { lastRecordsTime } from './consumers.ts';
+import { isLogEndOld } from './lag-coverage.ts';
+import { committedOffsetsOfConsumer } from './partition-consumers.ts';
+
+// Measures the lag of groups and consumers over time. Times are seconds since 1970.
+
+/** The lag of one group, or of one consumer, in one topic. */
+export interface TopicLag {
+  readonly requests: NonEmpty<RequestInfo>;
+  readonly group: Group | null;
+  readonly topic: Topic;
+  readonly partitions: readonly PartitionLag[];
+}
+
+export interface PartitionLag {
+  readonly log: PartitionLog | undefined;
+  /** Those of different partitions are taken at different times. */
+  readonly measurements: readonly Point[];
+  /** The series that the measurements come from. */
+  readonly sources: readonly (Gauge | null | undefined)[];
+  /** The time from which {@link at} is known. */
+  readonly since: number;
+  /** The lag at any time, also between two measurements. */
+  at(time: number): number;
+}
+
+export function* topicLagsOf(model: Model): Generator<TopicLag> {
+  for (const topicLag of lagsFromCommits(model)) yield* splitAtReplacements(model, topicLag);
+  for (const topicLag of lagsFromFetches(model)) yield* splitAtReplacements(model, topicLag);
+}
+
+/** Measures lag at each commit. The lag of any group rises between two commits, so only the lag that remains after a commit counts. */
+function* lagsFromCommits(model: Model): Generator<TopicLag> {
+  // A rise needs two measurements of a partition. Grouping the other topics too would take much memory in a large cluster.
+  const wasSeenTwice = ({ commits, committed }: CommittedOffset) => commits > 1 || committed.first?.time !== secondsAt(committed.seen);
+  const topics = new Set(
+    committedOffsetsOf(model)
+      .filter(wasSeenTwice)
+      .map(({ topic }) => topic),
+  );
+  const offsets = committedOffsetsOf(model).filter(
+    (offset) => topics.has(offset.topic) && offset.commits > 0 && knownSince(offset) !== null,
+  );
+
+  const offsetsPerTopicAndGroup = groupByFieldsWithin(
+    offsets,
+    ({ topic }) => topic,
+    ({ group }) => group.serial,
+  );
+  for (const groupOffsets of offsetsPerTopicAndGroup) {
+    const [{ group, topic }] = groupOffsets;
+    const requests = groupOffsets.flatMap(({ committer }) => committer ?? []);
+    if (isNonEmpty(requests)) yield { requests, group, topic, partitions: groupOffsets.map((offset) => lagOfOffset(model, offset)) };
+  }
+}
+
+function lagOfOffset(model: Model, offset: CommittedOffset): PartitionLag {
+  const { log, committed } = offset;
+  const since = knownSince(offset) ?? 0;
+  const at = (time: number) => lagAt(offset, time);
+
+  const isLagKnownAt = (time: number) => time >= since && log !== undefined && !isLogEndOld(model, log, time, committed);
+  const measurements = commitTimes(offset)
+    .filter(isLagKnownAt)
+    .map((time) => ({ time, value: at(time) }));
+  return { log, measurements, sources: [committed, log?.highWatermark], since, at };
+}
+
+/**
+ * Measures lag at each Fetch, for consumers without captured commits. A capture at one broker has the commits of only those groups that the
+ * broker coordinates. A position describes one partition on one connection, and its `behind` is the lag at each response with records.
+ */
+function* lagsFromFetches(model: Model): Generator<TopicLag> {
+  const withChangingLag = positionsOf(model).filter(({ behind }) => behind?.first?.time !== behind?.last?.time);
+  const positionsPerTopicAndClient = groupByFieldsWithin(
+    withChangingLag,
+    ({ topic }) => topic,
+    ({ request }) => request.client.serial,
+  );
+  const hasCommits = (position: FetchPosition) => committedOffsetsOfConsumer(model, position).some(({ commits }) => commits > 0);
+
+  for (const positions of [...positionsPerTopicAndClient].flatMap(splitByProcess)) {
+    if (readingMillisOf(positions) < MIN_RISE_SECONDS * 1000 || positions.some(hasCommits)) continue;
+
+    // A consumer has another position in a partition after each change of its leader.
+    const partitions = groupByFields(positions, ({ partition }) => partition).map(lagOfConsumer);
+
+    // Each partition may return its backlog in one response, as after a broker's outage. Such jumps at different times would look like a
+    // steady rise of the total, so at least one partition must have a rise of its own.
+    const hasRisingPartition = partitions.some(({ measurements }) => risesIn(measurements).length > 0);
+    if (hasRisingPartition) yield { requests: [positions[0].request], group: null, topic: positions[0].topic, partitions };
+  }
+}
+
+/** Connections that read the same partition at the same time are processes that share a client id. */
+function splitByProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosition>[] {
+  const hasSeveralProcesses = groupByFields(positions, ({ partition }) => partition).some(overlapInTime);
+  return hasSeveralProcesses ? groupByFields(positions, ({ request }) => request.endpoint) : [positions];
+}
+
+/** Whether a connection still got records after the next one had begun to fetch. */
+function overlapInTime(positions: readonly FetchPosition[]): boolean {
+  return positions.some(({ behind }, index) => {
+    const next = positions[index + 1];
+    return next !== undefined && behind !== null && elapsed(next.request.sentAt, behind.seen) > 0;
+  });
+}
+
+/** The time from the first Fetch to the last response with records. */
+function readingMillisOf(positions: readonly FetchPosition[]): number {
+  const spans = positions.map(({ request, behind }) => ({ first: request.sentAt, last: behind?.seen ?? request.answeredAt }));
+  const { first, last } = spanOf(spans);
+  return elapsed(first, last);
+}
+
+/** `positions` are those of one consumer in one partition. */
+function lagOfConsumer(positions: NonEmpty<FetchPosition>): PartitionLag {
+  const { log } = positions[0].partition;
+  const measurements = positions.flatMap(lagAtFetches).sort(byTime);
+  const lastResponseAt = maxOf(positions, lastRecordsTime);
+
+  const at = (time: number) => {
+    // Before a measurement, the lag was lower by the records that had yet to be written.
+    const next = measurements.find((point) => point.time >= time);
+    if (next !== undefined) return Math.max(0, next.value - recordsWrittenBetween(log, time, next.time));
+
+    const lastLag = measurements.at(-1)?.value ?? 0;
+    if (time <= lastResponseAt) return lastLag;
+
+    // After its last response the partition may have gone to another consumer, so the lag doesn't grow further.
+    const unreadRecords = Math.max(0, logEndAt(log, time) - maxOf(positions, ({ deliveredTo }) => deliveredTo));
+    return Math.min(lastLag, unreadRecords);
+  };
+  return { log, measurements, sources: positions.map(({ behind }) => behind), since: 0, at };
+}
+
+/** The lag at each response with records. If the first response was empty, the lag was 0 at that time. */
+function lagAtFetches({ request, behind }: FetchPosition): Point[] {
+  const points = behind?.samples() ?? [];
+  const firstResponseAt = secondsOf(request.answeredAt);
+  const wasFirstResponseEmpty = isNonEmpty(points) && firstResponseAt < points[0].time;
+  return wasFirstResponseEmpty ? [{ time: firstResponseAt, value: 0 }, ...points] : points;
+}
+
+export function recordsWrittenBetween(log: PartitionLog | undefined, from: number, to: number): number {
+  return logEndAt(log, to) - logEndAt(log, from);
+}
+
+function logEndAt(log: PartitionLog | undefined, time: number): number {
+  return log?.highWatermark.at(time) ?? log?.highWatermark.first?.value ?? 0;
+}
+
+/** The offsets of a topic that was created again have nothing to do with those of the old one. */
+function splitAtReplacements(model: Model, topicLag: TopicLag): TopicLag[] {
+  const replacements = replacementsOf(model, topicLag.topic);
+  if (replacements.length === 0) return [topicLag];
+
+  // Each version of the topic lasts from the end of one replacement to the start of the next.
+  const starts = [0, ...replacements.map(({ last }) => secondsOf(last))].sort((one, other) => one - other);
+  const ends = replacements.map(({ first }) => secondsOf(first)).sort((one, other) => one - other);
+
+  return starts.map((start, index) => {
+    const end = ends[index] ?? Number.POSITIVE_INFINITY;
+    return { ...topicLag, partitions: topicLag.partitions.flatMap((lag) => lagBetween(lag, start, end) ?? []) };
+  });
+}
+
+function lagBetween(lag: PartitionLag, start: number, end: number): PartitionLag | null {
+  const measurements = lag.measurements.filter(({ time }) => time >= start && time <= end);
+  return isNonEmpty(measurements) ? { ...lag, measurements, since: Math.max(lag.since, measurements[0].time) } : null;
+}

@@ -1,0 +1,89 @@
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import { HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
+import type { Removal } from './removals.ts';
+import { POLL_KEY, pollLimitOf, sendsPollInterval, timeoutSourceOf } from './timeouts.ts';
+
+// A capture doesn't show the calls of `poll()`. This file finds the events that usually accompany a poll, and a member's poll interval.
+
+/** A poll may come a little before or after a Fetch response, and librdkafka checks the interval only twice a second. */
+export const POLL_TOLERANCE_MILLIS = 750;
+
+/** The time that has passed since an event that may have been a member's last poll. */
+export interface PollGap {
+  /** The last Fetch that returned records, the last commit that advanced an offset, or the assignment. */
+  readonly since: 'fetch' | 'commit' | 'assignment';
+  readonly millis: number;
+}
+
+/** The times until `end` from when the member last got records, and from when it got its partitions, as far as they are known. */
+export function pollGapsUntil({ fetchedAt, assignment, request: firstRequest, isNew }: Member, end: PacketPosition): PollGap[] {
+  const gaps: PollGap[] = [];
+  if (fetchedAt !== null) {
+    const belongsToPreviousMembership = isNew && isAfter(firstRequest.sentAt, fetchedAt);
+    if (!belongsToPreviousMembership) gaps.push({ since: 'fetch', millis: elapsed(fetchedAt, end) });
+  }
+
+  if (assignment !== null) gaps.push({ since: 'assignment', millis: elapsed(assignment.since, end) });
+  else if (isNew) gaps.push({ since: 'assignment', millis: elapsed(firstRequest.answeredAt, end) });
+  return gaps;
+}
+
+/** The time from the member's last progress until it left. The commit that a consumer sends as it gives up its partitions doesn't count. */
+export function gapSinceCommit(member: Member, leftAt: PacketPosition): PollGap | null {
+  const { advancedAt: lastCommitAt, advancedBefore: previousCommitAt } = member;
+  for (const committedAt of [lastCommitAt, previousCommitAt]) {
+    const millis = elapsed(committedAt, leftAt);
+    if (millis > POLL_TOLERANCE_MILLIS) return { since: 'commit', millis };
+  }
+
+  // With two commits just before it left, the member made progress until the end.
+  return previousCommitAt === null ? null : { since: 'commit', millis: 0 };
+}
+
+/** Whether a gap is as long as the poll interval. The tolerance is smaller for very short intervals. */
+export function equalsInterval({ millis }: PollGap, intervalMillis: number): boolean {
+  return Math.abs(millis - intervalMillis) <= Math.min(POLL_TOLERANCE_MILLIS, intervalMillis / 4);
+}
+
+interface TimeoutEvidence {
+  readonly gaps: readonly PollGap[];
+  /** The member gave a poll timeout as its reason for leaving. */
+  readonly hasStatedReason: boolean;
+}
+
+/** The rebalance timeout of a join, if the client library sends its poll interval in that field; otherwise null. */
+export function pollIntervalOf(model: Model, member: Member, { gaps, hasStatedReason }: TimeoutEvidence): number | null {
+  const source = timeoutSourceOf(model, member);
+  if (source === undefined) return null;
+
+  const { pollIntervalMillis: rebalanceTimeoutMillis, sessionTimeoutMillis, lastRequest } = source;
+  const isPollInterval = sendsPollInterval(model, lastRequest.client);
+  if (isPollInterval !== null) return isPollInterval ? rebalanceTimeoutMillis : null;
+
+  // The library is unknown. A value that equals the session timeout needs confirmation: aiokafka sends its session timeout there by
+  // default, and version 0 of JoinGroup has no such field.
+  if (rebalanceTimeoutMillis !== sessionTimeoutMillis) return rebalanceTimeoutMillis;
+  const isConfirmed = hasStatedReason || gaps.some((gap) => equalsInterval(gap, rebalanceTimeoutMillis));
+  return isConfirmed ? rebalanceTimeoutMillis : null;
+}
+
+/**
+ * The poll interval of a member whose heartbeats stopped about that long after it got records or partitions; otherwise null. A static
+ * member doesn't leave after a poll timeout (KIP-345), and librdkafka with KIP-848 leaves only at the next poll, so their sessions expire.
+ */
+export function pollIntervalCausingRemoval(model: Model, { member, first: lastRequestAt, timeout }: Removal): number | null {
+  const wouldHaveLeft = member.instanceId === null && member.protocol !== 'consumer';
+  if (wouldHaveLeft || pollLimitOf(model, member) !== POLL_KEY) return null;
+
+  const gaps = pollGapsUntil(member, lastRequestAt);
+  const intervalMillis = pollIntervalOf(model, member, { gaps, hasStatedReason: false });
+  if (intervalMillis === null) return null;
+
+  // The last heartbeat comes up to one heartbeat interval before the poll interval expires.
+  const heartbeatMillis = member.heartbeatIntervalMillis ?? (timeout?.millis ?? 0) / HEARTBEATS_PER_SESSION;
+  const minMillis = intervalMillis - heartbeatMillis - POLL_TOLERANCE_MILLIS;
+  const maxMillis = intervalMillis + POLL_TOLERANCE_MILLIS;
+  return gaps.some(({ millis }) => millis > minMillis && millis < maxMillis) ? intervalMillis : null;
+}

@@ -1,0 +1,155 @@
+import { isNonEmpty, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import type { Instant } from '../../../contract/time.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
+import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
+import { assignedPartitions } from '../../entities/assignments.ts';
+import { connectionOf } from '../../entities/connections.ts';
+import { type Membership, memberships } from '../../entities/memberships.ts';
+import type { Partition } from '../../entities/topics.ts';
+import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
+import { isCapturedAtServer } from '../capture-point.ts';
+import { wouldShow } from '../coverage.ts';
+import { type Expiry, expiriesOf } from './expiries.ts';
+import { type Rebalance, rebalancesOf } from './rebalances.ts';
+
+// Finds out what each slow rebalance waited for. A rebalance begins at `first`, its JoinGroup phase ends at `joinedAt`, and its SyncGroup
+// phase at `syncedAt`.
+
+/** Members learn of a rebalance by their next heartbeat, within 3 to 5 s by default. */
+const SLOW_MILLIS = 10_000;
+
+/** What a rebalance waited for. */
+type WaitReason =
+  // The SyncGroup phase.
+  | 'leader-never-synced'
+  | 'leader-slow'
+  | 'sync-unanswered'
+  | 'sync-answered-late'
+  // Before the rebalance, the session of a member had to expire.
+  | 'member-disconnected'
+  | 'member-silent'
+  // The JoinGroup phase, or the revocation of the consumer protocol.
+  | 'revoked-late'
+  | 'rejoined-late'
+  | 'alive-without-rejoin'
+  | 'gone-without-leave'
+  | 'static-member-gone'
+  // The JoinGroup phase, if no member in the capture explains it.
+  | 'coordinator'
+  | 'unseen-member'
+  | 'only-new-members';
+
+export interface RebalanceWait {
+  readonly rebalance: Rebalance;
+  readonly reason: WaitReason;
+  readonly millis: number;
+  /** The members that the rebalance waited for. */
+  readonly members: readonly Member[];
+  /** When the wait began, if that was before the rebalance. */
+  readonly since?: PacketPosition;
+  /** The partitions of those members, which nobody reads meanwhile. */
+  readonly partitions?: readonly Partition[];
+}
+
+/** The longest wait of each slow rebalance. */
+export function slowRebalanceWaits(model: Model): RebalanceWait[] {
+  return rebalancesOf(model).flatMap((rebalance) => {
+    const slowWaits = waitsOf(model, rebalance).filter(({ millis }) => millis >= SLOW_MILLIS);
+    return isNonEmpty(slowWaits) ? [longestRebalanceWait(slowWaits)] : [];
+  });
+}
+
+export function longestRebalanceWait(waits: NonEmpty<RebalanceWait>): RebalanceWait {
+  return waits.reduce((one, other) => (other.millis > one.millis ? other : one));
+}
+
+function waitsOf(model: Model, rebalance: Rebalance): RebalanceWait[] {
+  const joinWait = rebalance.isClassic ? waitForJoins(model, rebalance) : waitForRevocation(rebalance);
+  const expiries = expiriesOf(model).get(rebalance) ?? [];
+  const expiryWaits = expiries.map((expiry) => waitForExpiry(model, expiry));
+  return [joinWait, waitForSync(model, rebalance), ...expiryWaits].filter((wait) => wait !== null);
+}
+
+function waitForJoins(model: Model, rebalance: Rebalance): RebalanceWait | null {
+  const { first, joinedAt, participants, late, absent, retained: absentStaticMembers } = rebalance;
+  const wait = { rebalance, millis: elapsed(first, joinedAt) };
+
+  if (absentStaticMembers.length > 0) {
+    const ids = new Set(absentStaticMembers.map(({ id }) => id));
+    const partitions = participants.filter(({ memberId }) => ids.has(memberId)).flatMap((each) => assignedPartitions(model, each));
+    return { ...wait, reason: 'static-member-gone', members: absentStaticMembers, partitions };
+  }
+  if (late.length > 0) return { ...wait, reason: 'rejoined-late', members: late };
+
+  const aliveMembers = absent.filter(({ lastRequest }) => isAfter(lastRequest.sentAt, first));
+  if (aliveMembers.length > 0) return { ...wait, reason: 'alive-without-rejoin', members: aliveMembers };
+  if (absent.length > 0) return { ...wait, reason: 'gone-without-leave', members: absent };
+  return waitForCoordinator(model, rebalance);
+}
+
+/** The wait for the JoinGroup responses, if no member in the capture explains it. */
+function waitForCoordinator(model: Model, rebalance: Rebalance): RebalanceWait | null {
+  const { server, first, joinedAt, participants } = rebalance;
+  const joins = participants.flatMap(({ join }) => join ?? []);
+  const wouldShowResponses = joins.every((join) => wouldShow(model, join, join.sentAt, joinedAt));
+  if (joins.length === 0 || !wouldShowResponses) return null;
+
+  // Each member that joins an empty group extends the initial delay, so only the time after the last join counts.
+  const lastJoinAt = spanOf(joins.map(({ sentAt }) => sentAt)).last;
+  const wait = { rebalance, members: [], millis: elapsed(lastJoinAt, joinedAt) };
+  const hasOldMember = participants.some(({ isNew }) => isNew === false);
+  if (!hasOldMember) return { ...wait, reason: 'only-new-members' };
+
+  // A capture at the coordinator lacks only the members that fell silent before it began.
+  const sessionMillis = maxOf(participants, ({ member }) => member?.sessionTimeoutMillis ?? 0);
+  const mayLackMember = !isCapturedAtServer(model, server) || elapsed(model.capture.start, first) < sessionMillis;
+  return { ...wait, reason: mayLackMember ? 'unseen-member' : 'coordinator' };
+}
+
+function waitForRevocation(rebalance: Rebalance): RebalanceWait | null {
+  const millis = maxOf(rebalance.participants, ({ revocationMillis }) => revocationMillis ?? 0);
+  const slowestParticipants = rebalance.participants.filter(({ revocationMillis }) => revocationMillis === millis);
+  const members = slowestParticipants.flatMap(({ member }) => member ?? []);
+  return members.length > 0 ? { rebalance, reason: 'revoked-late', members, millis } : null;
+}
+
+/** The wait for the leader's SyncGroup or for the response to it, whichever was longer. */
+function waitForSync(model: Model, rebalance: Rebalance): RebalanceWait | null {
+  const { joinedAt, syncedAt, leader, unsynced } = rebalance;
+  if (!leader?.member) return null;
+
+  const { member, join, sync } = leader;
+  const wait = { rebalance, members: [member] };
+  if (unsynced.includes(member))
+    return { ...wait, reason: 'leader-never-synced', millis: elapsed(joinedAt, followersWaitedUntil(model, rebalance)) };
+  if (join === undefined || sync === undefined) return null;
+
+  const assignmentMillis = elapsed(join.answeredAt, sync.sentAt);
+  const responseMillis = elapsed(sync.sentAt, syncedAt);
+  if (responseMillis > assignmentMillis) {
+    const reason = wasLeftWaiting(sync.responseState) ? 'sync-unanswered' : 'sync-answered-late';
+    return { ...wait, reason, millis: responseMillis };
+  }
+  return { ...wait, reason: 'leader-slow', millis: assignmentMillis };
+}
+
+/** Until when the other members waited for a leader that never sent its SyncGroup. */
+function followersWaitedUntil(model: Model, { group, generation, participants, last }: Rebalance): Instant {
+  const { members, lastRequest } = memberships(model).get(group) as Membership;
+  const hasUnansweredSync = participants.some(({ sync }) => sync !== undefined && wasLeftWaiting(sync.responseState));
+  const isStillWaiting = hasUnansweredSync && members.every((member) => member.generation <= (generation ?? 0));
+  return isStillWaiting ? lastRequest.answeredAt : last;
+}
+
+/** The time from a member's last activity until the others went on without it. */
+function waitForExpiry(model: Model, { member, rebalance, partitions }: Expiry): RebalanceWait {
+  const connection = connectionOf(model, member.lastRequest);
+  const closedAt = connection?.outcome === 'closed-by-client' ? connection.ended : null;
+  const hasDisconnected = closedAt !== null && isAfter(rebalance.first, closedAt);
+
+  const since = hasDisconnected ? closedAt : member.lastRequest.answeredAt;
+  const reason = hasDisconnected ? 'member-disconnected' : 'member-silent';
+  return { rebalance, reason, members: [member], millis: elapsed(since, rebalance.first), since, partitions };
+}

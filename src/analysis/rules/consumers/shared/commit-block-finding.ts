@@ -1,0 +1,104 @@
+import { type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import { type Doubt, type Finding, findingFrom } from '../../../findings/rule.ts';
+import { tooShortToTell } from '../../../findings/wording/doubts.ts';
+import { offsetsInPartitions } from '../../../findings/wording/partition-offsets.ts';
+import type { CommitBlock } from '../../../inference/consumers/commit-blocks.ts';
+import { lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
+import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
+import { instantAt } from '../../../model/series.ts';
+import * as say from '../../../wording/say.ts';
+import { failingRecordAdvice, HARMLESS_RETRY_MILLIS, whereStuck } from './failing-records.ts';
+
+// The finding of `consumer-stuck` about a `CommitBlock`: a partition that a consumer has fetched but does not commit, while it commits its
+// other partitions.
+
+const commitApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit');
+
+/** `blocks` are of one group and topic. The first that is certainly a problem serves as the example. */
+export function describeCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {
+  const block = blocks.find((each) => doubtAbout(each) === null) ?? blocks[0];
+  const { committedOffset, offset, position, advanced, survivedRestart } = block;
+  const { group, topic, partition } = committedOffset;
+  const { client } = position.request;
+
+  const stuckOffsets = blocks.map((each) => ({ partition: each.committedOffset.partition, offset: each.offset }));
+  const doubt = doubtAbout(block);
+  const isRecordCaptured = position.deliveredFrom <= offset;
+  const title = message`${say.group(group)} is stuck ${whereStuck(stuckOffsets)}`;
+
+  return findingFrom([position.request], {
+    title,
+    seen: [
+      fetchSentence(block, blocks.length),
+      survivedRestart && message`the consumer stopped at the same offset before and after it restarted or rejoined`,
+    ],
+    more: [
+      blocks.length > 1 && message`the group commits nothing beyond ${offsetsInPartitions(stuckOffsets)}`,
+      message`the group advanced in ${say.partitions(advanced.map((each) => each.partition))}`,
+      !isRecordCaptured && message`the record at offset ${offset} was fetched before the capture began`,
+    ],
+    ...causeAndAdvice(block, blocks.length),
+    ...doubt,
+    about: { clients: [client], groups: [group], topics: unique([committedOffset, ...advanced], (each) => each.topic) },
+    count: sumOf(blocks, (each) => each.position.furthest - each.offset),
+    first: instantAt(block.from),
+    last: instantAt(block.to),
+    proof: committedOffset.committed.seen,
+    resource: topic,
+    evidence: isRecordCaptured
+      ? { view: 'record', partition, offset, clients: [client] }
+      : { view: 'lines', apis: commitApis, resource: group },
+    stalled: stuckOffsets.map((each) => each.partition),
+    harm: doubt === null ? { kind: 'blocked', clients: 1, millis: lengthOf(block) * 1000, effect: title } : null,
+    subjects: [client, group],
+  });
+}
+
+/** Why the capture can't show that a block is a problem; null if it can. */
+function doubtAbout(block: CommitBlock): Doubt | null {
+  const { survivedRestart, isFetching, isOverdue } = block;
+  if (survivedRestart) return null;
+
+  if (!isFetching) {
+    if (lengthOf(block) >= RESTART_SECONDS) return null;
+    return tooShortToTell(message`whether the consumer only paused the partition`, say.duration(RESTART_SECONDS * 1000));
+  }
+  if (!isOverdue) {
+    return {
+      doubt: message`the capture cannot tell whether the consumer just commits this partition rarely`,
+      actionInDoubt: message`check with kafka-consumer-groups --describe whether the committed offset has advanced since`,
+    };
+  }
+
+  if (lengthOf(block) * 1000 >= HARMLESS_RETRY_MILLIS) return null;
+  return tooShortToTell(message`whether a record just takes long to process`, say.duration(HARMLESS_RETRY_MILLIS));
+}
+
+function fetchSentence(block: CommitBlock, blockCount: number): Message {
+  const { committedOffset, position } = block;
+  const partition = blockCount === 1 ? '' : message`partition ${committedOffset.partition.index} `;
+  const fetchClause = message`${say.client(position.request.client)} fetched ${partition}up to offset ${position.furthest - 1}`;
+  return message`${fetchClause}, but its commit did not move for ${say.duration(lengthOf(block) * 1000)}, while other partitions advanced`;
+}
+
+function causeAndAdvice(block: CommitBlock, blockCount: number): Pick<Finding, 'probableCause' | 'action'> {
+  const { committedOffset, offset, position, survivedRestart, isFetching } = block;
+  const { group, partition } = committedOffset;
+  const { client } = position.request;
+
+  const mayBePaused = !survivedRestart && !isFetching;
+  if (mayBePaused || doubtAbout(block) !== null)
+    return { action: message`look in ${say.client(client)} for a pause() without a resume(), or for a record that it is still processing` };
+
+  if (blockCount > 1)
+    return {
+      probableCause: message`the application fails on a record at one of these offsets`,
+      action: failingRecordAdvice(client, group),
+    };
+  return {
+    probableCause: message`the application fails on the record at offset ${offset}`,
+    action: failingRecordAdvice(client, group, { partition, offset }),
+  };
+}

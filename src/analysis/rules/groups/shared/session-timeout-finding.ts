@@ -1,0 +1,159 @@
+import { type NonEmpty, sumOf } from '../../../../base/collections.ts';
+import { spanOf } from '../../../../request/instants.ts';
+import type { Client } from '../../../../request/request-info.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import type { Group } from '../../../entities/groups.ts';
+import type { Membership } from '../../../entities/memberships.ts';
+import type { Finding, OwnFields } from '../../../findings/rule.ts';
+import { clientSetting, commonLibrary } from '../../../findings/wording/client-settings.ts';
+import { inSentences } from '../../../findings/wording/sentences.ts';
+import { pollIntervalCausingRemoval } from '../../../inference/groups/poll-intervals.ts';
+import type { Removal } from '../../../inference/groups/removals.ts';
+import { successorOf, timeoutSourceOf } from '../../../inference/groups/timeouts.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../wording/say.ts';
+import { howOften, type LoopRebalances, latePollAdvice, timeoutFields } from './timeout-findings.ts';
+
+// The finding of `group-unsettled` about members that the coordinator removed, because they sent no heartbeat within the session timeout.
+
+/** The periods in which members of one group sent no heartbeat for longer than their session timeout. */
+interface HeartbeatGaps {
+  readonly group: Group;
+  readonly clients: readonly Client[];
+  /** The error codes with which the coordinator refused these members. */
+  readonly errors: readonly number[];
+  readonly count: number;
+  readonly longest: Removal;
+}
+
+/** An expired session is a problem, because nobody read the member's partitions meanwhile, unless it had none. */
+export function describeRemovals(model: Model, membership: Membership, removals: NonEmpty<Removal>, loop: LoopRebalances | null): Finding {
+  const longest = removals.reduce((one, other) => (other.millis > one.millis ? other : one));
+  const span = spanOf(removals.flatMap((each) => [each, each.request]));
+  const fields = timeoutFields(model, membership, removals, span, loop);
+  const { clients, errors } = fields.about;
+
+  const explanation = explain(model, removals, { group: membership.group, clients, errors, count: removals.length, longest });
+  const hasRejoined = errors.length > 0 && successorOf(model, longest.member) !== undefined;
+  const rejoinSentence = hasRejoined && message`the same process then joined again as a new member`;
+
+  const harmfulRemovals = removals.filter(({ member }) => member.assignment?.partitions !== 0);
+  const millisPerClient = sumOf(harmfulRemovals, ({ millis }) => millis) / clients.length;
+
+  return {
+    ...explanation,
+    ...fields,
+    more: [...(explanation.more ?? []), rejoinSentence, ...fields.more],
+    harm: millisPerClient > 0 ? { kind: 'blocked', clients: clients.length, millis: millisPerClient, effect: explanation.title } : null,
+  };
+}
+
+/** The title, the cause and the advice. */
+function explain(model: Model, removals: readonly Removal[], gaps: HeartbeatGaps): OwnFields {
+  for (const removal of removals) {
+    const pollMillis = pollIntervalCausingRemoval(model, removal);
+    if (pollMillis !== null) return { ...describeLatePoll(gaps, pollMillis), action: latePollAdvice(model, gaps.clients) };
+  }
+
+  const action = sessionAdvice(model, gaps);
+  if (removals.every(({ wasAlreadyRemoved }) => wasAlreadyRemoved)) return { ...describeGapAfterRemoval(gaps), action };
+  return { ...describeExpiry(gaps), action };
+}
+
+/** KafkaJS sends no heartbeats while a handler runs, and aiokafka sends them from the event loop. Others send them in the background. */
+function sessionAdvice(model: Model, gaps: HeartbeatGaps): Message {
+  const { clients } = gaps;
+  const who = say.clientsInBrief(clients);
+  const raiseTimeout = longerSessionAdvice(model, gaps);
+
+  switch (commonLibrary(model, clients)) {
+    case 'KafkaJS':
+      return message`call heartbeat() during slow work in the handler of ${who}, since KafkaJS sends none meanwhile. Otherwise ${raiseTimeout}`;
+    case 'aiokafka':
+      return message`look for a call that blocks the event loop of ${who}, and move it to a thread. Otherwise ${raiseTimeout}`;
+    case null:
+      return message`look in ${who} for a slow handler or a pause that keeps it from sending heartbeats. If that is unavoidable, ${raiseTimeout}`;
+    default:
+      return message`look for a pause of ${who} at that time, such as a garbage collection or a frozen container. If that is unavoidable, ${raiseTimeout}`;
+  }
+}
+
+/** Only classic members choose their timeout. With group.protocol=consumer, a client that sets it doesn't start (`ConsumerConfig`). */
+function longerSessionAdvice(model: Model, { clients, longest: { member, millis } }: HeartbeatGaps): Message {
+  const protocol = member.protocol ?? timeoutSourceOf(model, member)?.protocol ?? 'classic';
+  const gap = message`the longest gap (${say.duration(millis)})`;
+  if (protocol === 'classic') return message`raise ${clientSetting(model, clients, 'session.timeout.ms')} above ${gap}`;
+
+  return message`raise the group config ${protocol}.session.timeout.ms above ${gap} with kafka-configs. Brokers limit it to group.${protocol}.max.session.timeout.ms (60 s by default)`;
+}
+
+function describeExpiry(gaps: HeartbeatGaps): OwnFields {
+  const { group, clients, count, longest } = gaps;
+  const { timeout } = longest;
+  const gap = say.duration(longest.millis);
+  const silence = message`${say.clients(clients)} ${sentNothing(gaps)}`;
+
+  if (timeout === null) {
+    const sessions = count === 1 ? 'a session' : say.pluralize(count, 'session');
+    return {
+      title: message`the coordinator ended ${sessions} of ${say.group(group)} after ${gap} without a heartbeat`,
+      seen: [inSentences(silence, sessionTimeoutSentence(longest)), removalSentences(gaps)],
+      probableCause: message`the silence exceeded the session timeout`,
+    };
+  }
+
+  return {
+    title: message`session timeout (${say.duration(timeout.millis)}) expired${howOften(count)} in ${say.group(group)}: no heartbeat for ${gap}`,
+    cause: silence,
+    // The timeout needs a remark if only another member stated it.
+    seen: [timeout.isOwn ? null : sessionTimeoutSentence(longest), removalSentences(gaps)],
+  };
+}
+
+/** The capture began after the removal. An earlier gap like this one explains it, whether the session or a rebalance timed out in it. */
+function describeGapAfterRemoval(gaps: HeartbeatGaps): OwnFields {
+  const { group, clients, errors, longest } = gaps;
+  return {
+    title: message`a member of ${say.group(group)} was removed, and its later heartbeats were ${say.duration(longest.millis)} apart`,
+    seen: [
+      inSentences(
+        message`${say.clients(clients)} had already been removed, and then ${sentNothing(gaps)}`,
+        sessionTimeoutSentence(longest),
+      ),
+      message`the coordinator responded with ${say.list(errors.map(say.error))} before and after this gap`,
+    ],
+    probableCause: message`an earlier gap between heartbeats caused the removal, which is not in the capture`,
+  };
+}
+
+function describeLatePoll(gaps: HeartbeatGaps, pollMillis: number): OwnFields {
+  const interval = say.duration(pollMillis);
+  return {
+    title: message`heartbeats in ${say.group(gaps.group)} stopped at max.poll.interval.ms (${interval}), and the session expired${howOften(gaps.count)}`,
+    seen: [
+      inSentences(message`${say.clients(gaps.clients)} ${sentNothing(gaps)}`, sessionTimeoutSentence(gaps.longest)),
+      message`the heartbeats stopped about ${interval} after the consumer got records or partitions`,
+    ],
+    more: [removalSentences(gaps)],
+    probableCause: message`the application did not poll in time`,
+  };
+}
+
+function removalSentences({ clients, errors, longest: { member } }: HeartbeatGaps): Message {
+  const wasFirstRequestRefused = member.end?.request === member.request;
+  return inSentences(
+    errors.length > 0
+      ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.list(errors.map(say.error))}`
+      : message`the consumer then joined as a new member`,
+    wasFirstRequestRefused && message`the member's first request in the capture already got this error, so the fault began earlier`,
+  );
+}
+
+function sentNothing({ count, longest }: HeartbeatGaps): Message {
+  return message`sent neither a heartbeat nor a commit for ${count > 1 ? 'up to ' : ''}${say.duration(longest.millis)}`;
+}
+
+function sessionTimeoutSentence({ timeout }: Removal): Message {
+  if (timeout === null) return message`the capture does not show the session timeout`;
+  return message`${timeout.isOwn ? 'the session timeout is' : 'another member has a session timeout of'} ${say.duration(timeout.millis)}`;
+}
