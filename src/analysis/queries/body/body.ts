@@ -3,6 +3,7 @@
 
 import type { BodyRow } from '../../../contract/block-rows.ts';
 import { SECTION_ROWS } from '../../../wording/description.ts';
+import type { Linked } from '../../findings/link.ts';
 import type { Details } from '../../model/details/details.ts';
 import { chosenFindings } from '../../scope/chosen-findings.ts';
 import type { ConfigOptions } from '../config-members.ts';
@@ -20,6 +21,7 @@ export interface BodyStyle {
   readonly dependsOn: DependsOn;
 }
 
+/** The facts to pass to {@link bodyRows}. */
 export function bodyFacts(
   options: ConfigOptions & { readonly details: Details; readonly isFull: boolean },
   clock: SectionStyle['clock'],
@@ -28,13 +30,20 @@ export function bodyFacts(
   return new ScopeFacts({ ...options, hasKey: null }, { clock, explain: () => null, maxRows });
 }
 
-/** A section without anything to show has no row. */
+/** The sections on topics and configs, unless they are empty, and the APIs that the findings are about. */
 export function* bodyRows(facts: ScopeFacts, dependsOn: DependsOn): Generator<BodyRow> {
   const { scope } = facts;
   const findings = [...chosenFindings(linkedFindings(scope.model), scope)];
   const relevance = new Relevance(facts, findings, new TrafficQuery(scope).uses);
-  for (const row of [topicBlocks(facts, relevance), configBlocks(facts, relevance, dependsOn)])
-    if (row.blocks.length + row.remarks.length > 0) yield row;
-  const apiKeys = findings.flatMap(({ finding: { evidence } }) => (evidence?.view === 'lines' ? [...(evidence.apis ?? [])] : []));
-  if (apiKeys.length > 0) yield { type: 'finding-apis', apiKeys: [...new Set(apiKeys)] };
+
+  const sections = [topicBlocks(facts, relevance), configBlocks(facts, relevance, dependsOn)];
+  yield* sections.filter(({ blocks, remarks }) => blocks.length > 0 || remarks.length > 0);
+
+  const apiKeys = new Set(findings.flatMap(apiKeysInEvidence));
+  if (apiKeys.size > 0) yield { type: 'finding-apis', apiKeys: [...apiKeys] };
+}
+
+function apiKeysInEvidence({ finding: { evidence } }: Linked): number[] {
+  if (evidence?.view !== 'lines') return [];
+  return [...(evidence.apis ?? [])];
 }

@@ -7,25 +7,29 @@ import { roughly } from '../shared/figures.ts';
 import type { Quantity } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 
+// A line in the body of `summary` is a statement: a name, followed by clauses that each state one fact about it.
+
 /** Entries that are false, null or undefined are left out. */
 export type Clauses = readonly (Clause | false | null | undefined)[];
 
 /** A rate over a shorter time would be higher than anything that was counted. */
 const MIN_RATE_SECONDS = 1;
-/** Bytes per second. Less is no load for any network. */
-const NOTABLE_BYTE_RATE = 10_000;
+/** A lower byte rate is not printed, since it is no load for any network. */
+const NOTABLE_BYTES_PER_SECOND = 10_000;
 const BOUND_WORDS = { lower: 'at least ', upper: 'up to ' } as const;
 
+/** An unusual clause is highlighted. */
 export function clause(text: Message, isUnusual = false): Clause {
   return withMessages({ text: messageText(text), isUnusual }, { text });
 }
 
-/** A statement, with the further members of a block or of a topic's user. */
-export function statement<More extends object>(name: Message, clauses: Clauses, more: More): Statement & More {
-  return withMessages({ name: messageText(name), clauses: clauses.flatMap((each) => each || []), ...more }, { name });
+/** `extraMembers` are copied into the result, to make it a subtype of `Statement` such as `Block` or `TopicUser`. */
+export function statement<Extra extends object>(name: Message, clauses: Clauses, extraMembers: Extra): Statement & Extra {
+  const presentClauses = clauses.filter((each) => !!each);
+  return withMessages({ name: messageText(name), clauses: presentClauses, ...extraMembers }, { name });
 }
 
-/** Whether a filter leaves out some of the requests in the time window. That something wasn't counted then doesn't mean that it is absent. */
+/** Whether a filter leaves out some of the requests in the time window. If so, a count of 0 doesn't prove that nothing happened. */
 export function hidesRequests({ scope }: ScopeFacts): boolean {
   return scope.exchanges?.isTimeOnly === false;
 }
@@ -34,17 +38,15 @@ export function countUnusual({ clauses }: Statement): number {
   return clauses.filter(({ isUnusual }) => isUnusual).length;
 }
 
-/** The mean over the time that the summary covers; 0 if that time is too short or unknown. */
-function perSecond({ scope }: ScopeFacts, count: number): number {
-  const { start, end } = scope.span;
-  const seconds = elapsed(start, end) / 1000;
-  return seconds >= MIN_RATE_SECONDS ? count / seconds : 0;
-}
+/** `386 records (9.6/s)`, `at least 20 records (0.5/s, 12 kB/s)`. The rates are means over the time that the summary covers. */
+export function recordsText({ scope }: ScopeFacts, { value: records, bound }: Quantity, bytes = 0): Message {
+  const count = message`${bound ? BOUND_WORDS[bound] : ''}${say.pluralize(records, 'record')}`;
+  const seconds = elapsed(scope.span.start, scope.span.end) / 1000;
+  const hasRate = records > 0 && seconds >= MIN_RATE_SECONDS;
+  if (!hasRate) return count;
 
-/** `386 records (9.6/s)`, `at least 20 records (0.5/s, 12 kB/s)` */
-export function recordsText(facts: ScopeFacts, { value, bound }: Quantity, bytes = 0): Message {
-  const rate = perSecond(facts, value);
-  const byteRate = perSecond(facts, bytes);
-  const rates = say.joined(', ', message`${roughly(rate)}/s`, byteRate >= NOTABLE_BYTE_RATE && literal(`${bytesText(byteRate)}/s`));
-  return message`${bound ? BOUND_WORDS[bound] : ''}${say.pluralize(value, 'record')}${rate > 0 ? message` (${rates})` : ''}`;
+  const rates = [message`${roughly(records / seconds)}/s`];
+  const bytesPerSecond = bytes / seconds;
+  if (bytesPerSecond >= NOTABLE_BYTES_PER_SECOND) rates.push(literal(`${bytesText(bytesPerSecond)}/s`));
+  return message`${count} (${say.joined(', ', ...rates)})`;
 }

@@ -1,11 +1,11 @@
-import { groupBy, sumOf } from '../../../base/collections.ts';
+import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
 import type { Configured } from '../../../configs/last-values.ts';
 import { ownSource } from '../../../configs/values.ts';
 import type { Block, BlocksRow, Clause } from '../../../contract/block-rows.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { BROKER, codeName, resourceTypes, TOPIC } from '../../../protocol/schema/enums.ts';
-import { literal, message, messageText, withMessages } from '../../../wording/message.ts';
+import { literal, type Message, message, messageText, withMessages } from '../../../wording/message.ts';
 import { plainName } from '../../../wording/resources.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import * as say from '../../wording/say.ts';
@@ -21,87 +21,152 @@ const MAX_LISTED_KEYS = 4;
 const MAX_RELATED_KEYS = 3;
 const NO_OVERRIDE = clause(literal('no override among the latest values seen'));
 
-/** The topic configs on which the effect of one depends. */
+/** Returns the other topic configs on which the effect of `key` depends. */
 export type DependsOn = (key: string) => readonly string[];
 
-interface Described {
+/** A resource, such as a topic or a broker, with the latest values of the keys that match the filter. */
+interface ResourceValues {
   readonly configured: Configured;
-  readonly values: readonly LastValue[];
+  /** The values that are set on the resource itself. */
+  readonly overrides: readonly LastValue[];
+  readonly inheritedValues: readonly LastValue[];
 }
 
-/** What the DescribeConfigs responses show of overrides, as it was at the end of the time window. */
+/** The overrides that DescribeConfigs responses show, as they were at the end of the time window. */
 export function configBlocks(facts: ScopeFacts, relevance: Relevance, dependsOn: DependsOn): BlocksRow {
-  const { model, scope } = facts;
-  const relevanceOf = (each: Configured) => (each.resource.type === TOPIC ? relevance.ofTopic(topicOfConfig(model, each)) : 0);
-  const isRelevant = (each: Configured) => relevanceOf(each) > 0;
-  const valuesOf = (configured: Configured) => ({
-    configured,
-    values: lastValuesOf(configured, facts.options).filter(({ key, isDeleted }) => !isDeleted && scope.hasKey(key)),
-  });
-  const blocks = [...groupBy(describedResources(facts), ({ resource }) => resource.type).values()].flatMap((same) => {
-    const isFew = same.length <= MAX_LISTED_RESOURCES;
-    const hasLine = ({ configured, values }: Described) => values.some((last) => isFew || isOwn(configured, last));
-    const ranked = (isFew ? same : same.filter(isRelevant)).toSorted((one, other) => relevanceOf(other) - relevanceOf(one));
-    const own = ranked.map(valuesOf).filter(hasLine).slice(0, MAX_LISTED_RESOURCES);
-    const lines = own.map((each) => resourceBlock(facts, each, isRelevant(each.configured), dependsOn));
-    return isFew ? lines : [...lines, sumBlock(same, valuesOf)];
-  });
-  const clients = [...scope.filteredCounts.requests.requests.configClients];
-  const requests = say.pluralize(
-    sumOf(clients, ([, client]) => client.requests),
-    'DescribeConfigs request',
-  );
-  const [id, ...otherIds] = new Set(clients.map(([each]) => each));
-  const senders = id !== undefined && otherIds.length === 0 ? say.clientId(id) : say.pluralize(otherIds.length + 1, 'client id');
-  const note = clients.length === 0 ? [] : message`from ${requests} by ${senders}`;
+  const resourcesByType = groupBy(describedResources(facts), ({ resource }) => resource.type);
+  const blocks = [...resourcesByType.values()].flatMap((resources) => blocksOfType(facts, resources, relevance, dependsOn));
+
+  const note = requestsNote(facts);
   const row: BlocksRow = { type: 'blocks', kind: 'configs', note: messageText(note), blocks, omitted: 0, remarks: [] };
   return withMessages(row, { note });
 }
 
-function resourceBlock(facts: ScopeFacts, { configured, values }: Described, isRelevant: boolean, dependsOn: DependsOn): Block {
-  const { resource } = configured;
-  const own = values.filter((last) => isOwn(configured, last));
-  const others = values.filter((last) => !own.includes(last) && !isIdentity(resource, last));
-  const nonDefaults = others.filter((last) => isOverride(resource.type, last) || (resource.type !== BROKER && last.conflictsWith));
-  const settings = (all: readonly LastValue[]) => all.map((last) => settingText(facts, last));
-  const most = facts.isFull ? Number.POSITIVE_INFINITY : MAX_LISTED_KEYS;
-  const overrides = own.map((last) => say.joined(', which ', settingText(facts, last), overriddenText(facts, configured, last)));
-  const clauses: Clause[] = overrides.slice(0, most).map((override) => clause(message`sets ${override}`));
-  if (own.length > most) clauses.push(clause(message`sets ${say.number(own.length - most)} more`));
-  if (resource.type === BROKER) {
-    // What topics inherit matters to more readers than a broker's listeners and paths.
-    const inherited = nonDefaults.filter(({ key }) => topicKeyOf(key) !== null);
-    const shown = (inherited.length > 0 && !facts.isFull ? inherited : nonDefaults).slice(0, most);
-    const rest = nonDefaults.length - shown.length;
-    const more = rest > 0 && message`${say.number(rest)} more non-default ${say.plural(rest, 'value')}`;
-    if (shown.length > 0) clauses.push(clause(message`has ${say.joined(' and ', say.joined(', ', ...settings(shown)), more)}`));
-  } else {
-    const related = resource.type === TOPIC ? own.flatMap(({ key }) => dependsOn(key).slice(0, MAX_RELATED_KEYS)) : [];
-    const shown = new Set([...related.flatMap((key) => others.filter((last) => last.key === key)), ...nonDefaults]);
-    if (shown.size > 0) clauses.push(clause(message`inherits ${say.list(settings([...shown]), most)}`));
+/** A few resources get a block each. Of many, only the relevant ones with overrides do, and a last block has the totals. */
+function blocksOfType(facts: ScopeFacts, resources: NonEmpty<Configured>, relevance: Relevance, dependsOn: DependsOn): Block[] {
+  const relevanceOf = (each: Configured) => (each.resource.type === TOPIC ? relevance.ofTopic(topicOfConfig(facts.model, each)) : 0);
+  const byRelevance = (one: Configured, other: Configured) => relevanceOf(other) - relevanceOf(one);
+  const blockOf = (values: ResourceValues) => resourceBlock(facts, values, relevanceOf(values.configured) > 0, dependsOn);
+
+  if (resources.length <= MAX_LISTED_RESOURCES) {
+    return resources
+      .toSorted(byRelevance)
+      .map((configured) => valuesOf(facts, configured))
+      .filter(({ overrides, inheritedValues }) => overrides.length > 0 || inheritedValues.length > 0)
+      .map(blockOf);
   }
-  for (const { sentences } of symptomsOf(facts, configured)) for (const text of sentences) if (text) clauses.push(clause(text, true));
+
+  const relevantBlocks = resources
+    .filter((configured) => relevanceOf(configured) > 0)
+    .sort(byRelevance)
+    .map((configured) => valuesOf(facts, configured))
+    .filter(({ overrides }) => overrides.length > 0)
+    .slice(0, MAX_LISTED_RESOURCES)
+    .map(blockOf);
+  return [...relevantBlocks, totalsBlock(facts, resources)];
+}
+
+function valuesOf({ options, scope }: ScopeFacts, configured: Configured): ResourceValues {
+  const values = lastValuesOf(configured, options).filter(({ key, isDeleted }) => !isDeleted && scope.hasKey(key));
+  return {
+    configured,
+    overrides: values.filter((value) => isSetOn(configured, value)),
+    inheritedValues: values.filter((value) => !isSetOn(configured, value)),
+  };
+}
+
+/** DescribeConfigs v0 gives no source, so `isSet` decides there. */
+function isSetOn({ resource }: Configured, { source, isSet }: LastValue): boolean {
+  return source ? source === ownSource(resource) : isSet === true;
+}
+
+function resourceBlock(facts: ScopeFacts, values: ResourceValues, isRelevant: boolean, dependsOn: DependsOn): Block {
+  const { configured } = values;
+  const clauses = overrideClauses(facts, values);
+
+  const inheritance = configured.resource.type === BROKER ? brokerValuesClause(facts, values) : inheritsClause(facts, values, dependsOn);
+  if (inheritance !== null) clauses.push(inheritance);
+
+  const symptoms = symptomsOf(facts, configured).flatMap(({ sentences }) => sentences);
+  for (const symptom of symptoms) {
+    if (symptom) clauses.push(clause(symptom, true));
+  }
+
   if (clauses.length === 0) clauses.push(NO_OVERRIDE);
   return statement(resourceNames(facts, [{ configured }]), clauses, { isRelevant, users: [] });
 }
 
-/** DescribeConfigs v0 gives no source. */
-function isOwn({ resource }: Configured, { source, isSet }: LastValue): boolean {
-  return source ? source === ownSource(resource) : isSet === true;
+function maxListedKeys({ isFull }: ScopeFacts): number {
+  return isFull ? Number.POSITIVE_INFINITY : MAX_LISTED_KEYS;
+}
+
+function overrideClauses(facts: ScopeFacts, { configured, overrides }: ResourceValues): Clause[] {
+  const texts = overrides.map((value) => say.joined(', which ', settingText(facts, value), overriddenText(facts, configured, value)));
+  const clauses = texts.slice(0, maxListedKeys(facts)).map((text) => clause(message`sets ${text}`));
+
+  const omittedCount = overrides.length - clauses.length;
+  if (omittedCount > 0) clauses.push(clause(message`sets ${say.number(omittedCount)} more`));
+  return clauses;
+}
+
+/** The other values of a broker that differ from Kafka's defaults, except those that only identify it. */
+function brokerValuesClause(facts: ScopeFacts, { configured, inheritedValues }: ResourceValues): Clause | null {
+  const nonDefaults = inheritedValues.filter((value) => !isIdentity(configured.resource, value) && isOverride(BROKER, value));
+  if (nonDefaults.length === 0) return null;
+
+  // What topics inherit matters to more readers than a broker's listeners and paths.
+  const topicDefaults = nonDefaults.filter(({ key }) => topicKeyOf(key) !== null);
+  const preferredValues = topicDefaults.length > 0 && !facts.isFull ? topicDefaults : nonDefaults;
+  const listedValues = preferredValues.slice(0, maxListedKeys(facts));
+
+  const settings = say.joined(', ', ...listedValues.map((value) => settingText(facts, value)));
+  const omittedCount = nonDefaults.length - listedValues.length;
+  if (omittedCount === 0) return clause(message`has ${settings}`);
+  return clause(message`has ${settings} and ${say.number(omittedCount)} more non-default ${say.plural(omittedCount, 'value')}`);
+}
+
+/** The inherited values on which the effect of the overrides depends, and then those that are non-default or in conflict. */
+function inheritsClause(facts: ScopeFacts, values: ResourceValues, dependsOn: DependsOn): Clause | null {
+  const { resource } = values.configured;
+  const candidates = values.inheritedValues.filter((value) => !isIdentity(resource, value));
+
+  const relatedKeys = resource.type === TOPIC ? values.overrides.flatMap(({ key }) => dependsOn(key).slice(0, MAX_RELATED_KEYS)) : [];
+  const relatedValues = relatedKeys.flatMap((key) => candidates.filter((value) => value.key === key));
+  const notableValues = candidates.filter((value) => isOverride(resource.type, value) || value.conflictsWith);
+  const listedValues = new Set([...relatedValues, ...notableValues]);
+  if (listedValues.size === 0) return null;
+
+  const settings = Array.from(listedValues, (value) => settingText(facts, value));
+  return clause(message`inherits ${say.list(settings, maxListedKeys(facts))}`);
 }
 
 /** `200 topics: 95 set retention.ms; 40 set cleanup.policy` */
-function sumBlock(all: readonly [Configured, ...Configured[]], valuesOf: (configured: Configured) => Described): Block {
-  const counts = new Map<string, number>();
-  for (const configured of all)
-    for (const last of valuesOf(configured).values) if (isOwn(configured, last)) counts.set(last.key, 1 + (counts.get(last.key) ?? 0));
-  const commonest = [...counts].sort(([, one], [, other]) => other - one).slice(0, MAX_LISTED_KEYS);
-  const rest = counts.size - commonest.length;
-  const clauses = [
-    ...commonest.map(([key, count]) => clause(message`${say.number(count)} ${count === 1 ? 'sets' : 'set'} ${literal(visibleText(key))}`)),
-    rest > 0 && clause(message`and ${say.number(rest)} more ${say.plural(rest, 'key')}`),
-    counts.size === 0 && NO_OVERRIDE,
-  ];
-  const noun = plainName(codeName(resourceTypes, all[0].resource.type));
-  return statement(say.pluralize(all.length, noun), clauses, { isRelevant: false, users: [] });
+function totalsBlock(facts: ScopeFacts, resources: NonEmpty<Configured>): Block {
+  const countByKey = new Map<string, number>();
+  for (const configured of resources) {
+    for (const { key } of valuesOf(facts, configured).overrides) countByKey.set(key, 1 + (countByKey.get(key) ?? 0));
+  }
+
+  const clauses = [...countByKey]
+    .sort(([, one], [, other]) => other - one)
+    .slice(0, MAX_LISTED_KEYS)
+    .map(([key, count]) => clause(message`${say.number(count)} ${count === 1 ? 'sets' : 'set'} ${literal(visibleText(key))}`));
+  const omittedCount = countByKey.size - clauses.length;
+  if (omittedCount > 0) clauses.push(clause(message`and ${say.number(omittedCount)} more ${say.plural(omittedCount, 'key')}`));
+  if (clauses.length === 0) clauses.push(NO_OVERRIDE);
+
+  const noun = plainName(codeName(resourceTypes, resources[0].resource.type));
+  return statement(say.pluralize(resources.length, noun), clauses, { isRelevant: false, users: [] });
+}
+
+/** `from 3 DescribeConfigs requests by "admin"`; empty if there were none. */
+function requestsNote({ scope }: ScopeFacts): Message {
+  const clients = [...scope.filteredCounts.requests.requests.configClients];
+  const clientIds = new Set(clients.map(([id]) => id));
+  const [firstId] = clientIds;
+  if (firstId === undefined) return [];
+
+  const requestCount = sumOf(clients, ([, { requests }]) => requests);
+  const senders = clientIds.size === 1 ? say.clientId(firstId) : say.pluralize(clientIds.size, 'client id');
+  return message`from ${say.pluralize(requestCount, 'DescribeConfigs request')} by ${senders}`;
 }

@@ -2,7 +2,7 @@ import { groupBy, sumOf } from '../../../base/collections.ts';
 import type { Clause, TopicUser } from '../../../contract/block-rows.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
-import { message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import { capturedBroker, wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import type { Model } from '../../model/model.ts';
@@ -14,7 +14,7 @@ import { oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clause, statement } from './clauses.ts';
 
-// The clients that connected during the capture, and then neither wrote nor read. No flow shows them.
+// Idle clients connected during the capture, but neither wrote nor read. They appear in no topic's traffic, only in the client profiles.
 
 const idleProfiles = oncePerCapture(({ model, scope }) =>
   [...model.profiles.all()].filter(
@@ -27,8 +27,8 @@ function askedTopics(model: Model, { askedTopics: names, lifeCycle }: Profile): 
 }
 
 const idleProfilesByTopic = oncePerCapture((facts) => {
-  const asked = idleProfiles(facts).flatMap((profile) => askedTopics(facts.model, profile).map((topic) => ({ topic, profile })));
-  return groupBy(asked, ({ topic }) => topic);
+  const pairs = idleProfiles(facts).flatMap((profile) => askedTopics(facts.model, profile).map((topic) => ({ topic, profile })));
+  return groupBy(pairs, ({ topic }) => topic);
 });
 
 export function topicsOfIdleClients(facts: ScopeFacts): Topic[] {
@@ -39,31 +39,42 @@ export function topicsOfIdleClients(facts: ScopeFacts): Topic[] {
 export function idleClientsOf(facts: ScopeFacts, topic: Topic): TopicUser[] {
   const { model } = facts;
   const hasAllBrokers = wouldShowAllBrokers(model);
-  const asked = idleProfilesByTopic(facts).get(topic) ?? [];
-  return byService(model, asked, ({ profile }) => profile.client).map((service) => {
-    const profiles = service.items.map(({ profile }) => profile);
-    const requests = sumOf(profiles, (profile) => profile.requests.get(METADATA) ?? 0);
-    const hasDisconnected = profiles.every(({ lifeCycle }) => lifeCycle.end?.by === 'client');
-    const disconnects = sumOf(profiles, ({ lifeCycle }) => lifeCycle.reconnects + 1);
+  const profiles =
+    idleProfilesByTopic(facts)
+      .get(topic)
+      ?.map(({ profile }) => profile) ?? [];
+
+  return byService(model, profiles, ({ client }) => client).map((service) => {
+    const requestCount = sumOf(service.items, (profile) => profile.requests.get(METADATA) ?? 0);
     const clauses = [
-      clause(message`asked for the topic (${say.pluralize(requests, 'Metadata request')})`),
+      clause(message`asked for the topic (${say.pluralize(requestCount, 'Metadata request')})`),
       clause(message`sent no Produce or Fetch${hasAllBrokers ? '' : elsewhereText(model)}`, hasAllBrokers),
-      hasDisconnected &&
-        clause(message`then closed its connections${disconnects > profiles.length ? message` (${say.times(disconnects)})` : ''}`),
+      disconnectClause(service.items),
     ];
     return statement(serviceCell(model, service), clauses, { kind: 'client', members: [] } as const);
   });
 }
 
-/** Names those that asked for no particular topic. Where the capture has all brokers, their profiles say the same. */
+function disconnectClause(profiles: readonly Profile[]): Clause | null {
+  if (!profiles.every(({ lifeCycle }) => lifeCycle.end?.by === 'client')) return null;
+
+  const reconnectCount = sumOf(profiles, ({ lifeCycle }) => lifeCycle.reconnects);
+  if (reconnectCount === 0) return clause(message`then closed its connections`);
+  return clause(message`then closed its connections (${say.times(profiles.length + reconnectCount)})`);
+}
+
+/** Names the idle clients that asked for no particular topic. Null if the capture has all brokers, since their profiles then report it. */
 export function idleClientsRemark(facts: ScopeFacts): Clause | null {
   const { model } = facts;
-  const clients = idleProfiles(facts).flatMap(({ client, askedTopics: names }) => (names.length === 0 ? client : []));
+  const clients = idleProfiles(facts)
+    .filter((profile) => profile.askedTopics.length === 0)
+    .map(({ client }) => client);
   if (clients.length === 0 || wouldShowAllBrokers(model)) return null;
+
   return clause(message`Connected, but sent no Produce or Fetch${elsewhereText(model)}: ${say.clients(clients)}.`);
 }
 
-function elsewhereText(model: Model) {
+function elsewhereText(model: Model): Message {
   const broker = capturedBroker(model);
   return message` to ${broker ? say.broker(broker) : 'the captured brokers'}, but may have to others`;
 }

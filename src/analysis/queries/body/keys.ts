@@ -12,37 +12,67 @@ const SKEWED_SHARE = 0.5;
 /** A sample represents the records if a key's share of it is this close to the key's estimated share of all records. */
 const MAX_SHARE_ERROR = 0.15;
 
-/** It counts keys, and never prints one. `written` is the number of records from which the samples were taken. */
-export function keyClause(writers: readonly Writer[], written: number): Clause | null {
-  const entries = writers.flatMap(({ keys }) => [...(keys?.counts ?? [])]);
-  if (entries.length === 0) return null;
-  const all = totalOf(entries);
-  const byKey = groupBy(entries, ([key]) => key);
-  const withoutKey = totalOf(byKey.get(null) ?? []).sampled;
-  byKey.delete(null);
-  const [commonest] = Array.from(byKey.values(), totalOf).sort((one, other) => other.sampled - one.sampled);
-  const sample = all.sampled < written ? message`${say.number(all.sampled)} sampled ${say.plural(all.sampled, 'record')}` : null;
-  const inSample = sample ? message` in ${sample}` : [];
-  if (commonest === undefined) return clause(message`no keys${inSample}`);
-  const hasMost = hasMostRecords(commonest, all, written);
-  const isSkewed = hasMost && all.sampled >= MIN_RECORDS_FOR_SKEW;
-  if (hasMost && commonest.sampled === all.sampled && all.sampled > 1)
-    return clause(sample ? message`the same key in all ${sample}` : literal('all with the same key'), isSkewed);
-  const remarks = say.joined(
-    ', ',
-    isSkewed && message`${Math.floor((100 * commonest.sampled) / all.sampled)} % have the same one`,
-    withoutKey > 0 && message`${say.number(withoutKey)} without a key`,
-  );
-  return clause(
-    message`${say.pluralize(byKey.size, 'distinct key')}${inSample}${remarks.length > 0 ? message` (${remarks})` : ''}`,
-    isSkewed,
-  );
+/** How the keys are distributed in a sample of the written records. */
+interface KeyDistribution {
+  readonly sampledRecords: number;
+  readonly recordsWithoutKey: number;
+  readonly distinctKeys: number;
+  /** The sampled records with the dominant key; null if no key has most of the records. */
+  readonly dominantRecords: number | null;
 }
 
-/** Whether a key has most of the sample, and about the same share of the written records. */
-function hasMostRecords(key: KeyCount, all: KeyCount, written: number): boolean {
-  const share = key.sampled / all.sampled;
-  return share > SKEWED_SHARE && key.weight > SKEWED_SHARE * written && Math.abs(key.weight / all.weight - share) <= MAX_SHARE_ERROR;
+/** `12 distinct keys in 128 sampled records (80 % have the same one)`. No key is ever printed. */
+export function keyClause(writers: readonly Writer[], writtenRecords: number): Clause | null {
+  const distribution = distributionOf(writers, writtenRecords);
+  if (distribution === null) return null;
+
+  const { sampledRecords, recordsWithoutKey, distinctKeys, dominantRecords } = distribution;
+  const isComplete = sampledRecords >= writtenRecords;
+  const sample = message`${say.number(sampledRecords)} sampled ${say.plural(sampledRecords, 'record')}`;
+  const inSample = isComplete ? [] : message` in ${sample}`;
+  if (distinctKeys === 0) return clause(message`no keys${inSample}`);
+
+  const isSkewed = dominantRecords !== null && sampledRecords >= MIN_RECORDS_FOR_SKEW;
+  const repeatsOneKey = dominantRecords === sampledRecords && sampledRecords > 1;
+  if (repeatsOneKey) return clause(isComplete ? literal('all with the same key') : message`the same key in all ${sample}`, isSkewed);
+
+  const count = message`${say.pluralize(distinctKeys, 'distinct key')}${inSample}`;
+  const remarks = say.joined(
+    ', ',
+    isSkewed && message`${Math.floor((100 * dominantRecords) / sampledRecords)} % have the same one`,
+    recordsWithoutKey > 0 && message`${say.number(recordsWithoutKey)} without a key`,
+  );
+  return clause(remarks.length > 0 ? message`${count} (${remarks})` : count, isSkewed);
+}
+
+/** Merges the key samples of the writers. Null if no record was sampled. */
+function distributionOf(writers: readonly Writer[], writtenRecords: number): KeyDistribution | null {
+  const entries = writers.flatMap(({ keys }) => [...(keys?.counts ?? [])]);
+  if (entries.length === 0) return null;
+
+  const entriesWithoutKey = entries.filter(([key]) => key === null);
+  const entriesWithKey = entries.filter(([key]) => key !== null);
+  const keyCounts = Array.from(groupBy(entriesWithKey, ([key]) => key).values(), totalOf);
+
+  const total = totalOf(entries);
+  const dominantKey = keyCounts.find((key) => isDominant(key, total, writtenRecords));
+  return {
+    sampledRecords: total.sampled,
+    recordsWithoutKey: totalOf(entriesWithoutKey).sampled,
+    distinctKeys: keyCounts.length,
+    dominantRecords: dominantKey?.sampled ?? null,
+  };
+}
+
+/**
+ * Whether a key has most of the sample, and about the same share of the written records. The sample favours early records and small
+ * batches. A `weight` corrects for that: it is the number of written records that the sampled ones stand for.
+ */
+function isDominant(key: KeyCount, total: KeyCount, writtenRecords: number): boolean {
+  const sampledShare = key.sampled / total.sampled;
+  const estimatedShare = key.weight / total.weight;
+  const isRepresentative = Math.abs(estimatedShare - sampledShare) <= MAX_SHARE_ERROR;
+  return isRepresentative && sampledShare > SKEWED_SHARE && key.weight > SKEWED_SHARE * writtenRecords;
 }
 
 function totalOf(entries: readonly (readonly [string | null, KeyCount])[]): KeyCount {

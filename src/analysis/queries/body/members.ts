@@ -1,5 +1,5 @@
 import { groupBy, unique } from '../../../base/collections.ts';
-import type { Statement } from '../../../contract/block-rows.ts';
+import type { Clause, Statement } from '../../../contract/block-rows.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { assignedPartitions } from '../../entities/assignments.ts';
@@ -21,45 +21,15 @@ import { latestPositions, noFetchClause } from './fetches.ts';
 /** A group with more clients than this has a line for each service instead, or no lines if all belong to one service. */
 const MAX_CLIENT_LINES = 4;
 
-/** How many members a group has, and what each of them does with a topic. `flows` are the group's reads of it. */
-export function groupMembers(facts: ScopeFacts, group: Group, topic: Topic, flows: readonly Flow[]) {
-  const { model } = facts;
-  const byClient = groupBy(facts.membersOf(group), (member) => facts.requestOf(member).client);
-  const flowsOf = groupBy(flows, ({ request }) => request.client);
-  const clients = [...new Set([...flowsOf.keys(), ...byClient.keys()])];
-  const services = byService(model, clients, (client) => client);
-  const lineOf = (name: Message, own: readonly Client[]) => {
-    const members = own.flatMap((client) => byClient.get(client) ?? []);
-    const reads = own.flatMap((client) => flowsOf.get(client) ?? []);
-    return statement(name, memberClauses(facts, { group, topic, clients: own, members, flows: reads }), {});
-  };
-  const nameOf = clientNames(clients);
-  let members: Statement[] = [];
-  if (clients.length > 1 && clients.length <= MAX_CLIENT_LINES) members = clients.map((client) => lineOf(nameOf(client), [client]));
-  else if (services.length > 1) members = services.map((service) => lineOf(serviceCell(model, service, group.id), service.clients));
-  return { summary: countClause(facts, group, [...byClient.values()].flat(), services, members.length > 0), members };
+interface MemberStatements {
+  /** How many members the group has. */
+  readonly summary: Clause | null;
+  /** What each client or service does with the topic. */
+  readonly members: Statement[];
 }
 
-/** `3 members seen`, `1 member seen (claim-scorer)`. Members on other hosts may be missing from the capture. */
-function countClause(facts: ScopeFacts, group: Group, members: readonly Member[], services: readonly Service<Client>[], hasLines: boolean) {
-  const present = members.filter((member) => absenceOf(facts, member) === null).length + describedMembersOf(facts, group).length;
-  const [service] = services;
-  if (members.length + present === 0) return service ? clause(message`client ${serviceCell(facts.model, service, group.id)}`) : null;
-  if (present === 0 && hasDropped(facts.model, 'members')) return null;
-  const mayHaveMoved = members.some((member) => member.end === null && isOutOfSight(facts, member));
-  const none = mayHaveMoved ? 'its members may have moved to a coordinator outside the capture' : 'no member seen at the end';
-  const count = present === 0 ? literal(none) : message`${say.pluralize(present, 'member')} seen`;
-  if (services.length > 1 && present > 1) {
-    const names = services.map((each) => serviceCell(facts.model, each, group.id));
-    return clause(message`${count} (${say.list(names)}); a record goes to only one of them`, true);
-  }
-  const isObvious = service?.clients.length === 1 && service.clients[0].id === group.id;
-  const name = service && !hasLines && !isObvious ? message` (${serviceCell(facts.model, service, group.id)})` : [];
-  return clause(message`${count}${name}`);
-}
-
-/** One client of a group, or the instances of one service. */
-interface Part {
+/** What one line describes: a client of a group, or all clients of one service. */
+interface LineSubject {
   readonly group: Group;
   readonly topic: Topic;
   readonly clients: readonly Client[];
@@ -67,39 +37,120 @@ interface Part {
   readonly flows: readonly Flow[];
 }
 
-function memberClauses(facts: ScopeFacts, part: Part): Clauses {
-  const { group, topic, clients, members, flows } = part;
-  const absences = members.map((member) => absenceOf(facts, member));
-  const absence = absences.includes(null) ? null : absences.at(-1);
-  const indexes = partitionsOfPart(facts, part);
-  const records = volumeOf(facts, flows, 'consumer', 'records');
-  const fetched = latestPositions(facts, flows).map(({ partition }) => partition.index);
-  const isSameScope = fetched.length === 0 || (fetched.length === indexes.length && fetched.every((index) => indexes.includes(index)));
-  const source = isSameScope ? [] : message` from ${partitionsText(fetched)}`;
+/** Describes a group's members in the block of a topic. `flows` are the group's reads of that topic. */
+export function groupMembers(facts: ScopeFacts, group: Group, topic: Topic, flows: readonly Flow[]): MemberStatements {
+  const membersByClient = groupBy(facts.membersOf(group), (member) => facts.requestOf(member).client);
+  const flowsByClient = groupBy(flows, ({ request }) => request.client);
+  const groupClients = [...new Set([...flowsByClient.keys(), ...membersByClient.keys()])];
+  const services = byService(facts.model, groupClients, (client) => client);
+
+  const lines = splitIntoLines(facts, group, groupClients, services).map(({ name, clients }) => {
+    const members = clients.flatMap((client) => membersByClient.get(client) ?? []);
+    const reads = clients.flatMap((client) => flowsByClient.get(client) ?? []);
+    return statement(name, memberClauses(facts, { group, topic, clients, members, flows: reads }), {});
+  });
+  return { summary: countClause(facts, group, services, lines), members: lines };
+}
+
+function splitIntoLines(
+  { model }: ScopeFacts,
+  group: Group,
+  clients: readonly Client[],
+  services: readonly Service<Client>[],
+): { name: Message; clients: readonly Client[] }[] {
+  if (clients.length > 1 && clients.length <= MAX_CLIENT_LINES) {
+    const nameOf = clientNames(clients);
+    return clients.map((client) => ({ name: nameOf(client), clients: [client] }));
+  }
+
+  if (services.length <= 1) return [];
+  return services.map((service) => ({ name: serviceCell(model, service, group.id), clients: service.clients }));
+}
+
+/** `3 members seen`, `1 member seen (claim-scorer)`. Members on other hosts may be missing from the capture. */
+function countClause(facts: ScopeFacts, group: Group, services: readonly Service<Client>[], lines: readonly Statement[]): Clause | null {
+  const members = facts.membersOf(group);
+  const presentCount = presentMembers(facts, members).length + describedMembersOf(facts, group).length;
+  const nameOf = (service: Service<Client>) => serviceCell(facts.model, service, group.id);
+  const [firstService] = services;
+
+  if (presentCount === 0) {
+    if (members.length === 0) return firstService ? clause(message`client ${nameOf(firstService)}`) : null;
+    if (hasDropped(facts.model, 'members')) return null;
+  }
+
+  const count = presentCount === 0 ? noMemberText(facts, members) : message`${say.pluralize(presentCount, 'member')} seen`;
+  const isSharedByServices = services.length > 1 && presentCount > 1;
+  if (isSharedByServices) return clause(message`${count} (${say.list(services.map(nameOf))}); a record goes to only one of them`, true);
+
+  const needsServiceName = firstService !== undefined && lines.length === 0 && !isNamedLikeGroup(firstService, group);
+  return clause(needsServiceName ? message`${count} (${nameOf(firstService)})` : count);
+}
+
+function presentMembers(facts: ScopeFacts, members: readonly Member[]): Member[] {
+  return members.filter((member) => absenceOf(facts, member) === null);
+}
+
+function noMemberText(facts: ScopeFacts, members: readonly Member[]): Message {
+  const mayHaveMoved = members.some((member) => member.end === null && isOutOfSight(facts, member));
+  return literal(mayHaveMoved ? 'its members may have moved to a coordinator outside the capture' : 'no member seen at the end');
+}
+
+function isNamedLikeGroup({ clients }: Service<Client>, group: Group): boolean {
+  return clients.length === 1 && clients[0].id === group.id;
+}
+
+function memberClauses(facts: ScopeFacts, subject: LineSubject): Clauses {
+  const { group, topic, clients, members, flows } = subject;
+  const ownedIndexes = ownedPartitionIndexes(facts, subject);
+  const hasPartitions = ownedIndexes.length > 0;
+
   return [
-    clause(indexes.length > 0 ? partitionsText(indexes) : noPartitionText(facts, members)),
-    flows.length === 0 && indexes.length > 0 && noFetchClause(facts, { topics: [topic], group, clients }),
-    records && clause(message`fetched ${say.atLeastIf(records.bound === 'lower', say.pluralize(records.value, 'record'))}${source}`),
-    absence && clause(absence),
+    clause(hasPartitions ? partitionsText(ownedIndexes) : noPartitionText(facts, members)),
+    hasPartitions && flows.length === 0 && noFetchClause(facts, { topics: [topic], group, clients }),
+    fetchedClause(facts, flows, ownedIndexes),
+    absenceClause(facts, members),
   ];
+}
+
+/** The latest assignment, or else the partitions that the clients fetched or committed. */
+function ownedPartitionIndexes(facts: ScopeFacts, { group, topic, clients, members }: LineSubject): number[] {
+  const currentMembers = presentMembers(facts, members);
+  const latestMembers = currentMembers.length > 0 ? currentMembers : members.slice(-1);
+  const assignment = latestMembers
+    .flatMap((member) => facts.topicsOf(member) ?? [])
+    .flatMap((memberTopics) => assignedPartitions(facts.model, memberTopics))
+    .filter((partition) => partition.topic === topic);
+  if (assignment.length > 0) return assignment.map(({ index }) => index);
+
+  const positions = positionsOfClients(facts, clients).filter((position) => position.topic === topic);
+  const offsets = offsetsAbout(facts, clients).filter((offset) => offset.group === group && offset.topic === topic);
+  return unique([...positions, ...offsets], ({ partition }) => partition.index);
 }
 
 function noPartitionText(facts: ScopeFacts, members: readonly Member[]): Message {
   const isUnassigned = (member: Member) => facts.topicsOf(member)?.assignment?.every(({ partitions }) => partitions.length === 0);
-  return literal(members.length > 0 && members.every(isUnassigned) ? 'assigned no partition' : 'its partitions in this topic are unknown');
+  if (members.length > 0 && members.every(isUnassigned)) return literal('assigned no partition');
+  return literal('its partitions in this topic are unknown');
 }
 
-/** The latest assignment, or else the partitions that the clients fetched or committed. */
-function partitionsOfPart(facts: ScopeFacts, { group, topic, clients, members }: Part): number[] {
-  const present = members.filter((member) => absenceOf(facts, member) === null);
-  const assignments = (present.length > 0 ? present : members.slice(-1)).map((member) => facts.topicsOf(member));
-  const assigned = assignments
-    .flatMap((known) => (known ? assignedPartitions(facts.model, known) : []))
-    .filter((each) => each.topic === topic);
-  if (assigned.length > 0) return assigned.map(({ index }) => index);
-  const used = [...positionsOfClients(facts, clients), ...offsetsAbout(facts, clients).filter((offset) => offset.group === group)];
-  return unique(
-    used.filter((each) => each.topic === topic),
-    ({ partition }) => partition.index,
-  );
+/** `fetched 20 records`. It adds the fetched partitions if they differ from the owned ones. */
+function fetchedClause(facts: ScopeFacts, flows: readonly Flow[], ownedIndexes: readonly number[]): Clause | null {
+  const records = volumeOf(facts, flows, 'consumer', 'records');
+  if (records === null) return null;
+
+  const count = say.atLeastIf(records.bound === 'lower', say.pluralize(records.value, 'record'));
+  const fetchedIndexes = latestPositions(facts, flows).map(({ partition }) => partition.index);
+  const isSameSet = fetchedIndexes.length === ownedIndexes.length && fetchedIndexes.every((index) => ownedIndexes.includes(index));
+  if (fetchedIndexes.length === 0 || isSameSet) return clause(message`fetched ${count}`);
+  return clause(message`fetched ${count} from ${partitionsText(fetchedIndexes)}`);
+}
+
+/** Why the last member is gone; null if any member is still present. */
+function absenceClause(facts: ScopeFacts, members: readonly Member[]): Clause | null {
+  const absences = members.map((member) => absenceOf(facts, member));
+  if (absences.includes(null)) return null;
+
+  const lastAbsence = absences.at(-1);
+  return lastAbsence ? clause(lastAbsence) : null;
 }

@@ -2,7 +2,7 @@ import { sumOf } from '../../../base/collections.ts';
 import type { Clause } from '../../../contract/block-rows.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { type Flow, logsOf, type Topic } from '../../entities/topics.ts';
+import { type Flow, logsOf, type Partition, type PartitionLog, type Topic } from '../../entities/topics.ts';
 import { range } from '../../findings/wording/range.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import * as say from '../../wording/say.ts';
@@ -16,6 +16,23 @@ import { type Clauses, clause, hidesRequests } from './clauses.ts';
 /** Up to this many partitions, the records of each are listed. */
 const MAX_LISTED_PARTITIONS = 4;
 
+interface Replication {
+  readonly partition: Partition;
+  readonly replicaCount: number;
+  readonly inSyncCount: number;
+}
+
+/** A number of records in one partition. */
+interface PartitionCount extends Quantity {
+  readonly index: number;
+}
+
+/** `logsOfTopics(facts, topics)` returns the counts of writes and reads for each partition of those topics. */
+export const logsOfTopics = lookup(
+  ({ model, scope }) => [...logsOf(model, scope.filteredCounts.volumes.traffic).values()],
+  ({ topic }) => [topic],
+);
+
 /** A topic's partitions and replicas, and how the written records are spread over them. `flows` are those of the topic. */
 export function partitionClauses(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Clauses {
   return [...replicaClauses(facts, topic), ...writtenClauses(facts, topic, flows)];
@@ -24,91 +41,109 @@ export function partitionClauses(facts: ScopeFacts, topic: Topic, flows: readonl
 function replicaClauses(facts: ScopeFacts, topic: Topic): Clauses {
   const partitions = partitionsOf(facts, topic);
   if (partitions.length === 0) return [];
-  const states = partitions.flatMap((partition) => {
-    const { replicas, isr } = facts.leaders.members(partition);
-    return replicas === null ? [] : { partition, replicas: replicas.length, inSync: isr?.length ?? replicas.length };
-  });
-  const short = states.filter(({ inSync, replicas }) => inSync < replicas);
-  const counts = (all: typeof states, member: 'replicas' | 'inSync') =>
-    range(
-      all.map((each) => each[member]),
-      say.number,
-    );
-  const where = partitionsText(short.map(({ partition }) => partition.index));
-  const times = short.flatMap(({ partition }) => facts.leaders.stateSeenAt(partition) ?? []);
-  const seen = times.length > 0 && spanOf(times);
-  const noun = states.every(({ replicas }) => replicas === 1) ? 'replica' : 'replicas';
-  return [
-    clause(
-      say.joined(', ', say.pluralize(partitions.length, 'partition'), states.length > 0 && message`${counts(states, 'replicas')} ${noun}`),
-    ),
-    seen && clause(message`only ${counts(short, 'inSync')} in sync in ${where} as of ${facts.when(seen.first, seen.last)}`, true),
-  ];
+
+  const replications = partitions.flatMap((partition) => replicationOf(facts, partition) ?? []);
+  const size = say.joined(', ', say.pluralize(partitions.length, 'partition'), replicasText(replications));
+  return [clause(size), underReplicatedClause(facts, replications)];
 }
 
-export const logsOfTopics = lookup(
-  ({ model, scope }) => [...logsOf(model, scope.filteredCounts.volumes.traffic).values()],
-  ({ topic }) => [topic],
-);
+function replicationOf(facts: ScopeFacts, partition: Partition): Replication | null {
+  const { replicas, isr } = facts.leaders.members(partition);
+  if (replicas === null) return null;
+  return { partition, replicaCount: replicas.length, inSyncCount: isr?.length ?? replicas.length };
+}
+
+/** `3 replicas`, `2 to 3 replicas` */
+function replicasText(replications: readonly Replication[]): Message | null {
+  if (replications.length === 0) return null;
+
+  const counts = replications.map(({ replicaCount }) => replicaCount);
+  const noun = counts.every((count) => count === 1) ? 'replica' : 'replicas';
+  return message`${range(counts, say.number)} ${noun}`;
+}
+
+function underReplicatedClause(facts: ScopeFacts, replications: readonly Replication[]): Clause | null {
+  const underReplicated = replications.filter(({ inSyncCount, replicaCount }) => inSyncCount < replicaCount);
+  const seenTimes = underReplicated.flatMap(({ partition }) => facts.leaders.stateSeenAt(partition) ?? []);
+  if (seenTimes.length === 0) return null;
+
+  const inSyncCounts = underReplicated.map(({ inSyncCount }) => inSyncCount);
+  const partitions = partitionsText(underReplicated.map(({ partition }) => partition.index));
+  const { first, last } = spanOf(seenTimes);
+  return clause(message`only ${range(inSyncCounts, say.number)} in sync in ${partitions} as of ${facts.when(first, last)}`, true);
+}
 
 function writtenClauses(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Clauses {
   if (!flows.some(({ role }) => role === 'producer')) return [noWriteClause(facts, topic, flows)];
+
   const logs = logsOfTopics(facts, [topic]).sort((one, other) => one.index - other.index);
-  const unconfirmed = logs.flatMap(({ index, recordsUnconfirmed: value }) => (value ? { index, value } : []));
-  if (!logs.some(({ recordsProduced }) => recordsProduced)) {
-    const verb = unconfirmed.length === 1 ? 'was sent' : 'were sent';
-    return [unconfirmed.length > 0 && clause(message`${listedText(facts, unconfirmed, literal(verb))}, none confirmed`)];
-  }
-  const writtenTo = writtenCounter(facts, topic, flows);
-  const counts = logs.flatMap(({ index, partition, recordsProduced, bytesConsumed }) => {
-    // A partition that was only fetched got no record if its log did not grow.
-    const isIdle = recordsProduced === null && bytesConsumed !== null && growthOf(facts, partition) === 0 && !hidesRequests(facts);
-    const written = isIdle ? { value: 0 } : writtenTo(partition);
-    return written === null ? [] : { index, ...written };
+  if (!logs.some(({ recordsProduced }) => recordsProduced)) return [noneConfirmedClause(facts, logs)];
+
+  const countWritten = writtenCounter(facts, topic, flows);
+  const counts = logs.flatMap((log) => {
+    const records = isProvablyUnwritten(facts, log) ? { value: 0 } : countWritten(log.partition);
+    return records === null ? [] : { index: log.index, ...records };
   });
-  return [
-    clause(spreadText(facts, counts)),
-    unconfirmed.length > 0 && clause(message`${say.number(sumOf(unconfirmed, ({ value }) => value))} more unconfirmed`),
-  ];
+
+  const unconfirmedCount = sumOf(logs, ({ recordsUnconfirmed }) => recordsUnconfirmed ?? 0);
+  return [clause(spreadText(facts, counts)), unconfirmedCount > 0 && clause(message`${say.number(unconfirmedCount)} more unconfirmed`)];
 }
 
-/** "No write seen" above the lines of readers would seem to contradict them. */
+/** For a topic without producers. Null if the filter or the capture may hide them. */
 function noWriteClause(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Clause | null {
   if (hidesRequests(facts) || blindSpotOf(facts.model, 'writes', { topics: [topic] }) !== null) return null;
-  if (logsOfTopics(facts, [topic]).some(({ partition }) => growthOf(facts, partition) > 0))
-    return clause(literal('its writers are outside the capture'));
+
+  const hasGrown = logsOfTopics(facts, [topic]).some(({ partition }) => growthOf(facts, partition) > 0);
+  if (hasGrown) return clause(literal('its writers are outside the capture'));
+
+  // "No write seen" would seem to contradict the lines of the readers below it.
   const isRead = flows.some(({ role }) => role === 'consumer') || offsetsAbout(facts, [topic]).length > 0;
   return isRead ? null : clause(literal('no write seen'));
 }
 
-/** A number of records in one partition. */
-interface PartitionCount extends Quantity {
-  readonly index: number;
+function noneConfirmedClause(facts: ScopeFacts, logs: readonly PartitionLog[]): Clause | null {
+  const counts = logs.flatMap(({ index, recordsUnconfirmed }) => (recordsUnconfirmed ? { index, value: recordsUnconfirmed } : []));
+  if (counts.length === 0) return null;
+
+  const verb = counts.length === 1 ? 'was sent' : 'were sent';
+  return clause(message`${countsText(facts, counts, verb)}, none confirmed`);
 }
 
-/** `partition 0 got 320 records, partition 5 none` if one partition stands out, and otherwise the {@link listedText}. */
+/** A partition that was only fetched got no record if its log did not grow. */
+function isProvablyUnwritten(facts: ScopeFacts, { partition, recordsProduced, bytesConsumed }: PartitionLog): boolean {
+  const isOnlyFetched = recordsProduced === null && bytesConsumed !== null;
+  return isOnlyFetched && growthOf(facts, partition) === 0 && !hidesRequests(facts);
+}
+
+/** `partition 0 got 320 records, partition 5 none` if one partition stands out, and otherwise the {@link countsText}. */
 function spreadText(facts: ScopeFacts, counts: readonly PartitionCount[]): Message {
-  const got = literal('got');
   const busiest = counts.reduce((one, other) => (other.value > one.value ? other : one));
   const others = counts.filter((each) => each !== busiest);
-  const rest = { value: sumOf(others, ({ value }) => value), bound: others.find(({ bound }) => bound)?.bound };
-  const inBusiest = listedText(facts, [busiest], got);
-  if (others.length > 0 && rest.value === 0) return message`${inBusiest}, ${partitionsText(others.map(({ index }) => index))} none`;
-  if (counts.length > MAX_LISTED_PARTITIONS && busiest.value > rest.value)
-    return message`${inBusiest}, the other ${say.number(others.length)} together ${quantityText(facts, rest) ?? ''}`;
-  return listedText(facts, counts, got);
+  const othersTotal = { value: sumOf(others, ({ value }) => value), bound: others.find(({ bound }) => bound)?.bound };
+  const busiestText = countsText(facts, [busiest], 'got');
+
+  const hasAllRecords = others.length > 0 && othersTotal.value === 0;
+  if (hasAllRecords) return message`${busiestText}, ${partitionsText(others.map(({ index }) => index))} none`;
+
+  const hasMostRecords = busiest.value > othersTotal.value;
+  if (hasMostRecords && counts.length > MAX_LISTED_PARTITIONS)
+    return message`${busiestText}, the other ${say.number(others.length)} together ${quantityText(facts, othersTotal) ?? ''}`;
+
+  return countsText(facts, counts, 'got');
 }
 
 /** `partitions 0 to 2 got 49, ≥ 37 and 58 records`, `12 partitions got 3 to 45 records each` */
-function listedText(facts: ScopeFacts, counts: readonly PartitionCount[], verb: Message): Message {
-  const start = message`${partitionsText(counts.map(({ index }) => index))} ${verb}`;
-  const values = counts.map(({ value }) => value);
-  if (counts.length > MAX_LISTED_PARTITIONS)
-    return message`${start} ${counts.some(({ bound }) => bound) ? '≥ ' : ''}${range(values, say.number)} records each`;
+function countsText(facts: ScopeFacts, counts: readonly PartitionCount[], verb: 'got' | 'was sent' | 'were sent'): Message {
+  const partitions = partitionsText(counts.map(({ index }) => index));
+  if (counts.length > MAX_LISTED_PARTITIONS) {
+    const boundSign = counts.some(({ bound }) => bound) ? '≥ ' : '';
+    const values = counts.map(({ value }) => value);
+    return message`${partitions} ${verb} ${boundSign}${range(values, say.number)} records each`;
+  }
+
+  // `say.list` can't be used here, because it would remove equal counts as duplicates.
   const texts = counts.map((each) => quantityText(facts, each));
-  const listed = say.joined(' and ', texts.length > 1 && say.joined(', ', ...texts.slice(0, -1)), texts.at(-1));
-  return message`${start} ${listed} ${say.plural(
-    sumOf(values, (value) => value),
-    'record',
-  )}`;
+  const allButLast = texts.length > 1 ? say.joined(', ', ...texts.slice(0, -1)) : null;
+  const total = sumOf(counts, ({ value }) => value);
+  return message`${partitions} ${verb} ${say.joined(' and ', allButLast, texts.at(-1))} ${say.plural(total, 'record')}`;
 }

@@ -1,4 +1,5 @@
 import { groupBy, maxOf } from '../../../base/collections.ts';
+import type { TopicUser } from '../../../contract/block-rows.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Group } from '../../entities/groups.ts';
 import { offsetsByGroup } from '../../entities/offsets.ts';
@@ -10,8 +11,21 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 /** A finding about more subjects of one kind than this, such as a broker's outage, singles out none of them. */
 const MAX_SUBJECTS = 10;
 
-/** How closely the findings concern a subject, from 0 for not at all. `nearProblem` is a topic of a problem's groups or clients. */
-const Level = { ofProblem: 3, nearProblem: 2, ofNotice: 1 } as const;
+/** How closely the findings concern a topic, a group or a client. It is 0 if no finding does. */
+const Level = {
+  /** A problem or one of its symptoms names it. A problem is a finding with harm. */
+  ofProblem: 3,
+  /** It is a topic that the groups or clients of a problem use. */
+  nearProblem: 2,
+  /** Only findings without harm concern it. */
+  ofNotice: 1,
+} as const;
+
+/** A writer or reader of a topic, with its {@link Level}. */
+export interface RankedUser {
+  readonly user: TopicUser;
+  readonly relevance: number;
+}
 
 /** A client or a group uses a topic. */
 interface Use {
@@ -23,38 +37,29 @@ interface Use {
 export class Relevance {
   readonly #groupsByTopic: ReadonlyMap<Topic, ReadonlySet<Group | null>>;
   readonly #isFiltered: boolean;
+  /** A client is entered under the string that {@link keyOf} returns. */
   readonly #levels = new Map<Topic | Group | string, number>();
+  readonly #clientsByKey: ReadonlyMap<string, Client>;
 
   /** `uses` are the flows and offsets that match the filter, those of the largest topic first. */
   constructor(facts: ScopeFacts, findings: readonly Linked[], uses: readonly Use[]) {
-    const { model, scope } = facts;
-    const byTopic = groupBy(uses, ({ topic }) => topic);
-    this.#groupsByTopic = new Map(Array.from(byTopic, ([topic, own]) => [topic, new Set(own.map(({ group }) => group))]));
-    this.#isFiltered = scope.filter !== null;
-    const clientsByName = new Map(Array.from(flowsByClient(model).keys(), (client) => [keyOf(client), client]));
+    const usesByTopic = groupBy(uses, ({ topic }) => topic);
+    this.#groupsByTopic = new Map(Array.from(usesByTopic, ([topic, topicUses]) => [topic, new Set(topicUses.map(({ group }) => group))]));
+    this.#isFiltered = facts.scope.filter !== null;
+    this.#clientsByKey = new Map(Array.from(flowsByClient(facts.model).keys(), (client) => [keyOf(client), client]));
+
     for (const linked of findings) {
-      if (linked.finding.routine) continue;
-      const { topics = [], groups = [], clients = [] } = linked.finding.about;
-      const isProblem = Boolean(rootOf(linked).finding.harm);
-      const level = isProblem ? Level.ofProblem : Level.ofNotice;
-      for (const subjects of [topics, groups, clients.map(keyOf)]) this.#raise(subjects, level);
-      if (topics.length > 0 || groups.length > MAX_SUBJECTS || clients.length > MAX_SUBJECTS) continue;
-      // A finding without a topic concerns the topics of its groups, or else those of its clients.
-      const users = groups.length > 0 ? groups : clients.flatMap((client) => clientsByName.get(keyOf(client)) ?? []);
-      const theirs = [...flowsAbout(facts, users), ...groups.flatMap((group) => offsetsByGroup(model).get(group) ?? [])];
-      this.#raise(
-        theirs.map(({ topic }) => topic),
-        Math.min(level, Level.nearProblem),
-      );
+      if (!linked.finding.routine) this.#addFinding(facts, linked);
     }
   }
 
+  /** The topics that match the filter, the largest first. */
   get topics(): Iterable<Topic> {
     return this.#groupsByTopic.keys();
   }
 
   /** Whether the filter selects a group's use of a topic. Null stands for the clients without a known group. */
-  isChosen(topic: Topic, group: Group | null): boolean {
+  matchesFilter(topic: Topic, group: Group | null): boolean {
     return !this.#isFiltered || (this.#groupsByTopic.get(topic)?.has(group) ?? false);
   }
 
@@ -70,15 +75,42 @@ export class Relevance {
     return maxOf(clients, (client) => this.#levels.get(keyOf(client)) ?? 0);
   }
 
-  #raise(subjects: readonly (Topic | Group | string)[], level: number): void {
-    const all = new Set(subjects);
-    if (all.size > MAX_SUBJECTS) return;
-    for (const subject of all) this.#levels.set(subject, Math.max(level, this.#levels.get(subject) ?? 0));
+  #addFinding(facts: ScopeFacts, linked: Linked): void {
+    const { topics = [], groups = [], clients = [] } = linked.finding.about;
+    const clientKeys = clients.map(keyOf);
+    const level = rootCauseOf(linked).finding.harm ? Level.ofProblem : Level.ofNotice;
+    this.#raiseLevels(topics, level);
+    this.#raiseLevels(groups, level);
+    this.#raiseLevels(clientKeys, level);
+
+    // A finding without a topic concerns the topics of its groups, or else those of its clients.
+    const hasFewSubjects = groups.length <= MAX_SUBJECTS && clients.length <= MAX_SUBJECTS;
+    if (topics.length === 0 && hasFewSubjects) {
+      const usedTopics = groups.length > 0 ? topicsOfGroups(facts, groups) : this.#topicsOfClients(facts, clientKeys);
+      this.#raiseLevels(usedTopics, Math.min(level, Level.nearProblem));
+    }
+  }
+
+  #topicsOfClients(facts: ScopeFacts, clientKeys: readonly string[]): Topic[] {
+    const clients = clientKeys.flatMap((key) => this.#clientsByKey.get(key) ?? []);
+    return flowsAbout(facts, clients).map(({ topic }) => topic);
+  }
+
+  #raiseLevels(subjects: readonly (Topic | Group | string)[], level: number): void {
+    const distinctSubjects = new Set(subjects);
+    if (distinctSubjects.size > MAX_SUBJECTS) return;
+
+    for (const subject of distinctSubjects) this.#levels.set(subject, Math.max(level, this.#levels.get(subject) ?? 0));
   }
 }
 
-function rootOf(linked: Linked): Linked {
-  return linked.cause === null ? linked : rootOf(linked.cause);
+function topicsOfGroups(facts: ScopeFacts, groups: readonly Group[]): Topic[] {
+  const offsets = groups.flatMap((group) => offsetsByGroup(facts.model).get(group) ?? []);
+  return [...flowsAbout(facts, groups), ...offsets].map(({ topic }) => topic);
+}
+
+function rootCauseOf(linked: Linked): Linked {
+  return linked.cause === null ? linked : rootCauseOf(linked.cause);
 }
 
 /** Clients are compared by value, since a finding may have only their id and host. */

@@ -12,7 +12,8 @@ import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clause } from './clauses.ts';
 
-// The groups that no topic's block has. Heartbeats name no topic, and neither do the empty responses of a fetch session (KIP-227).
+// Remarks on the groups that appear under no topic, because the capture doesn't show what they read. Heartbeats name no topic, and neither
+// do the empty responses of a fetch session (KIP-227).
 
 const MAX_NAMED_GROUPS = 10;
 
@@ -22,23 +23,24 @@ export function unlistedGroupRemarks(facts: ScopeFacts): Clause[] {
   const { model } = facts;
   if (hasDropped(model, 'commits') || hasDropped(model, 'reads')) return [];
 
-  const groups = [...memberships(model).keys()].filter((group) => isChosen(facts, group) && isUnlisted(facts, group));
-  return Array.from(
-    groupBy(groups, (group) => activityOf(facts, group)),
-    ([activity, alike]) => clause(remark(facts, activity, alike)),
-  );
+  const groups = [...memberships(model).keys()].filter((group) => matchesFilter(facts, group) && isUnlisted(facts, group));
+  const groupsByActivity = groupBy(groups, (group) => activityOf(facts, group));
+  return Array.from(groupsByActivity, ([activity, similarGroups]) => clause(remark(facts, activity, similarGroups)));
 }
 
-function isChosen(facts: ScopeFacts, group: Group): boolean {
+function matchesFilter(facts: ScopeFacts, group: Group): boolean {
   const { scope } = facts;
   if (scope.filter?.choosesConfigs || !scope.hasResource({ type: GROUP, name: group.id })) return false;
-  return scope.exchanges === null || facts.membersOf(group).some(({ lastRequest }) => scope.matches.clients.has(lastRequest.client));
+  if (scope.exchanges === null) return true;
+
+  return facts.membersOf(group).some(({ lastRequest }) => scope.matches.clients.has(lastRequest.client));
 }
 
-/** The workers of Kafka Connect use a group too, but read no topic in it. Only their JoinGroup tells them from consumers. */
+/** Whether a group has consumers, but no offsets and no reads in any topic. */
 function isUnlisted(facts: ScopeFacts, group: Group): boolean {
+  // The workers of Kafka Connect use a group too, but read no topic in it. Only their JoinGroup tells them from consumers.
   const hasConsumer = facts.membersOf(group).some(({ kind }) => kind === 'consumer');
-  return hasConsumer && offsetsAbout(facts, [group]).length + flowsAbout(facts, [group]).length === 0;
+  return hasConsumer && offsetsAbout(facts, [group]).length === 0 && flowsAbout(facts, [group]).length === 0;
 }
 
 function activityOf(facts: ScopeFacts, group: Group): Activity {
@@ -46,21 +48,21 @@ function activityOf(facts: ScopeFacts, group: Group): Activity {
   if (facts.lag.progressOf(group).state === 'idle') return 'idle';
   if (facts.membersOf(group).every((member) => facts.isGone(member))) return 'left';
 
-  const sendsMore = facts.membersOf(group).some(({ lastRequest: { client }, hasStatedTimeouts: hasJoined }) => {
+  const sendsMoreThanHeartbeats = facts.membersOf(group).some(({ lastRequest: { client }, hasStatedTimeouts: hasJoined }) => {
     const requests = model.profiles.of(client)?.requests;
     return hasJoined || [FETCH, SHARE_FETCH, OFFSET_COMMIT].some((apiKey) => requests?.has(apiKey));
   });
-  return sendsMore ? 'other' : 'only-heartbeats';
+  return sendsMoreThanHeartbeats ? 'other' : 'only-heartbeats';
 }
 
 function remark({ model, isFull }: ScopeFacts, activity: Activity, groups: readonly Group[]): Message {
   const names = say.list(groups.map(say.group), isFull ? groups.length : MAX_NAMED_GROUPS);
-  const isEverywhere = showsAllFetches(model);
-  const remedy = message`capture ${isEverywhere ? '' : 'at all brokers, '}for longer than max.poll.interval.ms`;
+  const hasAllFetches = showsAllFetches(model);
+  const remedy = message`capture ${hasAllFetches ? '' : 'at all brokers, '}for longer than max.poll.interval.ms`;
 
   switch (activity) {
     case 'idle':
-      return message`Idle${isEverywhere ? '' : ' at the captured brokers'}, in topics that the capture doesn't name: ${names}.`;
+      return message`Idle${hasAllFetches ? '' : ' at the captured brokers'}, in topics that the capture doesn't name: ${names}.`;
     case 'only-heartbeats':
       return message`Progress unknown: only heartbeats were seen from ${names}. A hung consumer, a long batch and a healthy Connect worker all look like that. To tell, ${remedy}.`;
     case 'left':

@@ -40,76 +40,101 @@ const writersByFlow = oncePerCapture(({ model, details }) =>
 
 /** What one service wrote to a topic, and how. */
 export function writerOf(facts: ScopeFacts, service: Service<Flow>): TopicUser {
+  // Each instance of the service has a flow with its counts. Its writers have the details: keys, intervals and record ages.
   const flows = service.items;
-  const sum = sumOfFlows(flows);
   const writers = flows.flatMap((flow) => writersByFlow(facts).get(flowKey(flow)) ?? []);
+  const total = sumOfFlows(flows);
+
   const clauses = [
-    ...volumeClauses(facts, flows, sum),
-    refusalClause(sum),
-    keyClause(writers, sum.records),
-    ...batchingClauses(writers, sum, flows.length),
-    acksClause(sum),
+    ...volumeClauses(facts, flows, total),
+    refusalClause(total),
+    keyClause(writers, total.records),
+    ...batchingClauses(writers, total, flows.length),
+    acksClause(total),
     ...ageClauses(facts, writers),
   ];
-  return statement(serviceCell(facts.model, service, sum.topic.name), clauses, { kind: 'writer', members: [] } as const);
+  return statement(serviceCell(facts.model, service, total.topic.name), clauses, { kind: 'writer', members: [] } as const);
 }
 
-function volumeClauses(facts: ScopeFacts, flows: readonly Flow[], sum: Flow): Clauses {
-  if (sum.records === 0 && sum.recordsRefused > 0) return [];
+function volumeClauses(facts: ScopeFacts, flows: readonly Flow[], total: Flow): Clauses {
+  if (total.records === 0 && total.recordsRefused > 0) return [];
+
   const records = volumeOf(facts, flows, 'producer', 'records');
   if (records === null) return [clause(literal('records not counted'))];
+
   // With acks=0, a producer expects no confirmation, and sends nothing twice.
-  if (sum.acks === 0 || sum.recordsUnconfirmed <= IN_FLIGHT_SHARE * sum.records) return [clause(recordsText(facts, records, sum.bytes))];
+  const hasNotableUnconfirmed = total.acks !== 0 && total.recordsUnconfirmed > IN_FLIGHT_SHARE * total.records;
+  if (!hasNotableUnconfirmed) return [clause(recordsText(facts, records, total.bytes))];
+
+  // Unconfirmed records may be lost or sent again, so the count is an upper bound.
   return [
-    clause(recordsText(facts, { ...records, bound: records.bound ?? 'upper' }, sum.bytes)),
-    clause(message`${say.number(sum.recordsUnconfirmed)} of them unconfirmed`),
+    clause(recordsText(facts, { ...records, bound: records.bound ?? 'upper' }, total.bytes)),
+    clause(message`${say.number(total.recordsUnconfirmed)} of them unconfirmed`),
   ];
 }
 
 function refusalClause({ recordsRefused, recordsInRefusedAttempts, errors }: Flow): Clause | null {
   if (recordsRefused === 0) return null;
-  const names = [...(errors ?? [])].sort(([, one], [, other]) => other - one).map(([code]) => literal(codeName(errorNames, code)));
-  return clause(
-    message`${say.pluralize(recordsRefused, 'record')} refused${recordsInRefusedAttempts > recordsRefused ? ' despite retries' : ''}${names.length > 0 ? message` (${say.list(names, 1)})` : ''}`,
-    true,
-  );
+
+  const errorsByFrequency = [...(errors ?? [])].sort(([, one], [, other]) => other - one);
+  const names = errorsByFrequency.map(([code]) => literal(codeName(errorNames, code)));
+  const reasons = names.length > 0 ? message` (${say.list(names, 1)})` : [];
+  const retries = recordsInRefusedAttempts > recordsRefused ? ' despite retries' : '';
+  return clause(message`${say.pluralize(recordsRefused, 'record')} refused${retries}${reasons}`, true);
 }
 
-/** The records in each request, and the time between requests. */
-function batchingClauses(writers: readonly Writer[], sum: Flow, instances: number): Clauses {
-  const sent = sum.records + sum.recordsInRefusedAttempts + sum.recordsDeduplicated;
-  if (sum.requests < 2 || sent === 0 || sum.uncounted > 0) return [];
-  const size = message`${roughly(sent / sum.requests)} per request`;
+/** The records in each request, and the time between requests: `1 per request, always 100 ms apart`. */
+function batchingClauses(writers: readonly Writer[], total: Flow, instanceCount: number): Clauses {
+  const sentRecords = total.records + total.recordsInRefusedAttempts + total.recordsDeduplicated;
+  if (total.requests < 2 || sentRecords === 0 || total.uncounted > 0) return [];
+
+  const size = message`${roughly(sentRecords / total.requests)} per request`;
   const intervals = RequestIntervals.summaryOf(writers.map((each) => each.intervals));
   if (intervals === null) return [clause(size)];
+
   if (writers.some(({ hasParallelConnections }) => hasParallelConnections))
     return [clause(message`${size}, about ${literal(millisText(Writer.millisPerConnection(writers)))} apart on each connection`)];
-  const { p50, p95, max, mean } = intervals;
-  // Requests that come in pairs lower only the mean.
-  const isEven = p95 <= STEADY_RATIO * p50 && max <= PAUSE_RATIO * p50 && p50 <= STEADY_RATIO * mean;
-  const isSteady = isEven && sum.requests >= MIN_REQUESTS_FOR_STEADY * instances;
-  const rhythm = message`${isSteady ? 'always' : 'about'} ${literal(millisText(isSteady ? p50 : mean))} apart`;
-  const isTimed = isSteady && sent === sum.requests && p50 > WAIT_RATIO * (sum.latency.percentiles()?.p50 ?? 0);
+
+  const perInstance = instanceCount > 1 ? ' in each instance' : '';
+  const isSteady = areEven(intervals) && total.requests >= MIN_REQUESTS_FOR_STEADY * instanceCount;
+  if (!isSteady) return [clause(message`${size}, about ${literal(millisText(intervals.mean))} apart${perInstance}`)];
+
+  const sendsSingleRecords = sentRecords === total.requests;
+  const medianLatencyMillis = total.latency.percentiles()?.p50 ?? 0;
+  const isPacedByClient = sendsSingleRecords && intervals.p50 > WAIT_RATIO * medianLatencyMillis;
   return [
-    clause(message`${size}, ${rhythm}${instances > 1 ? ' in each instance' : ''}`),
-    isTimed && clause(literal('the client sets this pace, not the broker')),
+    clause(message`${size}, always ${literal(millisText(intervals.p50))} apart${perInstance}`),
+    isPacedByClient && clause(literal('the client sets this pace, not the broker')),
   ];
 }
 
-function acksClause({ acks, latency }: Flow): Clause | null {
-  if (acks === null) return null;
-  const median = latency.percentiles()?.p50;
-  return clause(message`acks=${acks === ACKS_ALL ? 'all' : acks}${median === undefined ? '' : literal(`, median ${millisText(median)}`)}`);
+/** Whether the intervals between requests are all about as long as their median. */
+function areEven({ p50, p95, max, mean }: Record<'p50' | 'p95' | 'max' | 'mean', number>): boolean {
+  const hasNoLongIntervals = p95 <= STEADY_RATIO * p50 && max <= PAUSE_RATIO * p50;
+  // Short intervals, as between requests that come in pairs, show only in a lower mean.
+  const hasNoShortIntervals = p50 <= STEADY_RATIO * mean;
+  return hasNoLongIntervals && hasNoShortIntervals;
 }
 
-/** Old records alone prove no backlog, since an application may set their timestamps. */
+/** `acks=all, median 4 ms` */
+function acksClause({ acks, latency }: Flow): Clause | null {
+  if (acks === null) return null;
+
+  const setting = message`acks=${acks === ACKS_ALL ? 'all' : acks}`;
+  const medianMillis = latency.percentiles()?.p50;
+  if (medianMillis === undefined) return clause(setting);
+  return clause(message`${setting}, median ${literal(millisText(medianMillis))}`);
+}
+
+/** How old records are when they are sent. Age alone proves no backlog, since an application may set timestamps, so pipelining is added. */
 function ageClauses({ model }: ScopeFacts, writers: readonly Writer[]): Clauses {
-  const median = Writer.recordAgesOf(writers)?.p50 ?? 0;
-  if (median < NOTABLE_AGE_MILLIS) return [];
-  const isUnusual = median >= UNUSUAL_AGE_MILLIS;
+  const ageMillis = Writer.recordAgesOf(writers)?.p50 ?? 0;
+  if (ageMillis < NOTABLE_AGE_MILLIS) return [];
+
+  const isUnusual = ageMillis >= UNUSUAL_AGE_MILLIS;
   const isPipelining = ({ request }: Writer) => model.profiles.of(request.client)?.timeBreakdowns.get(PRODUCE)?.isMostlyPipelined;
   return [
-    clause(message`records are ${say.atLeastIf(isOffScale(median), say.duration(median))} old when sent`, isUnusual),
+    clause(message`records are ${say.atLeastIf(isOffScale(ageMillis), say.duration(ageMillis))} old when sent`, isUnusual),
     isUnusual && writers.every(isPipelining) && clause(literal('most requests are sent before the previous response')),
   ];
 }

@@ -28,6 +28,7 @@ export interface TopicUse {
 
 export interface TopicRead extends TopicUse {
   readonly group: string | null;
+  /** How many records the client received more than once. */
   readonly recordsAgain: number;
   readonly recordsAborted: number;
   /** Null unless the client reads the topic in a share group. */
@@ -49,6 +50,7 @@ export interface ClientFacts {
   readonly departures: readonly Departure[];
   /** The client's errors, without throttling and without errors that are a normal step of the protocol. */
   readonly failures: readonly Failure[];
+  /** The steps that the client was seen to complete, from connecting to leaving its group. */
   readonly stages: readonly Stage[];
 }
 
@@ -56,100 +58,132 @@ const membersByClient = memoized(({ groups }) => groupBy(groups.members(), ({ la
 const departuresByClient = memoized((model) => groupBy(departuresWithoutLeaving(model), ({ member }) => member.lastRequest.client));
 const failuresByClient = memoized((model) => groupBy(failuresOf(model), ({ request }) => request.client));
 const deliveriesByClient = memoized((model) => groupBy(shareDeliveriesIn(model), ({ client }) => client));
-/** The host, topic and group of each commit. In a transaction the producer commits, and its client id may differ from the consumer's. */
-const committingHosts = memoized(
-  (model) =>
-    new Set(
-      committedOffsetsOf(model).flatMap(({ committer, group, topic }) =>
-        committer ? `${committer.client.host} ${topic.serial} ${group.id}` : [],
-      ),
-    ),
-);
+
+/** A {@link commitKey} for each commit. */
+const commitKeys = memoized((model) => {
+  const keys = new Set<string>();
+  for (const { committer, group, topic } of committedOffsetsOf(model)) {
+    if (committer) keys.add(commitKey(committer.client.host, topic, group.id));
+  }
+  return keys;
+});
+
+function commitKey(host: string, topic: Topic, groupId: string | null): string {
+  return `${host} ${topic.serial} ${groupId}`;
+}
 
 export function factsOf(model: Model, profile: Profile): ClientFacts {
   const { client } = profile;
   const flows = (flowsByClient(model).get(client) ?? []).toSorted((one, other) => other.bytes - one.bytes);
-  const usesAs = (role: Flow['role']) =>
-    flows.filter((flow) => flow.role === role).map((flow, index) => ({ flow, topic: index < LISTED_TOPICS ? flow.topic : null }));
   const members = (membersByClient(model).get(client) ?? []).filter(({ generation }) => generation > 0);
-  const writes = usesAs('producer');
-  const reads = readsOf(model, profile, members, usesAs('consumer'));
+  const failures = failuresByClient(model).get(client) ?? [];
+  const writes = usesInRole(flows, 'producer');
+  const reads = readsOf(model, profile, members, usesInRole(flows, 'consumer'));
+
   return {
     profile,
     writes,
     reads,
-    replicates: usesAs('follower'),
+    replicates: usesInRole(flows, 'follower'),
     members,
     departures: departuresByClient(model).get(client) ?? [],
-    failures: (failuresByClient(model).get(client) ?? []).filter(
-      ({ code, request }) => code !== THROTTLED && !isProtocolStep(request.apiKey, code),
-    ),
+    failures: failures.filter(({ code, request }) => code !== THROTTLED && !isProtocolStep(request.apiKey, code)),
     stages: stagesOf(profile, members, writes, reads),
   };
 }
 
+function usesInRole(flows: readonly Flow[], role: Flow['role']): TopicUse[] {
+  return flows.filter((flow) => flow.role === role).map((flow, index) => ({ flow, topic: index < LISTED_TOPICS ? flow.topic : null }));
+}
+
 function readsOf(model: Model, profile: Profile, members: readonly Member[], uses: readonly TopicUse[]): TopicRead[] {
-  const positions = groupBy(positionsByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
-  const shares = groupBy(deliveriesByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
+  const positionsByTopic = groupBy(positionsByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
+  const deliveriesByTopic = groupBy(deliveriesByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
+
   return uses.map(({ flow, topic }) => {
-    const own = [...new Set([flow.topic.name, flow.topic.id ?? flow.topic.name])].flatMap((key) => profile.commits?.get(key) ?? []);
-    const group = flow.group?.id ?? own[0]?.group ?? null;
-    const deliveries = flow.shareGroup === null ? null : totalDeliveries(shares.get(flow.topic) ?? []);
-    const inTopic = positions.get(flow.topic) ?? [];
-    // A broker lists aborted transactions only for read_committed. Otherwise the producer's EndTxn shows them.
-    const recordsAborted =
-      flow.recordsAborted ??
-      Math.min(
-        flow.records,
-        sumOf(inTopic, (each) => abortedRecordsRead(model, each)),
-      );
-    // Both objects are written out, because a spread takes several times the memory for each of a client's many topics.
-    if (topic === null) return { flow, topic, group, deliveries, recordsAborted, recordsAgain: 0, commits: own[0] ?? null };
-    const counts = { sent: sumOf(own, ({ sent }) => sent), refused: sumOf(own, ({ refused }) => refused) };
-    const isKnown = own.length > 0 || wouldShowCommit(model, profile, members, flow, group);
-    return { flow, topic, group, deliveries, recordsAborted, recordsAgain: recordsAgain(flow, inTopic), commits: isKnown ? counts : null };
+    const positions = positionsByTopic.get(flow.topic) ?? [];
+    const sentCommits = commitsIn(profile, flow.topic);
+    const group = flow.group?.id ?? sentCommits[0]?.group ?? null;
+    const deliveries = flow.shareGroup === null ? null : totalDeliveries(deliveriesByTopic.get(flow.topic) ?? []);
+    const recordsAborted = countAbortedRecords(model, flow, positions);
+
+    // Both results list all their members, because a spread takes several times the memory for each of a client's many topics.
+    const isExamined = topic !== null;
+    if (!isExamined) return { flow, topic, group, deliveries, recordsAborted, recordsAgain: 0, commits: sentCommits[0] ?? null };
+
+    const areCommitsKnown = sentCommits.length > 0 || wouldShowCommit(model, profile, members, flow, group);
+    const commits = areCommitsKnown ? totalCommits(sentCommits) : null;
+    return { flow, topic, group, deliveries, recordsAborted, recordsAgain: countRereadRecords(flow, positions), commits };
   });
 }
 
-/**
- * Whether the capture would show a commit by this client. A member commits on its connection to the coordinator. A member of a share group
- * acknowledges records instead (KIP-932).
- */
+/** A commit request identifies a topic by its name or by its id, and the profile counts the two separately. */
+function commitsIn({ commits }: Profile, { name, id }: Topic): Commits[] {
+  const keys = id === null || id === name ? [name] : [name, id];
+  return keys.flatMap((key) => commits?.get(key) ?? []);
+}
+
+function totalCommits(commits: readonly Commits[]): TopicRead['commits'] {
+  return { sent: sumOf(commits, ({ sent }) => sent), refused: sumOf(commits, ({ refused }) => refused) };
+}
+
+/** A broker lists aborted transactions only for read_committed. Otherwise the count is inferred from the producers' EndTxn requests. */
+function countAbortedRecords(model: Model, flow: Flow, positions: readonly FetchPosition[]): number {
+  if (flow.recordsAborted !== null) return flow.recordsAborted;
+
+  const inferredCount = sumOf(positions, (position) => abortedRecordsRead(model, position));
+  return Math.min(flow.records, inferredCount);
+}
+
+/** Whether the capture would show a commit by this client, so that the lack of one proves that there was none. */
 function wouldShowCommit(model: Model, profile: Profile, members: readonly Member[], flow: Flow, group: string | null): boolean {
-  const own = members.filter(({ groupId }) => groupId === group);
-  if (own.length === 0 || profile.isPartial || flow.shareGroup !== null || hasDropped(model, 'commits')) return false;
-  if (committingHosts(model).has(`${profile.client.host} ${flow.topic.serial} ${group}`)) return false;
-  return own.every((member) => wouldShowCommitsOf(model, member));
+  const groupMembers = members.filter(({ groupId }) => groupId === group);
+  if (groupMembers.length === 0 || profile.isPartial || hasDropped(model, 'commits')) return false;
+
+  // A member of a share group acknowledges records instead of committing (KIP-932).
+  if (flow.shareGroup !== null) return false;
+
+  // In a transaction the producer commits for the consumer. It runs on the same host, but its client id may differ.
+  if (commitKeys(model).has(commitKey(profile.client.host, flow.topic, group))) return false;
+
+  // A member commits on its connection to the coordinator, so that connection must be in the capture.
+  return groupMembers.every((member) => wouldShowCommitsOf(model, member));
 }
 
 /**
  * How many records the client received more than once: the records received, minus the distinct offsets received. This is a lower bound,
  * since compaction and transaction markers leave offsets without records.
  */
-function recordsAgain({ records }: Flow, positions: readonly FetchPosition[]): number {
-  const given = positions.filter(({ deliveredFrom }) => deliveredFrom >= 0);
-  let different = 0;
-  let overlap = sumOf(given, ({ offsetsAgain }) => offsetsAgain);
-  for (const ranges of groupBy(given, ({ partition }) => partition).values()) {
-    let end = 0;
-    for (const { deliveredFrom, furthest } of ranges.sort((one, other) => one.deliveredFrom - other.deliveredFrom)) {
-      overlap += Math.max(0, Math.min(end, furthest) - deliveredFrom);
-      different += Math.max(0, furthest - Math.max(end, deliveredFrom));
-      end = Math.max(end, furthest);
+function countRereadRecords({ records }: Flow, positions: readonly FetchPosition[]): number {
+  // Each position is the range of offsets that one connection received from one partition. `offsetsAgain` counts the repeats within it.
+  const ranges = positions.filter(({ deliveredFrom }) => deliveredFrom >= 0);
+  let repeatedOffsets = sumOf(ranges, ({ offsetsAgain }) => offsetsAgain);
+  let distinctOffsets = 0;
+
+  // Ranges may also overlap each other: [0, 10) and [6, 15) have 4 repeated offsets, and 15 distinct ones.
+  for (const partitionRanges of groupBy(ranges, ({ partition }) => partition).values()) {
+    partitionRanges.sort((one, other) => one.deliveredFrom - other.deliveredFrom);
+    let coveredUpTo = 0;
+    for (const { deliveredFrom: start, furthest: end } of partitionRanges) {
+      repeatedOffsets += Math.max(0, Math.min(coveredUpTo, end) - start);
+      distinctOffsets += Math.max(0, end - Math.max(coveredUpTo, start));
+      coveredUpTo = Math.max(coveredUpTo, end);
     }
   }
-  // A Fetch also returns the records before the fetch offset that are in the same batch. The client drops them.
-  return Math.max(0, Math.min(overlap, records - different));
+
+  // A Fetch also returns the records before the fetch offset that are in the same batch. The client drops them, so the surplus of records
+  // counts only as far as offsets were repeated.
+  return Math.max(0, Math.min(repeatedOffsets, records - distinctOffsets));
 }
 
 function stagesOf(profile: Profile, members: readonly Member[], writes: readonly TopicUse[], reads: readonly TopicRead[]): Stage[] {
-  const served = new Set([...(profile.served?.values() ?? [])].flatMap((versions) => versions.keys()));
+  const successfulApis = new Set([...(profile.served?.values() ?? [])].flatMap((versions) => versions.keys()));
   const reached: Record<Stage, boolean> = {
     connect: true,
     login: profile.hasLoggedIn,
-    metadata: served.has(METADATA),
+    metadata: successfulApis.has(METADATA),
     join: members.length > 0,
-    sync: served.has(SYNC_GROUP) || members.some(({ assignment }) => assignment !== null),
+    sync: successfulApis.has(SYNC_GROUP) || members.some(({ assignment }) => assignment !== null),
     read: reads.some(({ flow }) => flow.records > 0),
     write: writes.some(({ flow }) => flow.records > 0),
     commit: [...(profile.commits?.values() ?? [])].some(({ sent, refused }) => sent > refused),

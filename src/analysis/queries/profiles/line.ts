@@ -2,16 +2,19 @@ import type { Trait } from '../../../contract/profile-row.ts';
 import type { Message } from '../../../wording/message.ts';
 
 /** One sentence of a profile. */
-export interface Line {
+export interface ProfileLine {
   /** The sentence, without its full stop. */
   readonly text: Message;
-  /** The sentence for a page whose tables have the topics and totals; absent if all of it is needed, and empty if none is. */
+  /**
+   * A shorter form for the client's page, whose tables already have the topics and totals. If it is absent, the page shows `text`. If it is
+   * empty, the page leaves the sentence out.
+   */
   readonly brief?: Message | undefined;
   /** The unusual traits that the sentence reports. */
   readonly traits: readonly Trait[];
 }
 
 /** Traits that are false are left out. */
-export function line(text: Message, ...traits: readonly (Trait | false)[]): Line {
+export function line(text: Message, ...traits: readonly (Trait | false)[]): ProfileLine {
   return { text, traits: traits.filter((trait) => trait !== false) };
 }

@@ -4,6 +4,7 @@
 import { sumOf } from '../../../base/collections.ts';
 import { type ProfileRow, type TopicWrites, traits } from '../../../contract/profile-row.ts';
 import { isoEndTime, isoTime } from '../../../contract/time.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isAfter, type PacketNames } from '../../../request/instants.ts';
 import { literal, type Message, messageText, typed, withMessages } from '../../../wording/message.ts';
 import { isJavaClient, profileSettings } from '../../../wording/profile-settings.ts';
@@ -15,24 +16,32 @@ import type { Scope } from '../../scope/scope.ts';
 import * as say from '../../wording/say.ts';
 import { hostText } from '../host-text.ts';
 import { type ClientFacts, factsOf, LISTED_TOPICS, type TopicUse } from './client-facts.ts';
-import type { Line } from './line.ts';
+import type { ProfileLine } from './line.ts';
 import { progressLines } from './progress-lines.ts';
 import { timeLines, timingOf } from './time-lines.ts';
 import { workLines } from './work-lines.ts';
 
 /**
  * The profiles of the clients that a filter matched, the one with the most requests first. Of those without an unusual trait, only the
- * first `mostOrdinary` get a row.
+ * first `maxOrdinary` get a row.
  */
-export function* profileRows({ model, filter, matches }: Scope, packets: PacketNames, mostOrdinary: number): Generator<ProfileRow> {
-  const chosen = [...model.profiles.all()]
+export function* profileRows({ model, filter, matches }: Scope, packets: PacketNames, maxOrdinary: number): Generator<ProfileRow> {
+  const rankedProfiles = [...model.profiles.all()]
     .filter(({ client }) => filter === null || matches.clients.has(client))
-    .map((profile) => ({ profile, requests: sumOf(profile.requests.values(), (count) => count) }));
-  let ordinary = 0;
-  for (const { profile } of chosen.sort((one, other) => other.requests - one.requests)) {
+    .map((profile) => ({ profile, requestCount: sumOf(profile.requests.values(), (count) => count) }))
+    .sort((one, other) => other.requestCount - one.requestCount);
+
+  let ordinaryCount = 0;
+  for (const { profile } of rankedProfiles) {
     const facts = factsOf(model, profile);
     const lines = linesOf(model, facts);
-    if (lines.some((line) => line.traits.length > 0) || ordinary++ < mostOrdinary) yield rowOf(facts, lines, packets);
+
+    const isOrdinary = lines.every((line) => line.traits.length === 0);
+    if (isOrdinary) {
+      if (ordinaryCount >= maxOrdinary) continue;
+      ordinaryCount++;
+    }
+    yield rowOf(facts, lines, packets);
   }
 }
 
@@ -41,20 +50,17 @@ export function profileRow(model: Model, profile: Profile, packets: PacketNames)
   return rowOf(facts, linesOf(model, facts), packets);
 }
 
-function linesOf(model: Model, facts: ClientFacts): Line[] {
+function linesOf(model: Model, facts: ClientFacts): ProfileLine[] {
   return [...workLines(model, facts), ...timeLines(model, facts.profile), ...progressLines(model, facts)];
 }
 
-function rowOf(facts: ClientFacts, found: readonly Line[], packets: PacketNames): ProfileRow {
+function rowOf(facts: ClientFacts, lines: readonly ProfileLine[], packets: PacketNames): ProfileRow {
   const { profile, writes, reads, stages } = facts;
   const { client, lifeCycle, principals, software, timeBreakdowns } = profile;
-  const lines = found.map(({ text, brief, traits }) => ({
-    text: sentence(text),
-    brief: brief?.length ? sentence(brief) : (brief ?? null),
-    isUnusual: traits.length > 0,
-  }));
-  const text = say.joined(' ', ...lines.map((each) => each.text));
-  const { end, lastRequest } = lifeCycle;
+  const startedAt = lifeCycle.firstRequest.sentAt;
+  const sentences = lines.map(asSentence);
+  const paragraph = say.joined(' ', ...sentences.map(({ text }) => text));
+
   const row: ProfileRow = {
     type: 'profile',
     clientId: client.id,
@@ -72,18 +78,30 @@ function rowOf(facts: ClientFacts, found: readonly Line[], packets: PacketNames)
     timing: Array.from(timeBreakdowns, ([apiKey, breakdown]) => timingOf(apiKey, breakdown)),
     stages,
     starts: lifeCycle.starts,
-    endedBy: end?.by ?? null,
-    ...packets.ref(lifeCycle.firstRequest.sentAt),
-    firstTime: isoTime(lifeCycle.firstRequest.sentAt),
-    lastTime: isoEndTime(
-      lifeCycle.firstRequest.sentAt,
-      end !== null && isAfter(end.at, lastRequest.answeredAt) ? end.at : lastRequest.answeredAt,
-    ),
-    unusual: traits.filter((trait) => found.some((each) => each.traits.includes(trait))),
-    text: messageText(text),
-    lines: lines.map(({ text, brief, isUnusual }) => withMessages({ text: messageText(text), isUnusual }, { text, brief })),
+    endedBy: lifeCycle.end?.by ?? null,
+    ...packets.ref(startedAt),
+    firstTime: isoTime(startedAt),
+    lastTime: isoEndTime(startedAt, lastSeenAt(profile)),
+    unusual: traits.filter((trait) => lines.some((line) => line.traits.includes(trait))),
+    text: messageText(paragraph),
+    lines: sentences.map(({ text, brief, isUnusual }) => withMessages({ text: messageText(text), isUnusual }, { text, brief })),
   };
-  return withMessages(row, { text });
+  return withMessages(row, { text: paragraph });
+}
+
+/** Punctuates a line and its short form. An empty short form stays empty, since it means that a page omits the line. */
+function asSentence(line: ProfileLine): { text: Message; brief: Message | null; isUnusual: boolean } {
+  const brief = line.brief ?? null;
+  return {
+    text: sentence(line.text),
+    brief: brief !== null && brief.length > 0 ? sentence(brief) : brief,
+    isUnusual: line.traits.length > 0,
+  };
+}
+
+/** The client's last response or the close of its last connection, whichever is later. */
+function lastSeenAt({ lifeCycle: { end, lastRequest } }: Profile): PacketPosition {
+  return end !== null && isAfter(end.at, lastRequest.answeredAt) ? end.at : lastRequest.answeredAt;
 }
 
 function volumeOf({ flow: { topic, records, batches, codecs, uncounted } }: TopicUse): TopicWrites {
@@ -96,7 +114,11 @@ function volumeOf({ flow: { topic, records, batches, codecs, uncounted } }: Topi
 }
 
 function configsOf(facts: ClientFacts): ProfileRow['configs'] {
-  const settings = [...facts.profile.settings, ...compressionOf(facts)].sort(([one], [other]) => (one < other ? -1 : 1));
+  const settings: (readonly [key: string, values: readonly (string | number)[]])[] = [...facts.profile.settings];
+  const codecs = configuredCodecs(facts);
+  if (codecs.length > 0) settings.push(['compression.type', codecs]);
+  settings.sort(([oneKey], [otherKey]) => (oneKey < otherKey ? -1 : 1));
+
   const configs: Record<string, string> = {};
   const messages: Record<string, Message> = {};
   for (const [key, values] of settings) {
@@ -110,18 +132,22 @@ function configsOf(facts: ClientFacts): ProfileRow['configs'] {
  * The `compression.type` setting, inferred from the client's batches. librdkafka and franz-go send a batch uncompressed if compression
  * doesn't shrink it, so an uncompressed batch implies `none` only for the Java client.
  */
-function compressionOf({ writes, profile }: ClientFacts): [string, string[]][] {
-  const used = codecsText(writes.reduce((bits, { flow }) => bits | flow.codecs, 0))?.split(',') ?? [];
+function configuredCodecs({ writes, profile }: ClientFacts): string[] {
+  const codecBits = writes.reduce((bits, { flow }) => bits | flow.codecs, 0);
+  const usedCodecs = codecsText(codecBits)?.split(',') ?? [];
   const isJava = profile.software.length > 0 && profile.software.every(isJavaClient);
-  const codecs = used.filter((codec) => codec !== 'none' || isJava);
-  return codecs.length === 0 ? [] : [['compression.type', codecs]];
+  return isJava ? usedCodecs : usedCodecs.filter((codec) => codec !== 'none');
 }
 
+/** The values that one setting had: `500`, `gzip or lz4`, `29000 to 30000`. */
 function valuesText(key: string, values: readonly (string | number)[]): Message {
+  // A full list of numbers may lack some values, but it always has the least and the greatest.
   const numbers = values.filter((value) => typeof value === 'number');
   if (numbers.length === LISTED_VALUES) return literal(`${Math.min(...numbers)} to ${Math.max(...numbers)}`);
   if (numbers.length > 0) return literal(numbers.join(' or '));
-  const texts = values.map(String);
+
+  // Kafka's standard values are no secret. Any other value is typed, so that `--redact` replaces it.
   const { standardValues, kind = 'text' } = profileSettings.get(key) ?? {};
-  return say.joined(' or ', ...texts.map((text) => (standardValues?.test(text) ? literal(text) : typed(kind, text, text))));
+  const texts = values.map(String).map((value) => (standardValues?.test(value) ? literal(value) : typed(kind, value, value)));
+  return say.joined(' or ', ...texts);
 }

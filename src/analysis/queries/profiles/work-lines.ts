@@ -1,19 +1,19 @@
-import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { groupBy, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { bytesText } from '../../../base/text/quantities.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { totalDeliveries } from '../../entities/shares.ts';
-import type { Flow } from '../../entities/topics.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import { apiOutweighingRecords } from '../../inference/requests/main-api.ts';
 import type { Model } from '../../model/model.ts';
 import type { DeliveryCounts } from '../../model/shares.ts';
 import * as say from '../../wording/say.ts';
 import type { ClientFacts, TopicRead, TopicUse } from './client-facts.ts';
-import { type Line, line } from './line.ts';
+import { line, type ProfileLine } from './line.ts';
 
-// The sentences of a profile on what a client produced, consumed and requested.
+// The sentences of a profile on what a client produced, consumed and requested. A sentence may have traits, which mark it as unusual, and
+// a `brief` form for the client's page, whose tables already have the topics and totals.
 
 /** The number of consumer groups that get a sentence each. */
 const LISTED_GROUPS = 3;
@@ -25,31 +25,173 @@ const UNUSUAL_REREAD_SHARE = 0.25;
 const housekeepingApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'GetTelemetrySubscriptions', 'PushTelemetry');
 const commitApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit');
 
-export function workLines(model: Model, facts: ClientFacts): Line[] {
-  const { profile, writes, reads, replicates, members } = facts;
-  const byGroup = groupBy(reads, ({ group }) => group);
-  const withoutReads = [...new Set(members.map(({ groupId }) => groupId))].filter((id) => !byGroup.has(id));
-  const lines = [
-    ...(writes.length > 0 ? writeLines(facts) : []),
-    ...[...byGroup.values()].slice(0, LISTED_GROUPS).map((same) => readLine(facts, same)),
-    ...(byGroup.size > LISTED_GROUPS ? [line(message`Read in ${say.pluralize(byGroup.size - LISTED_GROUPS, 'more group')}`)] : []),
-    ...(replicates.length > 0 ? [line(message`Replicated ${topicsOf(replicates)}: ${volumeText(replicates)}`)] : []),
-    ...(withoutReads.length > 0 ? [line(message`Was a member of ${say.list(withoutReads.map((id) => say.group({ id })))}`)] : []),
-    ...transactionLines(model, facts),
-  ];
-  if (lines.length > 0) return [...mainApiLines(model, facts), ...lines];
-  const all = [...profile.requests].sort(([, one], [, other]) => other - one);
-  const work = all.filter(([apiKey]) => !housekeepingApis.has(apiKey));
-  const sent = (work.length > 0 ? work : all).map(([apiKey, count]) => message`${say.api(apiKey)}${repeats(count)}`);
-  return [{ ...line(message`Sent ${say.list(sent)}`), brief: [] }];
+export function workLines(model: Model, facts: ClientFacts): ProfileLine[] {
+  const { writes, reads, replicates } = facts;
+  const readsByGroup = groupBy(reads, ({ group }) => group);
+  const lines: ProfileLine[] = [];
+
+  if (writes.length > 0) lines.push(writeLine(facts), ...recordFormatLines(facts));
+
+  for (const groupReads of [...readsByGroup.values()].slice(0, LISTED_GROUPS)) lines.push(readLine(facts, groupReads));
+  if (readsByGroup.size > LISTED_GROUPS)
+    lines.push(line(message`Read in ${say.pluralize(readsByGroup.size - LISTED_GROUPS, 'more group')}`));
+
+  if (replicates.length > 0) lines.push(line(message`Replicated ${topicsOf(replicates)}: ${volumeText(replicates)}`));
+
+  const groupsWithoutReads = unique(facts.members, ({ groupId }) => groupId).filter((id) => !readsByGroup.has(id));
+  if (groupsWithoutReads.length > 0)
+    lines.push(line(message`Was a member of ${say.list(groupsWithoutReads.map((id) => say.group({ id })))}`));
+
+  lines.push(...transactionLines(model, facts));
+
+  if (lines.length === 0) return [requestsLine(facts)];
+  return [...mainApiLines(model, facts), ...lines];
 }
 
-function mainApiLines({ requests }: Model, { profile }: ClientFacts): Line[] {
+/** `Sent Metadata ×3 and DescribeConfigs`, for a client of which there is nothing else to say. */
+function requestsLine({ profile }: ClientFacts): ProfileLine {
+  const requestCounts = [...profile.requests].sort(([, one], [, other]) => other - one);
+  const workCounts = requestCounts.filter(([apiKey]) => !housekeepingApis.has(apiKey));
+  const listedCounts = workCounts.length > 0 ? workCounts : requestCounts;
+
+  const texts = listedCounts.map(([apiKey, count]) => message`${say.api(apiKey)}${repeats(count)}`);
+  return { text: message`Sent ${say.list(texts)}`, traits: [], brief: [] };
+}
+
+/** A sentence for a client whose requests of one other API outweigh its records. */
+function mainApiLines({ requests }: Model, { profile }: ClientFacts): ProfileLine[] {
   const apis = requests.byClient.get(profile.client)?.apis ?? [];
-  const main = apiOutweighingRecords(Array.from(apis, ([apiKey, counts]) => ({ apiKey, ...counts })));
-  if (main === undefined) return [];
-  const sent = message`${say.number(main.requests)} ${say.api(main.apiKey)} requests`;
-  return [line(message`Mainly sent ${sent}, which returned ${literal(bytesText(main.responseBytes))}`)];
+  const mainApi = apiOutweighingRecords(Array.from(apis, ([apiKey, counts]) => ({ apiKey, ...counts })));
+  if (mainApi === undefined) return [];
+
+  const requestsText = message`${say.number(mainApi.requests)} ${say.api(mainApi.apiKey)} requests`;
+  return [line(message`Mainly sent ${requestsText}, which returned ${literal(bytesText(mainApi.responseBytes))}`)];
+}
+
+function writeLine({ writes, profile }: ClientFacts): ProfileLine {
+  const abortedCount = sumOf(writes, ({ flow }) => flow.recordsAborted ?? 0);
+  const refusedCount = sumOf(writes, ({ flow }) => flow.recordsRefused);
+  const duplicateCount = sumOf(writes, ({ flow }) => flow.recordsDeduplicated);
+  const acksValues = profile.settings.get('acks') ?? [];
+  const hasNoAcks = acksValues.includes('0') || writes.some(({ flow }) => flow.acks === 0);
+
+  const volume = message`Wrote ${topicsOf(writes)}: ${volumeText(writes)}`;
+  const caveats = say.joined(
+    '; ',
+    ifAny(abortedCount, 'of them were aborted'),
+    ifAny(refusedCount, 'more were refused'),
+    ifAny(duplicateCount, 'more repeated a sequence number, which the broker acknowledges without writing again'),
+    hasNoAcks && message`no response confirms ${acksValues.length > 1 ? 'some of ' : ''}them (acks=0)`,
+  );
+
+  if (caveats.length === 0) return { text: volume, traits: [], brief: batchClause('Wrote', writes) };
+  return line(message`${volume}; ${caveats}`, hasNoAcks && 'no-acks');
+}
+
+function recordFormatLines({ profile: { magic } }: ClientFacts): ProfileLine[] {
+  if (magic === 0) return [line(message`Wrote the old record format v0, which has no timestamps or headers`, 'old-record-format')];
+  if (magic === 1) return [line(message`Wrote the old record format v1, which has no headers`, 'old-record-format')];
+  return [];
+}
+
+/** What the client read in one group, or without a group. */
+function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): ProfileLine {
+  const [{ group }] = reads;
+  const recordCount = sumOf(reads, ({ flow }) => flow.records);
+  const rereadCount = sumOf(reads, ({ recordsAgain }) => recordsAgain);
+  const abortedCount = sumOf(reads, ({ recordsAborted }) => recordsAborted);
+  const deliveries = totalDeliveries(reads.flatMap((read) => read.deliveries ?? []));
+  const isolationLevels = facts.profile.settings.get('isolation.level');
+  const isReadCommitted = isolationLevels?.length === 1 && isolationLevels[0] === 'read_committed';
+  const commits = commitCountClause(facts, reads) ?? noCommitClause(facts, reads);
+
+  const traits = [...(commits?.traits ?? [])];
+  if (rereadCount + deliveries.deliveredAgain > recordCount * UNUSUAL_REREAD_SHARE) traits.push('read-again');
+  if (abortedCount > 0 && !isReadCommitted) traits.push('aborts');
+
+  const source = group === null ? topicsOf(reads) : message`${topicsOf(reads)} in ${say.group({ id: group })}`;
+  const volume = say.joined(
+    ', ',
+    volumeText(reads),
+    ifAny(rereadCount, 'of them read before'),
+    ifAny(deliveries.deliveredAgain, 'of them delivered again'),
+    abortedClause(abortedCount, isReadCommitted),
+  );
+  const text = message`Read ${source}: ${say.joined('; ', volume, commits?.text, acknowledgementClause(deliveries))}`;
+
+  const needsFullText = traits.length > 0 || abortedCount > 0 || deliveries.deliveredAgain > 0;
+  const batchSize = batchClause('Read', reads);
+  if (needsFullText || batchSize === undefined) return { text, traits };
+  return { text, traits, brief: say.joined('; ', batchSize, commits?.text) };
+}
+
+function abortedClause(count: number, isReadCommitted: boolean): Message | null {
+  if (isReadCommitted) return ifAny(count, 'of them aborted, which it drops');
+
+  // With read_uncommitted, only the aborts of producers in the capture are known.
+  return count > 0 ? message`at least ${say.number(count)} of them aborted` : null;
+}
+
+/** `accepted 48, released 10, rejected 2`: how a member of a share group acknowledged its records (KIP-932). */
+function acknowledgementClause({ accepted, released, rejected }: DeliveryCounts): Message | null {
+  const counts = Object.entries({ accepted, released, rejected }).filter(([, count]) => count > 0);
+  if (counts.length === 0) return null;
+  return say.joined(', ', ...counts.map(([verb, count]) => message`${literal(verb)} ${say.number(count)}`));
+}
+
+/** `12 commits, 2 of them refused`; null if the client sent none for these topics. */
+function commitCountClause({ profile }: ClientFacts, reads: readonly TopicRead[]): ProfileLine | null {
+  // Commits are counted for each topic, and one request may name several topics. So the counts can't be added, and the highest is used.
+  const topicCounts = reads.flatMap(({ commits }) => commits ?? []).filter(({ sent }) => sent > 0);
+  if (topicCounts.length === 0) return null;
+  const { sent, refused } = topicCounts.reduce((highest, each) => (each.sent > highest.sent ? each : highest));
+
+  const requestCount = sumOf([...commitApis], (apiKey) => profile.requests.get(apiKey) ?? 0);
+  const isLowerBound = reads.length > 1 && requestCount > sent;
+  return line(say.joined(', ', say.atLeastIf(isLowerBound, say.pluralize(sent, 'commit')), ifAny(refused, 'of them refused')));
+}
+
+/** Says that the client got records and did not commit them, if the capture proves that. */
+function noCommitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRead>): ProfileLine | null {
+  const [{ group }] = reads;
+  const { firstDelivery, lifeCycle } = profile;
+  // `commits` is null if the capture could have missed one.
+  const hasUncommittedRecords = reads.some(({ flow, commits }) => flow.records > 0 && commits !== null);
+  if (firstDelivery === null || !hasUncommittedRecords) return null;
+
+  // The client may commit for topics that it fetches from brokers outside the capture.
+  const commitsOtherTopics = [...(profile.commits?.values() ?? [])].some((commits) => commits.group === group);
+  if (commitsOtherTopics) return null;
+
+  const groupMembers = members.filter(({ groupId }) => groupId === group);
+  const hasJoinedInCapture = groupMembers.every(({ isNew }) => isNew);
+  const hasEnded = lifeCycle.end !== null || lifeCycle.starts > 1 || groupMembers.some(({ end }) => end?.how === 'left');
+  if (hasJoinedInCapture && hasEnded) return line(literal('never committed'), 'no-commit');
+
+  const lastMember = groupMembers.at(-1);
+  if (lastMember === undefined) return null;
+
+  const millis = elapsed(firstDelivery.answeredAt, lastMember.lastRequest.answeredAt);
+  if (Number.isNaN(millis) || millis <= 0) return null;
+  return line(message`no commit in the ${say.duration(millis)} after the first records`, millis > COMMIT_DUE_MILLIS && 'no-commit');
+}
+
+function transactionLines({ transactions }: Model, { profile }: ClientFacts): ProfileLine[] {
+  const counts = transactions.countsOf(profile.client);
+  if (!counts) return [];
+
+  const { committed, aborted, timedOut, open } = counts;
+  if (committed + aborted + open === 0) return [];
+
+  const outcomes = say.joined(
+    ', ',
+    message`${say.number(committed)} committed`,
+    ifAny(aborted - timedOut, 'aborted'),
+    ifAny(timedOut, 'aborted by the timeout'),
+    ifAny(open, 'still open'),
+  );
+  const isUnusual = timedOut > 0 || aborted > committed;
+  return [line(message`Transactions: ${outcomes}`, isUnusual && 'aborts')];
 }
 
 /** ` ×3`; empty for a count of 1. */
@@ -57,90 +199,9 @@ export function repeats(count: number): Message {
   return count > 1 ? message` ×${say.number(count)}` : [];
 }
 
-/** `27 more were refused`; false for a count of 0. */
-function ifAny(count: number, words: string): Message | false {
-  return count > 0 && message`${say.number(count)} ${literal(words)}`;
-}
-
-function writeLines({ writes, profile }: ClientFacts): Line[] {
-  const total = (count: Extract<keyof Flow, `records${string}`>) => sumOf(writes, ({ flow }) => flow[count] ?? 0);
-  const acks = profile.settings.get('acks') ?? [];
-  const hasNoAcks = acks.includes('0') || writes.some(({ flow }) => flow.acks === 0);
-  const clauses = [
-    ifAny(total('recordsAborted'), 'of them were aborted'),
-    ifAny(total('recordsRefused'), 'more were refused'),
-    ifAny(total('recordsDeduplicated'), 'more repeated a sequence number, which the broker acknowledges without writing again'),
-    hasNoAcks && message`no response confirms ${acks.length > 1 ? 'some of ' : ''}them (acks=0)`,
-  ];
-  const wrote = line(message`Wrote ${topicsOf(writes)}: ${say.joined('; ', volumeText(writes), ...clauses)}`, hasNoAcks && 'no-acks');
-  const lines: Line[] = [{ ...wrote, brief: clauses.some(Boolean) ? undefined : batchClause('Wrote', writes) }];
-  const { magic } = profile;
-  if (magic === 0) lines.push(line(message`Wrote the old record format v0, which has no timestamps or headers`, 'old-record-format'));
-  if (magic === 1) lines.push(line(message`Wrote the old record format v1, which has no headers`, 'old-record-format'));
-  return lines;
-}
-
-function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): Line {
-  const [{ group }] = reads;
-  const records = sumOf(reads, ({ flow }) => flow.records);
-  const again = sumOf(reads, ({ recordsAgain }) => recordsAgain);
-  const aborted = sumOf(reads, ({ recordsAborted }) => recordsAborted);
-  const dropsAborted = facts.profile.settings.get('isolation.level')?.join() === 'read_committed';
-  const deliveries = totalDeliveries(reads.flatMap((read) => read.deliveries ?? []));
-  const volume = say.joined(
-    ', ',
-    volumeText(reads),
-    ifAny(again, 'of them read before'),
-    ifAny(deliveries.deliveredAgain, 'of them delivered again'),
-    // With read_uncommitted, only the aborts of producers in the capture are known.
-    dropsAborted
-      ? ifAny(aborted, 'of them aborted, which it drops')
-      : aborted > 0 && message`at least ${say.number(aborted)} of them aborted`,
-  );
-  const commits = commitClause(facts, reads);
-  const where = say.joined(' in ', topicsOf(reads), group !== null && say.group({ id: group }));
-  const read = line(
-    message`Read ${where}: ${say.joined('; ', volume, commits?.text, acknowledgementClause(deliveries))}`,
-    ...(commits?.traits ?? []),
-    again + deliveries.deliveredAgain > records * UNUSUAL_REREAD_SHARE && 'read-again',
-    aborted > 0 && !dropsAborted && 'aborts',
-  );
-  const isPlain = read.traits.length + aborted + deliveries.deliveredAgain === 0;
-  const batches = isPlain ? batchClause('Read', reads) : undefined;
-  return { ...read, brief: batches && say.joined('; ', batches, commits?.text) };
-}
-
-/** `accepted 48, released 10, rejected 2`: how a member of a share group acknowledged its records (KIP-932). */
-function acknowledgementClause({ accepted, released, rejected }: DeliveryCounts): Message | null {
-  const counts = Object.entries({ accepted, released, rejected }).filter(([, count]) => count > 0);
-  return counts.length === 0 ? null : say.joined(', ', ...counts.map(([how, count]) => message`${literal(how)} ${say.number(count)}`));
-}
-
-function commitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRead>): Line | null {
-  const most = reads.reduce((one, other) => ((other.commits?.sent ?? 0) > (one.commits?.sent ?? 0) ? other : one)).commits;
-  // Commits are counted for each topic, and one request may name any of the topics.
-  const requests = sumOf([...commitApis], (apiKey) => profile.requests.get(apiKey) ?? 0);
-  const bound = reads.length > 1 && requests > (most?.sent ?? 0) ? 'at least ' : '';
-  if (most?.sent)
-    return line(say.joined(', ', message`${bound}${say.pluralize(most.sent, 'commit')}`, ifAny(most.refused, 'of them refused')));
-  const { firstDelivery, lifeCycle } = profile;
-  if (firstDelivery === null || !reads.some(({ flow, commits }) => flow.records > 0 && commits !== null)) return null;
-  // The client may commit for topics that it fetches from brokers outside the capture.
-  if ([...(profile.commits?.values() ?? [])].some(({ group }) => group === reads[0].group)) return null;
-  const own = members.filter(({ groupId }) => groupId === reads[0].group);
-  const hasEnded = lifeCycle.end !== null || lifeCycle.starts > 1 || own.some(({ end }) => end?.how === 'left');
-  if (hasEnded && own.every(({ isNew }) => isNew)) return line(literal('never committed'), 'no-commit');
-  const millis = Math.max(0, ...own.slice(-1).map(({ lastRequest }) => elapsed(firstDelivery.answeredAt, lastRequest.answeredAt)));
-  if (!(millis > 0)) return null;
-  return line(message`no commit in the ${say.duration(millis)} after the first records`, millis > COMMIT_DUE_MILLIS && 'no-commit');
-}
-
-function transactionLines({ transactions }: Model, { profile }: ClientFacts): Line[] {
-  const { committed = 0, aborted = 0, timedOut = 0, open = 0 } = transactions.countsOf(profile.client) ?? {};
-  if (committed + aborted + open === 0) return [];
-  const others = [ifAny(aborted - timedOut, 'aborted'), ifAny(timedOut, 'aborted by the timeout'), ifAny(open, 'still open')];
-  const counts = say.joined(', ', message`${say.number(committed)} committed`, ...others);
-  return [line(message`Transactions: ${counts}`, (timedOut > 0 || aborted > committed) && 'aborts')];
+/** `27 more were refused`; null for a count of 0. */
+function ifAny(count: number, words: string): Message | null {
+  return count > 0 ? message`${say.number(count)} ${literal(words)}` : null;
 }
 
 function topicsOf(uses: readonly TopicUse[]): Message {
@@ -162,10 +223,15 @@ function batchClause(verb: 'Wrote' | 'Read', uses: readonly TopicUse[]): Message
 /** `25 records (1 per batch, uncompressed)` */
 function volumeText(uses: readonly TopicUse[]): Message {
   const records = sumOf(uses, ({ flow }) => flow.records);
-  const isCut = uses.some(({ flow }) => flow.uncounted > 0);
-  if (records === 0) return literal(isCut ? 'the records could not be counted' : 'no records');
-  const codecs = codecsText(uses.reduce((bits, { flow }) => bits | flow.codecs, 0))?.replace('none', 'uncompressed');
-  const batches = records > 1 && message`${say.number(recordsPerBatch(uses))} per batch`;
-  const details = say.joined(', ', batches, codecs !== undefined && literal(codecs.replaceAll(',', ' or ')));
-  return message`${say.atLeastIf(isCut, say.pluralize(records, 'record'))} (${details})`;
+  const hasUncountedRecords = uses.some(({ flow }) => flow.uncounted > 0);
+  if (records === 0) return literal(hasUncountedRecords ? 'the records could not be counted' : 'no records');
+
+  const codecBits = uses.reduce((bits, { flow }) => bits | flow.codecs, 0);
+  const codecs = codecsText(codecBits)?.replace('none', 'uncompressed').replaceAll(',', ' or ');
+  const details = say.joined(
+    ', ',
+    records > 1 && message`${say.number(recordsPerBatch(uses))} per batch`,
+    codecs !== undefined && literal(codecs),
+  );
+  return message`${say.atLeastIf(hasUncountedRecords, say.pluralize(records, 'record'))} (${details})`;
 }

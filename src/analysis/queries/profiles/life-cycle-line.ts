@@ -1,0 +1,137 @@
+import type { Trait } from '../../../contract/profile-row.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import type { Broker } from '../../entities/brokers.ts';
+import { connectionsOf } from '../../entities/connections.ts';
+import { onlyBrokerOf, wouldShowAllBrokers } from '../../inference/capture-point.ts';
+import { proxyFailures } from '../../inference/connections/proxy-failures.ts';
+import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
+import type { LifeCycle } from '../../model/life-cycle.ts';
+import type { Model } from '../../model/model.ts';
+import type { Profile } from '../../model/profiles.ts';
+import * as say from '../../wording/say.ts';
+import type { ClientFacts } from './client-facts.ts';
+import { line, type ProfileLine } from './line.ts';
+
+/** A close within this time after the last fetched records is reported relative to that response. */
+const RIGHT_AFTER_MILLIS = 2000;
+/** A close is reported relative to the end of the capture if it came at least this much earlier. */
+const MIN_MILLIS_BEFORE_END = 1000;
+/** A longer silence is reported. A consumer sends a request every few seconds, but a producer need not, so the text draws no conclusion. */
+const SILENCE_MILLIS = 60_000;
+
+/** When the client's last connection was closed, and by which side. */
+type LastClose = NonNullable<LifeCycle['end']>;
+
+/** The sentence of a profile on how often the client restarted or rejoined, and how it ended. Null if it just kept running. */
+export function lifeCycleLine(model: Model, facts: ClientFacts): ProfileLine | null {
+  const { profile, members, departures } = facts;
+  const { starts, restarts, quickRuns, end } = profile.lifeCycle;
+  const removalCount = members.filter((member) => member.end?.how === 'removed').length;
+  const joinCount = members.filter(({ isNew }) => isNew).length;
+  // A departure is a disconnect without leaving the group. If the client ended with one, `ending` reports that one.
+  const earlierDepartureCount = endsWithoutLeaving(facts) ? departures.length - 1 : departures.length;
+  const ending = end === null ? silenceClause(model, facts) : closeClause(model, facts, end);
+
+  const text = say.joined(
+    '; ',
+    restarts > 0 && message`restarted ${say.times(restarts)}`,
+    quickRuns > 0 && message`bootstrapped again ${say.times(quickRuns)} right after closing its connections`,
+    removalCount > 0 && message`was removed from its group ${say.times(removalCount)}`,
+    joinCount > Math.max(1, starts) && message`joined as a new member ${say.times(joinCount)}`,
+    earlierDepartureCount > 0 && message`disconnected ${say.times(earlierDepartureCount)} without leaving its group`,
+    ending?.text,
+  );
+  if (text.length === 0) return null;
+  return { text, traits: unusualTraits(facts, ending) };
+}
+
+function endsWithoutLeaving({ profile, members, departures }: ClientFacts): boolean {
+  return profile.lifeCycle.end?.by === 'client' && departures.some(({ member }) => member === members.at(-1));
+}
+
+function unusualTraits(facts: ClientFacts, ending: ProfileLine | null): Trait[] {
+  const { profile, members, departures, writes, reads } = facts;
+
+  // Restarts and closes are unusual only for applications. They are normal for tools and scripts, and brokers don't count either.
+  const isBroker = profile.client.nodeId !== null;
+  const isTool = writes.length === 0 && reads.length === 0 && members.length === 0;
+  if (isBroker || isTool) return [];
+
+  // Kafka Streams stays in its group on purpose, so that a restart moves no tasks (`internal.leave.group.on.close`).
+  const isStreams = profile.settings.get('partition.assignment.strategy')?.includes('stream') === true;
+  const hasUnusualDeparture = departures.length > 0 && !isStreams;
+  const endsWithUnusualDeparture = hasUnusualDeparture && endsWithoutLeaving(facts);
+
+  const traits: Trait[] = [];
+  if (profile.lifeCycle.restarts > 0) traits.push('restarted');
+  if (hasUnusualDeparture) traits.push('closed-without-leaving');
+  if (ending !== null && !endsWithUnusualDeparture) traits.push(...ending.traits);
+  return traits;
+}
+
+/** For a client that is still connected, but has sent nothing for a long time. */
+function silenceClause(model: Model, facts: ClientFacts): ProfileLine | null {
+  const { lastRequest } = facts.profile.lifeCycle;
+  const captureEnd = capturedUntil(model, lastRequest.server);
+  const silenceMillis = elapsed(lastRequest.answeredAt, captureEnd);
+  const isLongSilence = silenceMillis > SILENCE_MILLIS;
+  if (!isLongSilence) return null;
+
+  const wouldShowCloseOrRequest = wouldShowClosing(model) && wouldShow(model, lastRequest, lastRequest.answeredAt, captureEnd);
+  if (!wouldShowCloseOrRequest) return null;
+
+  const duration = say.duration(silenceMillis);
+  const broker = dispensableBroker(model, facts);
+  if (broker) return line(message`sent nothing to ${say.broker(broker)} in the last ${duration}; it may have used other brokers`);
+
+  const destination = wouldShowAllBrokers(model) ? '' : ' to the captured brokers';
+  return line(message`sent nothing${destination} in the last ${duration} of the capture`, 'silent');
+}
+
+/**
+ * The only broker at which the capture shows the client, if the client may have stopped using it and gone on with the others. Null for a
+ * group member, which always needs its coordinator.
+ */
+function dispensableBroker(model: Model, { profile, members }: ClientFacts): Broker | null {
+  return members.length === 0 ? onlyBrokerOf(model, profile.client) : null;
+}
+
+/** Who closed the client's last connection, and when. */
+function closeClause(model: Model, facts: ClientFacts, close: LastClose): ProfileLine {
+  const { profile, members } = facts;
+  const { lifeCycle } = profile;
+  const millisBeforeEnd = elapsed(close.at, capturedUntil(model, lifeCycle.lastRequest.server));
+  const when = millisBeforeEnd >= MIN_MILLIS_BEFORE_END ? message` ${say.duration(millisBeforeEnd)} before the capture ended` : [];
+
+  const closeByOthers = closeByOthersText(model, profile, close);
+  if (closeByOthers !== null) return line(message`${closeByOthers}${when}`, 'ended');
+
+  const connections = lifeCycle.connections === 1 ? 'its connection' : 'its connections';
+  if (members.at(-1)?.end?.how === 'left') return line(message`left its group and closed ${connections}${when}`, 'ended');
+
+  const broker = dispensableBroker(model, facts);
+  if (broker) return line(message`closed ${connections} to ${say.broker(broker)}${when}`);
+
+  if (!endsWithoutLeaving(facts)) return line(message`closed ${connections}${when}`, 'ended');
+  return line(message`closed ${connections}${rightAfterRecordsText(profile, close) ?? when}, without leaving its group`, 'ended');
+}
+
+/** Null if the client itself closed its last connection. */
+function closeByOthersText(model: Model, { client, lifeCycle }: Profile, close: LastClose): Message | null {
+  const lastConnections = connectionsOf(model, client).filter(({ ended }) => ended && !isAfter(close.at, ended));
+  const connection = lifeCycle.connections === 1 ? 'its connection' : 'its last connection';
+
+  if (lastConnections.some(({ outcome }) => outcome === 'reset-by-network')) return message`a firewall or proxy reset ${connection}`;
+  if (lastConnections.some((each) => proxyFailures(model).has(each))) return message`a local proxy closed ${connection}`;
+  if (close.by === 'server') return message`the broker closed ${connection}`;
+  return null;
+}
+
+function rightAfterRecordsText({ latestDelivery }: Profile, close: LastClose): Message | null {
+  if (latestDelivery === null) return null;
+
+  const millis = elapsed(latestDelivery.answeredAt, close.at);
+  const isRightAfter = millis >= 0 && millis < RIGHT_AFTER_MILLIS;
+  return isRightAfter ? message` ${say.duration(millis)} after it last got records` : null;
+}
