@@ -14,14 +14,18 @@ import { resourceOf } from '../scope/names.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { ConfigOptions } from './config-members.ts';
 
+/** The name in a row for each type of quota entity, in the order of the row's members. */
 const entityMembers = new Map([
   ['user', 'user'],
   ['client-id', 'clientId'],
   ['ip', 'address'],
 ]);
 
-/** A period of an ACL or a quota that began with a change. Either a request made the change, or two listings differ. */
-interface Step<Target, Entry> extends Period<Target, Entry> {
+/**
+ * A change of an ACL or a quota, with the period that it began. If `isChange` is set, `request` made the change. Otherwise `request` only
+ * listed the entries, and its result differs from that of the previous period.
+ */
+interface AccessChange<Target, Entry> extends Period<Target, Entry> {
   readonly previous: Period<Target, Entry> | undefined;
   /** The entry before the change: null if it was not set, undefined if the capture doesn't show it. */
   readonly before: Entry | null | undefined;
@@ -32,58 +36,75 @@ export function accessChangeRows(options: ConfigOptions): AccessChangeRow[] {
   const { scope } = options;
   const { model } = scope;
   const { operations } = model;
-  const facts = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
-  const byCluster = groupBy(facts, ({ request }) => clusterIdOf(model, request.server));
-  const rows = [...byCluster].flatMap(([clusterId, [{ request }]]) => {
-    const { acls, quotas } = accessControlAt(model, request.server);
-    const isChosen = (step: Period<unknown, unknown>) =>
-      clusterIdOf(model, step.request.server) === clusterId && scope.hasRequest(step.request);
-    const aclSteps = stepsOf(acls, (acl) => hasAcl(scope, acl)).filter(isChosen);
-    const quotaSteps = stepsOf(quotas, ({ key }) => !scope.filter?.topics && scope.hasKey(key)).filter(isChosen);
+  const accessFacts = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
+  const factsByCluster = groupBy(accessFacts, ({ request }) => clusterIdOf(model, request.server));
+
+  const timedRows = [...factsByCluster].flatMap(([clusterId, facts]) => {
+    const { acls, quotas } = accessControlAt(model, facts[0].request.server);
+    const hasMatchingRequest = ({ request }: Period<unknown, unknown>) =>
+      clusterIdOf(model, request.server) === clusterId && scope.hasRequest(request);
+    const aclChanges = changesIn(acls, (acl) => matchesAcl(scope, acl)).filter(hasMatchingRequest);
+    const quotaChanges = changesIn(quotas, (quota) => matchesQuota(scope, quota)).filter(hasMatchingRequest);
+
     return [
-      ...aclSteps.map((step) => ({ first: step.first, row: aclRow(step, options) })),
-      ...quotaSteps.map((step) => ({ first: step.first, row: quotaRow(step, options) })),
+      ...aclChanges.map((change) => ({ first: change.first, row: aclRow(change, options) })),
+      ...quotaChanges.map((change) => ({ first: change.first, row: quotaRow(change, options) })),
     ];
   });
-  return inOrder(rows).map(({ row }) => row);
+  return inOrder(timedRows).map(({ row }) => row);
 }
 
-function stepsOf<Target, Entry extends Target, Filter>(
+/** Every period but the first begins with a change. The first does so only if a request set it, and not if it was merely listed. */
+function changesIn<Target, Entry extends Target, Filter>(
   history: EntryHistory<Target, Entry, Filter>,
-  isChosen: (target: Target) => boolean,
-): Step<Target, Entry>[] {
-  return history.targets.filter(isChosen).flatMap((target) =>
-    history.periodsOf(target).flatMap((period, index, periods) => {
-      const previous = periods[index - 1];
-      if (previous !== undefined) return { ...period, previous, before: previous.entry };
-      return period.isChange ? { ...period, previous, before: history.entryAt(target, { at: period.first, isBefore: true }) } : [];
-    }),
-  );
+  matchesFilter: (target: Target) => boolean,
+): AccessChange<Target, Entry>[] {
+  const changes: AccessChange<Target, Entry>[] = [];
+  for (const target of history.targets.filter(matchesFilter)) {
+    let previous: Period<Target, Entry> | undefined;
+    for (const period of history.periodsOf(target)) {
+      if (previous !== undefined) {
+        changes.push({ ...period, previous, before: previous.entry });
+      } else if (period.isChange) {
+        changes.push({ ...period, previous, before: history.entryAt(target, { at: period.first, isBefore: true }) });
+      }
+      previous = period;
+    }
+  }
+  return changes;
 }
 
 /** A filter for a topic or a group also matches the wildcard and prefixed ACLs that cover it. A filter for config keys matches no ACL. */
-function hasAcl(scope: Scope, acl: Acl): boolean {
+function matchesAcl(scope: Scope, acl: Acl): boolean {
   const { filter } = scope;
   if (filter === null) return true;
   const { key, topic, group, resource } = filter.options;
   if (key !== undefined) return false;
-  const asked = [topic, group, resource?.replace(/^\w+:/, '')].flatMap((names) => names?.split(',') ?? []);
-  const covered = asked.filter((name) => isForAnyResource(acl) || (acl.isPrefixed && name.startsWith(acl.name)));
-  return [acl.name, ...covered].some((name) => scope.hasResource(resourceOf({ typeName: acl.typeName, name })));
+
+  const resourceWithoutType = resource?.replace(/^\w+:/, '');
+  const filterNames = [topic, group, resourceWithoutType].flatMap((names) => names?.split(',') ?? []);
+  const coveredNames = filterNames.filter((name) => isForAnyResource(acl) || (acl.isPrefixed && name.startsWith(acl.name)));
+  return [acl.name, ...coveredNames].some((name) => scope.hasResource(resourceOf({ typeName: acl.typeName, name })));
 }
 
-function aclRow(step: Step<Acl, Acl>, options: ConfigOptions): AclChangeRow {
-  const { target: acl, entry, before } = step;
+/** A quota belongs to no resource, so a filter for resources matches none. */
+function matchesQuota(scope: Scope, { key }: QuotaTarget): boolean {
+  return !scope.filter?.topics && scope.hasKey(key);
+}
+
+function aclRow(change: AccessChange<Acl, Acl>, options: ConfigOptions): AclChangeRow {
+  const { target: acl, entry, before } = change;
+  const isCreatedAgain = entry !== null && before !== null;
   return {
     type: 'aclChange',
     op: entry === null ? 'DELETE' : 'CREATE',
     acl: aclMembers(acl),
-    ...changeMembers(step, entry !== null && before !== null, options),
+    ...changeMembers(change, isCreatedAgain, options),
   };
 }
 
-function quotaRow(step: Step<QuotaTarget, Quota>, options: ConfigOptions): QuotaChangeRow {
-  const { target, entry, before } = step;
+function quotaRow(change: AccessChange<QuotaTarget, Quota>, options: ConfigOptions): QuotaChangeRow {
+  const { target, entry, before } = change;
   const parts = [...entityMembers].flatMap(([type, member]) =>
     target.entity.filter((part) => part.type === type).map(({ name }) => [member, name]),
   );
@@ -93,28 +114,37 @@ function quotaRow(step: Step<QuotaTarget, Quota>, options: ConfigOptions): Quota
     key: target.key,
     from: quotaValue(before),
     to: quotaValue(entry),
-    ...changeMembers(step, before?.value === entry?.value, options),
+    ...changeMembers(change, before?.value === entry?.value, options),
   };
 }
 
 function quotaValue(quota: Quota | null | undefined): QuotaValue {
-  return { value: quota ? `${quota.value}` : null, isSet: quota === undefined ? null : quota !== null };
+  if (quota === undefined) return { value: null, isSet: null };
+  if (quota === null) return { value: null, isSet: false };
+  return { value: `${quota.value}`, isSet: true };
 }
 
-function changeMembers(step: Step<unknown, unknown>, isSame: boolean, { packets, scope }: ConfigOptions): AccessChangeMembers {
-  const { request, isChange, previous } = step;
+function changeMembers(
+  change: AccessChange<unknown, unknown>,
+  isUnchanged: boolean,
+  { packets, scope }: ConfigOptions,
+): AccessChangeMembers {
+  const { request, isChange, previous } = change;
   const { client, endpoint, principal, apiKey, server, sentAt, answeredAt } = request;
   const clusterId = clusterIdOf(scope.model, server);
+  // A change that only a listing shows happened at some time after the previous state was last seen.
+  const earliestTime = !isChange && previous ? previous.last : sentAt;
+
   return {
     ...(clusterId === null ? {} : { clusterId }),
-    notBefore: isoTime(!isChange && previous ? previous.last : sentAt),
+    notBefore: isoTime(earliestTime),
     notAfter: isoTime(answeredAt),
     by: isChange ? { ...packets.ref(sentAt), apiName: codeName(apiNames, apiKey), clientId: client.id, client: endpoint, principal } : null,
-    effect: effectOf(step, isSame),
+    effect: effectOf(change, isUnchanged),
   };
 }
 
-function effectOf({ before }: Step<unknown, unknown>, isSame: boolean): AccessChangeMembers['effect'] {
+function effectOf({ before }: AccessChange<unknown, unknown>, isUnchanged: boolean): AccessChangeMembers['effect'] {
   if (before === undefined) return 'unknown';
-  return isSame ? 'none' : 'changed';
+  return isUnchanged ? 'none' : 'changed';
 }

@@ -7,9 +7,12 @@ import { tcpConnections } from '../entities/connections.ts';
 import { type Partition, type PartitionLog, withPartition } from '../entities/topics.ts';
 import { plus } from '../entities/traffic.ts';
 import type { AdvertisedListener, Disk, NodeDetails } from '../model/details/nodes.ts';
+import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
+import { hostText } from './host-text.ts';
 import type { LeaderQuery } from './leaders.ts';
 
+/** The key is null for the items whose broker is unknown. */
 type ByBroker<Item> = ReadonlyMap<Broker | null, readonly Item[]>;
 
 /** What is known of each broker at the end of a time window, for the `broker` rows and the pages of `describe`. */
@@ -18,6 +21,7 @@ export class BrokerQuery {
   readonly disks: ByBroker<Disk>;
   /** The traffic of each partition at a broker. */
   readonly logs: ByBroker<PartitionLog>;
+  /** The partitions that a broker leads. */
   readonly led: ByBroker<Partition>;
   /** The partitions that have a broker as their first replica. */
   readonly preferred: ByBroker<Partition>;
@@ -25,11 +29,12 @@ export class BrokerQuery {
   readonly held: ByBroker<Partition>;
   /** The brokers that responses listed, or that hold a replica. Metadata doesn't list a broker while it is down. */
   readonly members: readonly Broker[];
-  readonly #captured: ReadonlySet<Broker>;
-  /** These three are by cluster id. */
-  readonly #listings: ReadonlyMap<string | null, PacketPosition | null>;
-  readonly #withLeaders: ReadonlySet<string | null | undefined>;
-  readonly #withReplicas: ReadonlySet<string | null | undefined>;
+  readonly #capturedBrokers: ReadonlySet<Broker>;
+  /** By cluster id, the latest response that listed the brokers. */
+  readonly #latestListings: ReadonlyMap<string | null, PacketPosition | null>;
+  /** The ids of the clusters in which any leader, or any list of replicas, is known. */
+  readonly #clustersWithLeaders: ReadonlySet<string | null>;
+  readonly #clustersWithReplicas: ReadonlySet<string | null>;
 
   constructor(scope: Scope, nodes: NodeDetails, leaders: LeaderQuery) {
     const { model, filteredCounts } = scope;
@@ -40,69 +45,98 @@ export class BrokerQuery {
       logs.map((log) => withPartition(model, log, log.server)),
       ({ server }) => brokerAt(model, server),
     );
-    const byBroker = () => new Map<Broker | null, Partition[]>();
-    const led = byBroker();
-    const preferred = byBroker();
-    const held = byBroker();
-    for (const partition of leaders.partitions()) {
-      const state = leaders.stateOf(partition);
-      const replicas = state?.replicas.map((nodeId) => brokerWithId(model, nodeId, state.server)) ?? [];
-      getOrCreate(led, leaders.leadingBroker(partition), () => []).push(partition);
-      getOrCreate(preferred, replicas[0] ?? null, () => []).push(partition);
-      for (const broker of replicas) getOrCreate(held, broker, () => []).push(partition);
-    }
-    this.led = led;
-    this.preferred = preferred;
-    this.held = held;
-    this.members = [...new Set([...this.listeners.keys(), ...held.keys()])]
+
+    const { byLeader, byFirstReplica, byReplica } = partitionsByBroker(model, leaders);
+    this.led = byLeader;
+    this.preferred = byFirstReplica;
+    this.held = byReplica;
+    this.#clustersWithLeaders = clusterIdsIn(byLeader);
+    this.#clustersWithReplicas = clusterIdsIn(byFirstReplica);
+
+    this.members = [...new Set([...this.listeners.keys(), ...byReplica.keys()])]
       .filter((broker) => broker !== null)
-      .sort((one, other) => Number(one.nodeId) - Number(other.nodeId));
-    const connections = tcpConnections(model).filter(
-      ({ first, ended, clientBytes, serverBytes }) => clientBytes + serverBytes > 0 && scope.overlaps(first, ended),
-    );
-    this.#captured = new Set(connections.map(({ broker }) => broker));
-    const byCluster = groupBy(nodes.listeners.values(), ({ server }) => clusterIdOf(model, server));
-    this.#listings = new Map(Array.from(byCluster, ([clusterId, all]) => [clusterId, lastListed(all)]));
-    this.#withLeaders = new Set(Array.from(this.led.keys(), (broker) => broker?.clusterId));
-    this.#withReplicas = new Set(Array.from(this.preferred.keys(), (broker) => broker?.clusterId));
+      .sort((one, other) => (one.nodeId ?? 0) - (other.nodeId ?? 0));
+    this.#capturedBrokers = brokersWithTraffic(scope);
+
+    const listenersByCluster = groupBy(nodes.listeners.values(), ({ server }) => clusterIdOf(model, server));
+    this.#latestListings = new Map(Array.from(listenersByCluster, ([clusterId, listeners]) => [clusterId, lastListed(listeners)]));
   }
 
   rackOf(broker: Broker): string | null {
     return this.listeners.get(broker)?.findLast(({ rack }) => rack)?.rack ?? null;
   }
 
-  /** The latest response that listed the brokers of its cluster, and the latest that listed this one. */
+  /** `latest` is the last response that listed the brokers of its cluster, and `own` is the last one that included this broker. */
   listingsOf(broker: Broker): { readonly latest: PacketPosition | null; readonly own: PacketPosition | null } {
-    return { latest: this.#listings.get(broker.clusterId) ?? null, own: lastListed(this.listeners.get(broker) ?? []) };
+    return { latest: this.#latestListings.get(broker.clusterId) ?? null, own: lastListed(this.listeners.get(broker) ?? []) };
   }
 
   row(broker: Broker): BrokerRow {
     const { nodeId, clusterId, servers } = broker;
-    const { latest, own } = this.listingsOf(broker);
     const logs = this.logs.get(broker) ?? [];
-    const advertised = (this.listeners.get(broker) ?? []).map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`);
+    const advertisedAddresses = (this.listeners.get(broker) ?? []).map(({ host, port }) => `${hostText(host)}:${port}`);
+
     return {
       type: 'broker',
       broker: nodeId,
       ...(clusterId !== null && { clusterId }),
-      addresses: [...new Set([...servers.map(({ address }) => address), ...advertised])],
+      addresses: [...new Set([...servers.map(({ address }) => address), ...advertisedAddresses])],
       rack: this.rackOf(broker),
-      isCaptured: this.#captured.has(broker),
-      isListed: nodeId === null || latest === null ? null : own === latest,
-      leads: nodeId !== null && this.#withLeaders.has(clusterId) ? (this.led.get(broker)?.length ?? 0) : null,
-      preferredFor: nodeId !== null && this.#withReplicas.has(clusterId) ? (this.preferred.get(broker)?.length ?? 0) : null,
+      isCaptured: this.#capturedBrokers.has(broker),
+      isListed: this.#isInLatestListing(broker),
+      leads: countPartitions(broker, this.led, this.#clustersWithLeaders),
+      preferredFor: countPartitions(broker, this.preferred, this.#clustersWithReplicas),
       recordsProduced: volumeAt(logs, 'recordsProduced'),
       bytesProduced: volumeAt(logs, 'bytesProduced'),
       bytesConsumed: volumeAt(logs, 'bytesConsumed'),
     };
   }
 
-  /** A server without a node id and without records may be a controller, or an address that is no broker's. */
+  /** If any broker is known, this leaves out the servers without a node id and without records. They may be controllers, or no nodes at all. */
   rows(brokers: readonly Broker[]): BrokerRow[] {
     return brokers
       .filter((broker) => broker.nodeId !== null || this.logs.has(broker) || this.members.length === 0)
       .map((broker) => this.row(broker));
   }
+
+  #isInLatestListing(broker: Broker): boolean | null {
+    const listings = this.listingsOf(broker);
+    if (broker.nodeId === null || listings.latest === null) return null;
+    return listings.own === listings.latest;
+  }
+}
+
+function partitionsByBroker(model: Model, leaders: LeaderQuery) {
+  const byLeader = new Map<Broker | null, Partition[]>();
+  const byFirstReplica = new Map<Broker | null, Partition[]>();
+  const byReplica = new Map<Broker | null, Partition[]>();
+
+  for (const partition of leaders.partitions()) {
+    const state = leaders.stateOf(partition);
+    const replicas = state?.replicas.map((nodeId) => brokerWithId(model, nodeId, state.server)) ?? [];
+    getOrCreate(byLeader, leaders.leadingBroker(partition), () => []).push(partition);
+    getOrCreate(byFirstReplica, replicas[0] ?? null, () => []).push(partition);
+    for (const broker of replicas) getOrCreate(byReplica, broker, () => []).push(partition);
+  }
+  return { byLeader, byFirstReplica, byReplica };
+}
+
+function clusterIdsIn(partitions: ByBroker<Partition>): Set<string | null> {
+  const brokers = [...partitions.keys()].filter((broker) => broker !== null);
+  return new Set(brokers.map(({ clusterId }) => clusterId));
+}
+
+function brokersWithTraffic(scope: Scope): Set<Broker> {
+  const connections = tcpConnections(scope.model).filter(
+    ({ first, ended, clientBytes, serverBytes }) => clientBytes + serverBytes > 0 && scope.overlaps(first, ended),
+  );
+  return new Set(connections.map(({ broker }) => broker));
+}
+
+/** Null instead of 0 if the broker has no node id, or if no partitions of its cluster are known. */
+function countPartitions(broker: Broker, partitions: ByBroker<Partition>, knownClusters: ReadonlySet<string | null>): number | null {
+  if (broker.nodeId === null || !knownClusters.has(broker.clusterId)) return null;
+  return partitions.get(broker)?.length ?? 0;
 }
 
 export type Volume = 'recordsProduced' | 'recordsUnconfirmed' | 'bytesProduced' | 'bytesConsumed' | 'bytesReplicated';
@@ -113,10 +147,6 @@ export function volumeAt(logs: readonly PartitionLog[], member: Volume): number 
 }
 
 function lastListed(listeners: readonly AdvertisedListener[]): PacketPosition | null {
-  return (
-    listeners
-      .flatMap(({ listedAt }) => listedAt ?? [])
-      .sort(compareTimes)
-      .at(-1) ?? null
-  );
+  const times = listeners.flatMap(({ listedAt }) => listedAt ?? []);
+  return times.sort(compareTimes).at(-1) ?? null;
 }

@@ -26,6 +26,7 @@ export function redactable(value: string | null, isHidden: boolean): Redactable 
   return isHidden && value !== null ? { value: redactedText(Buffer.byteLength(value)), valueRedacted: true } : { value };
 }
 
+/** A config's value and source, as members of a row. */
 export function sourced(resourceType: number, config: ReportedConfig, isHidden: boolean): KnownValue {
   const { value, source } = config;
   const sourceName = source === null ? null : codeName(configSources, source);
@@ -34,31 +35,42 @@ export function sourced(resourceType: number, config: ReportedConfig, isHidden: 
 
 /** The members that repeat the sender of a change's requests, so that a CSV has plain columns for it. */
 export function authorOf({ by, inherited }: Pick<ChangeRow, 'by' | 'inherited'>): ChangeAuthor {
-  const [first, ...others] = by.length > 0 ? by : inherited;
-  const common = (member: keyof ChangeAuthor) => (first && others.every((other) => other[member] === first[member]) ? first[member] : null);
-  return { clientId: common('clientId'), principal: common('principal') };
+  const requests = by.length > 0 ? by : inherited;
+  return {
+    clientId: commonValue(requests.map(({ clientId }) => clientId)),
+    principal: commonValue(requests.map(({ principal }) => principal)),
+  };
 }
 
-/** The requests that caused a change. `isSecret` means that a broker marked the config as sensitive. */
+/** Null if there are no values, or if they differ. */
+function commonValue(values: readonly (string | null)[]): string | null {
+  const first = values[0] ?? null;
+  return values.every((value) => value === first) ? first : null;
+}
+
+/**
+ * The requests that caused a change: `by` altered the config itself, and `inherited` a default that it follows. `isSecret` means that a
+ * broker marked the config as sensitive.
+ */
 export function causeMembers(
   { by, inherited }: { readonly by: readonly Cause[]; readonly inherited: readonly Cause[] },
   isSecret: boolean,
   { packets, showSecrets, scope }: ConfigOptions,
 ): Pick<ChangeRow, 'by' | 'inherited'> {
   const { secrecy } = scope.model.configs.history;
-  // `Object.assign` is used because objects built by spreading are larger and slower to create.
-  const membersOf = ({ write, edit }: Cause): CauseMembers =>
-    Object.assign(
-      packets.ref(write.sentAt),
-      {
-        apiName: codeName(apiNames, write.apiKey),
-        clientId: write.client.id,
-        client: write.endpoint,
-        principal: write.principal,
-        op: edit.op,
-      },
-      redactable(edit.value, !showSecrets && (isSecret || secrecy.isSecret(write.resource.type, edit.key))),
-    );
+  const membersOf = ({ write, edit }: Cause): CauseMembers => {
+    const isHidden = !showSecrets && (isSecret || secrecy.isSecret(write.resource.type, edit.key));
+    const request = {
+      apiName: codeName(apiNames, write.apiKey),
+      clientId: write.client.id,
+      client: write.endpoint,
+      principal: write.principal,
+      op: edit.op,
+    };
+    // `Object.assign` is used because objects built by spreading are larger and slower to create.
+    return Object.assign(packets.ref(write.sentAt), request, redactable(edit.value, isHidden));
+  };
+
   return {
     by: by.map(membersOf),
     inherited: inherited.map((cause) => Object.assign(membersOf(cause), resourceMembers(cause.write.resource), { key: cause.edit.key })),

@@ -17,7 +17,7 @@ import { resourceMembers } from './config-members.ts';
 import { configuredResources, type LastValue, lastValuesOf } from './shared/last-values.ts';
 
 export interface NotedValue extends LastValue {
-  /** Why the value may not count, in our own words. */
+  /** Why the value may have no effect. The text has nothing from the capture, so it needs no redaction. */
   readonly caveat: string | null;
 }
 
@@ -27,15 +27,20 @@ interface Note extends Pick<ConfigNoteRow, 'key' | 'kind'> {
 
 /** The values of a resource, each with its caveat. */
 export function withCaveats(model: Model, { resource, server }: Configured, values: readonly LastValue[]): NotedValue[] {
-  const byKey = new Map(values.map((last) => [last.key, last]));
-  const ofAll = subscriptionCaveat(model, resource, server);
-  // A topic's response doesn't list the roles of the node that sent it.
-  const rolesOf = (broker: string | null) =>
-    (broker !== null && model.configs.valueAt({ type: BROKER, name: broker }, ROLES, undefined, server)) || undefined;
-  return values.map((last) => {
-    const otherEntry = (key: string) => byKey.get(key) ?? (key === ROLES ? rolesOf(last.broker) : undefined);
-    return { ...last, caveat: ofAll ?? caveatOf(resource, last, otherEntry) };
-  });
+  const valuesByKey = new Map(values.map((value) => [value.key, value]));
+  const resourceCaveat = subscriptionCaveat(model, resource, server);
+
+  // A caveat may depend on other configs. A topic's response doesn't list the roles of the node that sent it, so they are looked up there.
+  const relatedEntry = (key: string, broker: string | null) => {
+    if (valuesByKey.has(key)) return valuesByKey.get(key);
+    if (key !== ROLES || broker === null) return undefined;
+    return model.configs.valueAt({ type: BROKER, name: broker }, ROLES, undefined, server) ?? undefined;
+  };
+
+  return values.map((value) => ({
+    ...value,
+    caveat: resourceCaveat ?? caveatOf(resource, value, (key) => relatedEntry(key, value.broker)),
+  }));
 }
 
 /** The notes on the configs that the tables of `timeline` show. */
@@ -44,11 +49,14 @@ export function* configNoteRows(options: TimelineOptions): Generator<ConfigNoteR
   const { model } = scope;
   const { servers } = model.configs.history;
   const changesByResource = groupBy(chosenChanges(scope), ({ resource }) => `${resource.type} ${resource.name}`);
+
   for (const configured of configuredResources(model)) {
     const { resource, server } = configured;
-    const ofAnyCluster = changesByResource.get(`${resource.type} ${resource.name}`) ?? [];
-    const changes = ofAnyCluster.filter((change) => servers.clusterOf(change.server) === servers.clusterOf(server));
-    if (changes.length === 0 && (onlyChanges || !scope.hasResource(resource))) continue;
+    const changesInAnyCluster = changesByResource.get(`${resource.type} ${resource.name}`) ?? [];
+    const changes = changesInAnyCluster.filter((change) => servers.clusterOf(change.server) === servers.clusterOf(server));
+    const isInTables = changes.length > 0 || (!onlyChanges && scope.hasResource(resource));
+    if (!isInTables) continue;
+
     for (const { key, kind, text } of notesOn(configured, changes, options))
       yield withMessages<ConfigNoteRow>(
         { type: 'config-note', ...resourceMembers(resource), key, clusterId: clusterIdOf(model, server), kind, text: messageText(text) },
@@ -61,21 +69,29 @@ export function* configNoteRows(options: TimelineOptions): Generator<ConfigNoteR
 function* notesOn(configured: Configured, changes: readonly ConfigChange[], options: TimelineOptions): Generator<Note> {
   const { scope, onlyChanges } = options;
   const lastChanges = new Map(changes.map((change) => [change.key, change]));
-  for (const last of withCaveats(scope.model, configured, lastValuesOf(configured, options))) {
-    const { key, caveat } = last;
+
+  for (const lastValue of withCaveats(scope.model, configured, lastValuesOf(configured, options))) {
+    const { key, caveat } = lastValue;
     const change = lastChanges.get(key);
-    if (change === undefined && (onlyChanges || !scope.hasKey(key))) continue;
+    const isInTables = change !== undefined || (!onlyChanges && scope.hasKey(key));
+    if (!isInTables) continue;
+
     if (caveat !== null && change?.effect !== 'not-applied') yield { key, kind: 'caveat', text: literal(caveat) };
-    const replaced = change === undefined && replacedMessage(configured, last);
-    if (replaced) yield { key, kind: 'replaced', text: replaced };
+    if (change === undefined) {
+      const text = replacedMessage(configured, lastValue);
+      if (text !== null) yield { key, kind: 'replaced', text };
+    }
   }
-  for (const [key, change] of lastChanges)
+
+  for (const [key, change] of lastChanges) {
     for (const overrides of overridesOf(change, scope.model)) yield { key, kind: 'overridden', text: overriddenSentence(overrides) };
+  }
 }
 
-/** Says why the last value of a config may not be the one that its last response had; null if it is. */
+/** Says why a config's current value may differ from the one in its last response; null if there is no such doubt. */
 function replacedMessage({ resource }: Configured, last: LastValue): Message | null {
   if (last.value === null || last.isSecret) return null;
+
   const value = () => sourcedMessage(resource, last.key, last);
   if (last.conflictsWith === 'change') return message`it was still ${value()} after a change of the value that it inherits`;
   if (last.conflictsWith === 'response') return message`a change would make it ${value()}, but a later response differs`;

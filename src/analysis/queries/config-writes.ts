@@ -48,24 +48,29 @@ export function* createdRows(model: Model, options: ConfigOptions): Generator<Cr
   }
 }
 
-const deletions = memoized(({ operations, topics }) =>
-  groupBy(operations.all(), (each) => (each.kind === 'topic-deleted' ? topics.name(each.topic) : null)),
+/** The deletions of each topic, in order of time. All other operations fall under the key null, which is never looked up. */
+const deletionsByTopic = memoized(({ operations, topics }) =>
+  groupBy(operations.all(), (operation) => (operation.kind === 'topic-deleted' ? topics.name(operation.topic) : null)),
 );
 
 /** The `deleted` member, if the topic that `write` created was deleted again before the end of the selected time window. */
 export function deletionMembers(write: ConfigWrite | null, model: Model, { packets, scope }: ConfigOptions): Pick<CreatedRow, 'deleted'> {
   if (write === null || !isCreation(write) || !isAccepted(write)) return {};
-  const all = deletions(model).get(write.resource.name) ?? [];
-  const start = countUntil(all, write.sentAt, ({ request }) => request.sentAt);
-  const next = all.slice(start, start + LOOK_BACK).find(({ request }) => model.brokers.mayBeOneCluster(request.server, write.server));
-  if (next === undefined || !scope.overlaps(next.request.sentAt, null)) return {};
-  const { sentAt, client, endpoint, principal } = next.request;
+
+  // Other clusters may have a topic of the same name, so a limited number of the later deletions is searched for one in this cluster.
+  const deletions = deletionsByTopic(model).get(write.resource.name) ?? [];
+  const earlierCount = countUntil(deletions, write.sentAt, ({ request }) => request.sentAt);
+  const laterDeletions = deletions.slice(earlierCount, earlierCount + LOOK_BACK);
+  const deletion = laterDeletions.find(({ request }) => model.brokers.mayBeOneCluster(request.server, write.server));
+  if (deletion === undefined || !scope.overlaps(deletion.request.sentAt, null)) return {};
+
+  const { sentAt, client, endpoint, principal } = deletion.request;
   return { deleted: { time: isoTime(sentAt), ...packets.ref(sentAt), clientId: client.id, client: endpoint, principal } };
 }
 
 function chosenWrites({ configs }: Model, { scope }: ConfigOptions): ConfigWrite[] {
-  const hasKey = ({ sentAt }: ConfigWrite) => !scope.filter?.choosesConfigs || scope.hasExchange(sentAt);
-  return configs.writes().filter((write) => scope.hasRequest(write) && scope.hasResource(write.resource) && hasKey(write));
+  const matchesConfigFilter = ({ sentAt }: ConfigWrite) => !scope.filter?.choosesConfigs || scope.hasExchange(sentAt);
+  return configs.writes().filter((write) => scope.hasRequest(write) && scope.hasResource(write.resource) && matchesConfigFilter(write));
 }
 
 function changesOf({ resource, edits }: ConfigWrite, { showSecrets, scope }: ConfigOptions): AlterationRow['changes'] {

@@ -9,11 +9,11 @@ import type { SectionStyle } from './shared/scope-facts.ts';
 /** The tables about connections that `summary` shares with a broker's page and the report. */
 export function connectionTableRows(scope: Scope, clock: SectionStyle['clock']): ConnectionTableRow[] {
   const maxRows = Number.POSITIVE_INFINITY;
-  return [tableRow('servers', headerSection(scope, { maxRows, clock })), tableRow('closes', closeSection(scope, maxRows))].filter(
-    ({ rows }) => rows.length > 0,
-  );
+  const tables = [tableRow('servers', headerSection(scope, { maxRows, clock })), tableRow('closes', closeSection(scope, maxRows))];
+  return tables.filter(({ rows }) => rows.length > 0);
 }
 
+/** Packs a whole table into one output row. Each text keeps its message, so that `--redact` can replace the names in it. */
 function tableRow(
   kind: ConnectionTableRow['kind'],
   { title, note = [], columns = [], rows = [], facts = [], prose }: Section,

@@ -15,10 +15,11 @@ export type DiffSide =
  */
 export function parseSide(option: string, text: string, localZone = false): DiffSide {
   if (text.startsWith('@')) return { kind: 'time', text, moment: parseMoment(`${option} @`, text.slice(1), localZone) };
-  const [, topic, cluster = null] = /^topic:([^@]*)(?:@(.*))?$/s.exec(text) ?? [];
-  if (topic !== undefined) return { kind: 'topic', text, topic, cluster };
-  const [, kind, name] = /^(broker|server):(.*)$/s.exec(text) ?? [];
-  if (kind === 'broker' && name !== undefined) return { kind, text, broker: name };
-  if (kind === 'server' && name !== undefined) return { kind, text, server: name };
+  if (text.startsWith('broker:')) return { kind: 'broker', text, broker: text.slice('broker:'.length) };
+  if (text.startsWith('server:')) return { kind: 'server', text, server: text.slice('server:'.length) };
+
+  const [, topic, cluster] = /^topic:([^@]*)(?:@(.*))?$/s.exec(text) ?? [];
+  if (topic !== undefined) return { kind: 'topic', text, topic, cluster: cluster ?? null };
+
   return { kind: 'capture', text, capture: text };
 }

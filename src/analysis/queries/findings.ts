@@ -22,7 +22,9 @@ import { suggestion } from '../scope/suggestion.ts';
 import * as say from '../wording/say.ts';
 import { knownIds } from '../wording/services.ts';
 
+/** A finding that is ready for output. */
 export interface Found {
+  /** The finding with its rule, its cause and its symptoms. */
   readonly linked: Linked;
   readonly wording: Wording;
   readonly row: FindingRow;
@@ -30,45 +32,59 @@ export interface Found {
 
 /** Runs the rules on the whole capture. The worst finding is first, and each symptom follows its cause. */
 export const linkedFindings = memoized((model) => {
-  const completed = (finding: Finding) => withCluster(model, withConfigValues(model, finding));
-  const findingsOf = (rule: Rule) => Array.from(rule.find(model), (finding) => ({ rule, finding: completed(finding) }));
+  const withContext = (finding: Finding) => withCluster(model, withConfigValues(model, finding));
+  const findingsOf = (rule: Rule) => Array.from(rule.find(model), (finding) => ({ rule, finding: withContext(finding) }));
   return link(rules.flatMap((rule) => tryRule(model, rule, () => findingsOf(rule)) ?? []));
 });
 
 /** How many problems the filter leaves out. */
 export function hiddenProblems(scope: Scope): number {
-  const all = linkedFindings(scope.model);
-  const chosen = chosenFindings(all, scope);
-  return all.filter((each) => each.cause === null && each.finding.harm && !chosen.has(each)).length;
+  const findings = linkedFindings(scope.model);
+  const matchingFindings = chosenFindings(findings, scope);
+  return findings.filter((linked) => isProblem(linked) && !matchingFindings.has(linked)).length;
 }
 
-/** The findings that match the filter, in the order of {@link linkedFindings}. */
+/** A problem is a root cause that did harm. All other findings are notices. */
+function isProblem({ finding, cause }: Linked): boolean {
+  return cause === null && Boolean(finding.harm);
+}
+
+/** The findings that match the filter, in the order of {@link linkedFindings}. Their ids don't depend on the filter. */
 export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
-  const all = linkedFindings(scope.model);
-  const ids = new Map(all.map((linked, index) => [linked, `f${index + 1}`]));
-  const chosen = chosenFindings(all, scope);
-  return all.filter((linked) => chosen.has(linked)).map((linked) => foundOf(linked, (each) => ids.get(each) as string, scope, packets));
+  const findings = linkedFindings(scope.model);
+  const ids = new Map(findings.map((linked, index) => [linked, `f${index + 1}`]));
+  const idOf = (linked: Linked) => ids.get(linked) as string;
+
+  const matchingFindings = chosenFindings(findings, scope);
+  return findings.filter((linked) => matchingFindings.has(linked)).map((linked) => renderFinding(linked, idOf, scope, packets));
 }
 
-/** Leaves out that the capture has no Kafka connection, if failed connections explain that. */
-export function withoutRedundant(all: readonly Found[]): readonly Found[] {
-  const hasFailure = all.some(({ linked: { finding } }) => finding.harm && finding.about.servers?.length);
-  return hasFailure ? all.filter(({ linked }) => !linked.finding.isAboutNoKafka) : all;
+/** Leaves out the finding that the capture has no Kafka connection, if a finding about failed connections explains why. */
+export function withoutRedundant(findings: readonly Found[]): readonly Found[] {
+  const hasServerFailure = findings.some(({ linked: { finding } }) => finding.harm && finding.about.servers?.length);
+  return hasServerFailure ? findings.filter(({ linked }) => !linked.finding.isAboutNoKafka) : findings;
 }
 
-/** Findings as people read them: those of one kind are folded into one, which has the id of the first, and security risks come last. */
-export function foldedFindings(all: readonly Found[], scope: Scope, packets: PacketNames): Found[] {
-  const originals = new Map(withoutRedundant(all).map((found) => [found.linked, found]));
+/** Findings as people read them: those of one kind are merged into one fold, and security risks come last. */
+export function foldedFindings(findings: readonly Found[], scope: Scope, packets: PacketNames): Found[] {
+  const originals = new Map(withoutRedundant(findings).map((found) => [found.linked, found]));
   const folds = fold(scope.model, [...originals.keys()]);
+
+  // A fold takes the id of its first member.
   for (const each of folds) originals.set(each, originals.get(each.members[0]) as Found);
+  const originalOf = (linked: Linked) => originals.get(linked) as Found;
   const idOf = (linked: Linked) => originals.get(linked)?.row.id as string;
-  const isChanged = (each: Fold) => isFolded(each) || each.cause !== null || each.members[0].symptoms.length > 0;
-  return folds
-    .map((each) => (isChanged(each) ? foundOf(each, idOf, scope, packets) : (originals.get(each) as Found)))
-    .sort((one, other) => Number(isSecurityRisk(one.row)) - Number(isSecurityRisk(other.row)));
+
+  const results = folds.map((each) => (standsAlone(each) ? originalOf(each) : renderFinding(each, idOf, scope, packets)));
+  return [...results.filter(({ row }) => !isSecurityRisk(row)), ...results.filter(({ row }) => isSecurityRisk(row))];
 }
 
-/** Adds the lines to a finding's row. A copy of the row would lose its messages and commands, which are not enumerable. */
+/** A single finding without a cause or symptoms reads the same after folding, so it need not be rendered again. */
+function standsAlone(candidate: Fold): boolean {
+  return !isFolded(candidate) && candidate.cause === null && candidate.members[0].symptoms.length === 0;
+}
+
+/** Adds the lines to a finding's row, in place. A copy of the row would lose its messages and commands, which are not enumerable. */
 export function labelledRow({ row, wording, linked }: Found): LabelledFindingRow {
   const lines = wording.lines.map(({ text, ...line }) =>
     withMessages({ ...line, text: messageText(text) }, { label: literal(line.label), text }),
@@ -76,43 +92,61 @@ export function labelledRow({ row, wording, linked }: Found): LabelledFindingRow
   return Object.assign(row, { lines, isAboutKeys: linked.finding.isAboutKeys === true });
 }
 
-function foundOf(linked: Linked, idOf: (linked: Linked) => string, scope: Scope, packets: PacketNames): Found {
-  const { rule, finding, cause } = linked;
-  const { count, first, last, harm } = finding;
-  const narrowed = (words: Message) => withPatternsAmong(words, () => knownIds(scope.model));
-  const rendered = render(linked);
-  const wording = {
-    title: narrowed(rendered.title),
-    lines: rendered.lines.map((line) => ({ ...line, text: narrowed(line.text) })),
-    text: narrowed(rendered.text),
-    routine: rendered.routine && narrowed(rendered.routine),
-  };
-  const { lines, ...messages } = wording;
-  const parts = { cause: textUnder('Cause', lines), probableCause: textUnder('Probably', lines), advice: textUnder('Do', lines) };
+function renderFinding(linked: Linked, idOf: (linked: Linked) => string, scope: Scope, packets: PacketNames): Found {
+  const { rule, finding } = linked;
+  const wording = wordingOf(linked, scope);
+  const { title, text, routine, lines } = wording;
+  const cause = textUnder('Cause', lines);
+  const probableCause = textUnder('Probably', lines);
+  const advice = textUnder('Do', lines);
   const command = suggestion(finding, scope);
+
   const row: FindingRow = {
     type: 'finding',
     code: rule.code,
-    severity: harm && cause === null ? 'problem' : 'notice',
-    text: messageText(wording.text),
-    title: messageText(wording.title),
-    count,
-    firstTime: first && isoTime(first),
-    lastTime: last && isoEndTime(first ?? last, last),
-    ...(first !== null && 'number' in first ? packets.ref(first) : { packet: null }),
+    severity: isProblem(linked) ? 'problem' : 'notice',
+    text: messageText(text),
+    title: messageText(title),
+    count: finding.count,
+    ...timeMembers(finding, packets),
     ...optionalMembers(finding),
     see: command === null ? [] : argumentsOf(command),
     id: idOf(linked),
-    causedBy: cause && idOf(cause),
-    ...(wording.routine && { routine: messageText(wording.routine) }),
-    cause: parts.cause && messageText(parts.cause),
-    probableCause: parts.probableCause && messageText(parts.probableCause),
-    advice: parts.advice && messageText(parts.advice),
+    causedBy: linked.cause && idOf(linked.cause),
+    ...(routine && { routine: messageText(routine) }),
+    cause: cause && messageText(cause),
+    probableCause: probableCause && messageText(probableCause),
+    advice: advice && messageText(advice),
   };
-  // What folded findings have in common, such as their client, may be named only in their text.
-  const title = isFolded(linked) ? [...finding.title, ...wording.text] : finding.title;
-  withSuggestedPage(row, suggestedPage({ ...finding, title }, scope));
-  return { linked, wording, row: withCommand(withMessages(row, { ...messages, ...parts }), command) };
+
+  // The page is chosen by the names in the title. What folded findings have in common, such as their client, may be only in their text.
+  const titleForPage = isFolded(linked) ? [...finding.title, ...text] : finding.title;
+
+  // These attach hidden members to the row, for the terminal and for `--redact`.
+  withSuggestedPage(row, suggestedPage({ ...finding, title: titleForPage }, scope));
+  withMessages(row, { title, text, routine, cause, probableCause, advice });
+  return { linked, wording, row: withCommand(row, command) };
+}
+
+/** Renders a finding, and narrows each client id pattern in it, such as `cart-*`, so that it matches no other service in the capture. */
+function wordingOf(linked: Linked, { model }: Scope): Wording {
+  const narrowPatterns = (words: Message) => withPatternsAmong(words, () => knownIds(model));
+  const { title, lines, text, routine } = render(linked);
+  return {
+    title: narrowPatterns(title),
+    lines: lines.map((line) => ({ ...line, text: narrowPatterns(line.text) })),
+    text: narrowPatterns(text),
+    routine: routine && narrowPatterns(routine),
+  };
+}
+
+function timeMembers({ first, last }: Finding, packets: PacketNames) {
+  const beginsAtPacket = first !== null && 'number' in first;
+  return {
+    firstTime: first && isoTime(first),
+    lastTime: last && isoEndTime(first ?? last, last),
+    ...(beginsAtPacket ? packets.ref(first) : { packet: null }),
+  };
 }
 
 function textUnder(label: FindingLabel, lines: Wording['lines']): Message | null {

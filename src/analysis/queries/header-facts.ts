@@ -16,31 +16,42 @@ export function chosenHeaderOnly(scope: Scope, connections: readonly Connection[
   return connections.filter((each) => headerOnly.has(each) && isChosen(each));
 }
 
-/** The numbers of some {@link headerOnlyConnections} to one address. */
+/** What the TCP headers show of some connections to one server whose payload can't be read. */
 export function headerMembers(scope: Scope, connections: readonly Connection[]): HeaderMembers {
+  // On a back-to-back connection, the client sends its next request at once after each reply, as a consumer does with its long polls.
   const replies = connections.flatMap((each) => repliesOf(each) ?? []);
-  const byBackToBack = groupBy(replies, ({ isBackToBack }) => isBackToBack);
-  const isChosen = ({ first, millis }: Silence) => scope.overlaps(first, instantAt(secondsOf(first) + millis / 1000));
-  const silencesOf = (all: readonly Replies[] = []) => {
-    const waits = all.flatMap(({ silences }) => silences).filter((each) => notableSilences(scope.model).has(each) && isChosen(each));
-    return groupBy(waits, ({ id }) => id);
-  };
-  // A long poll would have waited for a part of a silence anyway, so the waits of other connections take precedence.
-  const silences = new Map([...silencesOf(byBackToBack.get(true)), ...silencesOf(byBackToBack.get(false))]);
-  const [longest] = [...silences.values()].flat().sort((one, other) => other.millis - one.millis);
-  const isNew = ({ attempts, clientFirstBytes }: Connection) => attempts > 0 || clientFirstBytes.length > 0;
+  const backToBackReplies = replies.filter(({ isBackToBack }) => isBackToBack);
+  const otherReplies = replies.filter(({ isBackToBack }) => !isBackToBack);
+
+  // A long poll would have waited for a part of a silence anyway, so the waits of other connections replace its wait.
+  const silences = waitsBySilence(scope, backToBackReplies);
+  for (const [id, waits] of waitsBySilence(scope, otherReplies)) silences.set(id, waits);
+  const [longestWait] = [...silences.values()].flat().sort((one, other) => other.millis - one.millis);
+
   return {
-    oldConnections: connectionCount(connections.filter((each) => !isNew(each))),
-    newConnections: connectionCount(connections.filter(isNew)),
+    oldConnections: connectionCount(connections.filter((each) => !beganInCapture(each))),
+    newConnections: connectionCount(connections.filter(beganInCapture)),
     ...(countConnections(connections).isLowerBound && { isLowerBound: true }),
-    replyTime: replyTime(byBackToBack.get(false)),
-    backToBack: replyTime(byBackToBack.get(true)),
+    replyTime: replyTime(otherReplies),
+    backToBack: replyTime(backToBackReplies),
     silences: silences.size,
-    longestSilenceMs: longest ? Math.round(longest.millis) : null,
-    longestSilenceTime: longest ? isoTime(longest.first) : null,
+    longestSilenceMs: longestWait ? Math.round(longestWait.millis) : null,
+    longestSilenceTime: longestWait ? isoTime(longestWait.first) : null,
   };
 }
 
-function replyTime(all: readonly Replies[] | undefined): ReplyTime | null {
-  return all ? { connections: all.length, medianMs: Number(medianMillis(all).toFixed(3)) } : null;
+/** A silence is a period in which the server sent no reply. Each connection that waited in it has an entry with the silence's id. */
+function waitsBySilence(scope: Scope, replies: readonly Replies[]): Map<number, Silence[]> {
+  const isInWindow = ({ first, millis }: Silence) => scope.overlaps(first, instantAt(secondsOf(first) + millis / 1000));
+  const waits = replies.flatMap(({ silences }) => silences).filter((wait) => notableSilences(scope.model).has(wait) && isInWindow(wait));
+  return groupBy(waits, ({ id }) => id);
+}
+
+function beganInCapture({ attempts, clientFirstBytes }: Connection): boolean {
+  return attempts > 0 || clientFirstBytes.length > 0;
+}
+
+function replyTime(replies: readonly Replies[]): ReplyTime | null {
+  if (replies.length === 0) return null;
+  return { connections: replies.length, medianMs: Number(medianMillis(replies).toFixed(3)) };
 }

@@ -1,19 +1,26 @@
-import { undecryptedConnections } from '../../contract/unread.ts';
+import { type Unread, undecryptedConnections } from '../../contract/unread.ts';
 import { unreadTexts } from '../../wording/unread.ts';
 import { oriented, unreadData } from '../entities/connections.ts';
 import type { Scope } from '../scope/scope.ts';
 
-/**
- * Why a summary may miss a problem, as sentences without full stops or names; empty if it is complete. Unread data may concern any topic
- * or client, and findings use the whole capture. So a filter can exclude only what it also removes from the `tls` rows: whole listeners.
- */
+/** Why a summary may miss a problem, as sentences without full stops or names; empty if it is complete. */
 export function incompleteReasons(scope: Scope): string[] {
-  const unread = unreadData(scope.model);
-  const excluded = scope.filter === null || hasUndecryptedListener(scope) ? [] : undecryptedConnections(unread);
-  return [...unreadTexts(unread.filter((each) => !excluded.includes(each))), ...noRequestReasons(scope)];
+  return [...unreadTexts(relevantUnreadData(scope)), ...noRequestReasons(scope)];
 }
 
-function hasUndecryptedListener(scope: Scope): boolean {
+/**
+ * Unread data may concern any topic or client, and findings use the whole capture, so a filter normally excludes none of it. The exception
+ * is a filter that leaves out every undecrypted TLS listener, which also removes their `tls` rows.
+ */
+function relevantUnreadData(scope: Scope): readonly Unread[] {
+  const unread = unreadData(scope.model);
+  if (scope.filter === null || matchesUndecryptedListener(scope)) return unread;
+
+  const undecrypted = undecryptedConnections(unread);
+  return unread.filter((each) => !undecrypted.includes(each));
+}
+
+function matchesUndecryptedListener(scope: Scope): boolean {
   const listeners = Array.from(scope.model.connections.tls.values(), ({ facts }) => oriented(scope.model, facts));
   return listeners.some(({ reason, server, first }) => reason !== null && scope.hasOccurrence({ server, first, last: null }));
 }

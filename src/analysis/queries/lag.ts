@@ -60,8 +60,9 @@ export class LagQuery {
 
   /** The lag as members of a row: the sum over those of a group's offsets whose lag is known. */
   members(offsets: readonly Offset[]): LagMembers {
-    const known = offsets.filter(hasLag);
-    return offsets.every(isCommitted) ? this.#consumerGroupLag(known.filter(isCommitted)) : shareGroupLag(known.filter(isReported));
+    const offsetsWithLag = offsets.filter(hasLag);
+    if (offsets.every(isCommitted)) return this.#consumerGroupLag(offsetsWithLag.filter(isCommitted));
+    return shareGroupLag(offsetsWithLag.filter(isShareOffset));
   }
 
   /** Whether a group keeps up, in all its topics. */
@@ -72,19 +73,25 @@ export class LagQuery {
 
   /** The lag at the end of each of the `TIME_PARTS` equal parts of the time window. */
   overTime(offsets: readonly Offset[]): (number | null)[] | null {
-    const known = offsets.filter(hasLag).filter(isCommitted);
-    if (this.#window === null || known.length === 0) return null;
+    const offsetsWithLag = offsets.filter(hasLag).filter(isCommitted);
+    if (this.#window === null || offsetsWithLag.length === 0) return null;
+
     const { start, end } = this.#window;
-    const times = Array.from({ length: TIME_PARTS }, (_, part) => end - ((end - start) * (TIME_PARTS - 1 - part)) / TIME_PARTS);
-    return knownLagSums(this.#model, known, times);
+    const partEnds = Array.from({ length: TIME_PARTS }, (_, part) => {
+      const laterParts = TIME_PARTS - 1 - part;
+      return end - ((end - start) * laterParts) / TIME_PARTS;
+    });
+    return knownLagSums(this.#model, offsetsWithLag, partEnds);
   }
 
   #consumerGroupLag(offsets: readonly CommittedOffset[]): LagMembers {
     const lag = lagSum(offsets);
     if (lag === null) return UNKNOWN_LAG;
+
     const markers = sumOf(offsets, markersIn);
     const window = this.#window;
     if (window === null) return { ...UNKNOWN_LAG, lag, markers, measuredLag: plainMeasurement(null, lag) };
+
     return {
       lag,
       markers,
@@ -98,17 +105,23 @@ export class LagQuery {
 
   /** How long the oldest uncommitted record has waited. */
   #lagInSeconds(offsets: readonly CommittedOffset[], { end }: TimeWindow): Pick<LagMembers, 'lagSeconds' | 'lagSecondsAtLeast'> {
-    const behind = offsets.filter(hasUncommittedRecords);
-    const seconds = rounded(maxOf(behind, (offset) => secondsWaited(offset, this.#unknownAfter(offset) ?? end)));
-    const isExact = behind.every((offset) => arrivalOfOldestRecord(offset) !== null && this.#unknownAfter(offset) === null);
+    const laggingOffsets = offsets.filter(hasUncommittedRecords);
+    const seconds = rounded(maxOf(laggingOffsets, (offset) => secondsWaited(offset, this.#unknownAfter(offset) ?? end)));
+    const isExact = laggingOffsets.every((offset) => arrivalOfOldestRecord(offset) !== null && this.#unknownAfter(offset) === null);
     return { lagSeconds: isExact ? seconds : null, lagSecondsAtLeast: seconds };
   }
 
+  /** The sum of each partition's last known lag, with the earliest of their times. Null if all lags are known at the end. */
   #lastKnown(offsets: readonly CommittedOffset[]): LagMembers['lastKnown'] {
-    const knownUntil = (offset: CommittedOffset) => this.#unknownAfter(offset) ?? Number.POSITIVE_INFINITY;
-    const earliest = offsets.reduce((time, offset) => Math.min(time, knownUntil(offset)), Number.POSITIVE_INFINITY);
-    const time = Number.isFinite(earliest) ? isoTime(instantAt(earliest)) : null;
-    return time === null ? null : { time, lag: sumOf(offsets, (offset) => lagAt(offset, knownUntil(offset))) };
+    const cutoffTimes = offsets.flatMap((offset) => this.#unknownAfter(offset) ?? []);
+    if (cutoffTimes.length === 0) return null;
+
+    const earliestCutoff = cutoffTimes.reduce((one, other) => Math.min(one, other));
+    const time = isoTime(instantAt(earliestCutoff));
+    if (time === null) return null;
+
+    const lag = sumOf(offsets, (offset) => lagAt(offset, this.#unknownAfter(offset) ?? Number.POSITIVE_INFINITY));
+    return { time, lag };
   }
 
   /** The last time at which the lag is known; null if it is known at the end. A lag of 0 counts as known without any later commit. */
@@ -118,28 +131,38 @@ export class LagQuery {
   }
 
   #measuredLag(offsets: readonly CommittedOffset[], window: TimeWindow): MeasuredLag {
+    const measurements = offsets.map((offset) => this.#measurePartition(offset, window));
+    const latest = sumOf(measurements, (each) => each.latest);
+    const isAtCommits = measurements.some((each) => each.isAtCommits);
+    const isLowerBound = measurements.some((each) => each.isLowerBound);
+
+    // A lower bound shows no trend, so it gets no first value to be compared with.
+    if (isLowerBound) return { first: null, latest, isAtCommits, isLowerBound };
+
+    const first = isAtCommits ? sumOf(measurements, (each) => each.first) : firstLagOf(offsets, window.start);
+    return { first, latest, isAtCommits, isLowerBound };
+  }
+
+  /** The lag of one partition at the group's first and last commit, or at the ends of the window if it has stopped committing. */
+  #measurePartition(offset: CommittedOffset, window: TimeWindow): MeasuredLag & { readonly first: number } {
     this.#commitPeriods ??= this.#findCommitPeriods(window);
-    let atFirstCommit = 0;
-    let latest = 0;
-    let isAtCommits = false;
-    let isLowerBound = false;
-    for (const offset of offsets) {
-      const commits = this.#commitPeriods.get(groupAndTopic(offset)) ?? null;
-      const { start, end } = commits ?? window;
-      const measuredAt = this.#unknownAfter(offset) ?? end;
-      atFirstCommit += lagAt(offset, start);
-      latest += measuredAt === window.end ? (lagOf(offset) ?? 0) : lagAt(offset, measuredAt);
-      isAtCommits ||= commits !== null;
-      if (offset.log) isLowerBound ||= isLogEndOld(this.#model, offset.log, measuredAt, offset.committed);
-    }
-    const first = isAtCommits ? atFirstCommit : firstLagOf(offsets, window.start);
-    return { first: isLowerBound ? null : first, latest, isAtCommits, isLowerBound };
+    const commitPeriod = this.#commitPeriods.get(groupAndTopic(offset)) ?? null;
+    const { start, end } = commitPeriod ?? window;
+    const measuredAt = this.#unknownAfter(offset) ?? end;
+
+    return {
+      first: lagAt(offset, start),
+      latest: measuredAt === window.end ? (lagOf(offset) ?? 0) : lagAt(offset, measuredAt),
+      isAtCommits: commitPeriod !== null,
+      // If the high watermark was last seen long before, the log may have grown since.
+      isLowerBound: offset.log ? isLogEndOld(this.#model, offset.log, measuredAt, offset.committed) : false,
+    };
   }
 
   /** All partitions of a topic are measured at the same times, so that they add up to a lag that the group really had. */
   #findCommitPeriods(window: TimeWindow): Map<string, TimeWindow | null> {
-    const empty = emptyGroupsAt(this.#model, window.end);
-    const isCommitting = (offset: CommittedOffset) => offset.commits > 0 && hasLag(offset) && !empty.has(offset.group);
+    const emptyGroups = emptyGroupsAt(this.#model, window.end);
+    const isCommitting = (offset: CommittedOffset) => offset.commits > 0 && hasLag(offset) && !emptyGroups.has(offset.group);
     const byTopic = groupBy(committedOffsetsOf(this.#model, this.#counts).filter(isCommitting), groupAndTopic);
     return new Map(Array.from(byTopic, ([key, offsets]) => [key, this.#commitPeriod(offsets, window)]));
   }
@@ -147,14 +170,16 @@ export class LagQuery {
   /** From a group's first to its last commit in a topic at which its lag is known. Null unless it is still committing at the end. */
   #commitPeriod(offsets: readonly CommittedOffset[], { start, end }: TimeWindow): TimeWindow | null {
     if (offsets.some((offset) => this.#unknownAfter(offset) !== null)) return null;
+
     const lastCommit = maxOf(offsets, ({ committed }) => committed.last?.time ?? 0);
     if (end - lastCommit >= MIN_STALL_SECONDS) return null;
+
     const since = allKnownSince(offsets, start);
-    const [first, ...later] = offsets
-      .flatMap(commitTimes)
-      .filter((time) => time >= since)
-      .sort((one, other) => one - other);
-    return first === undefined ? null : { start: first, end: later.at(-1) ?? first };
+    const times = offsets.flatMap(commitTimes).filter((time) => time >= since);
+    times.sort((one, other) => one - other);
+    const first = times[0];
+    const last = times.at(-1);
+    return first === undefined || last === undefined ? null : { start: first, end: last };
   }
 }
 
@@ -165,17 +190,17 @@ function groupAndTopic({ group, topic }: CommittedOffset): string {
 /** The groups whose members are all gone by a time. They commit no more, however recent their last commit is. */
 function emptyGroupsAt(model: Model, time: number): Set<Group> {
   const hasLeft = (member: Member) => isGone(model, member) && secondsOf(member.lastRequest.sentAt) <= time;
-  const empty = [...memberships(model).values()].filter(({ members }) => members.every(hasLeft));
-  return new Set(empty.map(({ group }) => group));
+  const emptyMemberships = [...memberships(model).values()].filter(({ members }) => members.every(hasLeft));
+  return new Set(emptyMemberships.map(({ group }) => group));
 }
 
 /**
- * The first moment from `start` on at which a lag is known. Partitions may become known one by one, and lags of different moments
- * add up to one that the group never had. A partition whose first lag is 0 adds nothing, so it need not be known yet.
+ * The first time from `start` on at which the lags of all partitions are known. They may become known one by one, and a sum of lags from
+ * different times would be one that the group never had. A partition whose first lag is 0 adds nothing, so it need not be known yet.
  */
 function allKnownSince(offsets: readonly CommittedOffset[], start: number): number {
-  const behind = offsets.filter((offset) => lagAt(offset, start) > 0);
-  const since = maxOf(behind, (offset) => knownSince(offset) ?? 0);
+  const laggingOffsets = offsets.filter((offset) => lagAt(offset, start) > 0);
+  const since = maxOf(laggingOffsets, (offset) => knownSince(offset) ?? 0);
   return Math.max(start, since);
 }
 
@@ -203,15 +228,21 @@ function plainMeasurement(first: number | null, latest: number): MeasuredLag {
   return { first, latest, isAtCommits: false, isLowerBound: false };
 }
 
+/** How many offsets of the lag are transaction markers, and not records. */
 function markersIn({ committed, log }: CommittedOffset): number {
-  return log?.markers?.filter((offset) => offset >= (committed.value ?? 0) && offset < (log.highWatermark.value ?? 0)).length ?? 0;
+  if (!log?.markers) return 0;
+
+  const committedOffset = committed.value ?? 0;
+  const highWatermark = log.highWatermark.value ?? 0;
+  return log.markers.filter((offset) => offset >= committedOffset && offset < highWatermark).length;
 }
 
+/** Whether an offset is that of a consumer group, and not of a share group. */
 export function isCommitted(offset: Offset): offset is CommittedOffset {
   return 'committed' in offset;
 }
 
-function isReported(offset: Offset): offset is ShareOffset {
+function isShareOffset(offset: Offset): offset is ShareOffset {
   return !isCommitted(offset);
 }
 
@@ -219,6 +250,7 @@ function isReported(offset: Offset): offset is ShareOffset {
 function shareGroupLag(offsets: readonly ShareOffset[]): LagMembers {
   const lag = lagSum(offsets);
   if (lag === null) return { ...UNKNOWN_LAG, isShareGroup: true };
+
   const time = isoTime(spanOf(offsets.map(({ latest }) => latest.request.answeredAt)).first);
   const firstLag = offsets.every(({ first }) => first.lag !== null) ? sumOf(offsets, ({ first }) => first.lag ?? 0) : null;
   const measuredLag = plainMeasurement(firstLag, lag);
@@ -228,6 +260,7 @@ function shareGroupLag(offsets: readonly ShareOffset[]): LagMembers {
 /** The last lag of one partition; null if it is unknown. */
 export function lagOf(offset: Offset): number | null {
   if (!isCommitted(offset)) return offset.latest.lag;
+
   const committed = offset.committed.value;
   const highWatermark = offset.log?.highWatermark.value ?? null;
   if (committed === null || highWatermark === null || highWatermark < committed || isInDoubt(offset)) return null;
@@ -242,6 +275,7 @@ export function lagSum(offsets: readonly Offset[]): number | null {
   return offsets.map(lagOf).reduce(plus, null);
 }
 
+/** Rounds to three decimals. */
 export function rounded(value: number): number {
   return Math.round(value * 1000) / 1000;
 }

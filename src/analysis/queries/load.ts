@@ -5,6 +5,7 @@ import { codeName } from '../../protocol/schema/enums.ts';
 import type { Client } from '../../request/request-info.ts';
 import { countClients } from '../../wording/client-count.ts';
 import { type Message, message, messageText, withMessages } from '../../wording/message.ts';
+import type { Model } from '../model/model.ts';
 import type { ClientLoad } from '../model/requests.ts';
 import type { Scope } from '../scope/scope.ts';
 import * as say from '../wording/say.ts';
@@ -19,32 +20,38 @@ const TIMES_THE_REST = 3;
 
 /** The load of one service with one API. */
 interface Share {
+  /** The loads of the service's instances. */
   readonly service: readonly ClientLoad[];
   /** Null for connections. */
   readonly apiKey: number | null;
   readonly amount: number;
 }
 
+/** What one instance of a service contributes to a share. */
+interface InstanceLoad {
+  readonly client: Client;
+  readonly amount: number;
+}
+
 /** The largest shares of each measure, by service and API. */
 export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
-  const byRole = groupBy(filteredCounts.requests.requests.byClient.values(), ({ client }) => client.nodeId !== null);
-  const followers = byRole.get(true) ?? [];
-  const loads = byRole.get(false) ?? [];
-  const all = [...groupBy(loads, ({ client }) => serviceOf(model, client)).values()];
-  const count = countClients(loads.map(({ client }) => client));
+  // A client with a node id is a broker. Its load is replication, and is not part of the total.
+  const allLoads = [...filteredCounts.requests.requests.byClient.values()];
+  const followerLoads = allLoads.filter(({ client }) => client.nodeId !== null);
+  const clientLoads = allLoads.filter(({ client }) => client.nodeId === null);
+  const services = [...groupBy(clientLoads, ({ client }) => serviceOf(model, client)).values()];
+  const clientCount = countClients(clientLoads.map(({ client }) => client));
+
   return MEASURES.flatMap((measure) => {
-    const [total = 0, replication = 0] = [loads, followers].map((each) =>
-      sumOf([...amountsByApi(each, measure).values()], (amount) => amount),
-    );
-    return largestShares(all, measure).map(({ service, apiKey, amount }, index) => {
-      const own = service
-        .map((load) => ({ client: load.client, amount: amountOf(load, measure, apiKey) }))
-        .filter((part) => part.amount > 0);
-      const parts = own.toSorted((one, other) => other.amount - one.amount) as NonEmpty<Part>;
-      // Only the instances that used the API are named.
-      const [users] = byService(model, parts, ({ client }) => client) as NonEmpty<Service<Part>>;
-      const name = message`${apiKey === FETCH ? consumerName(model, users) : users.name}${mainInstance(parts, amount)}`;
-      const subject = withHost(name, parts, amount);
+    const total = totalOf(clientLoads, measure);
+    const replication = totalOf(followerLoads, measure);
+
+    return largestShares(services, measure).map((share, index) => {
+      const { service, apiKey, amount } = share;
+      const instances = contributingInstances(share, measure);
+      const name = shareName(model, share, instances);
+      const subject = withHost(name, instances, amount);
+
       const row: LoadRow = {
         type: 'load',
         measure,
@@ -58,27 +65,26 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
         total,
         replication,
         requests: amountsByApi(service, 'requests').get(apiKey) ?? null,
-        instances: parts
-          .slice(0, LISTED_CLIENTS)
-          .map((part) => ({ clientId: part.client.id, client: hostText(part.client.host), amount: part.amount })),
-        instanceCount: parts.length,
-        totalClients: loads.length,
-        totalClientIds: count.ids,
-        totalHosts: count.hosts,
-        ...(count.isLowerBound && { isLowerBound: true }),
+        instances: instances.slice(0, LISTED_CLIENTS).map(instanceMembers),
+        instanceCount: instances.length,
+        totalClients: clientLoads.length,
+        totalClientIds: clientCount.ids,
+        totalHosts: clientCount.hosts,
+        ...(clientCount.isLowerBound && { isLowerBound: true }),
       };
       return withMessages(row, { service: name, subject });
     });
   });
 }
 
-/** Keeps only the largest while it compares them, since there may be tens of thousands of services. */
+/** Inserts each share into a short sorted list instead of sorting them all, since there may be tens of thousands of services. */
 function largestShares(services: readonly (readonly ClientLoad[])[], measure: LoadMeasure): Share[] {
   const largest: Share[] = [];
   for (const service of services) {
     for (const [apiKey, amount] of amountsByApi(service, measure)) {
       const rank = largest.findLastIndex((share) => share.amount >= amount) + 1;
       if (amount === 0 || rank === SHARES_PER_MEASURE) continue;
+
       largest.splice(rank, 0, { service, apiKey, amount });
       largest.length = Math.min(largest.length, SHARES_PER_MEASURE);
     }
@@ -86,33 +92,57 @@ function largestShares(services: readonly (readonly ClientLoad[])[], measure: Lo
   return largest;
 }
 
-interface Part {
-  readonly client: Client;
-  readonly amount: number;
+/** The instances that used the share's API, the busiest first. There is at least one, since no share is 0. */
+function contributingInstances({ service, apiKey }: Share, measure: LoadMeasure): NonEmpty<InstanceLoad> {
+  return service
+    .map((load) => ({ client: load.client, amount: amountOf(load, measure, apiKey) }))
+    .filter(({ amount }) => amount > 0)
+    .sort((one, other) => other.amount - one.amount) as NonEmpty<InstanceLoad>;
+}
+
+function instanceMembers({ client, amount }: InstanceLoad) {
+  return { clientId: client.id, client: hostText(client.host), amount };
 }
 
 function amountOf({ apis, newConnections }: ClientLoad, measure: LoadMeasure, apiKey: number | null): number {
-  return measure === 'newConnections' || apiKey === null ? newConnections : (apis.get(apiKey)?.[measure] ?? 0);
+  if (measure === 'newConnections' || apiKey === null) return newConnections;
+  return apis.get(apiKey)?.[measure] ?? 0;
+}
+
+function totalOf(loads: readonly ClientLoad[], measure: LoadMeasure): number {
+  return sumOf([...amountsByApi(loads, measure).values()], (amount) => amount);
 }
 
 /** The sums of a measure by API key. Connections have the key null. */
 function amountsByApi(loads: readonly ClientLoad[], measure: LoadMeasure): Map<number | null, number> {
   if (measure === 'newConnections') return new Map([[null, sumOf(loads, ({ newConnections }) => newConnections)]]);
+
   const sums = new Map<number | null, number>();
-  for (const { apis } of loads) for (const [apiKey, counts] of apis) sums.set(apiKey, (sums.get(apiKey) ?? 0) + counts[measure]);
+  for (const { apis } of loads) {
+    for (const [apiKey, counts] of apis) sums.set(apiKey, (sums.get(apiKey) ?? 0) + counts[measure]);
+  }
   return sums;
 }
 
-/** Adds the host of a single client, or of the instance that stands out, unless the name has a host already. */
-function withHost(name: Message, parts: NonEmpty<Part>, total: number): Message {
-  const hasHost = name.some((part) => typeof part !== 'string' && part.kind === 'host');
-  const isOneClient = parts.length === 1 || mainInstance(parts, total).length > 0;
-  return isOneClient && !hasHost ? message`${name} on ${say.host(parts[0].client.host)}` : name;
+/** The name of the service, followed by `, mostly 10.0.0.8` if one instance stands out. */
+function shareName(model: Model, { apiKey, amount }: Share, instances: NonEmpty<InstanceLoad>): Message {
+  const [service] = byService(model, instances, ({ client }) => client) as NonEmpty<Service<InstanceLoad>>;
+  const name = apiKey === FETCH ? consumerName(model, service) : service.name;
+  if (!hasDominantInstance(instances, amount)) return name;
+
+  const [{ client }, ...others] = instances;
+  const isIdShared = others.some((other) => other.client.id === client.id);
+  return message`${name}, mostly ${isIdShared ? say.host(client.host) : say.client(client)}`;
 }
 
-/** `, mostly 10.0.0.8`; empty if no instance stands out. */
-function mainInstance([{ client, amount }, ...others]: NonEmpty<Part>, total: number): Message {
-  if (others.length === 0 || amount <= TIMES_THE_REST * (total - amount)) return [];
-  const isIdShared = others.some((other) => other.client.id === client.id);
-  return message`, mostly ${isIdShared ? say.host(client.host) : say.client(client)}`;
+/** Adds the host of a single client, or of the instance that stands out, unless the name has a host already. */
+function withHost(name: Message, instances: NonEmpty<InstanceLoad>, total: number): Message {
+  const hasHost = name.some((part) => typeof part !== 'string' && part.kind === 'host');
+  const namesOneClient = instances.length === 1 || hasDominantInstance(instances, total);
+  return namesOneClient && !hasHost ? message`${name} on ${say.host(instances[0].client.host)}` : name;
+}
+
+function hasDominantInstance(instances: NonEmpty<InstanceLoad>, total: number): boolean {
+  const [busiest] = instances;
+  return instances.length > 1 && busiest.amount > TIMES_THE_REST * (total - busiest.amount);
 }

@@ -10,26 +10,28 @@ import type { Scope } from '../scope/scope.ts';
 import * as say from '../wording/say.ts';
 import { byService, type Service, serviceOf } from '../wording/services.ts';
 import { hostText } from './host-text.ts';
+import { largestFirst } from './largest-first.ts';
 
 const LISTED_SERVICES = 10;
 
 /** The services with the most open connections among `connections`. */
 export function openConnectionRows(scope: Scope, connections: readonly Connection[] = tcpConnections(scope.model)): OpenConnectionsRow[] {
   const { model } = scope;
-  const open = openAtEnd(scope, connections).filter((each) => isChosen(scope, each));
-  const { count: total, isLowerBound } = countConnections(open);
-  const services = largestFirst(groupBy(open, (each) => ownerKey(model, each))).slice(0, LISTED_SERVICES);
-  return services.map((own) => {
-    const byHost = groupBy(own, ({ host }) => host);
-    const [most = own] = largestFirst(byHost);
-    const service = ownerName(model, own);
+  const openConnections = openAtEnd(scope, connections).filter((each) => isKafkaClient(model, each) && matchesFilter(scope, each));
+  const { count: total, isLowerBound } = countConnections(openConnections);
+  const byOwner = groupBy(openConnections, (each) => ownerKey(model, each));
+  const largestOwners = largestFirst([...byOwner.values()], (group) => connectionCount(group)).slice(0, LISTED_SERVICES);
+
+  return largestOwners.map((serviceConnections) => {
+    const byHost = groupBy(serviceConnections, ({ host }) => host);
+    const service = ownerName(model, serviceConnections);
     const row: OpenConnectionsRow = {
       type: 'openConnections',
       service: messageText(service),
-      open: connectionCount(own),
-      newlyOpened: connectionCount(own.filter(({ attempts, first }) => attempts > 0 && scope.overlaps(first))),
+      open: connectionCount(serviceConnections),
+      newlyOpened: connectionCount(serviceConnections.filter(({ attempts, first }) => attempts > 0 && scope.overlaps(first))),
       hostCount: byHost.size,
-      topHost: { client: hostText(most[0].host), clientId: clientOf(model, most[0])?.id ?? null, open: connectionCount(most) },
+      topHost: topHostMembers(model, byHost),
       total,
       showsCloses: wouldShowClosing(model),
       ...(isLowerBound && { isLowerBound }),
@@ -38,33 +40,52 @@ export function openConnectionRows(scope: Scope, connections: readonly Connectio
   });
 }
 
-function largestFirst(groups: ReadonlyMap<string, NonEmpty<Connection>>): NonEmpty<Connection>[] {
-  const counted = Array.from(groups.values(), (group) => ({ group, count: connectionCount(group) }));
-  return counted.sort((one, other) => other.count - one.count).map(({ group }) => group);
+/** The host with the most connections. */
+function topHostMembers(model: Model, byHost: ReadonlyMap<string, NonEmpty<Connection>>): OpenConnectionsRow['topHost'] {
+  const hosts = Array.from(byHost.values(), (connections) => ({ sample: connections[0], open: connectionCount(connections) }));
+  const { sample, open } = hosts.reduce((top, host) => (host.open > top.open ? host : top));
+  return { client: hostText(sample.host), clientId: clientOf(model, sample)?.id ?? null, open };
 }
 
 /** The established connections that had begun, and had not ended, by the end of the selected time. */
 function openAtEnd(scope: Scope, connections: readonly Connection[]): Connection[] {
   // A connection whose port was reused has ended, even if the capture missed that.
-  const latest = new Map<string, Connection>();
-  for (const each of connections) {
-    if (each.attempts === 0 || scope.overlaps(each.first, null)) latest.set(`${each.client} ${each.server.address}`, each);
+  const latestByEndpoints = new Map<string, Connection>();
+  for (const connection of connections) {
+    const hasBegun = predatesCapture(connection) || scope.overlaps(connection.first, null);
+    if (hasBegun) latestByEndpoints.set(`${connection.client} ${connection.server.address}`, connection);
   }
-  return [...latest.values()].filter(({ attempts, answer, clientBytes, outcome, ended }) => {
-    const isEstablished = attempts === 0 || answer === 'accepted' || clientBytes > 0;
-    return isEstablished && (outcome === 'open' || (ended !== null && !scope.overlaps(ended, null)));
+
+  return [...latestByEndpoints.values()].filter((connection) => {
+    const { answer, clientBytes, outcome, ended } = connection;
+    const isEstablished = predatesCapture(connection) || answer === 'accepted' || clientBytes > 0;
+    const endsAfterWindow = ended !== null && !scope.overlaps(ended, null);
+    return isEstablished && (outcome === 'open' || endsAfterWindow);
   });
 }
 
-/** The second leg of a proxied connection is left out. A filter for what requests contain selects all connections of their clients. */
-function isChosen(scope: Scope, connection: Connection): boolean {
+/** The capture has no SYN of such a connection. */
+function predatesCapture({ attempts }: Connection): boolean {
+  return attempts === 0;
+}
+
+/** False for other protocols, and for the second leg of a proxied connection, which would count its client twice. */
+function isKafkaClient(model: Model, connection: Connection): boolean {
+  if (model.network.forwarded.has(connection.stream)) return false;
+  return clientOf(model, connection) !== undefined || isForKafka(model, connection.server);
+}
+
+/** A filter on the contents of requests selects all connections of the clients that sent a matching one. */
+function matchesFilter(scope: Scope, connection: Connection): boolean {
   const { model, filter, matches } = scope;
-  const { stream, server } = connection;
-  const client = clientOf(model, connection);
-  if (model.network.forwarded.has(stream) || (client === undefined && !isForKafka(model, server))) return false;
   if (filter === null) return true;
-  const tookPart = filter.isNetworkOnly || (client !== undefined && matches.clients.has(client));
-  return tookPart && scope.span.end !== null && scope.hasOccurrence({ client: connection.client, server: server.address });
+
+  const client = clientOf(model, connection);
+  const hasMatchingClient = client !== undefined && matches.clients.has(client);
+  if (!filter.isNetworkOnly && !hasMatchingClient) return false;
+
+  const isWindowEmpty = scope.span.end === null;
+  return !isWindowEmpty && scope.hasOccurrence({ client: connection.client, server: connection.server.address });
 }
 
 function clientOf({ network }: Model, { stream }: Connection): Client | undefined {
@@ -72,26 +93,31 @@ function clientOf({ network }: Model, { stream }: Connection): Client | undefine
 }
 
 /** The clients of each host on which the capture shows only one service. */
-const soleServices = memoized((model) => {
+const singleServiceHosts = memoized((model) => {
   const byHost = [...groupBy(model.clients.all(), ({ host }) => host)];
   return new Map(byHost.filter(([, clients]) => clients.every((client) => serviceOf(model, client) === serviceOf(model, clients[0]))));
 });
 
-/** An idle or encrypted connection has no client id. It may belong to the service on its host, but that is not certain, so it is counted apart. */
+/**
+ * The key by which connections are grouped into rows. An idle or encrypted connection has no client id. It may belong to the only service
+ * on its host, but that is not certain, so it is counted apart from that service.
+ */
 function ownerKey(model: Model, connection: Connection): string {
   const client = clientOf(model, connection);
   if (client !== undefined) return `of ${serviceOf(model, client)}`;
-  const neighbour = soleServices(model).get(connection.host)?.[0];
+
+  const neighbour = singleServiceHosts(model).get(connection.host)?.[0];
   return neighbour === undefined ? 'unknown' : `beside ${serviceOf(model, neighbour)}`;
 }
 
-/** The connections have the same {@link ownerKey}. */
+/** Names the owner of connections with the same {@link ownerKey}: a service, or `unknown, on 3 hosts of cart-*`. */
 function ownerName(model: Model, connections: NonEmpty<Connection>): Message {
   const serviceWith = (clients: readonly Client[]): Service<Client> | undefined => byService(model, clients, (client) => client)[0];
   const owner = serviceWith(connections.flatMap((each) => clientOf(model, each) ?? []));
   if (owner !== undefined) return owner.name;
+
   const hosts = unique(connections, ({ host }) => host);
-  const neighbour = serviceWith(hosts.flatMap((host) => soleServices(model).get(host) ?? []));
+  const neighbour = serviceWith(hosts.flatMap((host) => singleServiceHosts(model).get(host) ?? []));
   const unknown = message`unknown, on ${say.pluralize(hosts.length, 'host')}`;
   return neighbour === undefined ? unknown : message`${unknown} of ${neighbour.id}`;
 }

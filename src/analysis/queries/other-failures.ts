@@ -1,7 +1,7 @@
 // What failed in a capture, but is in no finding: errors that are not routine, and failed connection attempts. These are plain facts, and
 // name no cause.
 
-import { groupBy, groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
+import { getOrCreate, groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
 import type { FailureRow } from '../../contract/rows.ts';
 import { isoEndTime, isoTime } from '../../contract/time.ts';
 import { apiNames, FETCH } from '../../protocol/schema/api-keys.ts';
@@ -9,12 +9,14 @@ import { codeName, TOPIC } from '../../protocol/schema/enums.ts';
 import { errorCodesOf, errorNames } from '../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../protocol/schema/error-table.ts';
 import { elapsed, inOrder, isAfter, type PacketNames, type Span, spanOf } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { RECOVERY_MILLIS } from '../../request/timings.ts';
 import { literal, type Message, message, messageText, withMessages } from '../../wording/message.ts';
 import { connectionCount } from '../entities/connection-counts.ts';
 import type { Connection } from '../entities/connections.ts';
 import { brokersOf, countResponses, type Failure, failurePartsOf, resourceOfFailure } from '../entities/failures.ts';
+import type { Topic } from '../entities/topics.ts';
 import { sentence } from '../findings/render.ts';
 import type { Finding, Sentences } from '../findings/rule.ts';
 import { attemptsSentence, beginningOf, brokerHostSentence } from '../findings/wording/attempts.ts';
@@ -52,6 +54,9 @@ export interface OtherFailure extends Span {
   text(): Sentences;
 }
 
+/** A test of whether something else in the output already accounts for an error. */
+type Coverage = (failure: Failure) => boolean;
+
 /** The failures that match the filter and that none of `found` reports, the most frequent first. */
 export function otherFailures(scope: Scope, found: readonly Found[]): OtherFailure[] {
   return [...otherErrors(scope, found), ...otherAttempts(scope)].sort((one, other) => other.count - one.count);
@@ -60,87 +65,119 @@ export function otherFailures(scope: Scope, found: readonly Found[]): OtherFailu
 function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
   const { model, filteredCounts } = scope;
   const coverages = [errorCoverage(found), leaderChangeCoverage(model, found), restartCoverage(model)];
-  const others = failurePartsOf(model, filteredCounts.requests.errors).filter(
-    ({ episode, code, topic }) =>
-      code !== THROTTLED &&
-      !reportedFailures(model).has(episode) &&
-      !routineFailures(model).has(episode) &&
-      (topic === null || scope.hasResource({ type: TOPIC, name: topic.name })) &&
-      outageBehindFailure(model, episode) === undefined &&
-      !coverages.some((isCovered) => isCovered(episode)),
-  );
-  return groupByFields(inOrder(others), ({ request, effectiveCode, broker }) => [broker.clusterId, request.apiKey, effectiveCode])
-    .flatMap((alike) => {
-      const byClient = groupByFields(alike, ({ request: { client } }) => client.nodeId !== null || client.id);
-      return byClient.length > MAX_SEPARATE_CLIENTS ? [alike] : byClient;
-    })
-    .map((alike) => {
-      const [{ request, code }] = alike;
-      return {
-        ...spanOf(alike),
-        error: { apiKey: request.apiKey, code },
-        outcome: null,
-        server: request.server,
-        count: countResponses(alike),
-        text: () => [errorSentence(scope, alike), meaningSentence(scope, alike), outcomeSentence(model, alike, scope.span.end)],
-      };
-    });
+  const hasMatchingTopic = ({ topic }: Failure) => topic === null || scope.hasResource({ type: TOPIC, name: topic.name });
+  const isExplained = (episode: Failure) =>
+    outageBehindFailure(model, episode) !== undefined || coverages.some((covers) => covers(episode));
+
+  // An episode is a series of responses with one error. Only its part that matches the filter is counted, but it is judged as a whole.
+  const unexplainedFailures = failurePartsOf(model, filteredCounts.requests.errors)
+    .filter(({ code, episode }) => code !== THROTTLED && !reportedFailures(model).has(episode) && !routineFailures(model).has(episode))
+    .filter((part) => hasMatchingTopic(part) && !isExplained(part.episode));
+
+  return groupByFields(inOrder(unexplainedFailures), ({ request, effectiveCode, broker }) => [
+    broker.clusterId,
+    request.apiKey,
+    effectiveCode,
+  ])
+    .flatMap(splitIfFewClients)
+    .map((failures) => errorEntry(scope, failures));
 }
 
-/** Returns a test of whether a finding is about an error, or is of that time and names its code, and its client or group. */
-function errorCoverage(found: readonly Found[]): (failure: Failure) => boolean {
-  const named = found.flatMap(({ linked: { finding } }) => (finding.about.errors ?? []).map((code) => ({ code, finding })));
-  const byCode = groupBy(named, ({ code }) => code);
-  const subjects = new Set(found.flatMap(({ linked: { finding } }) => (finding.about.errors?.length && finding.subjects) || []));
-  return (failure) => {
-    if (subjects.has(failure)) return true;
-    const { code, group, request } = failure;
-    const hasClient = ({ about: { clients = [], groups = [] } }: Finding) =>
-      clients.some(({ id, host }) => id === request.client.id && host === request.client.host) || groups.some((each) => each === group);
-    return (byCode.get(code) ?? []).some(({ finding }) => isDuring(finding, failure) && hasClient(finding));
+function splitIfFewClients(failures: NonEmpty<Failure>): NonEmpty<Failure>[] {
+  const byClient = groupByFields(failures, ({ request: { client } }) => (client.nodeId === null ? { clientId: client.id } : 'brokers'));
+  return byClient.length > MAX_SEPARATE_CLIENTS ? [failures] : byClient;
+}
+
+function errorEntry(scope: Scope, failures: NonEmpty<Failure>): OtherFailure {
+  const [{ request, code }] = failures;
+  return {
+    ...spanOf(failures),
+    error: { apiKey: request.apiKey, code },
+    outcome: null,
+    server: request.server,
+    count: countResponses(failures),
+    text: () => [errorSentence(scope, failures), meaningSentence(scope, failures), outcomeSentence(scope.model, failures, scope.span.end)],
   };
 }
 
-/** Returns a test of whether an error only told a client of a new leader or coordinator, after an event that a finding reports. */
-export function leaderChangeCoverage(model: Model, found: readonly Found[]): (failure: Failure) => boolean {
-  const changes = found.flatMap(({ linked: { rule, finding } }) =>
-    rule.code === 'leader-changed' ? (finding.about.topics ?? []).map((topic) => ({ topic, finding })) : [],
-  );
-  const byTopic = groupBy(changes, ({ topic }) => topic);
-  const ofCoordinators = changes.filter(({ topic }) => coordinatorTopics.has(topic.name));
+/** Covers an error that is the subject of a finding, or whose code and sender are named by a finding of that time. */
+function errorCoverage(found: readonly Found[]): Coverage {
+  const findings = found.map(({ linked }) => linked.finding).filter(({ about }) => about.errors?.length);
+  const subjects = new Set(findings.flatMap((finding) => finding.subjects ?? []));
+  const findingsByCode = indexFindings(findings, ({ about }) => about.errors);
+
+  return (failure) => {
+    if (subjects.has(failure)) return true;
+
+    const candidates = findingsByCode.get(failure.code) ?? [];
+    return candidates.some((finding) => isDuring(finding, failure) && namesSender(finding, failure));
+  };
+}
+
+function namesSender({ about: { clients = [], groups = [] } }: Finding, { request: { client }, group }: Failure): boolean {
+  return clients.some(({ id, host }) => id === client.id && host === client.host) || groups.some((each) => each === group);
+}
+
+/** Covers an error that only told a client of a new leader or coordinator, after an event that a finding reports. */
+export function leaderChangeCoverage(model: Model, found: readonly Found[]): Coverage {
+  const leaderChanges = found.filter(({ linked }) => linked.rule.code === 'leader-changed').map(({ linked }) => linked.finding);
+  const changesByTopic = indexFindings(leaderChanges, ({ about }) => about.topics);
+  const movedCoordinatorTopics = [...changesByTopic.keys()].filter(({ name }) => coordinatorTopics.has(name));
+  const isDuringLeaderChange = (failure: Failure, topic: Topic) => changesByTopic.get(topic)?.some((change) => isDuring(change, failure));
+
   return (failure) => {
     const { effectiveCode: code, topic, broker, request, first } = failure;
     if (coordinatorErrors.has(code))
-      return ofCoordinators.some((each) => each.topic.clusterId === broker.clusterId && isDuring(each.finding, failure));
+      return movedCoordinatorTopics.some((each) => each.clusterId === broker.clusterId && isDuringLeaderChange(failure, each));
+
     if (!leaderErrors.has(code) || topic === null) return false;
-    return (
-      (byTopic.get(topic) ?? []).some(({ finding }) => isDuring(finding, failure)) ||
-      outageAt(model, request.server, first, (outage) => mayHost(outage, topic)) !== undefined
-    );
+    if (isDuringLeaderChange(failure, topic)) return true;
+    return outageAt(model, request.server, first, (outage) => mayHost(outage, topic)) !== undefined;
   };
 }
 
-/** Returns a test of whether an error only told a client that a broker had restarted, which ends all its fetch sessions (KIP-227). */
-function restartCoverage(model: Model): (failure: Failure) => boolean {
+/** Covers an error that only told a client that a broker had restarted, which ends all its fetch sessions (KIP-227). */
+function restartCoverage(model: Model): Coverage {
   const stops = outages(model).filter(({ kind }) => kind !== 'unresponsive');
+  const stopsBefore = ({ server, answeredAt }: RequestInfo) =>
+    stops.filter(({ servers, first }) => servers.includes(server) && isAfter(answeredAt, first));
+
   return ({ code, count, request, lastRequest }) => {
     if (!sessionErrors.has(code)) return false;
-    const before = [request, lastRequest].map(({ server, answeredAt }) =>
-      stops.filter(({ servers, first }) => servers.includes(server) && isAfter(answeredAt, first)),
-    );
-    return before.every((own) => own.length > 0) && count <= new Set(before.flat()).size;
+
+    const stopsBeforeFirst = stopsBefore(request);
+    const stopsBeforeLast = stopsBefore(lastRequest);
+    if (stopsBeforeFirst.length === 0 || stopsBeforeLast.length === 0) return false;
+
+    // Each restart explains one error.
+    return count <= new Set([...stopsBeforeFirst, ...stopsBeforeLast]).size;
   };
 }
 
-export function isDuring({ first, last, until = last }: Finding, span: Span): boolean {
-  return !(elapsed(span.last, first) > RECOVERY_MILLIS || elapsed(until, span.first) > RECOVERY_MILLIS);
+/** Lists each finding under each of its keys. */
+function indexFindings<Key>(findings: readonly Finding[], keysOf: (finding: Finding) => readonly Key[] | undefined): Map<Key, Finding[]> {
+  const index = new Map<Key, Finding[]>();
+  for (const finding of findings) {
+    for (const key of keysOf(finding) ?? []) getOrCreate(index, key, () => []).push(finding);
+  }
+  return index;
 }
 
-function errorSentence({ model }: Scope, alike: NonEmpty<Failure>): Message {
-  const [{ request, code }] = alike;
-  const resources = resourcesOf(alike.flatMap((each) => resourceOfFailure(each) ?? []));
-  const groups = resourcesOf(alike.flatMap(({ topic, group }) => (topic && group) ?? []));
-  const clients = unique(alike, (each) => each.request.client);
+/** Whether a span overlaps a finding, give or take the time that clients need to recover. An unknown time counts as an overlap. */
+export function isDuring({ first, last, until }: Finding, span: Span): boolean {
+  const findingEnd = until === undefined ? last : until;
+  const isLongBefore = elapsed(span.last, first) > RECOVERY_MILLIS;
+  const isLongAfter = elapsed(findingEnd, span.first) > RECOVERY_MILLIS;
+  return !isLongBefore && !isLongAfter;
+}
+
+function errorSentence({ model }: Scope, failures: NonEmpty<Failure>): Message {
+  const [{ request, code }] = failures;
+  const resources = resourcesOf(failures.flatMap((each) => resourceOfFailure(each) ?? []));
+  // Without a topic, the group is the resource itself.
+  const groups = resourcesOf(failures.filter(({ topic }) => topic !== null).flatMap(({ group }) => group ?? []));
+  const clients = unique(failures, (each) => each.request.client);
+
   const namesOf = ({ count, brief, listed }: typeof resources) => (count > MAX_NAMED ? brief : listed);
   const requestText = say.joined(
     ' ',
@@ -148,14 +185,15 @@ function errorSentence({ model }: Scope, alike: NonEmpty<Failure>): Message {
     resources.count > 0 && message`for ${namesOf(resources)}`,
     groups.count > 0 && message`in ${namesOf(groups)}`,
   );
-  return message`${requestText} failed ${say.times(countResponses(alike))} with ${say.error(code)} at ${say.brokers(brokersOf(model, alike))}`;
+  return message`${requestText} failed ${say.times(countResponses(failures))} with ${say.error(code)} at ${say.brokers(brokersOf(model, failures))}`;
 }
 
-function meaningSentence({ model }: Scope, alike: NonEmpty<Failure>): Message {
-  const [failure] = alike;
+function meaningSentence({ model }: Scope, failures: NonEmpty<Failure>): Message {
+  const [failure] = failures;
   const isBriefAtFollower = ({ request, code, longestMillis }: Failure) =>
     request.apiKey === FETCH && request.client.nodeId !== null && staleMetadataErrors.has(code) && longestMillis < RECOVERY_MILLIS;
-  if (alike.every(isBriefAtFollower)) return literal('a follower gets this briefly when a partition is created, moved or deleted');
+  if (failures.every(isBriefAtFollower)) return literal('a follower gets this briefly when a partition is created, moved or deleted');
+
   return hintOf(model, failure, failure.last)?.sentence ?? literal(errorFacts(failure.request.apiKey, failure.code).meaning);
 }
 
@@ -163,26 +201,34 @@ function otherAttempts(scope: Scope): OtherFailure[] {
   const { model, filter } = scope;
   // A connection without a request has no client id, topic or API that a filter could match.
   if (filter !== null && !filter.isNetworkOnly) return [];
-  // A connection can last longer than its finding, so a time range may leave out the finding but not the connection.
-  const byServer = groupBy(
-    linkedFindings(model).flatMap(({ finding }) => (finding.about.servers ?? []).map((server) => ({ server, finding }))),
-    ({ server }) => server,
-  );
-  const isCovered = (each: Connection) =>
-    outageConnections(model).has(each) ||
-    outageAt(model, each.server, each.first, ({ servers }) => servers.includes(each.server)) !== undefined ||
-    (byServer.get(each.server) ?? []).some(({ finding }) => finding.about.hosts?.includes(each.host) && isDuring(finding, each));
-  const others = [...failedConnections(model)].filter(
-    (each) => scope.hasOccurrence({ ...each, server: each.server.address }) && !isCovered(each),
-  );
-  return groupByFields(others, (each) => [`${each.server}`, each.outcome, beginningOf(each)]).map((alike) => ({
-    ...spanOf(alike.map(({ first }) => first)),
+
+  // This uses all findings. A connection can last longer than its finding, so a time range may leave out the finding but not the connection.
+  const findings = linkedFindings(model).map(({ finding }) => finding);
+  const findingsByServer = indexFindings(findings, ({ about }) => about.servers);
+  const isInFinding = (connection: Connection) =>
+    findingsByServer
+      .get(connection.server)
+      ?.some((finding) => finding.about.hosts?.includes(connection.host) && isDuring(finding, connection));
+
+  const unexplainedAttempts = [...failedConnections(model)]
+    .filter((connection) => scope.hasOccurrence({ ...connection, server: connection.server.address }))
+    .filter((connection) => !isPartOfOutage(model, connection) && !isInFinding(connection));
+
+  return groupByFields(unexplainedAttempts, (each) => [`${each.server}`, each.outcome, beginningOf(each)]).map((attempts) => ({
+    ...spanOf(attempts.map(({ first }) => first)),
     error: null,
-    outcome: alike[0].outcome,
-    server: alike[0].server,
-    count: connectionCount(alike),
-    text: () => [attemptsSentence(model, alike), brokerHostSentence(model, alike)],
+    outcome: attempts[0].outcome,
+    server: attempts[0].server,
+    count: connectionCount(attempts),
+    text: () => [attemptsSentence(model, attempts), brokerHostSentence(model, attempts)],
   }));
+}
+
+function isPartOfOutage(model: Model, connection: Connection): boolean {
+  if (outageConnections(model).has(connection)) return true;
+
+  const { server, first } = connection;
+  return outageAt(model, server, first, ({ servers }) => servers.includes(server)) !== undefined;
 }
 
 export function failureText({ text }: OtherFailure): Message {

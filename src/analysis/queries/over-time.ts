@@ -8,6 +8,7 @@ export function bytesOverTime(counters: readonly Counter[], span: Scope['span'])
   const start = secondsOf(span.start);
   const end = secondsOf(span.end);
   if (start === end) return null;
+
   const parts = new Float64Array(TIME_PARTS);
   for (const counter of counters) counter.addBytesTo(parts, start, end);
   // Unlike `Array.from`, `map` allocates no spare capacity.

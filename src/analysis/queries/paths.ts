@@ -1,5 +1,6 @@
 import { groupBy, unique } from '../../base/collections.ts';
 import type { PathDirectionMembers, PathRow } from '../../contract/path-row.ts';
+import type { Connection } from '../entities/connections.ts';
 import { tcpConnections } from '../entities/connections.ts';
 import { lacksPureAcks } from '../inference/coverage.ts';
 import { faultKinds, pathFaults } from '../inference/network/path-faults.ts';
@@ -8,34 +9,15 @@ import type { Scope } from '../scope/scope.ts';
 import { chosenHeaderOnly, headerMembers } from './header-facts.ts';
 import { bytesOverTime } from './over-time.ts';
 
-/** One row for each network path, the worst first: by kind of fault, then by share of lost segments, then by bytes. */
+/** One row for each network path, which is all traffic between one client host and one server. */
 export function* pathRows(scope: Scope): Generator<PathRow> {
-  const { model, span } = scope;
-  const faults = groupBy(
-    pathFaults(model).flatMap((fault) => fault.paths.map((path) => ({ path, kind: fault.kind }))),
-    ({ path }) => path,
-  );
-  const ranked = chosenPaths(scope).map((path) => {
-    const kinds = faultKinds.filter((kind) => faults.get(path)?.some((fault) => fault.kind === kind));
-    const loss = bothWays(path, 'lost') / bothWays(path, 'segments') || 0;
-    return { path, kinds, loss, rank: kinds[0] ? faultKinds.indexOf(kinds[0]) : faultKinds.length };
-  });
-  ranked.sort(
-    (one, other) => one.rank - other.rank || other.loss - one.loss || bothWays(other.path, 'bytes') - bothWays(one.path, 'bytes'),
-  );
-  const hasAcks = (back: PathDirection) => back.isSeen && !lacksPureAcks(model);
-  const members = ({ bytes, segments, lost, zeroWindows, counters, isSeen }: PathDirection, back: PathDirection): PathDirectionMembers => ({
-    bytes,
-    segments: isSeen ? segments : null,
-    lost: isSeen && hasAcks(back) ? lost : null,
-    zeroWindows: hasAcks(back) ? zeroWindows : null,
-    bytesOverTime: bytesOverTime(counters, span),
-  });
-  const headerOnly = groupBy(chosenHeaderOnly(scope, tcpConnections(model)), (each) => paths(model).get(pathKey(each)));
-  for (const { path, kinds } of ranked) {
+  const { model } = scope;
+  const headerOnlyByPath = groupBy(chosenHeaderOnly(scope, tcpConnections(model)), (each) => paths(model).get(pathKey(each)));
+
+  for (const { path, kinds } of worstPathsFirst(scope)) {
     const { host, server, clients, connections, resets, rttMillis, toServer, toClient } = path;
     const mtus = [toServer, toClient].flatMap(({ mtu }) => mtu ?? []);
-    const unread = headerOnly.get(path);
+    const unreadConnections = headerOnlyByPath.get(path);
     yield {
       type: 'path',
       client: host,
@@ -45,25 +27,59 @@ export function* pathRows(scope: Scope): Generator<PathRow> {
       resets,
       rttMs: rttMillis === null ? null : Number(rttMillis.toFixed(3)),
       ...(mtus.length > 0 && { pathMtu: Math.min(...mtus) }),
-      toServer: members(toServer, toClient),
-      toClient: members(toClient, toServer),
+      toServer: directionMembers(scope, toServer, toClient),
+      toClient: directionMembers(scope, toClient, toServer),
       faults: kinds,
-      ...(unread && { fromHeaders: headerMembers(scope, unread) }),
+      ...(unreadConnections && { fromHeaders: headerMembers(scope, unreadConnections) }),
     };
   }
 }
 
+/** The matching paths with their kinds of faults, sorted by the worst fault, then by the share of lost segments, then by bytes. */
+function worstPathsFirst(scope: Scope) {
+  const faults = pathFaults(scope.model).flatMap((fault) => fault.paths.map((path) => ({ path, kind: fault.kind })));
+  const faultsByPath = groupBy(faults, ({ path }) => path);
+
+  const rankedPaths = chosenPaths(scope).map((path) => {
+    // `faultKinds` has the most severe kind first.
+    const kinds = faultKinds.filter((kind) => faultsByPath.get(path)?.some((fault) => fault.kind === kind));
+    const [worstKind] = kinds;
+    const faultRank = worstKind === undefined ? faultKinds.length : faultKinds.indexOf(worstKind);
+    return { path, kinds, faultRank, lossShare: lossShareOf(path), bytes: bothWays(path, 'bytes') };
+  });
+  return rankedPaths.sort((one, other) => one.faultRank - other.faultRank || other.lossShare - one.lossShare || other.bytes - one.bytes);
+}
+
+function lossShareOf(path: Path): number {
+  const lostSegments = bothWays(path, 'lost');
+  return lostSegments === 0 ? 0 : lostSegments / bothWays(path, 'segments');
+}
+
+function directionMembers({ model, span }: Scope, direction: PathDirection, opposite: PathDirection): PathDirectionMembers {
+  const { bytes, segments, lost, zeroWindows, counters, isSeen } = direction;
+  // Losses and zero windows are detected from the ACKs, which travel in the opposite direction.
+  const hasAcks = opposite.isSeen && !lacksPureAcks(model);
+  return {
+    bytes,
+    segments: isSeen ? segments : null,
+    lost: isSeen && hasAcks ? lost : null,
+    zeroWindows: hasAcks ? zeroWindows : null,
+    bytesOverTime: bytesOverTime(counters, span),
+  };
+}
+
+/** The paths that match the filter. */
 export function chosenPaths(scope: Scope): Path[] {
-  const all = paths(scope.model);
-  if (scope.filter === null) return [...all.values()];
-  const { filter, matches } = scope;
-  const tookPart = ({ clients }: Path) => filter.isNetworkOnly || clients.some((client) => matches.clients.has(client));
-  const chosen = new Set(
-    tcpConnections(scope.model).flatMap((connection) =>
-      scope.hasOccurrence({ ...connection, server: connection.server.address }) ? pathKey(connection) : [],
-    ),
-  );
-  return [...all].flatMap(([key, path]) =>
-    chosen.has(key) && (tookPart(path) || (matches.clients.size === 0 && !filter.head.clientId && !filter.head.principal)) ? path : [],
-  );
+  const { model, filter, matches } = scope;
+  if (filter === null) return [...paths(model).values()];
+
+  const matchesAddressAndTime = (connection: Connection) => scope.hasOccurrence({ ...connection, server: connection.server.address });
+  const matchingKeys = new Set(tcpConnections(model).filter(matchesAddressAndTime).map(pathKey));
+  const candidates = [...paths(model)].filter(([key]) => matchingKeys.has(key)).map(([, path]) => path);
+  if (filter.isNetworkOnly) return candidates;
+
+  // Any other filter narrows the paths to those of the matching clients, unless it neither asks for a client nor matched one.
+  const asksForClient = Boolean(filter.head.clientId || filter.head.principal);
+  if (!asksForClient && matches.clients.size === 0) return candidates;
+  return candidates.filter(({ clients }) => clients.some((client) => matches.clients.has(client)));
 }

@@ -12,10 +12,17 @@ import type { Scope } from '../scope/scope.ts';
 /** The most topics listed for one member. A subscription by pattern may match thousands. */
 const NAMED_TOPICS = 100;
 
+/** What is known of a member in one rebalance, and what became of it. Little is known of a member that did not take part. */
+interface MemberOutcome extends Partial<Participant> {
+  readonly memberId: string;
+  readonly outcome: RebalanceMember['outcome'];
+}
+
 /** The rebalances in order of time. If the filter matches one member, the row still has all members. */
 export function* rebalanceRows(scope: Scope, packets: PacketNames): Generator<RebalanceRow> {
   for (const rebalance of rebalancesOf(scope.model)) {
-    if (!isChosen(scope, rebalance)) continue;
+    if (!matchesFilter(scope, rebalance)) continue;
+
     const { group, server, generation, isClassic, first, last, participants, leader } = rebalance;
     const millis = elapsed(first, last);
     yield {
@@ -35,32 +42,27 @@ export function* rebalanceRows(scope: Scope, packets: PacketNames): Generator<Re
   }
 }
 
-function isChosen(scope: Scope, { group, participants, absent, left, first, last }: Rebalance): boolean {
-  const hasTopic = ({ topics = [] }: Participant) => topics.some((name) => scope.hasResource({ type: TOPIC, name }));
-  const requests = [
-    ...participants.flatMap(({ join, sync }) => [join, sync]),
-    ...[...absent, ...left].map(({ lastRequest }) => lastRequest),
-  ];
-  const hasRequest = scope.overlaps(first, last) && requests.some((request) => request && scope.hasRequest(request));
-  return hasRequest && (scope.hasResource({ type: GROUP, name: group.id }) || participants.some(hasTopic));
+function matchesFilter(scope: Scope, { group, participants, absent, left, first, last }: Rebalance): boolean {
+  if (!scope.overlaps(first, last)) return false;
+
+  const joinsAndSyncs = participants.flatMap(({ join, sync }) => [join, sync]);
+  const lastRequests = [...absent, ...left].map(({ lastRequest }) => lastRequest);
+  if (![...joinsAndSyncs, ...lastRequests].some((request) => request && scope.hasRequest(request))) return false;
+
+  const hasMatchingTopic = ({ topics }: Participant) => topics?.some((name) => scope.hasResource({ type: TOPIC, name }));
+  return scope.hasResource({ type: GROUP, name: group.id }) || participants.some(hasMatchingTopic);
 }
 
 function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {
-  const { participants, late, absent, retained, left, unsynced } = rebalance;
-  const waitedFor = new Set<Member | undefined>([...late, ...absent]);
-  const neverSynced = new Set<Member | undefined>(unsynced);
-  const hasSynced = ({ sync, member }: Partial<Participant>) => {
-    if (sync) return true;
-    return neverSynced.has(member) ? false : null;
-  };
-  const row = (facts: Partial<Participant> & Pick<Participant, 'memberId'>, outcome: RebalanceMember['outcome']): RebalanceMember => {
-    const { memberId, member, join, sync, topics, assignment } = facts;
-    const request = join ?? sync ?? member?.lastRequest;
+  const awaitedMembers = new Set([...rebalance.late, ...rebalance.absent]);
+  const unsyncedMembers = new Set(rebalance.unsynced);
+
+  return outcomesOf(model, rebalance).map((facts) => {
+    const { memberId, member, topics, assignment } = facts;
     return {
       memberId,
-      clientId: request?.client.id ?? null,
-      client: request?.endpoint ?? null,
-      outcome,
+      ...senderMembers(facts),
+      outcome: facts.outcome,
       statedReason: facts.reason ?? null,
       isLeader: memberId === facts.leaderId,
       topics: topics?.slice(0, NAMED_TOPICS) ?? null,
@@ -68,20 +70,41 @@ function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {
       ...(facts.pattern !== undefined && { topicPattern: facts.pattern }),
       assignors: facts.assignors ?? null,
       assignment: assignment?.map(({ topic, partitions }) => ({ topic: model.topics.name(topic), partitions })) ?? null,
-      waitedFor: waitedFor.has(member),
-      synced: hasSynced(facts),
+      waitedFor: member !== undefined && awaitedMembers.has(member),
+      synced: hasSynced(facts, unsyncedMembers),
     };
-  };
-  const gone = (member: Member) =>
-    row({ member, memberId: member.id, reason: member.end?.reason ?? undefined }, member.end?.how === 'left' ? 'left' : 'absent');
+  });
+}
+
+/** The members of the new generation, and then those of the previous one that are gone. */
+function outcomesOf(model: Model, rebalance: Rebalance): MemberOutcome[] {
+  const { participants, absent, retained, left } = rebalance;
+  // A retained member is a static one that did not join. It stays in the group, so it is among the participants.
   const retainedById = new Map(retained.map((member) => [member.id, member]));
-  const listed = (each: Participant) => {
-    const member = retainedById.get(each.memberId);
-    if (member !== undefined) return row({ ...each, member }, 'absent');
-    if (each.isNew === undefined) return row(each, null);
-    return row(each, each.isNew ? 'joined' : 'rejoined');
-  };
-  const expired = (expiriesOf(model).get(rebalance) ?? []).map(({ member }) => member);
-  const removed = [...new Set([...absent, ...expired, ...left])].filter(({ id }) => !retainedById.has(id));
-  return [...participants.map(listed), ...removed.map(gone)];
+  const expiredMembers = (expiriesOf(model).get(rebalance) ?? []).map(({ member }) => member);
+  const removedMembers = [...new Set([...absent, ...expiredMembers, ...left])].filter(({ id }) => !retainedById.has(id));
+
+  return [...participants.map((each) => participantOutcome(each, retainedById.get(each.memberId))), ...removedMembers.map(removalOutcome)];
+}
+
+function participantOutcome(participant: Participant, retainedMember: Member | undefined): MemberOutcome {
+  if (retainedMember !== undefined) return { ...participant, member: retainedMember, outcome: 'absent' };
+  if (participant.isNew === undefined) return { ...participant, outcome: null };
+  return { ...participant, outcome: participant.isNew ? 'joined' : 'rejoined' };
+}
+
+function removalOutcome(member: Member): MemberOutcome {
+  return { member, memberId: member.id, reason: member.end?.reason ?? undefined, outcome: member.end?.how === 'left' ? 'left' : 'absent' };
+}
+
+function senderMembers({ join, sync, member }: MemberOutcome): Pick<RebalanceMember, 'clientId' | 'client'> {
+  const request = join ?? sync ?? member?.lastRequest;
+  return { clientId: request?.client.id ?? null, client: request?.endpoint ?? null };
+}
+
+/** Null if the capture has no SyncGroup of the member, but may have missed it. */
+function hasSynced({ sync, member }: MemberOutcome, unsyncedMembers: ReadonlySet<Member>): boolean | null {
+  if (sync) return true;
+  if (member !== undefined && unsyncedMembers.has(member)) return false;
+  return null;
 }

@@ -1,34 +1,43 @@
-import { groupBy, sumOf } from '../../base/collections.ts';
+import { groupByFields, sumOf } from '../../base/collections.ts';
 import type { Flow } from '../entities/topics.ts';
 import type { Model } from '../model/model.ts';
 import { byServiceInTopic, isWorthFolding, type Service } from '../wording/services.ts';
+import { largestFirst } from './largest-first.ts';
 
-/** An instance is named if it wrote this share of its service's records, which must be enough to rule out chance. */
+/** An instance is dominant if it wrote this share of its service's records. */
 const DOMINANT_SHARE = 0.8;
+/** With fewer records or instances, one instance may have that share by chance. */
 const MIN_RECORDS = 20;
 const MIN_INSTANCES = 3;
 
 /**
- * Folds flows of one topic and role into services, the largest first, if that is worth it for a list with room for `most`. Instances that
- * differ from the others, in their errors, group or settings or by writing nearly everything, are kept apart.
+ * Groups the flows of one topic and role by service, the largest first. A flow is one client's traffic in the topic. Returns null if
+ * grouping isn't worth it for a list with room for `maxRows`.
  */
-export function flowsByService(model: Model, flows: readonly Flow[], most: number): Service<Flow>[] | null {
-  const clientOf = ({ request }: Flow) => request.client;
-  if (!isWorthFolding(model, flows.length, most)) return null;
-  const services = byServiceInTopic(model, flows, clientOf).flatMap((service) => {
-    const { items } = service;
-    const records = sumOf(items, (flow) => flow.records);
-    const canDominate = items[0].role === 'producer' && items.length >= MIN_INSTANCES && records >= MIN_RECORDS;
-    // The principal of a connection that began before the capture is unknown.
-    const hasSeveralPrincipals = new Set(items.flatMap(({ principal }) => principal ?? [])).size > 1;
-    const isDominant = (flow: Flow) => canDominate && flow.records >= DOMINANT_SHARE * records;
-    const alike = groupBy(items, (flow) => `${isDominant(flow)} ${outcomeOf(flow)} ${hasSeveralPrincipals && flow.principal}`);
-    return alike.size === 1 ? service : [...alike.values()].flatMap((same) => byServiceInTopic(model, same, clientOf));
+export function flowsByService(model: Model, flows: readonly Flow[], maxRows: number): Service<Flow>[] | null {
+  if (!isWorthFolding(model, flows.length, maxRows)) return null;
+
+  const servicesOf = (instances: readonly Flow[]) => byServiceInTopic(model, instances, ({ request }) => request.client);
+  const services = servicesOf(flows).flatMap((service) => {
+    const groups = groupSimilarInstances(service);
+    return groups.length === 1 ? [service] : groups.flatMap(servicesOf);
   });
-  const bytesOf = ({ items }: Service<Flow>) => sumOf(items, ({ bytes }) => bytes);
-  return services.sort((one, other) => bytesOf(other) - bytesOf(one));
+  return largestFirst(services, ({ items }) => sumOf(items, ({ bytes }) => bytes));
 }
 
-function outcomeOf({ errors, recordsRefused, group, acks }: Flow): string {
-  return `${[...(errors?.keys() ?? [])].sort()} ${recordsRefused > 0} ${group?.serial} ${acks}`;
+/** Keeps instances apart that differ in their errors, group or settings, or by writing nearly everything. */
+function groupSimilarInstances({ items: flows }: Service<Flow>): Flow[][] {
+  const totalRecords = sumOf(flows, ({ records }) => records);
+  const mayHaveDominantWriter = flows[0].role === 'producer' && flows.length >= MIN_INSTANCES && totalRecords >= MIN_RECORDS;
+  // The principal of a connection that began before the capture is unknown. That alone must not set an instance apart.
+  const hasSeveralPrincipals = new Set(flows.flatMap(({ principal }) => principal ?? [])).size > 1;
+
+  return groupByFields(flows, (flow) => ({
+    isDominant: mayHaveDominantWriter && flow.records >= DOMINANT_SHARE * totalRecords,
+    errorCodes: [...(flow.errors?.keys() ?? [])].sort(),
+    hasRefusals: flow.recordsRefused > 0,
+    group: flow.group?.serial,
+    acks: flow.acks,
+    principal: hasSeveralPrincipals ? flow.principal : null,
+  }));
 }

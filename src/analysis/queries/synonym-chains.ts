@@ -12,13 +12,20 @@ import type { Server } from '../../request/server.ts';
 import type { Scope } from '../scope/scope.ts';
 import { type ConfigOptions, resourceMembers, sourced } from './config-members.ts';
 
+// A synonym chain lists the values that a config has at each level, in order of precedence. For example, a topic's `retention.ms` comes
+// before the broker's `log.retention.ms`, and that before `log.retention.hours`. The first value is in effect.
+
 /** The synonym chains of the keys that `--key` names exactly, as they were at the end of the selected time window. */
 export function* synonymRows(options: ConfigOptions): Generator<SynonymRow> {
   const { scope } = options;
   const { configs } = scope.model;
-  for (const key of new Set(scope.filter?.options.key?.split(',')))
-    for (const resource of [...configs.resources(TOPIC), ...configs.resources(BROKER)])
+  const keys = new Set(scope.filter?.options.key?.split(','));
+
+  for (const key of keys) {
+    for (const resource of [...configs.resources(TOPIC), ...configs.resources(BROKER)]) {
       if (showsChain(resource, key, scope)) yield* rowsOf(resource, key, options);
+    }
+  }
 }
 
 function showsChain(resource: ConfigResource, key: string, scope: Scope): boolean {
@@ -27,20 +34,26 @@ function showsChain(resource: ConfigResource, key: string, scope: Scope): boolea
 }
 
 /** One row for each cluster, or for each of its brokers if their chains differ. */
-function* rowsOf(whole: ConfigResource, key: string, { scope, onlySet }: ConfigOptions): Generator<SynonymRow> {
+function* rowsOf(resourceInAnyCluster: ConfigResource, key: string, { scope, onlySet }: ConfigOptions): Generator<SynonymRow> {
   const { servers } = scope.model.configs.history;
-  const parts = servers.split(whole);
-  for (const resource of parts.values()) {
+  const resourcesByCluster = servers.split(resourceInAnyCluster);
+
+  for (const resource of resourcesByCluster.values()) {
     const chains = chainsByBroker(resource, key, scope);
-    const agree = groupByFields(chains, ({ chain }) => chain).length === 1;
-    for (const { server, chain } of agree ? chains.slice(0, 1) : chains) {
-      if (chain[0] === undefined || (onlySet && isDefaultConfig(resource.type, chain[0]))) continue;
+    const isSameOnAllBrokers = groupByFields(chains, ({ chain }) => chain).length === 1;
+    const listedChains = isSameOnAllBrokers ? chains.slice(0, 1) : chains;
+
+    for (const { server, chain } of listedChains) {
+      const [valueInEffect] = chain;
+      if (valueInEffect === undefined) continue;
+      if (onlySet && isDefaultConfig(resource.type, valueInEffect)) continue;
+
       yield {
         type: 'synonyms',
         ...resourceMembers(resource),
         key,
-        broker: agree ? null : servers.of(server).name,
-        clusterId: parts.size > 1 ? servers.clusterIdOf(server) : null,
+        broker: isSameOnAllBrokers ? null : servers.of(server).name,
+        clusterId: resourcesByCluster.size > 1 ? servers.clusterIdOf(server) : null,
         synonyms: chain.map((synonym) => ({ key: synonym.key, ...sourced(resource.type, synonym, false) })),
       };
     }
@@ -50,22 +63,26 @@ function* rowsOf(whole: ConfigResource, key: string, { scope, onlySet }: ConfigO
 /** The chain at each broker that described the key. */
 function chainsByBroker(resource: ConfigResource, key: string, scope: Scope): { server: Server; chain: Synonym[] }[] {
   const { servers } = scope.model.configs.history;
-  const read = allDescriptions(resource).filter(({ last, configs }) => scope.hasPacket(last) && configs.get(key)?.isSensitive === false);
-  return groupByFields(read, ({ server }) => servers.of(server).id).map((ofBroker) => ({
-    server: ofBroker[0].server,
-    chain: chainOf(resource, key, ofBroker.at(-1) as ResourceDescription, scope),
+  const descriptions = allDescriptions(resource).filter(
+    ({ last, configs }) => scope.hasPacket(last) && configs.get(key)?.isSensitive === false,
+  );
+  return groupByFields(descriptions, ({ server }) => servers.of(server).id).map((brokerDescriptions) => ({
+    server: brokerDescriptions[0].server,
+    chain: chainOf(resource, key, brokerDescriptions.at(-1) as ResourceDescription, scope),
   }));
 }
 
 /** The values that override each other at one broker, in order of precedence. */
 function chainOf(resource: ConfigResource, key: string, description: ResourceDescription, scope: Scope): Synonym[] {
   const { history } = scope.model.configs;
-  const isPast: Moment = (at) => scope.overlaps(at, null);
+  const isBeforeWindowEnd: Moment = (at) => scope.overlaps(at, null);
   const levels = history.levelsAt(description.server);
-  const last = history.lastConfigs({ resource, server: description.server }, isPast).find((each) => each.key === key);
-  // No level is shown as being in effect if it isn't known which one is.
-  if (last?.isOutdated) return [];
-  const own = resource.type === TOPIC && last?.isSet ? [last] : [];
-  const lower = levels.synonyms(resource, key, levels.brokerOf(resource, description), isPast);
-  return [...own, ...lower].map(({ key, value, source }) => ({ key, value: value ?? '?', source }));
+
+  const latestValue = history.lastConfigs({ resource, server: description.server }, isBeforeWindowEnd).find((each) => each.key === key);
+  // If a later change may have replaced the value, it is unknown which level is in effect, so no chain is shown.
+  if (latestValue?.isOutdated) return [];
+
+  const topicOverride = resource.type === TOPIC && latestValue?.isSet ? [latestValue] : [];
+  const brokerValues = levels.synonyms(resource, key, levels.brokerOf(resource, description), isBeforeWindowEnd);
+  return [...topicOverride, ...brokerValues].map(({ key, value, source }) => ({ key, value: value ?? '?', source }));
 }

@@ -13,17 +13,29 @@ import { brokerRows, type TimelineOptions } from './broker-values.ts';
 import { authorOf, type ConfigOptions, causeMembers, resourceMembers, sourced } from './config-members.ts';
 import { deletionMembers } from './config-writes.ts';
 
+interface TimedChange {
+  readonly change: ConfigChange;
+  /** The time by which the change had certainly happened. */
+  readonly happenedBy: PacketPosition;
+}
+
 /** The cluster's config history and the values that each broker reported, in order of time. Rows are generated on demand. */
 export function* timelineRows(model: Model, options: TimelineOptions): Generator<TimelineRow> {
-  const times = knownTimes(shownChanges(options));
-  const knownAt = (change: ConfigChange) => times.get(change) ?? change.notAfter;
-  const changes = [...times.keys()].sort((one, other) => compareTimes(knownAt(one), knownAt(other))).reverse();
+  const changes = withTimes(shownChanges(options)).sort((one, other) => compareTimes(one.happenedBy, other.happenedBy));
+
+  // Both sequences are sorted, and are merged here. At equal times, the change comes first.
+  let nextIndex = 0;
   for (const { at, rows } of brokerRows(model, options)) {
-    while (changes.length > 0 && !isAfter(knownAt(changes.at(-1) as ConfigChange), at))
-      yield historyRow(changes.pop() as ConfigChange, model, options);
+    let next = changes[nextIndex];
+    while (next !== undefined && !isAfter(next.happenedBy, at)) {
+      yield historyRow(next.change, model, options);
+      nextIndex++;
+      next = changes[nextIndex];
+    }
     yield* rows;
   }
-  for (const change of changes.reverse()) yield historyRow(change, model, options);
+
+  for (const { change } of changes.slice(nextIndex)) yield historyRow(change, model, options);
 }
 
 /** The `history` rows alone. */
@@ -33,13 +45,19 @@ export function historyRows(model: Model, options: ConfigOptions): HistoryRow[] 
 
 /** The creations and deletions of the topics that have `history` rows. */
 export function* topicEventRows({ configs }: Model, options: ConfigOptions): Generator<TopicEventRow> {
-  const changed = new Set(shownChanges(options).flatMap(({ resource }) => (resource.type === TOPIC ? resource.name : [])));
-  for (const { resource, server } of changed.size === 0 ? [] : configs.inEachCluster(TOPIC)) {
+  const topicChanges = shownChanges(options).filter(({ resource }) => resource.type === TOPIC);
+  const changedTopics = new Set(topicChanges.map(({ resource }) => resource.name));
+  if (changedTopics.size === 0) return;
+
+  for (const { resource, server } of configs.inEachCluster(TOPIC)) {
+    if (!changedTopics.has(resource.name)) continue;
+
     const clusterId = configs.history.servers.clusterIdOf(server);
-    for (const event of changed.has(resource.name) ? topicEventsOf(resource) : []) {
+    for (const event of topicEventsOf(resource)) {
       const { kind, write } = event;
       const at = timeOf(event);
       if (!options.scope.overlaps(at)) continue;
+
       yield {
         type: 'topic-event',
         ...resourceMembers(resource),
@@ -53,19 +71,17 @@ export function* topicEventRows({ configs }: Model, options: ConfigOptions): Gen
   }
 }
 
-/** By when each change had happened. That is never before the previous change of its config, whose time may be on another clock. */
-function knownTimes(changes: readonly ConfigChange[]): Map<ConfigChange, PacketPosition> {
-  const times = new Map<ConfigChange, PacketPosition>();
-  const latest = new Map<string, PacketPosition>();
-  for (const change of changes) {
+/** Two changes of one config may be timed by different clocks. To keep their order, no change gets an earlier time than the previous one. */
+function withTimes(changes: readonly ConfigChange[]): TimedChange[] {
+  const latestTimes = new Map<string, PacketPosition>();
+  return changes.map((change) => {
     const { resource, key, notAfter } = change;
-    const config = JSON.stringify([resource.type, resource.name, key]);
-    const before = latest.get(config);
-    const time = before && isAfter(before, notAfter) ? before : notAfter;
-    latest.set(config, time);
-    times.set(change, time);
-  }
-  return times;
+    const configId = JSON.stringify([resource.type, resource.name, key]);
+    const previousTime = latestTimes.get(configId);
+    const happenedBy = previousTime && isAfter(previousTime, notAfter) ? previousTime : notAfter;
+    latestTimes.set(configId, happenedBy);
+    return { change, happenedBy };
+  });
 }
 
 function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
@@ -76,25 +92,26 @@ function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
 
 function historyRow(change: ConfigChange, model: Model, options: ConfigOptions): HistoryRow {
   const { by: write, edit, inherited, isSecret, conflictingRead } = change;
-  const shown = (state: ConfigChange['from']) =>
+  const valueMembers = (state: ConfigChange['from']) =>
     Object.assign(sourced(change.resource.type, { key: change.key, ...state }, isSecret && !options.showSecrets), { isSet: state.isSet });
   const causes = causeMembers({ by: write && edit ? [{ write, edit }] : [], inherited }, isSecret, options);
   const clusterId = model.configs.history.servers.clusterIdOf(change.server);
+
   return {
     type: 'history',
     broker: change.broker,
     ...resourceMembers(change.resource),
     key: change.key,
     ...(clusterId === null ? {} : { clusterId }),
-    from: shown(change.from),
-    to: shown(change.to),
+    from: valueMembers(change.from),
+    to: valueMembers(change.to),
     isSensitive: isSecret,
     notBefore: isoTime(change.notBefore),
     notAfter: isoTime(change.notAfter),
     ...causes,
     evidence: change.evidence,
     effect: change.effect,
-    ...(conflictingRead && { conflictingRead: { ...shown(conflictingRead.state), time: isoTime(conflictingRead.at) } }),
+    ...(conflictingRead && { conflictingRead: { ...valueMembers(conflictingRead.state), time: isoTime(conflictingRead.at) } }),
     ...(change.op === 'CREATE' && write === null ? { isOfNewTopic: true } : {}),
     ...deletionMembers(write, model, options),
     ...authorOf(causes),

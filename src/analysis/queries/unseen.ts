@@ -1,4 +1,5 @@
 import { pluralize } from '../../base/text/quantities.ts';
+import type { ConfigResource } from '../../configs/facts.ts';
 import { allDescriptions } from '../../configs/writes.ts';
 import type { UnseenRow } from '../../contract/rows.ts';
 import { hidesTraffic, totalOf, type Unread, undecryptedConnections } from '../../contract/unread.ts';
@@ -7,6 +8,8 @@ import { unreadData } from '../entities/connections.ts';
 import { onlyCapturedSide } from '../inference/coverage.ts';
 import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
+
+// An `unseen` row is a caveat: it says what the capture doesn't show, so that an empty result isn't taken as proof that nothing happened.
 
 const ONE_SIDE_TEXTS = {
   requests: "Incomplete capture: it has only the requests, so it can't show errors or what clients received",
@@ -30,25 +33,31 @@ export function unseenRows(scope: Scope): UnseenRow[] {
 export function unreadRows(model: Model): UnseenRow[] {
   const { record } = model.capture;
   if (record === null || record.packets === 0) return [unseen('no-packets', 0, 'The capture has no packets')];
+
   const rows = Array.from(model.limits.dropped, ([what, count]) =>
     unseen('limit', count, `A limit was reached, and ${count} ${what} were dropped: narrow the question with --resource or --since`),
   );
+
   const unread = unreadData(model).filter(hidesTraffic);
   const encrypted = undecryptedConnections(unread);
   if (encrypted.length > 0) rows.push(unreadRow('encrypted', encrypted));
   else if (record.connections.kafka === 0) rows.push(unseen('no-kafka', 0, 'The capture has no Kafka traffic'));
-  const others = unread.filter((each) => each.diagnostic !== 'answer-limited' && !encrypted.includes(each));
+
+  // `answer-limited` is about a limit of the analysis, and not about data that the capture lacks.
+  const missingData = unread.filter((each) => each.diagnostic !== 'answer-limited' && !encrypted.includes(each));
   const onlySide = onlyCapturedSide(model);
-  if (onlySide !== null) rows.push(unseen('lost', totalOf(others).count, ONE_SIDE_TEXTS[onlySide]));
-  else if (others.length > 0) rows.push(unreadRow('lost', others));
+  if (onlySide !== null) rows.push(unseen('lost', totalOf(missingData).count, ONE_SIDE_TEXTS[onlySide]));
+  else if (missingData.length > 0) rows.push(unreadRow('lost', missingData));
   return rows;
 }
 
 export function unconfirmedWriteRows(scope: Scope): UnseenRow[] {
   const writes = scope.model.configs.writes();
-  const { length } = writes.filter((write) => write.errorCode === null && !write.validateOnly && scope.hasRequest(write));
-  const explanation = `${pluralize(length, 'config change')} may have taken effect, but no response was seen (see summary --rows alteration)`;
-  return length === 0 ? [] : [unseen('lost', length, explanation)];
+  const count = writes.filter((write) => write.errorCode === null && !write.validateOnly && scope.hasRequest(write)).length;
+  if (count === 0) return [];
+
+  const explanation = `${pluralize(count, 'config change')} may have taken effect, but no response was seen (see summary --rows alteration)`;
+  return [unseen('lost', count, explanation)];
 }
 
 /** A `clocks` row if the order of changes depends on clocks that could not be aligned. */
@@ -61,16 +70,23 @@ export function unalignedClockRows({ capture }: Model): UnseenRow[] {
 /** A `no-configs` row if the capture has Kafka traffic, but no client read or wrote a config that matches the filter. */
 export function noConfigRows(scope: Scope): UnseenRow[] {
   const { capture, configs } = scope.model;
-  const isChosen = ({ key }: { readonly key: string | null }) => key !== null && scope.hasKey(key);
   for (const resource of configs.resources()) {
-    const { type, name, writes, records } = resource;
-    const descriptions = scope.filter?.options.key === undefined ? resource.descriptions : allDescriptions(resource);
-    if (!scope.hasResource({ type, name })) continue;
-    const isWritten = records.some(isChosen) || writes.some((write) => scope.hasRequest(write) && write.edits.some(isChosen));
-    if (isWritten || descriptions.some(({ last, configs: { entries } }) => scope.hasPacket(last) && entries.some(isChosen))) return [];
+    if (scope.hasResource(resource) && isReadOrWritten(scope, resource)) return [];
   }
-  const explanation = `The capture shows no ${scope.filter === null ? '' : 'matching '}config being read or written`;
-  return capture.record?.connections.kafka ? [unseen('no-configs', 0, explanation)] : [];
+  if (!capture.record?.connections.kafka) return [];
+
+  return [unseen('no-configs', 0, `The capture shows no ${scope.filter === null ? '' : 'matching '}config being read or written`)];
+}
+
+/** Whether a matching key of a resource is in the metadata log, in a matching request, or in a matching response. */
+function isReadOrWritten(scope: Scope, resource: ConfigResource): boolean {
+  const hasMatchingKey = ({ key }: { readonly key: string | null }) => key !== null && scope.hasKey(key);
+  if (resource.records.some(hasMatchingKey)) return true;
+  if (resource.writes.some((write) => scope.hasRequest(write) && write.edits.some(hasMatchingKey))) return true;
+
+  // With `--key`, the configs in CreateTopics responses count too.
+  const descriptions = scope.filter?.options.key === undefined ? resource.descriptions : allDescriptions(resource);
+  return descriptions.some(({ last, configs }) => scope.hasPacket(last) && configs.entries.some(hasMatchingKey));
 }
 
 /**

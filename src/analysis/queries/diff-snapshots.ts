@@ -1,0 +1,107 @@
+import type { ConfigEntry } from '../../configs/config-set.ts';
+import type { ConfigResource, ResourceDescription } from '../../configs/facts.ts';
+import { justAfter } from '../../configs/level.ts';
+import { ownSource } from '../../configs/values.ts';
+import { allDescriptions } from '../../configs/writes.ts';
+import { nanosSince } from '../../filters/moment.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
+import { compareTimes } from '../../request/instants.ts';
+import type { Server } from '../../request/server.ts';
+import { serverAt } from '../entities/servers.ts';
+import type { Model } from '../model/model.ts';
+import type { Scope } from '../scope/scope.ts';
+import type { DiffSide } from './diff-side.ts';
+
+// What one side of `diff` knows about configs. A description stands for identical DescribeConfigs results for one resource from one server,
+// and its `last` is the latest of those responses.
+
+/** One side of a comparison, with the model that was built from its captures. */
+export interface Side {
+  readonly side: DiffSide;
+  readonly model: Model;
+  readonly scope: Scope;
+}
+
+/** A resource with those of its descriptions that belong to a side. */
+export interface SideResource {
+  readonly side: Side;
+  readonly resource: ConfigResource;
+  readonly descriptions: readonly ResourceDescription[];
+}
+
+/** The last value of each key. */
+export interface ConfigSnapshot {
+  readonly configs: ReadonlyMap<string, SnapshotValue>;
+  /** A response listed all keys, so a missing key is not set. */
+  readonly isComplete: boolean;
+}
+
+export interface SnapshotValue {
+  readonly entry: ConfigEntry;
+  /** Differs from `entry` for a key in milliseconds whose value comes from a key in another unit. */
+  readonly inEffect: ConfigEntry;
+  readonly at: PacketPosition;
+}
+
+/** The descriptions of a resource that belong to a side, in the order of their last responses. */
+export function descriptionsOf(side: Side, resource: ConfigResource): ResourceDescription[] {
+  // `allDescriptions` adds the configs that CreateTopics responses list.
+  const candidates = side.side.kind === 'topic' ? allDescriptions(resource) : resource.descriptions;
+  return candidates
+    .filter(({ server, last }) => side.scope.hasPacket(last) && belongsToSide(side, resource, server, last))
+    .sort((one, other) => compareTimes(one.last, other.last));
+}
+
+/** Whether a side includes what a server showed of a resource at some time. */
+export function belongsToSide({ side, scope }: Side, { type, name }: Resource, server: Server, at: PacketPosition): boolean {
+  switch (side.kind) {
+    case 'capture':
+      return true;
+    case 'time':
+      return nanosSince(side.moment, at, scope.start) <= 0;
+    case 'server':
+      return server.address === side.server;
+    case 'broker':
+      return type === BROKER && name === side.broker;
+    case 'topic':
+      return type === TOPIC && name === side.topic && isInCluster(scope.model, server, side.cluster);
+  }
+}
+
+/** `cluster` is a cluster id, the address of one of its brokers, or null for any cluster. */
+function isInCluster(model: Model, server: Server, cluster: string | null): boolean {
+  const { servers } = model.configs.history;
+  if (cluster === null || cluster === servers.clusterIdOf(server)) return true;
+
+  const namedServer = serverAt(model, cluster);
+  return servers.isOneCluster(namedServer, server) && servers.clusterOf(namedServer) === servers.clusterOf(server);
+}
+
+/** Applies the descriptions in order. A complete one replaces all earlier values, and a partial one only those that it lists. */
+export function snapshotOf({ side, resource, descriptions }: SideResource): ConfigSnapshot {
+  let configs = new Map<string, SnapshotValue>();
+  for (const description of descriptions) {
+    const previousConfigs = configs;
+    if (description.isComplete) configs = new Map();
+
+    for (const listedEntry of description.configs.entries) {
+      // DescribeConfigs v0 has no config source. If it repeats the known value, keep the source from the earlier response.
+      const previousEntry = previousConfigs.get(listedEntry.key)?.entry;
+      const isRepeatWithoutSource = listedEntry.source === null && previousEntry?.value === listedEntry.value;
+      const entry = isRepeatWithoutSource ? previousEntry : withBrokerDefault(side, resource, description, listedEntry);
+      configs.set(listedEntry.key, { entry, inEffect: description.configs.inEffect(resource, entry), at: description.last });
+    }
+  }
+  return { configs, isComplete: descriptions.some(({ isComplete }) => isComplete) };
+}
+
+/** A CreateTopics response has the controller's defaults. This replaces such a default with that of the brokers, where that is known. */
+function withBrokerDefault({ model }: Side, resource: Resource, description: ResourceDescription, entry: ConfigEntry): ConfigEntry {
+  const { isOfController, server, last } = description;
+  if (!isOfController || entry.source === ownSource(resource)) return entry;
+
+  const brokerDefault = model.configs.history.levelsAt(server).defaultOfBrokers(resource, entry.key, server, justAfter(last));
+  return brokerDefault === null ? entry : { ...entry, value: brokerDefault.value, source: brokerDefault.source };
+}

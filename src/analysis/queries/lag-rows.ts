@@ -1,0 +1,78 @@
+import { groupByFields, type NonEmpty } from '../../base/collections.ts';
+import { isoTime } from '../../contract/time.ts';
+import type { GroupRow, LagRow } from '../../contract/traffic-rows.ts';
+import { logsOf } from '../entities/topics.ts';
+import { offsetsBeforeResumption } from '../inference/consumers/resumptions.ts';
+import { isUnsubscribed } from '../inference/consumers/subscribers.ts';
+import { latestAssignor } from '../inference/groups/assignors.ts';
+import type { Model } from '../model/model.ts';
+import type { Scope } from '../scope/scope.ts';
+import { hasLag, isCommitted, type LagQuery, lagOf, lagSum, type Offset } from './lag.ts';
+import { largestFirst } from './largest-first.ts';
+import { partitionMembers, topicMembers } from './topic-members.ts';
+
+/** Rows are sorted by their lag. With this weight, an unknown lag comes last. */
+const UNKNOWN_LAG_WEIGHT = -1;
+/** A group that resumed at the log end comes after all groups with lag, but before the others without. */
+const RESUMED_WEIGHT = 0.5;
+
+/** The `group` rows of `traffic`: one for each group and topic, the largest lag first. */
+export function* groupRows({ model, span }: Scope, lag: LagQuery, allOffsets: readonly Offset[], maxRows?: number): Generator<GroupRow> {
+  const offsetsPerRow = groupByFields(allOffsets, (offset) => [offset.group.serial, offset.topic.serial, isCommitted(offset)]);
+
+  for (const offsets of largestFirst(offsetsPerRow, (each) => weightOf(model, each)).slice(0, maxRows)) {
+    const [{ group, topic }] = offsets;
+    const progress = lag.progressOf(group);
+    yield {
+      type: 'group',
+      group: group.id,
+      ...topicMembers(topic),
+      assignor: latestAssignor(model, group, span.end),
+      isUnsubscribed: isUnsubscribed(model, offsets.filter(isCommitted), span.end),
+      resumedAfter: resumedAfter(model, offsets),
+      partitions: Math.max(offsets.length, topic.partitionCount ?? 0),
+      partitionsKnown: offsets.filter(hasLag).length,
+      ...lag.members(offsets),
+      lagOverTime: lag.overTime(offsets),
+      progress: progress.state,
+      isProgressPartial: progress.isPartial,
+    };
+  }
+}
+
+function weightOf(model: Model, offsets: NonEmpty<Offset>): number {
+  const lag = lagSum(offsets);
+  if (lag === null) return UNKNOWN_LAG_WEIGHT;
+  if (lag === 0 && resumedAfter(model, offsets) !== null) return RESUMED_WEIGHT;
+  return lag;
+}
+
+/** If a consumer group started with its commits at the log end of every partition: how many offsets precede them. Otherwise null. */
+function resumedAfter(model: Model, offsets: NonEmpty<Offset>): number | null {
+  const hasAllPartitions = offsets.length >= (offsets[0].topic.partitionCount ?? 0);
+  return hasAllPartitions && offsets.every(isCommitted) ? offsetsBeforeResumption(model, offsets) : null;
+}
+
+/** The `lag` rows of `traffic`: one for each group and partition, the largest lag first. */
+export function* lagRows({ model, filteredCounts }: Scope, lag: LagQuery, offsets: readonly Offset[]): Generator<LagRow> {
+  for (const offset of largestFirst(offsets, (each) => lagOf(each) ?? UNKNOWN_LAG_WEIGHT)) {
+    const log = isCommitted(offset) ? offset.log : logsOf(model, filteredCounts.offsets.traffic).get(offset.partition);
+    yield {
+      type: 'lag',
+      group: offset.group.id,
+      ...partitionMembers(offset.partition),
+      ...committedMembers(offset),
+      highWatermark: log?.highWatermark.value ?? null,
+      highWatermarkTime: log?.highWatermark.seen ? isoTime(log.highWatermark.seen) : null,
+      ...lag.members([offset]),
+    };
+  }
+}
+
+/** A share group commits no offset, so its row has the start offset that the broker last reported. */
+function committedMembers(offset: Offset): Pick<LagRow, 'committed' | 'committedTime'> {
+  if (!isCommitted(offset)) return { committed: offset.latest.startOffset, committedTime: isoTime(offset.latest.request.answeredAt) };
+
+  const { value, seen } = offset.committed;
+  return { committed: value, committedTime: seen && isoTime(seen) };
+}

@@ -1,0 +1,64 @@
+import { groupBy, sumOf } from '../../base/collections.ts';
+import type { PartitionRow } from '../../contract/traffic-rows.ts';
+import type { Loss } from '../entities/losses.ts';
+import { logsOf, type PartitionLog } from '../entities/topics.ts';
+import type { Scope } from '../scope/scope.ts';
+import { rounded } from './lag.ts';
+import { largestFirst } from './largest-first.ts';
+import { LeaderQuery } from './leaders.ts';
+import { lossesIn } from './losses.ts';
+import { partitionMembers } from './topic-members.ts';
+
+/** The `partition` rows of `traffic`, topic by topic. The largest topic comes first, and within it the busiest partition. */
+export function* partitionRows(scope: Scope, logs: readonly PartitionLog[]): Generator<PartitionRow> {
+  const leaders = new LeaderQuery(scope);
+  const lossesByPartition = groupBy(lossesIn(scope), ({ partition }) => partition);
+  const logsPerTopic = [...groupBy(logs, ({ topic }) => topic).values()];
+
+  for (const topicLogs of largestFirst(logsPerTopic, (each) => sumOf(each, volumeOf))) {
+    const topicRecords = sumOf(topicLogs, writtenRecords);
+
+    for (const log of topicLogs.sort(busiestFirst)) {
+      const { partition, recordsProduced } = log;
+      // `log` has only the exchanges that match the filter, but the offsets come from all exchanges.
+      const state = logsOf(scope.model, scope.filteredCounts.offsets.traffic).get(partition) ?? log;
+      yield {
+        type: 'partition',
+        ...partitionMembers(partition),
+        ...leaders.members(partition),
+        recordsProduced,
+        recordsRefused: log.recordsRefused,
+        recordsUnconfirmed: log.recordsUnconfirmed,
+        recordsAborted: log.recordsAborted,
+        recordsLost: lostRecords(log, lossesByPartition.get(partition)),
+        share: recordsProduced === null || topicRecords === 0 ? null : rounded(writtenRecords(log) / topicRecords),
+        bytesProduced: log.bytesProduced,
+        bytesConsumed: log.bytesConsumed,
+        bytesReplicated: log.bytesReplicated,
+        highWatermark: state.highWatermark.value,
+        lastStableOffset: state.lastStableOffset,
+        logStartOffset: state.logStartOffset,
+        timestampType: state.timestampType,
+      };
+    }
+  }
+}
+
+function writtenRecords({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
+  return (recordsProduced ?? 0) + (recordsUnconfirmed ?? 0);
+}
+
+/** A size for sorting: the first of these measures that is known and not 0. */
+function volumeOf(log: PartitionLog): number {
+  return log.bytesProduced || log.bytesConsumed || writtenRecords(log);
+}
+
+function busiestFirst(one: PartitionLog, other: PartitionLog): number {
+  return writtenRecords(other) - writtenRecords(one) || volumeOf(other) - volumeOf(one) || one.partition.index - other.partition.index;
+}
+
+/** Null unless the capture has both the writes and the history of the log, which are needed to detect a loss. */
+function lostRecords({ recordsProduced, partition }: PartitionLog, losses: readonly Loss[] = []): number | null {
+  if (recordsProduced === null || !partition.log?.history) return null;
+  return sumOf(losses, ({ records }) => records);
+}

@@ -1,0 +1,107 @@
+import { groupByFields, sumOf } from '../../../base/collections.ts';
+import type { SummaryRow, TlsRow } from '../../../contract/rows.ts';
+import type { TlsFacts } from '../../../pipeline/tls/tls-facts.ts';
+import type { PacketNames } from '../../../request/instants.ts';
+import { literal, withMessages } from '../../../wording/message.ts';
+import { oriented, resolved } from '../../entities/connections.ts';
+import { exposuresOf } from '../../inference/connections/exposures.ts';
+import type { Exposure } from '../../model/connections.ts';
+import { tlsKey } from '../../model/connections.ts';
+import type { Model } from '../../model/model.ts';
+import type { Scope } from '../../scope/scope.ts';
+
+/** The TLS connections to one listener that have the same parameters and the same outcome. */
+interface TlsGroup {
+  /** Those of the first connection. */
+  readonly facts: TlsFacts;
+  readonly connections: number;
+  readonly decrypted: number;
+  readonly hasOtherHosts: boolean;
+}
+
+/** The rows on connections that carry another protocol, that use TLS, or that expose a secret. */
+export function* connectionRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
+  yield* notKafkaRows(scope, packets);
+  yield* tlsRows(scope, packets);
+  yield* exposureRows(scope, packets);
+}
+
+function* notKafkaRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
+  for (const connection of scope.model.connections.foreign.all()) {
+    // `oriented` swaps the client and the server if they were mistaken for each other.
+    const { at, ...members } = connection.protocol === 'TLS' ? oriented(scope.model, connection) : connection;
+    if (scope.hasOccurrence({ ...members, first: at })) yield { type: 'notKafka', ...members, ...packets.ref(at) };
+  }
+}
+
+/** The connections that could not be read come first. Only they have a `reason`. */
+function* tlsRows(scope: Scope, packets: PacketNames): Generator<TlsRow> {
+  const groups = tlsGroups(scope.model).filter(({ facts: { server, first } }) => scope.hasOccurrence({ server, first, last: null }));
+  const unreadGroups = groups.filter(({ facts }) => facts.reason !== null);
+  const readGroups = groups.filter(({ facts }) => facts.reason === null);
+  for (const group of [...unreadGroups, ...readGroups]) yield tlsRow(scope.model, group, packets);
+}
+
+function tlsGroups(model: Model): TlsGroup[] {
+  return groupByFields(model.connections.tls.values(), ({ facts }) => tlsKey(oriented(model, facts))).map((entries) => ({
+    facts: oriented(model, entries[0].facts),
+    connections: sumOf(entries, ({ connections }) => connections),
+    decrypted: sumOf(entries, ({ decrypted }) => decrypted),
+    hasOtherHosts: entries.some(({ hasOtherHosts }) => hasOtherHosts),
+  }));
+}
+
+function tlsRow(model: Model, { facts, connections, decrypted, hasOtherHosts }: TlsGroup, packets: PacketNames): TlsRow {
+  const { server, serverName, version, cipher, certificate, clientCertificate, reason, first } = facts;
+  const row: TlsRow = {
+    type: 'tls',
+    server,
+    serverName,
+    version,
+    cipher,
+    certificate,
+    reason,
+    alert: alertOf(facts),
+    connections,
+    decrypted,
+    ...packets.ref(first),
+  };
+  if (!isFailedHandshake(facts)) return row;
+
+  return {
+    ...row,
+    clientHost: resolved(model, facts).host,
+    ...(hasOtherHosts && { hasOtherHosts }),
+    ...(clientCertificate && { clientCertificate }),
+  };
+}
+
+function alertOf({ alert }: TlsFacts): TlsRow['alert'] {
+  if (alert === null) return null;
+
+  const text = `the ${alert.from} ${alert.words}`;
+  return withMessages({ from: alert.from, name: alert.name, text }, { text: literal(text) });
+}
+
+function isFailedHandshake({ reason, alert }: TlsFacts): boolean {
+  if (reason === 'not-answered' || reason === 'handshake-failed' || reason === 'plain-text-client') return true;
+
+  // A later alert counts too, because in TLS 1.3 a server refuses a certificate after the client has begun to send data. The exception is
+  // the alert for a damaged record, which can come at any time.
+  return alert !== null && alert.name !== 'bad_record_mac';
+}
+
+function* exposureRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
+  const exposures = exposuresOf(scope.model).filter((exposure) => isExposureChosen(exposure, scope));
+  for (const { first, apiName, path, client, sender, key } of exposures)
+    yield { type: 'exposure', ...packets.ref(first), apiName, field: path, clientId: client.id, principal: sender.principal ?? null, key };
+}
+
+/** A SASL login exposes its password regardless of the later requests on its connection, so only the filters on its sender apply to it. */
+function isExposureChosen({ apiName, first, client, sender }: Exposure, scope: Scope): boolean {
+  if (!/^sasl/i.test(apiName)) return scope.hasExchange(first);
+
+  const tests = scope.filter?.head;
+  const matchesClientId = tests?.clientId?.(client.id) ?? true;
+  return matchesClientId && (tests?.principal?.(sender.principal ?? null) ?? true);
+}

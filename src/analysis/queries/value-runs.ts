@@ -1,0 +1,114 @@
+import { getOrCreate, type NonEmpty } from '../../base/collections.ts';
+import {
+  type Cause,
+  type ConfigChange,
+  type ConfigResource,
+  type LogRecord,
+  mayHaveEffect,
+  type ResourceDescription,
+} from '../../configs/facts.ts';
+import type { ConfigHistory } from '../../configs/history.ts';
+import { type Observation, type Run, runsOf } from '../../configs/series.ts';
+import { isClusterDefault, reported, stored } from '../../configs/values.ts';
+import { isAccepted } from '../../configs/writes.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { DEFAULT_CONFIG, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
+import { isAfter } from '../../request/instants.ts';
+
+// A run is a period in which a config kept the same value and source. This file finds the runs that `timeline` shows, either in the
+// DescribeConfigs responses of one broker or in the metadata log.
+
+/** The config source that is shown for a config which the metadata log doesn't set. */
+const UNKNOWN_SOURCE = 0;
+
+export interface CausedRun extends Run {
+  /** Present if a record of the metadata log began the run. It has the accepted request of that record, if the capture shows one. */
+  readonly by?: Cause[];
+}
+
+/** The runs of each wanted key in the responses of one broker. */
+export function describedRuns(
+  resource: ConfigResource,
+  descriptions: NonEmpty<ResourceDescription>,
+  history: ConfigHistory,
+  isWanted: (key: string) => boolean,
+): Map<string, Run[]> {
+  const runsByKey = runsOf(descriptions, isWanted, (run, response) => isSecretRewritten(resource, history, run, response));
+  if (!isClusterDefault(resource)) return runsByKey;
+
+  const [{ server }] = descriptions;
+  return new Map(Array.from(runsByKey, ([key, runs]) => [key, withUnsetPeriods(runs, history.changesOf(resource, key, server))]));
+}
+
+/** Brokers send null for every secret, so only a request between a run and the next response shows that the secret has changed. */
+function isSecretRewritten(resource: ConfigResource, history: ConfigHistory, run: Run, response: Observation): boolean {
+  const { key, value, source, isSensitive } = run.entry;
+  if (!isSensitive || value !== null) return false;
+
+  const causes = history.causesOf(resource, key, {
+    server: response.description.server,
+    to: reported(resource, value, source),
+    notBefore: run.last,
+    notAfter: response.at,
+  });
+  return causes.by.some(({ write }) => isAfter(write.answeredAt, run.last));
+}
+
+/**
+ * Brokers list only the cluster-wide defaults that are set. This adds the unset periods before and after the runs, from the requests that
+ * are known to have set and deleted the key.
+ */
+function withUnsetPeriods(runs: readonly Run[], changes: readonly ConfigChange[]): Run[] {
+  const { first, entry } = runs[0] as Run;
+  const { last } = runs.at(-1) as Run;
+  const changeBefore = changes.findLast((change) => mayHaveEffect(change) && !isAfter(change.at, first));
+  const changeAfter = changes.find((change) => mayHaveEffect(change) && isAfter(change.notAfter, last));
+
+  const periods = [...runs];
+  if (changeBefore?.by && changeBefore.from.isSet === false)
+    periods.unshift(runAt(changeBefore.by.sentAt, entry.key, null, DEFAULT_CONFIG));
+  if (changeAfter?.by && changeAfter.to.isSet === false) periods.push(runAt(changeAfter.by.answeredAt, entry.key, null, DEFAULT_CONFIG));
+  return periods;
+}
+
+/** The runs of each key in the metadata log. Each record ends the previous run of its key, and begins a new one. */
+export function loggedRuns(resource: ConfigResource, records: readonly LogRecord[], { secrecy }: ConfigHistory): Map<string, CausedRun[]> {
+  const runsByKey = new Map<string, CausedRun[]>();
+  const overriddenKeys = new Set<string>();
+
+  for (const record of records) {
+    const { value, at, request: write, edit } = record;
+    const by = write && edit && isAccepted(write) ? [{ write, edit }] : [];
+    // A record without a key creates or deletes the topic, which ends all of its overrides.
+    const keys = record.key === null ? [...overriddenKeys] : [record.key];
+
+    for (const key of keys) {
+      const runs = getOrCreate(runsByKey, key, () => runsBeforeFirstRecord(record, key));
+      const previousRun = runs.at(-1);
+      if (previousRun !== undefined) previousRun.last = at;
+
+      const source = stored(resource, value).source ?? UNKNOWN_SOURCE;
+      const isSecret = value !== null && secrecy.isSecret(resource.type, key);
+      runs.push({ ...runAt(at, key, value, source, isSecret), by });
+
+      if (value === null) overriddenKeys.delete(key);
+      else overriddenKeys.add(key);
+    }
+  }
+  return runsByKey;
+}
+
+/** A record changes a config from an unknown value. But a record in a snapshot changes nothing: its value was set earlier. */
+function runsBeforeFirstRecord({ offset, at }: LogRecord, key: string): CausedRun[] {
+  const isInSnapshot = offset === null;
+  return isInSnapshot ? [] : [runAt(at, key, null, UNKNOWN_SOURCE)];
+}
+
+function runAt(at: PacketPosition, key: string, value: string | null, source: number, isSensitive = false): Run {
+  return {
+    entry: { key, value, source, isSensitive, type: UNKNOWN_TYPE, fallbacks: null },
+    first: at,
+    last: at,
+    observations: [],
+  };
+}
