@@ -92,7 +92,7 @@ export class BrokerQuery {
     };
   }
 
-  /** If any broker is known, this leaves out the servers without a node id and without records. They may be controllers, or no nodes at all. */
+  /** If any broker is known, this omits servers with neither a node id nor records. They may be controllers, or no nodes at all. */
   rows(brokers: readonly Broker[]): BrokerRow[] {
     return brokers
       .filter((broker) => broker.nodeId !== null || this.logs.has(broker) || this.members.length === 0)

@@ -202,7 +202,7 @@ function otherAttempts(scope: Scope): OtherFailure[] {
   // A connection without a request has no client id, topic or API that a filter could match.
   if (filter !== null && !filter.isNetworkOnly) return [];
 
-  // This uses all findings. A connection can last longer than its finding, so a time range may leave out the finding but not the connection.
+  // This uses all findings. A connection can outlast its finding, so a time range may leave out the finding but not the connection.
   const findings = linkedFindings(model).map(({ finding }) => finding);
   const findingsByServer = indexFindings(findings, ({ about }) => about.servers);
   const isInFinding = (connection: Connection) =>

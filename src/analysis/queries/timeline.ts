@@ -71,7 +71,7 @@ export function* topicEventRows({ configs }: Model, options: ConfigOptions): Gen
   }
 }
 
-/** Two changes of one config may be timed by different clocks. To keep their order, no change gets an earlier time than the previous one. */
+/** Two changes of one config may be timed by different clocks. To keep their order, none gets an earlier time than the previous one. */
 function withTimes(changes: readonly ConfigChange[]): TimedChange[] {
   const latestTimes = new Map<string, PacketPosition>();
   return changes.map((change) => {

@@ -1,8 +1,9 @@
 import { MAX_SECONDS } from '../../../contract/time.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
+import type { TimeSpan } from '../../../wording/report.ts';
 import { AXIS_INTERVALS } from '../../model/activity.ts';
 import type { CaptureState } from '../../model/model.ts';
-import type { Counter } from '../../model/series.ts';
+import type { Bucket, Counter } from '../../model/series.ts';
 
 /** Rates over less than a second are noisy, so only a capture of at most this many seconds gets finer intervals. */
 const SHORT_SECONDS = 16;
@@ -17,49 +18,90 @@ export function millisOf(at: PacketTime | null): number | null {
 export class Axis {
   /** The boundaries of the intervals, in seconds since 1970; empty if the capture has no timestamps. */
   readonly edges: readonly number[] = [];
-  readonly #step: number = 1;
+  /** The width of all intervals but the first and the last. */
+  readonly #stepSeconds: number = 1;
 
   constructor(capture: Pick<CaptureState, 'start' | 'end'>) {
-    const first = millisOf(capture.start);
-    const last = millisOf(capture.end);
-    if (first === null || last === null) return;
-    const start = first / 1000;
-    const end = (last + 1) / 1000;
-    const least = Math.max(FINEST_SECONDS, (end - start) / AXIS_INTERVALS, Math.min(1, (end - start) / SHORT_SECONDS / 2));
-    const step = 2 ** Math.ceil(Math.log2(least));
-    // A very short interval at either end would show a false peak or dip in a rate, so it is merged into its neighbour.
-    const inner = Array.from({ length: AXIS_INTERVALS }, (_, index) => (Math.ceil(start / step + 0.5) + index) * step);
-    this.edges = [start, ...inner.filter((edge) => edge <= end - step / 2), end];
-    this.#step = step;
+    const firstMillis = millisOf(capture.start);
+    const lastMillis = millisOf(capture.end);
+    if (firstMillis === null || lastMillis === null) return;
+
+    const start = firstMillis / 1000;
+    const end = (lastMillis + 1) / 1000;
+    const step = stepSecondsFor(end - start);
+
+    // The inner edges are multiples of the step. They keep half a step away from both ends, because a very short interval would show a
+    // false peak or dip in a rate.
+    const firstMultiple = Math.ceil(start / step + 0.5);
+    const multiples = Array.from({ length: AXIS_INTERVALS }, (_, index) => (firstMultiple + index) * step);
+    const innerEdges = multiples.filter((edge) => edge <= end - step / 2);
+    this.edges = [start, ...innerEdges, end];
+    this.#stepSeconds = step;
   }
 
+  /** The edges in milliseconds since 1970. */
   get millis(): number[] {
     return this.edges.map((edge) => Math.round(edge * 1000));
   }
 
-  /** A value for each interval. */
-  map<Value>(valueIn: (start: number, end: number) => Value): Value[] {
-    return this.edges.slice(1).map((end, index) => valueIn(this.edges[index] as number, end));
+  /** Both ends of the axis in milliseconds since 1970; null if the capture has no timestamps. */
+  get span(): TimeSpan | null {
+    const { millis } = this;
+    const start = millis[0];
+    const end = millis.at(-1);
+    return start === undefined || end === undefined ? null : { start, end };
   }
 
-  indexOf(time: number): number {
-    return Math.min(this.edges.length - 2, Math.max(0, Math.floor((time - (this.edges[1] ?? 0)) / this.#step) + 1));
+  /** A value for each interval. */
+  map<Value>(valueIn: (start: number, end: number) => Value): Value[] {
+    return this.edges.slice(1).map((end, index) => valueIn(this.#edge(index), end));
+  }
+
+  /** The interval that contains a time, or else the nearest one. */
+  indexOf(seconds: number): number {
+    // The first interval has a different width, so the steps are counted from the start of the second.
+    const secondStart = this.edges[1] ?? 0;
+    const index = 1 + Math.floor((seconds - secondStart) / this.#stepSeconds);
+    const lastIndex = this.edges.length - 2;
+    return Math.min(lastIndex, Math.max(0, index));
   }
 
   /** The sum of the counters in each interval; empty without counters. A bucket that spans several intervals is split among them. */
-  sums(counters: readonly Counter[], what: 'records' | 'bytes' = 'records'): number[] {
+  sums(counters: readonly Counter[], measure: 'records' | 'bytes' = 'records'): number[] {
     if (counters.length === 0 || this.edges.length === 0) return [];
+
     const sums = this.map(() => 0);
-    const secondsIn = (from: number, to: number) => (this.edges[to + 1] as number) - (this.edges[from] as number);
     for (const counter of counters) {
-      for (const bucket of counter.buckets()) {
-        if (bucket.time + bucket.seconds <= (this.edges[0] as number) || bucket.time > (this.edges.at(-1) as number)) continue;
-        const from = this.indexOf(bucket.time);
-        const to = this.indexOf(bucket.time + Math.max(0, bucket.seconds - this.#step));
-        for (let index = from; index <= to; index++)
-          (sums[index] as number) += (bucket[what] * secondsIn(index, index)) / secondsIn(from, to);
-      }
+      for (const bucket of counter.buckets()) this.#addToIntervals(sums, bucket, bucket[measure]);
     }
     return sums.map((sum) => Math.round(sum * 100) / 100);
   }
+
+  /** Divides a bucket's amount among the intervals that it covers, in proportion to their widths. */
+  #addToIntervals(sums: number[], { time: start, seconds: width }: Bucket, amount: number): void {
+    const isOutsideAxis = start + width <= this.#edge(0) || start > this.#edge(this.edges.length - 1);
+    if (isOutsideAxis) return;
+
+    const lastStepStart = start + Math.max(0, width - this.#stepSeconds);
+    const firstIndex = this.indexOf(start);
+    const lastIndex = this.indexOf(lastStepStart);
+    const coveredSeconds = this.#edge(lastIndex + 1) - this.#edge(firstIndex);
+
+    for (let index = firstIndex; index <= lastIndex; index++) {
+      const intervalSeconds = this.#edge(index + 1) - this.#edge(index);
+      (sums[index] as number) += (amount * intervalSeconds) / coveredSeconds;
+    }
+  }
+
+  #edge(index: number): number {
+    return this.edges[index] as number;
+  }
+}
+
+/** The narrowest allowed width of an interval. It is rounded up to a power of two, as the widths of the model's buckets are. */
+function stepSecondsFor(durationSeconds: number): number {
+  const minToFitAxis = durationSeconds / AXIS_INTERVALS;
+  // This is half a second for a capture of SHORT_SECONDS, so any longer one is rounded up to a whole second.
+  const minToAvoidNoise = Math.min(1, durationSeconds / SHORT_SECONDS / 2);
+  return 2 ** Math.ceil(Math.log2(Math.max(FINEST_SECONDS, minToFitAxis, minToAvoidNoise)));
 }

@@ -1,6 +1,8 @@
 import type { Band } from '../../../wording/report.ts';
 import { Intervals } from '../../inference/intervals.ts';
 
+// A band is a coloured period with a text, in one row of the report's timeline.
+
 /** The minimum width of a band, as a share of the axis. An event without a duration must still be visible. */
 export const MIN_BAND_SHARE = 0.005;
 
@@ -8,16 +10,25 @@ export function band(tone: Band['tone'], text: string, start: number, end: numbe
   return { tone, text, start, end };
 }
 
-/** Flattens overlapping bands into one sequence. An outage (`down`) covers any other band, and `ground` fills the gaps. */
-export function flattened(layers: readonly Band[], ground: Band): Band[] {
-  const cuts = layers.flatMap(({ start, end }) => [start, end]).filter((cut) => cut > ground.start && cut < ground.end);
-  const byTime = new Intervals(layers, ({ start, end }) => [start, end]);
-  const topAt = (cut: number) => {
-    const shown = byTime.overlapping([cut, cut]).filter(({ end }) => cut < end);
-    return shown.findLast(({ tone }) => tone === 'down') ?? shown[0] ?? ground;
-  };
-  const changes = [ground.start, ...cuts.sort((one, other) => one - other)]
-    .map((cut) => ({ ...topAt(cut), start: cut }))
-    .filter(({ text }, index, all) => text !== all[index - 1]?.text);
-  return changes.map((change, index) => ({ ...change, end: changes[index + 1]?.start ?? ground.end }));
+/** Flattens overlapping bands into one sequence. `background` gives the start and the end, and fills the gaps. */
+export function flattened(layers: readonly Band[], background: Band): Band[] {
+  const layersByTime = new Intervals(layers, ({ start, end }) => [start, end]);
+  const boundaries = layers
+    .flatMap(({ start, end }) => [start, end])
+    .filter((time) => time > background.start && time < background.end)
+    .sort((one, other) => one - other);
+
+  // A new band starts at each boundary where the visible text changes, and lasts until the next one starts.
+  const bands: Band[] = [];
+  for (const time of [background.start, ...boundaries]) {
+    const visibleLayer = topLayerAt(layersByTime, time) ?? background;
+    if (visibleLayer.text !== bands.at(-1)?.text) bands.push({ ...visibleLayer, start: time });
+  }
+  return bands.map((each, index) => ({ ...each, end: bands[index + 1]?.start ?? background.end }));
+}
+
+/** The last outage (`down`) covers any other band. Without an outage, the first band is on top. */
+function topLayerAt(layers: Intervals<Band>, time: number): Band | undefined {
+  const activeLayers = layers.overlapping([time, time]).filter(({ end }) => time < end);
+  return activeLayers.findLast(({ tone }) => tone === 'down') ?? activeLayers[0];
 }

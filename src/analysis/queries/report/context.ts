@@ -4,7 +4,7 @@ import type { Counter } from '../../model/series.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { TrafficQuery } from '../traffic.ts';
 import type { Axis } from './axis.ts';
-import { type Label, Labels, type ShowMessage } from './labels.ts';
+import { Labels, type ShowMessage, type SubjectLabel } from './labels.ts';
 import { unseenReasons } from './unseen.ts';
 
 export interface ReportOptions {
@@ -15,10 +15,10 @@ export interface ReportOptions {
   readonly clock: (time: string | null) => string;
 }
 
-export const OTHERS_LABEL: Label = { name: '(others)', subject: 'others' };
+export const OTHERS_LABEL: SubjectLabel = { name: '(others)', subject: 'others' };
 
 /** A series, lane or table row for which the report may have no room. Those with more weight are preferred. */
-export interface Candidate extends Label {
+export interface Candidate extends SubjectLabel {
   readonly weight: number;
 }
 
@@ -32,9 +32,10 @@ export class ReportContext extends Labels {
   readonly axis: Axis;
   /** For each interval of the axis, why the capture may lack its traffic; null if it was captured. */
   readonly unseen: readonly (string | null)[];
+  /** How many items {@link take} has left out, by their noun. */
   readonly omitted: Record<string, number> = {};
   /** The subjects of problems, each with a rank that follows the order of the first problem that names it. */
-  readonly #featured = new Map<SubjectKey, number>();
+  readonly #featuredRanks = new Map<SubjectKey, number>();
 
   constructor(model: Model, axis: Axis, { scope, show }: ReportOptions) {
     super(model, show);
@@ -45,8 +46,8 @@ export class ReportContext extends Labels {
   }
 
   /** The sum of the counters in each interval. Where the capture may lack traffic, a sum of zero is unknown. */
-  counts(counters: readonly Counter[], what: 'records' | 'bytes' = 'records'): Values {
-    return this.axis.sums(counters, what).map((sum, index) => (sum === 0 && this.unseen[index] !== null ? null : sum));
+  counts(counters: readonly Counter[], measure: 'records' | 'bytes' = 'records'): Values {
+    return this.axis.sums(counters, measure).map((sum, index) => (sum === 0 && this.unseen[index] !== null ? null : sum));
   }
 
   /** The values of a gauge. Where the capture may lack traffic, an unchanged value is unknown. */
@@ -57,20 +58,25 @@ export class ReportContext extends Labels {
   /** Prefers the subjects of problems and symptoms from now on. */
   feature(findings: readonly ReportFinding[]): void {
     for (const { severity, causedBy, subjects } of findings) {
-      if (severity !== 'problem' && causedBy === null) continue;
-      const place = this.#featured.size;
-      for (const subject of subjects) if (!this.#featured.has(subject)) this.#featured.set(subject, place);
+      const isProblemOrSymptom = severity === 'problem' || causedBy !== null;
+      if (!isProblemOrSymptom) continue;
+
+      // The new subjects of one finding share a rank, which is after that of all earlier subjects.
+      const rank = this.#featuredRanks.size;
+      for (const subject of subjects) {
+        if (!this.#featuredRanks.has(subject)) this.#featuredRanks.set(subject, rank);
+      }
     }
   }
 
   isFeatured(subject: SubjectKey): boolean {
-    return this.#featured.has(subject);
+    return this.#featuredRanks.has(subject);
   }
 
   /** Sorts the subjects of problems first, so that a small topic with a problem isn't lost among large topics; then by weight. */
   ranked<Item extends Omit<Candidate, 'name'>>(items: readonly Item[]): Item[] {
-    const place = ({ subject }: Item) => this.#featured.get(subject) ?? this.#featured.size;
-    return items.toSorted((one, other) => place(one) - place(other) || other.weight - one.weight);
+    const rankOf = ({ subject }: Item) => this.#featuredRanks.get(subject) ?? this.#featuredRanks.size;
+    return items.toSorted((one, other) => rankOf(one) - rankOf(other) || other.weight - one.weight);
   }
 
   /** The first `count` items. The number of the others is added to `omitted` under `noun`, which is singular. */
@@ -82,9 +88,11 @@ export class ReportContext extends Labels {
   /** A chart of the highest-ranked candidates; empty if it would have no values. */
   chart(kind: Chart['kind'], candidates: readonly (Candidate & { values(): Values })[]): Chart[] {
     // A client's DescribeConfigs requests don't matter more because a problem names the client, so rank them by weight alone.
-    const ranked = kind === 'describes' ? candidates.toSorted((one, other) => other.weight - one.weight) : this.ranked(candidates);
-    const drawn = ranked.slice(0, CHART_LINES);
-    const series = drawn.map(({ name, subject, values }) => ({ name, subject, values: values() }));
-    return series.some(({ values }) => values.length > 0) ? [{ kind, series, omitted: candidates.length - series.length }] : [];
+    const rankedCandidates =
+      kind === 'describes' ? candidates.toSorted((one, other) => other.weight - one.weight) : this.ranked(candidates);
+    const series = rankedCandidates.slice(0, CHART_LINES).map(({ name, subject, values }) => ({ name, subject, values: values() }));
+
+    if (series.every(({ values }) => values.length === 0)) return [];
+    return [{ kind, series, omitted: candidates.length - series.length }];
   }
 }

@@ -7,19 +7,20 @@ import { linesInForm } from '../../../wording/finding-lines.ts';
 import { withSubjectWords } from '../../../wording/page-command.ts';
 import type { ReportFinding, SubjectKey } from '../../../wording/report.ts';
 import type { Linked } from '../../findings/link.ts';
-import type { About } from '../../findings/rule.ts';
+import type { About, Finding } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 import type { Found } from '../findings.ts';
 import { millisOf } from './axis.ts';
 import type { ReportContext } from './context.ts';
 
 /** The findings of `summary`, in the same order. If there are too many, symptoms are dropped before causes. */
-export function findingsOf(context: ReportContext, all: readonly Found[]): ReportFinding[] {
-  const ranked = all.toSorted((one, other) => rank(one.linked) - rank(other.linked));
-  const kept = new Set(context.take(ranked, MAX_REPORT_ROWS, 'finding'));
-  return all.filter((each) => kept.has(each)).map((each) => findingOf(context, each));
+export function findingsOf(context: ReportContext, findings: readonly Found[]): ReportFinding[] {
+  const rankedFindings = findings.toSorted((one, other) => rank(one.linked) - rank(other.linked));
+  const keptFindings = new Set(context.take(rankedFindings, MAX_REPORT_ROWS, 'finding'));
+  return findings.filter((each) => keptFindings.has(each)).map((each) => findingOf(context, each));
 }
 
+/** Caveats about the capture come first, then root causes, and then symptoms. */
 function rank({ rule, cause }: Linked): number {
   if (isCaveat(rule)) return 0;
   return cause ? 2 : 1;
@@ -27,9 +28,6 @@ function rank({ rule, cause }: Linked): number {
 
 function findingOf(context: ReportContext, { linked: { finding }, wording, row }: Found): ReportFinding {
   const { id = '', causedBy = null, code, severity, see } = row;
-  const { first, last, proof } = finding;
-  const [start = null, end] = [first, last].map((time) => (time === null || isoTime(time) === null ? null : millisOf(time)));
-  const at = proof ?? (first !== null && 'number' in first ? first : null);
   return {
     id,
     causedBy,
@@ -41,10 +39,27 @@ function findingOf(context: ReportContext, { linked: { finding }, wording, row }
     lines: linesInForm(wording.lines, 'long').map(({ label, text }) => ({ label, text: context.linked(text) })),
     ...(wording.routine && { routine: context.text(wording.routine) }),
     ...(finding.isAboutKeys && { isAboutKeys: true }),
-    at: at && { capture: at.capture, number: at.number },
-    span: start === null ? null : { start, end: Math.max(start, end ?? start) },
+    at: evidencePacket(finding),
+    span: timeSpanOf(finding),
     subjects: [...new Set(subjectsOf(context, finding.about))],
   };
+}
+
+/** The packet that proves a finding, or else its first one. Null if the finding begins at a time that is no packet's. */
+function evidencePacket({ proof, first }: Finding): ReportFinding['at'] {
+  if (proof) return { capture: proof.capture, number: proof.number };
+  if (first !== null && 'number' in first) return { capture: first.capture, number: first.number };
+  return null;
+}
+
+function timeSpanOf({ first, last }: Finding): ReportFinding['span'] {
+  const start = validMillis(first);
+  if (start === null) return null;
+  return { start, end: Math.max(start, validMillis(last) ?? start) };
+}
+
+function validMillis(time: Finding['last']): number | null {
+  return time === null || isoTime(time) === null ? null : millisOf(time);
 }
 
 function subjectsOf(context: ReportContext, about: About): SubjectKey[] {

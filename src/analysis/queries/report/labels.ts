@@ -8,13 +8,16 @@ import type { Topic } from '../../entities/topics.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
-export type Label = Pick<Series, 'name' | 'subject'>;
+/** The name to display, and the key that links it to its page and its findings. */
+export type SubjectLabel = Pick<Series, 'name' | 'subject'>;
 
 /** Turns a message into text, and applies `--redact`. Every name and value from the capture must go through this. */
 export type ShowMessage = (message: Message) => string;
 
-/** A topic's name has at most 249 characters (`Topic.MAX_NAME_LENGTH`). */
+/** Longer values from the capture are cut. Any topic's name fits, since it has at most 249 characters (`Topic.MAX_NAME_LENGTH`). */
 const LONGEST_VALUE = 256;
+/** The limit for the other parts of a message. */
+const LONGEST_TEXT = 4 * LONGEST_VALUE;
 
 /** Formats the names and sentences of a report. */
 export class Labels {
@@ -33,19 +36,22 @@ export class Labels {
   /** Like {@link text}, with the key of each subject that the message names. */
   linked(message: Message): LinkedText {
     const parts: LinkedText[number][] = [];
-    let words = '';
+    let plainText = '';
     for (const part of message) {
       const text = this.text([part]);
       const subject = this.#subjectOf(part);
-      if (subject === null) words += text;
-      else {
-        // A node id alone is too small to click.
-        const noun = /[Bb]roker $/.exec(words)?.[0] ?? '';
-        parts.push(words.slice(0, words.length - noun.length), [noun + text, subject]);
-        words = '';
+      if (subject === null) {
+        plainText += text;
+        continue;
       }
+
+      // A node id alone is too small to click, so the word "broker" before it becomes part of the link.
+      const noun = /[Bb]roker $/.exec(plainText)?.[0] ?? '';
+      const textBeforeLink = plainText.slice(0, plainText.length - noun.length);
+      parts.push(textBeforeLink, [noun + text, subject]);
+      plainText = '';
     }
-    return [...parts, words].filter((part) => part !== '');
+    return [...parts, plainText].filter((part) => part !== '');
   }
 
   /** The key has no cluster, since a message doesn't say it. So it leads to the pages of that name in all clusters. */
@@ -54,21 +60,24 @@ export class Labels {
     if (part.kind === 'broker') return `broker ${part.name}`;
     if (part.kind === 'endpoint') return `broker ${this.text([part])}`;
     if ('isPattern' in part) return `service ${this.text([part])}`;
+
     const { kind } = part;
-    return kind === 'topic' || kind === 'group' || kind === 'client' || kind === 'host' ? this.label(kind, part.value).subject : null;
+    const hasPage = kind === 'topic' || kind === 'group' || kind === 'client' || kind === 'host';
+    return hasPage ? this.label(kind, part.value).subject : null;
   }
 
-  label(kind: 'topic' | 'group' | 'client' | 'host', value: string | null, clusterId: string | null = null): Label {
-    const name = (value ? this.text(typed(kind, value, value)) : `(no ${kind} id)`) + this.ofCluster(clusterId);
+  label(kind: 'topic' | 'group' | 'client' | 'host', value: string | null, clusterId: string | null = null): SubjectLabel {
+    const baseName = value ? this.text(typed(kind, value, value)) : `(no ${kind} id)`;
+    const name = baseName + this.ofCluster(clusterId);
     return { name, subject: `${kind} ${name}` };
   }
 
-  topicLabel(topic: Topic): Label {
+  topicLabel(topic: Topic): SubjectLabel {
     const label = this.label('topic', topic.name, topic.clusterId);
     return { ...label, name: topic.isUnnamed ? `topic id ${label.name}` : label.name + inferredMark(topic) };
   }
 
-  groupLabel({ id, clusterId }: Group): Label {
+  groupLabel({ id, clusterId }: Group): SubjectLabel {
     return this.label('group', id, clusterId);
   }
 
@@ -78,20 +87,26 @@ export class Labels {
   }
 
   /** The label of the broker at `server`, or with `nodeId` of that node in the same cluster. */
-  broker(server: Server, nodeId: number | null = null): Label {
+  broker(server: Server, nodeId: number | null = null): SubjectLabel {
     return this.brokerLabel(nodeId === null ? brokerAt(this.model, server) : brokerWithId(this.model, nodeId, server));
   }
 
-  brokerLabel(broker: Broker): Label {
+  brokerLabel(broker: Broker): SubjectLabel {
     const { nodeId, clusterId } = broker;
-    const id = nodeId === null ? this.text(say.list(broker.servers.map(say.server))) : `${nodeId}${this.ofCluster(clusterId)}`;
-    return { name: nodeId === null ? id : `${broker.role} ${id}`, subject: `broker ${id}` };
+    if (nodeId === null) {
+      const addresses = this.text(say.list(broker.servers.map(say.server)));
+      return { name: addresses, subject: `broker ${addresses}` };
+    }
+
+    const id = `${nodeId}${this.ofCluster(clusterId)}`;
+    return { name: `${broker.role} ${id}`, subject: `broker ${id}` };
   }
 }
 
 function shortened(part: Message[number]): Message[number] {
-  if (typeof part === 'string') return cut(part, 4 * LONGEST_VALUE);
-  return 'name' in part ? shortened(part.name) : { ...part, shown: cut(part.shown, LONGEST_VALUE) };
+  if (typeof part === 'string') return cut(part, LONGEST_TEXT);
+  if ('name' in part) return cut(part.name, LONGEST_TEXT);
+  return { ...part, shown: cut(part.shown, LONGEST_VALUE) };
 }
 
 function cut(text: string, length: number): string {

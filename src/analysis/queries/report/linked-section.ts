@@ -9,10 +9,11 @@ export function linkedSection({ note, rows = [], facts = [], ...section }: Secti
   return {
     ...section,
     ...(note && { note: linked(note) }),
-    rows: rows.map(({ cells, isAbnormal, tone = isAbnormal ? 'notable' : undefined }) => ({
-      cells: cells.map(linked),
-      ...(tone && { tone }),
-    })),
+    rows: rows.map((row) => {
+      const cells = row.cells.map(linked);
+      if (row.tone) return { cells, tone: row.tone };
+      return row.isAbnormal ? { cells, tone: 'notable' } : { cells };
+    }),
     facts: facts.map(linked),
   };
 }

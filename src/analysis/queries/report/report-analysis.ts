@@ -1,5 +1,6 @@
 // This folder computes the data of the HTML report from the model: findings, lanes (states over time, drawn as coloured bands), chart
-// series and the pages of `describe`. The exchanges that are the evidence for the findings are collected in a second pass over the captures (`library/report.ts`).
+// series and the pages of `describe`. The exchanges that are the evidence for the findings are collected in a second pass over the
+// captures (`library/report.ts`).
 
 import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import { hostOf } from '../../../contract/address.ts';
@@ -26,61 +27,70 @@ import { openConnectionsSection } from '../shared/open-connections-section.ts';
 import { shareSection } from '../shared/share-section.ts';
 import { Axis, millisOf } from './axis.ts';
 import { brokerLanes, latencyChart } from './brokers.ts';
-import { configLanes, findingsInLanes, marksOf } from './changes.ts';
+import { configLanes, findingsInLanes } from './config-lanes.ts';
 import { OTHERS_LABEL, ReportContext, type ReportOptions } from './context.ts';
 import { findingsOf } from './findings.ts';
 import { groupLanes } from './groups.ts';
-import type { Label } from './labels.ts';
+import type { SubjectLabel } from './labels.ts';
 import { linkedSection } from './linked-section.ts';
+import { marksOf } from './marks.ts';
 import { bytesChart, networkLanes } from './network.ts';
 import { lagChart, throughputChart, topicNames, topicTraffic } from './traffic.ts';
 import { measuredAt, unseenBands } from './unseen.ts';
 
 /** What the HTML report shows. */
 export function reportAnalysis(model: Model, activity: Activity, options: ReportOptions): ReportAnalysis {
+  const { scope, clock } = options;
   // The axis covers only the selected time window. Outside it, the charts would wrongly suggest that there was no traffic.
-  const context = new ReportContext(model, new Axis(options.scope.span), options);
+  const context = new ReportContext(model, new Axis(scope.span), options);
   const packets = new PacketNames(options.captures);
-  const found = findingsIn(options.scope, packets);
-  const folded = foldedFindings(found, options.scope, packets);
-  const findings = findingsOf(context, folded);
-  const harmful = new Set(found.flatMap(({ linked: { finding } }) => (finding.harm && finding.subjects) ?? []));
+
+  // The findings come first, because their subjects are preferred wherever the report has no room for everything.
+  const singleFindings = findingsIn(scope, packets);
+  const mergedFindings = foldedFindings(singleFindings, scope, packets);
+  const findings = findingsOf(context, mergedFindings);
   context.feature(findings);
+
+  const harmfulFindings = singleFindings.map(({ linked }) => linked.finding).filter(({ harm }) => harm);
+  const harmfulSubjects = new Set(harmfulFindings.flatMap(({ subjects }) => subjects ?? []));
+
   const configs = configLanes(context);
   const listedIds = new Set<string | undefined>(findings.map(({ id }) => id));
-  const listed = folded.filter(({ row }) => listedIds.has(row.id));
-  const inLanes = findingsInLanes(context, listed, configs.drawn);
-  const throughput = throughputChart(context);
-  const describes = countChart(context, 'describes', activity.describesByClientId, (id) => context.label('client', id));
+  const listedFindings = mergedFindings.filter(({ row }) => listedIds.has(row.id));
+  const idsInLanes = findingsInLanes(context, listedFindings, configs.drawn);
+
+  const throughputCharts = throughputChart(context);
+  const describeCharts = countChart(context, 'describes', activity.describesByClientId, (id) => context.label('client', id));
   const showsBytes = pathFaults(model).length > 0 || Boolean(model.capture.record?.connections.tls);
+
   return {
     capturedAt: capturePoint(model),
     edges: context.axis.millis,
     clockShiftsMs: model.capture.shiftsNanos.map((nanos) => nanos / 1e6),
-    findings: findings.map((finding) => (inLanes.includes(finding.id) ? { ...finding, isInLane: true } : finding)),
-    failures: context.take(otherFailures(options.scope, found), MAX_REPORT_ROWS, 'failure').map((each) => failureOf(context, each)),
+    findings: findings.map((finding) => (idsInLanes.includes(finding.id) ? { ...finding, isInLane: true } : finding)),
+    failures: context.take(otherFailures(scope, singleFindings), MAX_REPORT_ROWS, 'failure').map((each) => failureOf(context, each)),
     marks: marksOf(context, findings, configs.drawn),
     configs: configs.lanes,
     brokers: brokerLanes(context, activity),
     groups: groupLanes(context),
-    network: networkLanes(context, harmful),
+    network: networkLanes(context, harmfulSubjects),
     measuredAt: measuredAt(context),
     unseen: unseenBands(context.unseen, context.axis),
     charts: [
       ...(showsBytes ? bytesChart(context) : []),
-      ...throughput,
+      ...throughputCharts,
       ...countChart(context, 'errors', activity.errorsByCode, errorLabel),
       ...latencyChart(context, activity),
       ...lagChart(context),
       // If there is Produce or Fetch traffic, a chart of occasional DescribeConfigs requests would only distract.
-      ...describes.filter((chart) => throughput.length === 0 || isBusy(chart)),
+      ...describeCharts.filter((chart) => throughputCharts.length === 0 || isBusy(chart)),
     ],
-    load: linkedSection(shareSection(options.scope), context),
-    openConnections: linkedSection(openConnectionsSection(options.scope), context),
+    load: linkedSection(shareSection(scope), context),
+    openConnections: linkedSection(openConnectionsSection(scope), context),
     connections: [
-      headerSection(options.scope, { maxRows: SECTION_ROWS, clock: options.clock }),
-      closeSection(options.scope, SECTION_ROWS),
-    ].map((section) => linkedSection(section, context)),
+      linkedSection(headerSection(scope, { maxRows: SECTION_ROWS, clock }), context),
+      linkedSection(closeSection(scope, SECTION_ROWS), context),
+    ],
     topics: topicTraffic(context),
     clients: clientTraits(context, options),
     topicNames: topicNames(context),
@@ -99,26 +109,30 @@ function failureOf(context: ReportContext, failure: OtherFailure): ReportFailure
   };
 }
 
+/** What is unusual about each client id, over all its hosts. A client without an id is listed under its host. */
 function clientTraits(context: ReportContext, { scope, captures }: ReportOptions): ClientTraits[] {
   const { model, filter, matches } = scope;
-  const chosen = [...model.clients.all()].filter((client) => filter === null || matches.clients.has(client));
-  const byId = groupBy(chosen, ({ id }) => id);
+  const matchingClients = [...model.clients.all()].filter((client) => filter === null || matches.clients.has(client));
+  const clientsById = groupBy(matchingClients, ({ id }) => id);
+
   const labelOf = ({ clientId, client }: ProfileRow) =>
     clientId ? context.label('client', clientId) : context.label('host', hostOf(client));
   const rows = unusualFirst(profileRows(scope, new PacketNames(captures), MAX_REPORT_ROWS)).map(withoutNormalEnd);
-  const bySubject = groupBy(rows, (row) => labelOf(row).subject);
-  return [...bySubject.values()].slice(0, MAX_REPORT_ROWS).map((same) => {
-    const [first] = same;
-    const hostCount = first.clientId ? unique(byId.get(first.clientId) ?? [], ({ host }) => host).length : 1;
-    return { ...labelOf(first), traits: sharedTraitTexts(same, hostCount) };
+  const rowsBySubject = groupBy(rows, (row) => labelOf(row).subject);
+
+  return [...rowsBySubject.values()].slice(0, MAX_REPORT_ROWS).map((profiles) => {
+    const [first] = profiles;
+    const hostCount = first.clientId ? unique(clientsById.get(first.clientId) ?? [], ({ host }) => host).length : 1;
+    return { ...labelOf(first), traits: sharedTraitTexts(profiles, hostCount) };
   });
 }
 
+/** Whether any series has a mean of at least one event for each interval. */
 function isBusy({ series }: Chart): boolean {
   return series.some(({ values }) => sumOf(values, (value) => value ?? 0) >= values.length);
 }
 
-function errorLabel(code: number): Label {
+function errorLabel(code: number): SubjectLabel {
   const name = codeName(errorNames, code);
   return { name, subject: `error ${name}` };
 }
@@ -127,7 +141,7 @@ function countChart<Key>(
   context: ReportContext,
   kind: Chart['kind'],
   counters: Map<Key | typeof OTHERS, Counter>,
-  labelOf: (key: Key) => Label,
+  labelOf: (key: Key) => SubjectLabel,
 ): Chart[] {
   const candidates = Array.from(counters, ([key, counter]) => ({
     ...(key === OTHERS ? OTHERS_LABEL : labelOf(key)),

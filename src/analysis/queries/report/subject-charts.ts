@@ -6,26 +6,36 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';
 import { latencyChart } from './brokers.ts';
 import type { ReportContext } from './context.ts';
-import type { Label } from './labels.ts';
+import type { SubjectLabel } from './labels.ts';
 import { lagChart, perTopic, perUser, recordsChart } from './traffic.ts';
 
 /**
  * The charts of one subject. A topic has a line for each of its writers and readers. A group, a client and a host have a line for each of
  * their topics, and a client also its DescribeConfigs requests. A broker has its latency.
  */
-export function subjectCharts(context: ReportContext, activity: Activity, facts: ScopeFacts, label: Label, subjects: Subjects): Chart[] {
+export function subjectCharts(
+  context: ReportContext,
+  activity: Activity,
+  facts: ScopeFacts,
+  label: SubjectLabel,
+  subjects: Subjects,
+): Chart[] {
   const { topics, groups, clients, brokers } = subjects;
   if (brokers.length > 0) return latencyChart(context, activity, ({ subject }) => subject === label.subject);
+
   const flows = flowsAbout(facts, [...topics, ...groups, ...clients]);
-  const lags = offsetsAbout(facts, [...topics, ...groups]).filter(isCommitted);
+  const offsets = offsetsAbout(facts, [...topics, ...groups]).filter(isCommitted);
   const split = topics.length > 0 ? perUser : perTopic;
-  // These requests are counted by client id, and not by host.
-  const describes = label.subject.startsWith('client ') && activity.describesByClientId.get(clients[0]?.id ?? null);
-  return [
-    // A group's members may also write, but not as part of the group.
-    ...(groups.length > 0 ? [] : recordsChart(context, 'producer', flows, split)),
-    ...recordsChart(context, 'consumer', flows, split),
-    ...lagChart(context, lags, split),
-    ...(describes ? context.chart('describes', [{ ...label, weight: 0, values: () => context.axis.sums([describes]) }]) : []),
-  ];
+  const charts: Chart[] = [];
+
+  // A group's members may also write, but not as part of the group.
+  if (groups.length === 0) charts.push(...recordsChart(context, 'producer', flows, split));
+  charts.push(...recordsChart(context, 'consumer', flows, split), ...lagChart(context, offsets, split));
+
+  // DescribeConfigs requests are counted by client id, so a host's page can't have that chart.
+  if (label.subject.startsWith('client ')) {
+    const counter = activity.describesByClientId.get(clients[0]?.id ?? null);
+    if (counter) charts.push(...context.chart('describes', [{ ...label, weight: 0, values: () => context.axis.sums([counter]) }]));
+  }
+  return charts;
 }

@@ -1,126 +1,156 @@
-import { groupBy, maxOf, sumOf } from '../../../base/collections.ts';
+import { groupBy, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { typed } from '../../../wording/message.ts';
-import type { Chart, TopicTraffic, Values } from '../../../wording/report.ts';
+import type { Chart, Series, TopicTraffic, Values } from '../../../wording/report.ts';
 import { isGenericId } from '../../../wording/service-name.ts';
-import type { Group } from '../../entities/groups.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/offsets.ts';
 import type { Flow } from '../../entities/topics.ts';
 import { knownLagSums } from '../../inference/consumers/lag-coverage.ts';
 import { byServiceInTopic, type Service, serviceCell } from '../../wording/services.ts';
 import type { Candidate, ReportContext } from './context.ts';
-import type { Label } from './labels.ts';
+import type { SubjectLabel } from './labels.ts';
 
 /** The number of table lines for the producers and consumers of all topics together. */
 const CLIENT_LINES = 4 * MAX_REPORT_ROWS;
 const MAX_LINES_PER_CELL = 20;
+/** A topic's row has one cell for its producers, and one for its consumers. */
+const CELLS_PER_TOPIC = 2;
 
-type Item = Flow | CommittedOffset;
-const flowsIn = (items: readonly Item[], role: Flow['role']) => items.filter((item): item is Flow => 'role' in item && item.role === role);
-const lagsIn = (items: readonly Item[]) =>
-  items.filter((item): item is CommittedOffset => 'committed' in item && knownSince(item) !== null);
-const recordsOf = (items: readonly Item[]) => sumOf(items, (item) => ('records' in item ? item.records : 0));
-const volumesOf = (flows: readonly Flow[]) => flows.map(({ volume }) => volume);
-const byTopic = <Each extends Item>(items: readonly Each[]) => [...groupBy(items, ({ topic }) => topic).values()];
+/** What one client wrote to a topic or read from it, or a group's offset in one partition. */
+type TrafficItem = Flow | CommittedOffset;
 
-/** Avoids a spread: there is one candidate for each topic, and V8 is slow to create and to sort objects that begin with a spread. */
-function candidate<Own extends readonly Item[]>({ name, subject }: Label, own: Own) {
-  return { name, subject, weight: recordsOf(own), own };
+/** One line of a chart or a table, with the items that it sums up. Its weight is their number of records. */
+interface TrafficLine extends Candidate {
+  readonly items: Readonly<NonEmpty<TrafficItem>>;
 }
 
-/** Divides flows and offsets among the lines of a chart, or of a table. */
-type Split = (context: ReportContext, items: readonly Item[]) => (Candidate & { readonly own: readonly Item[] })[];
-
-export const perTopic: Split = (context, items) => byTopic(items).map((own) => candidate(context.topicLabel(own[0].topic), own));
-
-/** A line for each group, and for each service whose group isn't known. */
-export const perUser: Split = (context, items) => {
-  const inGroups = groupBy(
-    items.filter(({ group }) => group !== null),
-    ({ group }) => group as Group,
-  );
-  const others = items.filter((item): item is Flow => item.group === null);
-  return [
-    ...Array.from(inGroups, ([group, own]) => candidate(context.groupLabel(group), own)),
-    ...byServiceInTopic(context.model, others, ({ request }) => request.client).map((each, _, all) =>
-      candidate(serviceLabel(context, each, all), each.items),
-    ),
-  ];
-};
+/** Divides items among lines: {@link perTopic} or {@link perUser}. */
+type Split = (context: ReportContext, items: readonly TrafficItem[]) => TrafficLine[];
 
 /** The records produced to each topic. The records consumed are drawn too if the capture has no producer, or none for a problem's topic. */
 export function throughputChart(context: ReportContext): Chart[] {
   const { flows } = context.traffic;
-  const produced = recordsChart(context, 'producer', flows, perTopic);
-  const written = new Set(flowsIn(flows, 'producer').map(({ topic }) => topic));
-  const missesProblem = flowsIn(flows, 'consumer').some(
-    ({ topic, records }) => records > 0 && !written.has(topic) && context.isFeatured(context.topicLabel(topic).subject),
-  );
-  return produced.length === 0 || missesProblem ? [...produced, ...recordsChart(context, 'consumer', flows, perTopic)] : produced;
+  const producedCharts = recordsChart(context, 'producer', flows, perTopic);
+
+  const writtenTopics = new Set(flowsIn(flows, 'producer').map(({ topic }) => topic));
+  const readsWithoutWrites = flowsIn(flows, 'consumer').filter(({ topic, records }) => records > 0 && !writtenTopics.has(topic));
+  const lacksProblemTopic = readsWithoutWrites.some(({ topic }) => context.isFeatured(context.topicLabel(topic).subject));
+  if (producedCharts.length > 0 && !lacksProblemTopic) return producedCharts;
+
+  return [...producedCharts, ...recordsChart(context, 'consumer', flows, perTopic)];
 }
 
 export function recordsChart(context: ReportContext, role: 'producer' | 'consumer', flows: readonly Flow[], split: Split): Chart[] {
-  const active = flowsIn(flows, role).filter(({ records, recordsRefused }) => records + recordsRefused > 0);
-  const lines = split(context, active).map(({ name, subject, weight, own }) => ({
+  const activeFlows = flowsIn(flows, role).filter(({ records, recordsRefused }) => records + recordsRefused > 0);
+  const lines = split(context, activeFlows).map(({ name, subject, weight, items }) => ({
     name,
     subject,
     weight,
-    values: () => context.counts(volumesOf(flowsIn(own, role))),
+    values: () => context.counts(volumesOf(items, role)),
   }));
   return context.chart(role === 'producer' ? 'produced' : 'consumed', lines);
 }
 
-export function lagChart(context: ReportContext, offsets = context.traffic.lags, split = perUser): Chart[] {
-  const lines = split(context, lagsIn(offsets)).map(({ name, subject, own }) => {
-    const lags = lagsIn(own);
-    return { name, subject, weight: maxOf(lagOverTime(lags), ({ value }) => value), values: () => lagValues(context, lags) };
+export function lagChart(context: ReportContext, offsets = context.traffic.lags, split: Split = perUser): Chart[] {
+  const lines = split(context, offsetsWithLag(offsets)).map(({ name, subject, items }) => {
+    const peakLag = maxOf(lagOverTime(offsetsWithLag(items)), ({ value }) => value);
+    return { name, subject, weight: peakLag, values: () => lagValues(context, items) };
   });
   return context.chart('lag', lines);
 }
 
+/** The table of topics, each with its producers and consumers. */
 export function topicTraffic(context: ReportContext): TopicTraffic[] {
-  const { traffic } = context;
-  const all = [...traffic.flows.filter(({ role }) => role !== 'follower'), ...traffic.lags];
-  const candidates = byTopic(all).map((own) => candidate(context.topicLabel(own[0].topic), own));
-  const topics = context.take(context.ranked(candidates), MAX_REPORT_ROWS, 'topic');
-  const lines = Math.min(MAX_LINES_PER_CELL, Math.floor(CLIENT_LINES / topics.length / 2));
-  const ranked = (items: readonly Item[]) => context.ranked(perUser(context, items));
-  const seriesOf = ({ name, subject, own }: Label & { own: readonly Item[] }, role: Flow['role']) => ({
-    name,
-    subject,
-    values: context.counts(volumesOf(flowsIn(own, role))),
-  });
-  return topics.map((topic) => {
-    const producers = flowsIn(topic.own, 'producer');
-    const consumers = topic.own.filter((item) => !('role' in item) || item.role === 'consumer');
+  const { flows, lags } = context.traffic;
+  const clientFlows = flows.filter(({ role }) => role !== 'follower');
+  const topicLines = context.take(context.ranked(perTopic(context, [...clientFlows, ...lags])), MAX_REPORT_ROWS, 'topic');
+
+  const linesPerCell = Math.min(MAX_LINES_PER_CELL, Math.floor(CLIENT_LINES / topicLines.length / CELLS_PER_TOPIC));
+  const topUsers = (items: readonly TrafficItem[], noun: string) =>
+    context.take(context.ranked(perUser(context, items)), linesPerCell, noun);
+
+  return topicLines.map((topicLine) => {
+    const { items } = topicLine;
+    const writes = flowsIn(items, 'producer');
+    const readsAndOffsets = items.filter((item) => !isFlow(item) || item.role === 'consumer');
     return {
-      ...seriesOf(topic, 'producer'),
-      isUnnamed: topic.own[0].topic.isUnnamed,
-      bytes: context.counts(volumesOf(producers), 'bytes'),
-      producers: context.take(ranked(producers), lines, 'producer').map((each) => seriesOf(each, 'producer')),
-      consumers: context
-        .take(ranked(consumers), lines, 'consumer')
-        .map((each) => ({ ...seriesOf(each, 'consumer'), lag: lagValues(context, lagsIn(each.own)) })),
+      ...recordSeries(context, topicLine, 'producer'),
+      isUnnamed: items[0].topic.isUnnamed,
+      bytes: context.counts(volumesOf(items, 'producer'), 'bytes'),
+      producers: topUsers(writes, 'producer').map((line) => recordSeries(context, line, 'producer')),
+      consumers: topUsers(readsAndOffsets, 'consumer').map((line) => ({
+        ...recordSeries(context, line, 'consumer'),
+        lag: lagValues(context, line.items),
+      })),
     };
   });
 }
 
-/** A service leads to the page of its largest client. */
-function serviceLabel(context: ReportContext, service: Service<Flow>, all: readonly Service<Flow>[]): Label {
-  const { id } = service.clients[0];
-  const sharesId = isGenericId(id) && all.some((other) => other !== service && other.clients[0].id === id);
-  const label = context.label('client', id);
-  return service.clients.length > 1 || sharesId ? { ...label, name: context.text(serviceCell(context.model, service)) } : label;
-}
-
 /** Topic names by topic id, for exchanges that contain only the id. */
 export function topicNames(context: ReportContext): Record<string, string> {
-  const named = byTopic(context.traffic.flows).filter(([{ topic }]) => !topic.isUnnamed && topic.id !== null);
-  const kept = context.ranked(named.map((own) => candidate(context.topicLabel(own[0].topic), own))).slice(0, CLIENT_LINES);
-  return Object.fromEntries(kept.map(({ own: [{ topic }] }) => [topic.id, context.text(typed('topic', topic.name, topic.name))]));
+  const flows = context.traffic.flows.filter(({ topic }) => !topic.isUnnamed && topic.id !== null);
+  const topLines = context.ranked(perTopic(context, flows)).slice(0, CLIENT_LINES);
+  const topics = topLines.map(({ items }) => items[0].topic);
+  return Object.fromEntries(topics.map(({ id, name }) => [id, context.text(typed('topic', name, name))]));
 }
 
-/** The lag at the end of each interval. */
-function lagValues(context: ReportContext, lags: readonly CommittedOffset[]): Values {
-  return lags.length === 0 ? [] : context.levels(knownLagSums(context.model, lags, context.axis.edges.slice(1)));
+/** A line for each topic. */
+export function perTopic(context: ReportContext, items: readonly TrafficItem[]): TrafficLine[] {
+  const itemsByTopic = groupBy(items, ({ topic }) => topic);
+  return Array.from(itemsByTopic, ([topic, topicItems]) => lineOf(context.topicLabel(topic), topicItems));
+}
+
+/** A line for each group, and for each service whose group isn't known. */
+export function perUser(context: ReportContext, items: readonly TrafficItem[]): TrafficLine[] {
+  const lines: TrafficLine[] = [];
+  for (const [group, groupItems] of groupBy(items, (item) => item.group)) {
+    if (group !== null) lines.push(lineOf(context.groupLabel(group), groupItems));
+  }
+
+  const flowsWithoutGroup = items.filter(isFlow).filter(({ group }) => group === null);
+  const services = byServiceInTopic(context.model, flowsWithoutGroup, ({ request }) => request.client);
+  for (const service of services) lines.push(lineOf(serviceLabel(context, service, services), service.items));
+  return lines;
+}
+
+/** Avoids a spread: there is one line for each topic, and V8 is slow to create and to sort objects that begin with a spread. */
+function lineOf({ name, subject }: SubjectLabel, items: TrafficLine['items']): TrafficLine {
+  return { name, subject, weight: sumOf(items, (item) => (isFlow(item) ? item.records : 0)), items };
+}
+
+/** A service links to the page of its largest client. It also takes that client's id as its name, if that describes it unambiguously. */
+function serviceLabel(context: ReportContext, service: Service<Flow>, services: readonly Service<Flow>[]): SubjectLabel {
+  const { id } = service.clients[0];
+  const label = context.label('client', id);
+  const isIdAmbiguous = isGenericId(id) && services.some((other) => other !== service && other.clients[0].id === id);
+  if (service.clients.length === 1 && !isIdAmbiguous) return label;
+
+  return { ...label, name: context.text(serviceCell(context.model, service)) };
+}
+
+function recordSeries(context: ReportContext, { name, subject, items }: TrafficLine, role: Flow['role']): Series {
+  return { name, subject, values: context.counts(volumesOf(items, role)) };
+}
+
+/** The lag at the end of each interval of the axis. */
+function lagValues(context: ReportContext, items: readonly TrafficItem[]): Values {
+  const offsets = offsetsWithLag(items);
+  if (offsets.length === 0) return [];
+  return context.levels(knownLagSums(context.model, offsets, context.axis.edges.slice(1)));
+}
+
+function volumesOf(items: readonly TrafficItem[], role: Flow['role']): Flow['volume'][] {
+  return flowsIn(items, role).map(({ volume }) => volume);
+}
+
+function flowsIn(items: readonly TrafficItem[], role: Flow['role']): Flow[] {
+  return items.filter(isFlow).filter((flow) => flow.role === role);
+}
+
+function offsetsWithLag(items: readonly TrafficItem[]): CommittedOffset[] {
+  return items.filter((item): item is CommittedOffset => !isFlow(item) && knownSince(item) !== null);
+}
+
+function isFlow(item: TrafficItem): item is Flow {
+  return 'role' in item;
 }

@@ -15,53 +15,77 @@ import type { Labels } from './labels.ts';
 
 const NOT_CAPTURED = 'not captured';
 
+interface UnseenPeriod {
+  readonly period: Interval;
+  readonly reason: string;
+}
+
+/** The client host or the brokers at which the capture was taken; null if it may cover the whole cluster. */
 export function measuredAt(labels: Labels): MeasuredAt | null {
   const { model } = labels;
   const host = onlyClientHost(model);
   if (host !== null) return { side: 'client', name: labels.label('host', host).name };
+
   const [first, ...others] = capturedPartOfCluster(model);
   if (first === undefined) return null;
+
   const name = others.length === 0 ? labels.brokerLabel(first).name : `${1 + others.length} of ${brokerCount(model)} brokers`;
   return { side: 'broker', name };
 }
 
 /** For each interval of the axis, why the capture may lack its traffic; null if at least half of the interval was captured. */
 export function unseenReasons(labels: Labels, axis: Axis): (string | null)[] {
-  const byTime = new Intervals(unseenPeriods(labels), ({ period }) => period);
+  const periods = [...interruptionPeriods(labels), ...uncapturedServerPeriods(labels), ...failoverPeriods(labels)];
+  const periodsByTime = new Intervals(periods, ({ period }) => period);
+
   return axis.map((start, end) => {
+    // A period that covers half of the interval must include its middle.
     const coversHalf = ([from, to]: Interval) => Math.min(to, end) - Math.max(from, start) >= (end - start) / 2;
-    const found = byTime.overlapping(middleOf([start, end])).filter(({ period }) => coversHalf(period));
-    const reasons = new Set(found.map(({ reason }) => reason));
-    return reasons.size > 1 ? NOT_CAPTURED : ([...reasons][0] ?? null);
+    const coveringPeriods = periodsByTime.overlapping(middleOf([start, end])).filter(({ period }) => coversHalf(period));
+
+    const reasons = unique(coveringPeriods, ({ reason }) => reason);
+    if (reasons.length > 1) return NOT_CAPTURED;
+    return reasons[0] ?? null;
   });
 }
 
-function unseenPeriods(labels: Labels): { readonly period: Interval; readonly reason: string }[] {
+function interruptionPeriods({ model }: Labels): UnseenPeriod[] {
+  return interruptionsOfCapture(model).map((period) => ({ period, reason: NOT_CAPTURED }));
+}
+
+/** For each server that clients wrote to or read from: the times before and after it was captured, and the pauses in between. */
+function uncapturedServerPeriods(labels: Labels): UnseenPeriod[] {
   const { model } = labels;
-  const interruptions = interruptionsOfCapture(model).map((period) => ({ period, reason: NOT_CAPTURED }));
-  const usedByClients = flowsOf(model).filter(({ role }) => role !== 'follower');
-  const ofServers = unique(usedByClients, ({ request }) => request.server).flatMap((server) => {
+  const clientFlows = flowsOf(model).filter(({ role }) => role !== 'follower');
+
+  return unique(clientFlows, ({ request }) => request.server).flatMap((server) => {
     const since = capturedSince(model, server);
     const until = capturedUntil(model, server);
     const pauses = uncapturedPeriods(model).get(server)?.overlapping(interval(since, until)) ?? [];
     const reason = `${labels.broker(server).name} ${NOT_CAPTURED}`;
     return [interval(null, since), ...pauses, interval(until, null)].map((period) => ({ period, reason }));
   });
-  // The clients of a broker that is down go on with other brokers.
-  const captured = capturedPartOfCluster(model);
-  const failovers = outages(model)
-    .filter((outage) => captured.includes(brokerOf(model, outage)))
-    .map(({ first, back }) => ({ period: interval(first, back), reason: `broker down, and the others ${NOT_CAPTURED}` }));
-  return [...interruptions, ...ofServers, ...failovers];
 }
 
-/** Joins successive intervals that have the same reason. */
+/** While a captured broker is down, its clients go on with brokers outside the capture. */
+function failoverPeriods({ model }: Labels): UnseenPeriod[] {
+  const capturedBrokers = capturedPartOfCluster(model);
+  return outages(model)
+    .filter((outage) => capturedBrokers.includes(brokerOf(model, outage)))
+    .map(({ first, back }) => ({ period: interval(first, back), reason: `broker down, and the others ${NOT_CAPTURED}` }));
+}
+
+/** One band for each run of intervals that have the same reason. */
 export function unseenBands(reasons: readonly (string | null)[], axis: Axis): Band[] {
   const edges = axis.millis;
-  const starts = reasons.flatMap((reason, index) =>
-    index > 0 && reason === reasons[index - 1] ? [] : { reason, time: edges[index] as number },
-  );
-  return starts.flatMap(({ reason, time }, index) =>
-    reason === null ? [] : band('unknown', reason, time, starts[index + 1]?.time ?? (edges.at(-1) as number)),
-  );
+  const bands: Band[] = [];
+  let runStart = 0;
+  for (const [index, reason] of reasons.entries()) {
+    const next = index + 1;
+    if (reasons[next] === reason) continue;
+
+    if (reason !== null) bands.push(band('unknown', reason, edges[runStart] as number, edges[next] as number));
+    runStart = next;
+  }
+  return bands;
 }

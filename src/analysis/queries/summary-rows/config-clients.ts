@@ -55,7 +55,7 @@ function serviceRow(model: Model, instances: NonEmpty<ClientUsage>, options: Cli
   return withMessages(row, { service });
 }
 
-/** Counts are added up over the clusters. But the busiest minute, and whether it is a storm, are those of one cluster, as in the finding. */
+/** Counts are summed over clusters. But the busiest minute, and whether it is a storm, are those of one cluster, as in the finding. */
 function clientRow(usage: ClientUsage, { captureSeconds, packets }: ClientRowOptions): ClientRow {
   const { id: clientId, countsPerCluster } = usage;
   const sum = (member: 'connections' | 'decoded' | 'resources' | 'allKeys' | keyof RequestCounts) =>

@@ -1,0 +1,152 @@
+import { groupByFields } from '../../../base/collections.ts';
+import type { ConfigChange } from '../../../configs/facts.ts';
+import { actionMessage, valuesMessage } from '../../../configs/wording.ts';
+import { MAX_REPORT_ROWS } from '../../../limits.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { compareTimes } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import type { LinkedText, Mark, ReportFinding } from '../../../wording/report.ts';
+import { brokerWithId } from '../../entities/brokers.ts';
+import { configsMessage, conflictSuffix, keysMessage, repeatsAction, resourcesMessage } from '../../findings/wording/config-changes.ts';
+import { operationMessage } from '../../findings/wording/operations.ts';
+import { alikeIncreases, increaseMessage } from '../../findings/wording/partition-increases.ts';
+import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
+import { isHarmful } from '../../inference/configs/config-harm.ts';
+import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
+import { adminOperations } from '../../inference/requests/operations.ts';
+import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
+import { chosenChanges } from '../../scope/chosen-changes.ts';
+import * as say from '../../wording/say.ts';
+import { millisOf } from './axis.ts';
+import { isShownSeparately } from './config-lanes.ts';
+import type { ReportContext } from './context.ts';
+import type { SubjectLabel } from './labels.ts';
+
+/** An event that may become a mark on the report's timeline. Its texts are built only if it does. */
+interface AdminEvent {
+  readonly at: PacketPosition;
+  readonly by: RequestInfo | null;
+  readonly isHarmful: boolean;
+  /** The timeline already shows it in the lane of its config. */
+  readonly isInLane?: boolean;
+  text(): Message;
+  /** A shorter text for the timeline. */
+  label?(): Message;
+}
+
+/** Config changes and other admin operations, in order of time. `drawnChanges` are those that the config lanes show. */
+export function marksOf(context: ReportContext, findings: readonly ReportFinding[], drawnChanges: ReadonlySet<ConfigChange>): Mark[] {
+  const events = [...configEvents(context, drawnChanges), ...operationEvents(context, findings), ...partitionIncreaseEvents(context)];
+  return context
+    .take(mostImportantFirst(events, findings), MAX_REPORT_ROWS, 'change')
+    .sort((one, other) => compareTimes(one.at, other.at))
+    .map((event) => markOf(context, event));
+}
+
+/** The changes of configs, and the writes that only repeated a value. */
+function configEvents({ scope, model }: ReportContext, drawnChanges: ReadonlySet<ConfigChange>): AdminEvent[] {
+  const shownChanges = chosenChanges(scope).filter(isShownSeparately);
+  const realChanges = shownChanges.filter(({ effect }) => effect !== 'none');
+  const harmfulChanges = new Set(realChanges.filter((change) => change.effect === 'not-applied' || isHarmful(change, model)));
+  const changesPerEvent = groupByFields(realChanges, (change) => eventIdentity(change, harmfulChanges.has(change)));
+
+  const eventOf = (changes: Changes, describe: (changes: Changes) => Message): AdminEvent => ({
+    at: changes[0].at,
+    by: changes[0].by,
+    isHarmful: harmfulChanges.has(changes[0]),
+    isInLane: changes.every((change) => drawnChanges.has(change)),
+    text: () => describe(changes),
+    label: () => message`${keysMessage(changes)}${resultText(changes)}${effectSuffix(changes)}, ${resourcesMessage(changes)}`,
+  });
+  return [
+    ...changesPerEvent.map((changes) => eventOf(changes, changeText)),
+    ...repeatsAmong(shownChanges, model).map((repeats) => eventOf(repeats, repeatsAction)),
+  ];
+}
+
+/** Equal changes in one packet are one event. So are all of its harmless blind deletes, which remove keys that may never have been set. */
+function eventIdentity(change: ConfigChange, doesHarm: boolean): unknown {
+  const { at, resource, key, from, to } = change;
+  if (isBlindDelete(change) && !doesHarm) return [at.capture, at.number, resource.type];
+  return [at.capture, at.number, resource.type, key, from.value, to.value, doesHarm];
+}
+
+function changeText(changes: Changes): Message {
+  return message`${actionMessage(changes[0], configsMessage(changes))}${effectSuffix(changes)}`;
+}
+
+/** ` from 2 to 1`, with the leading space; empty for the blind deletes of different keys. */
+function resultText(changes: Changes): Message {
+  const [first] = changes;
+  if (first.effect === 'none') return literal(' unchanged');
+  return changes.every(({ key }) => key === first.key) ? valuesMessage(first) : [];
+}
+
+function effectSuffix(changes: Changes): Message {
+  return changes[0].effect === 'not-applied' ? literal(', with no effect') : conflictSuffix(changes);
+}
+
+/** One event for each request and kind of operation. It is harmful if a problem cites its packet. */
+function operationEvents({ scope, model }: ReportContext, findings: readonly ReportFinding[]): AdminEvent[] {
+  const problemPackets = new Set(findings.filter(({ severity }) => severity === 'problem').map(({ at }) => at?.number));
+  const operations = adminOperations(model).filter(({ request }) => scope.hasRequest(request));
+  const operationsPerEvent = groupByFields(operations, ({ request, kind }) => [request.sentAt.capture, request.sentAt.number, kind]);
+
+  return operationsPerEvent.map(([first, ...others]) => ({
+    at: first.request.sentAt,
+    by: first.request,
+    isHarmful: problemPackets.has(first.request.sentAt.number),
+    text: () => say.joined(', ', operationMessage(first), others.length > 0 && message`and ${others.length} more like it`),
+  }));
+}
+
+/** The topics that gained partitions without a request for that in the capture. */
+function partitionIncreaseEvents({ scope, model }: ReportContext): AdminEvent[] {
+  const matchingIncreases = unrequestedIncreases(model).filter(({ to }) => scope.hasPacket(to.request.sentAt));
+  return alikeIncreases(matchingIncreases).map((increases) => ({
+    at: increases[0].to.request.answeredAt,
+    by: null,
+    isHarmful: false,
+    text: () => increaseMessage(increases),
+  }));
+}
+
+/** Harmful events come first. Within both parts, those whose packet a finding cites come first, in the order of the findings. */
+function mostImportantFirst(events: readonly AdminEvent[], findings: readonly ReportFinding[]): AdminEvent[] {
+  const citedPackets = findings.map(({ at }) => at?.number);
+  const rankByPacket = new Map(citedPackets.map((packet) => [packet, citedPackets.indexOf(packet)]));
+  const rankOf = ({ at }: AdminEvent) => rankByPacket.get(at.number) ?? citedPackets.length;
+
+  const rankedEvents = events.toSorted((one, other) => rankOf(one) - rankOf(other));
+  return [...rankedEvents.filter((event) => event.isHarmful), ...rankedEvents.filter((event) => !event.isHarmful)];
+}
+
+function markOf(context: ReportContext, event: AdminEvent): Mark {
+  const text = event.text();
+  return {
+    at: event.at,
+    isHarmful: event.isHarmful,
+    isInLane: event.isInLane ?? false,
+    time: millisOf(event.at),
+    by: event.by && senderName(context, event.by),
+    label: context.text(event.label?.() ?? text),
+    text: context.linked(text),
+  };
+}
+
+function senderName(context: ReportContext, request: RequestInfo): LinkedText {
+  const { id, host, nodeId } = request.client;
+  if (nodeId !== null) return linkTo(context.broker(request.server, nodeId));
+
+  // Between brokers and controllers, the client id is the node id. Any client may use such an id, so the host must also be that node's.
+  if (id !== null && /^\d+$/.test(id)) {
+    const broker = brokerWithId(context.model, Number(id), request.server);
+    if (broker.servers.some((server) => server.host === host)) return linkTo(context.brokerLabel(broker));
+  }
+  return context.linked(say.actor(request));
+}
+
+function linkTo({ name, subject }: SubjectLabel): LinkedText {
+  return [[name, subject]];
+}
