@@ -69,7 +69,7 @@ export class NameSearch {
       return {
         async run() {
           await ahead.run();
-          if (!isStopped) for (const { id, name, source } of namer?.names() ?? []) names?.inferred(id, name, source);
+          if (!isStopped) for (const { id, name, source } of namer?.names() ?? []) names?.recordInferredName(id, name, source);
         },
         stop() {
           isStopped = true;

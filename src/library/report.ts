@@ -1,6 +1,6 @@
 import { unreadData } from '../analysis/entities/connections.ts';
 import { withInferredNodeIds } from '../analysis/inference/brokers/node-ids.ts';
-import { Activity } from '../analysis/model/activity.ts';
+import { ChartActivity } from '../analysis/model/activity.ts';
 import { Details } from '../analysis/model/details/details.ts';
 import { bodyFacts, bodyRows } from '../analysis/queries/body/body.ts';
 import type { DependsOn } from '../analysis/queries/body/configs.ts';
@@ -64,7 +64,7 @@ interface ReportSource {
 interface PageStores {
   readonly scope: Scope;
   readonly details: Details;
-  readonly activity: Activity;
+  readonly activity: ChartActivity;
 }
 
 type Contents = ReportAnalysis &
@@ -82,7 +82,7 @@ export async function readReport(source: ReportSource, sample: Sample): Promise<
   const { filter = null, readAgain } = source;
   const sampling = { apis: 'all', filter, exchanges: sample, skipsDuplicates: true } as const;
   const topicNames = new Map<string, string>();
-  const nameListener = { named: (id: string, name: string) => topicNames.set(id, name) };
+  const nameListener = { recordName: (id: string, name: string) => topicNames.set(id, name) };
   const preview: Handler = {
     readsMalformed: true,
     anyApi({ decoded }) {
@@ -104,7 +104,7 @@ export async function readReport(source: ReportSource, sample: Sample): Promise<
 async function analyse(source: ReportSource, pass: Pass, others: readonly Handler[]) {
   const { captures, filter = null, redactor, read, onAnalysed } = source;
   const scope = new Scope(filter);
-  const activity = new Activity();
+  const activity = new ChartActivity();
   const tracer = new Tracer(scope, { show: redactor?.value, maxBytes: MAX_REPORT_TRACE_BYTES });
   const details = new Details(scope.model);
   const hasPages = filter === null || filter.isTimeOnly;
@@ -145,7 +145,7 @@ async function pagesOfFilteredReport(source: ReportSource, record: SummaryRecord
   const { since, until, localTime } = source.filter?.options ?? {};
   const scope = new Scope(Filter.of({ since, until, localTime }));
   const details = new Details(scope.model);
-  const activity = new Activity();
+  const activity = new ChartActivity();
   const { observer } = passWith(scope, everySubjectHandlers(details, scope), [activityHandler(activity)]);
   if (!(await source.readAgain({ observer, namesTopics: true }))) return [];
   withInferredNodeIds(observer.finish(record));
@@ -167,7 +167,7 @@ function pagesOf(
     show: showOf(source),
     clock: facts.style.clock,
   });
-  context.feature(analysis.findings);
+  context.featureSubjectsOf(analysis.findings);
   return subjectPages(facts, context, activity, analysis, source.filter?.isTimeOnly === false);
 }
 

@@ -55,7 +55,7 @@ export function traceAnswer(captures: readonly string[], filter: Filter | null, 
   const scope = new Scope(filter);
   const tracer = new Tracer(scope, options);
   const single = withProfile ? new SingleClientHandler(scope) : null;
-  const context = contextHandler((client) => tracer.follows(client));
+  const context = contextHandler((client) => tracer.needsLifeCycleOf(client));
   const pass = analysisPass(scope, [context, ...(single ? [single.handler] : []), transactionsOnly, stepHandler(tracer)]);
   return {
     ...pass,

@@ -5,7 +5,7 @@ import { noBatches } from '../../src/protocol/decode/records/batch-headers.ts';
 import { Server } from '../../src/request/server.ts';
 
 const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
-const client = new Model().clients.of('worker', '10.0.0.9');
+const client = new Model().clients.ensure('worker', '10.0.0.9');
 const request = {
   client,
   endpoint: '10.0.0.9:40000',
@@ -19,7 +19,7 @@ const request = {
 
 test('beyond MAX_GROUP_MEMBERS the oldest member is dropped, and reported', (t) => {
   const { groups, limits } = new Model();
-  for (let member = 0; member <= MAX_GROUP_MEMBERS; member++) groups.seen(request, 'billing', `m${member}`, 1);
+  for (let member = 0; member <= MAX_GROUP_MEMBERS; member++) groups.recordRequest(request, 'billing', `m${member}`, 1);
   t.is([...groups.members()].length, MAX_GROUP_MEMBERS);
   t.is(groups.member('billing', 'm0', request.server), undefined);
   t.is(limits.dropped.get('group members'), 1);
@@ -27,7 +27,7 @@ test('beyond MAX_GROUP_MEMBERS the oldest member is dropped, and reported', (t) 
 
 test('beyond MAX_FETCH_POSITIONS a further partition is reported, and the others are still followed', (t) => {
   const { fetchers, limits } = new Model();
-  const fetcher = fetchers.began(0, {
+  const fetcher = fetchers.beginRound(0, {
     request,
     minBytes: 1,
     maxWaitMs: 500,
@@ -36,15 +36,15 @@ test('beyond MAX_FETCH_POSITIONS a further partition is reported, and the others
     addsSession: false,
     errorCode: 0,
   });
-  for (let partition = 0; partition <= MAX_FETCH_POSITIONS; partition++) fetchers.position(fetcher, 'orders', partition);
-  t.not(fetchers.position(fetcher, 'orders', 0), null);
+  for (let partition = 0; partition <= MAX_FETCH_POSITIONS; partition++) fetchers.ensurePosition(fetcher, 'orders', partition);
+  t.not(fetchers.ensurePosition(fetcher, 'orders', 0), null);
   t.deepEqual([...limits.dropped.values()], [1]);
 });
 
 test('beyond MAX_PRODUCERS the oldest connection is dropped, and reported', (t) => {
   const { producers, limits } = new Model();
   const event = { request, topic: 'orders', partition: 0, acks: 1, batches: noBatches(), errorCode: 0, logStartOffset: 0, baseOffset: 0 };
-  for (let stream = 0; stream <= MAX_PRODUCERS; stream++) producers.sent(stream, event);
+  for (let stream = 0; stream <= MAX_PRODUCERS; stream++) producers.recordProduce(stream, event);
   t.false(producers.senders.has(0));
   t.is(limits.dropped.get('producing connections'), 1);
 });

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import test from 'ava';
-import { Activity, OTHERS } from '../../src/analysis/model/activity.ts';
+import { ChartActivity, OTHERS } from '../../src/analysis/model/activity.ts';
 import { sumOf } from '../../src/base/collections.ts';
 import { observe } from '../../src/library/reading.ts';
 import {
@@ -138,8 +138,8 @@ test('topics and changes beyond MAX_REPORT_ROWS are counted', async (t) => {
 });
 
 test('series beyond MAX_CHART_SERIES are counted together', (t) => {
-  const { errorsByCode } = new Activity();
-  for (const code of [...range(MAX_CHART_SERIES + 3), 0]) errorsByCode.of(code).add(0, 1, 0);
+  const { errorsByCode } = new ChartActivity();
+  for (const code of [...range(MAX_CHART_SERIES + 3), 0]) errorsByCode.ensure(code).add(0, 1, 0);
   t.is(errorsByCode.get(OTHERS)?.buckets()[0]?.records, 3);
 });
 

@@ -5,14 +5,14 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { clusterIdOf } from './brokers.ts';
-import { EntryHistory, type EntryKind, type Moment } from './entry-history.ts';
+import { EntryHistory, type EntryKind, type EntryMoment } from './entry-history.ts';
 
 /** The ACLs and quotas of one cluster, as far as the capture shows them. */
 export interface AccessControl {
   readonly acls: EntryHistory<Acl, Acl, AclFilter>;
   readonly quotas: EntryHistory<QuotaTarget, Quota, QuotaFilter>;
   /** The ACLs that covered a resource at a moment. */
-  aclsOn(resource: Pick<Access, 'typeName' | 'name'>, moment: Moment): Acl[];
+  aclsOn(resource: Pick<Access, 'typeName' | 'name'>, moment: EntryMoment): Acl[];
 }
 
 const aclKind: EntryKind<Acl, Acl, AclFilter> = {

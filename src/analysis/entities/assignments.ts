@@ -33,7 +33,7 @@ export function currentDescription(model: Model, group: Group): GroupDescription
   if (description === undefined) return undefined;
 
   const rebalancedAt = memberships(model).get(group)?.rebalancedAt.at(-1);
-  const isOutdated = rebalancedAt !== undefined && isAfter(rebalancedAt, description.confirmed);
+  const isOutdated = rebalancedAt !== undefined && isAfter(rebalancedAt, description.confirmedAt);
   return isOutdated ? undefined : description;
 }
 
@@ -47,7 +47,7 @@ export function describedTopicsOf(model: Model, member: Member): MemberTopics | 
 
   const assignedAt = member.assignment?.since;
   const rebalancedAt = model.groups.participants.of(member)?.request.answeredAt;
-  const isOutdated = [assignedAt, rebalancedAt].some((at) => at !== undefined && isAfter(at, description.confirmed));
+  const isOutdated = [assignedAt, rebalancedAt].some((at) => at !== undefined && isAfter(at, description.confirmedAt));
   if (isOutdated) return undefined;
 
   const membersById = getOrCreate(memberIndexes(model), description, () => groupBy(description.members, ({ memberId }) => memberId));
@@ -60,11 +60,14 @@ export function describedTopicsOf(model: Model, member: Member): MemberTopics | 
  * all of it if the member joined before the capture.
  */
 export function topicsOfMember(model: Model, member: Member): MemberTopics | undefined {
-  return filledIn(model.groups.participants.of(member), describedTopicsOf(model, member));
+  return completedByDescription(model.groups.participants.of(member), describedTopicsOf(model, member));
 }
 
 /** Takes each field from the member's rebalance, or from the group's description if the rebalance doesn't show it. */
-export function filledIn(fromRebalance: MemberTopics | undefined, fromDescription: MemberTopics | undefined): MemberTopics | undefined {
+export function completedByDescription(
+  fromRebalance: MemberTopics | undefined,
+  fromDescription: MemberTopics | undefined,
+): MemberTopics | undefined {
   if (fromRebalance === undefined) return fromDescription;
   if (fromDescription === undefined) return fromRebalance;
 

@@ -120,7 +120,7 @@ export function brokersDescribedAt(model: Model, server: Server): Broker[] {
 
 /** Whether a broker advertises this server. False if the broker is only inferred from the requests that the server handled. */
 export function isAdvertised({ brokers }: Model, server: Server): boolean {
-  return brokers.of(server).nodeId !== null;
+  return brokers.statedIdentityOf(server).nodeId !== null;
 }
 
 /** Whether a broker advertises this server by its IP address, and not by a host name. */

@@ -5,7 +5,7 @@
 import { groupBy, sumOf } from '../../base/collections.ts';
 import type { ConnectionFacts } from '../../pipeline/tcp/connection-facts.ts';
 
-export type Countable = Pick<ConnectionFacts, 'attempts' | 'series' | 'hasUncountedPeers'>;
+export type Countable = Pick<ConnectionFacts, 'synCount' | 'series' | 'hasUncountedPeers'>;
 
 export interface ConnectionCount {
   readonly count: number;
@@ -16,7 +16,7 @@ export interface ConnectionCount {
 /** Counts these distinct connections and their SYNs, including the dropped connections that they stand for. */
 export function countConnections(connections: readonly Countable[]): ConnectionCount {
   let count = connections.length;
-  let syns = sumOf(connections, ({ attempts }) => attempts);
+  let syns = sumOf(connections, ({ synCount: attempts }) => attempts);
   let isLowerBound = connections.some(({ hasUncountedPeers }) => hasUncountedPeers);
 
   for (const [series, members] of groupBy(connections, (connection) => connection.series)) {
@@ -38,6 +38,6 @@ export function connectionCount(connections: readonly Countable[]): number {
 }
 
 /** Whether connections like this one were dropped. A count that needs the details of each is then a lower bound. */
-export function hasDroppedPeers(connection: Countable | undefined): boolean {
+export function wereSimilarConnectionsDropped(connection: Countable | undefined): boolean {
   return Boolean(connection?.hasUncountedPeers || connection?.series?.dropped);
 }

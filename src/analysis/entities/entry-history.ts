@@ -3,7 +3,7 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
-import type { Listing } from '../model/listings.ts';
+import type { EntryListing } from '../model/listings.ts';
 
 /**
  * The operations that differ between ACLs and quotas. A target identifies an ACL or a quota that may or may not exist. An entry is a target
@@ -35,7 +35,7 @@ export interface Period<Target, Entry> extends EntryChange<Target, Entry> {
 }
 
 /** A point in time. Changes at that very time count as made unless `isBefore`. */
-export interface Moment {
+export interface EntryMoment {
   readonly at: PacketPosition;
   readonly isBefore?: boolean;
 }
@@ -47,7 +47,7 @@ export interface Moment {
 export class EntryHistory<Target, Entry extends Target, Filter> {
   /** All targets that a change or a listing names. */
   readonly targets: readonly Target[];
-  readonly listings: readonly (Listing<Filter, Entry> & { readonly byId: ReadonlyMap<string, Entry> })[];
+  readonly listings: readonly (EntryListing<Filter, Entry> & { readonly byId: ReadonlyMap<string, Entry> })[];
   readonly #kind: EntryKind<Target, Entry, Filter>;
   readonly #changes: ReadonlyMap<string, readonly EntryChange<Target, Entry>[]>;
   readonly #periods = new Map<string, Period<Target, Entry>[]>();
@@ -55,7 +55,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
   constructor(
     kind: EntryKind<Target, Entry, Filter>,
     changes: readonly EntryChange<Target, Entry>[],
-    listings: readonly Listing<Filter, Entry>[],
+    listings: readonly EntryListing<Filter, Entry>[],
   ) {
     this.#kind = kind;
     this.#changes = groupBy(changes, ({ target }) => kind.idOf(target));
@@ -79,7 +79,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
    * The entry at a moment: null if there was none, undefined if the capture doesn't show it. A later listing counts as evidence, unless a
    * change lies between the moment and that listing.
    */
-  entryAt(target: Target, { at, isBefore = false }: Moment): Entry | null | undefined {
+  entryAt(target: Target, { at, isBefore = false }: EntryMoment): Entry | null | undefined {
     const periods = this.periodsOf(target);
     const hasBegun = ({ first }: Period<Target, Entry>) => (isBefore ? isAfter(at, first) : !isAfter(first, at));
     const index = periods.findLastIndex(hasBegun);
@@ -95,7 +95,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
     return isBetweenListings && isNextNearer ? nextPeriod.entry : currentPeriod.entry;
   }
 
-  entriesAt(moment: Moment, targets: readonly Target[] = this.targets): Entry[] {
+  entriesAt(moment: EntryMoment, targets: readonly Target[] = this.targets): Entry[] {
     return targets.flatMap((target) => this.entryAt(target, moment) ?? []);
   }
 

@@ -2,7 +2,7 @@ import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../
 import { NOT_ENOUGH_REPLICAS } from '../../protocol/schema/effective-error.ts';
 import { elapsed, inOrder, isAfter } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
-import { type Failure as StoredFailure, THROTTLED } from '../model/errors.ts';
+import { type StoredFailure, THROTTLED } from '../model/errors.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from './brokers.ts';
 import { type Group, groupAt } from './groups.ts';
@@ -10,7 +10,7 @@ import type { AnyResource } from './resources.ts';
 import { type Topic, topicAt } from './topics.ts';
 
 /** One episode of an error: the same error code, repeated to one client by one API for one resource of one cluster. */
-export interface Failure extends Readonly<Omit<StoredFailure, 'failed' | 'recovers'>> {
+export interface Failure extends Readonly<Omit<StoredFailure, 'recordError' | 'recordSuccess'>> {
   /** The broker that first returned the error. */
   readonly broker: Broker;
   /** Null if the error was for something else than a topic. */
@@ -104,7 +104,7 @@ export function resourceOfFailure({ resource, topic, group }: Failure): AnyResou
 }
 
 /** The brokers that returned these errors. */
-export function brokersOf(model: Model, failures: readonly Failure[]): Broker[] {
+export function brokersThatReturned(model: Model, failures: readonly Failure[]): Broker[] {
   const servers = failures.flatMap(({ request, otherServers }) => [request.server, ...(otherServers ?? [])]);
   return unique(servers, (server) => brokerAt(model, server));
 }
@@ -116,7 +116,7 @@ export function brokersWithoutListener(model: Model, failures: readonly Failure[
 }
 
 /** The episodes of each error: those with the same client, API, error code and resource, in order of time. */
-export function seriesOf<Episode extends Failure>(failures: readonly Episode[]): NonEmpty<Episode>[] {
+export function groupEpisodesByError<Episode extends Failure>(failures: readonly Episode[]): NonEmpty<Episode>[] {
   return groupByFields(inOrder([...failures]), ({ request, effectiveCode, resource, broker }) => [
     request.client.serial,
     request.apiKey,

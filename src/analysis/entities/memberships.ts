@@ -56,7 +56,7 @@ export function membersOf(model: Model, group: Group): readonly Member[] {
 const clientsInGroups = memoized((model) => {
   const pairs = new Set<string>();
   for (const { group, members } of memberships(model).values())
-    for (const { request, lastRequest } of members)
+    for (const { firstRequest: request, lastRequest } of members)
       for (const { client } of [request, lastRequest]) pairs.add(`${client.serial} ${group.serial}`);
   return pairs;
 });
@@ -71,7 +71,7 @@ export function isGone(model: Model, member: Member): boolean {
   const membership = memberships(model).get(groupOfMember(model, member));
   const lastRequestOfGroup = membership?.lastRequest ?? member.lastRequest;
   const silentMillis = elapsed(member.lastRequest.answeredAt, lastRequestOfGroup.answeredAt);
-  return member.end !== null || silentMillis > member.sessionTimeoutMillis;
+  return member.end !== null || silentMillis > member.assumedSessionTimeoutMillis;
 }
 
 /**

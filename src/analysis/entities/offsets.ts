@@ -4,11 +4,12 @@ import { getOrCreate, groupBy } from '../../base/collections.ts';
 import type { Server } from '../../request/server.ts';
 import { type Model, memoized } from '../model/model.ts';
 import type { GroupOffset } from '../model/offsets.ts';
-import { byTime, type Point, secondsOf } from '../model/series.ts';
+import { byTime, secondsOf } from '../model/series.ts';
 import { nextRecord } from '../model/skipped-offsets.ts';
+import type { Point } from '../model/thinning.ts';
 import { type Group, groupAt } from './groups.ts';
 import { type InPartition, logsOf, type PartitionLog, withPartition } from './topics.ts';
-import { isInDoubt, joinCommittedOffsets, merged } from './traffic.ts';
+import { isInDoubt, joinCommittedOffsets, mergeByKey } from './traffic.ts';
 
 /** A group's committed offset in one partition, at all its coordinators. */
 export interface CommittedOffset extends InPartition<Omit<GroupOffset, 'group' | 'log'>> {
@@ -33,7 +34,7 @@ const allOffsets = memoized((model) => resolvedOffsets(model, model));
 export const offsetsByGroup = memoized((model) => groupBy(allOffsets(model), ({ group }) => group));
 
 /** By the client that committed last. */
-export const offsetsByCommitter = memoized((model) => groupBy(allOffsets(model), ({ committer }) => committer?.client));
+export const offsetsByCommitter = memoized((model) => groupBy(allOffsets(model), ({ lastCommit: committer }) => committer?.client));
 
 function resolvedOffsets(model: Model, { offsets, traffic }: OffsetStores): CommittedOffset[] {
   const logs = logsOf(model, traffic);
@@ -43,7 +44,7 @@ function resolvedOffsets(model: Model, { offsets, traffic }: OffsetStores): Comm
   });
 
   if (!mayHaveDuplicates(entries)) return entries;
-  return [...merged(entries, keyOf, joinCommittedOffsets).values()];
+  return [...mergeByKey(entries, keyOf, joinCommittedOffsets).values()];
 }
 
 /** The model has several entries for one offset if messages gave its topic by both id and name, or if its group changed coordinators. */
@@ -76,7 +77,7 @@ export function knownSince(offset: CommittedOffset): number | null {
 }
 
 /** The times at which the committed offset changed, estimated where points were dropped, and that of its last commit. */
-export function commitTimes({ committed, committer }: CommittedOffset): number[] {
+export function commitTimes({ committed, lastCommit: committer }: CommittedOffset): number[] {
   const times = committed.samples().map(({ time }) => time);
   if (committer === null) return times;
 

@@ -1,7 +1,7 @@
 import { groupBy } from '../../base/collections.ts';
 import type { Acl } from '../../protocol/schema/acls.ts';
 import { type Model, memoized } from '../model/model.ts';
-import type { Operation as StoredOperation } from '../model/operations.ts';
+import type { StoredOperation } from '../model/operations.ts';
 import { type Group, groupAt } from './groups.ts';
 import { type AnyResource, resourceAt } from './resources.ts';
 import { type Topic, topicAt } from './topics.ts';
@@ -19,11 +19,11 @@ type WithEntities<Fact> = { readonly [Key in keyof Fact]: Key extends keyof Enti
 type AclOperation = Extract<StoredOperation, { acl: Acl }> & { readonly target: AnyResource };
 
 /** An admin action that a broker accepted, other than a change of configs. */
-export type Operation = WithEntities<Exclude<StoredOperation, { acl: Acl }>> | AclOperation;
+export type AdminOperation = WithEntities<Exclude<StoredOperation, { acl: Acl }>> | AclOperation;
 
 /** All operations in order of time, with their topics, groups and ACL resources resolved. */
-export function operationsOf(model: Model): Operation[] {
-  return model.operations.all().map((operation): Operation => {
+export function operationsOf(model: Model): AdminOperation[] {
+  return model.operations.all().map((operation): AdminOperation => {
     const { server } = operation.request;
     if ('topic' in operation) return { ...operation, topic: topicAt(model, operation.topic, server) };
     if ('acl' in operation) return { ...operation, target: resourceAt(model, operation.acl, server) };
@@ -38,6 +38,6 @@ export function operationsOf(model: Model): Operation[] {
 const byTopic = memoized((model) => groupBy(operationsOf(model), (each) => ('topic' in each ? each.topic : null)));
 
 /** The operations of one kind on a topic, in order of time. */
-export function operationsOnTopic(model: Model, topic: Topic, kind: Operation['kind']): Operation[] {
+export function operationsOnTopic(model: Model, topic: Topic, kind: AdminOperation['kind']): AdminOperation[] {
   return (byTopic(model).get(topic) ?? []).filter((each) => each.kind === kind);
 }

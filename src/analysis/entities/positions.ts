@@ -8,7 +8,7 @@ import { type Group, groupOfConsumer } from './groups.ts';
 import { type InPartition, inPartition, type Partition, type Topic, withPartition } from './topics.ts';
 
 /** A consumer's request for a partition. */
-export interface Reading {
+export interface PartitionRead {
   readonly request: RequestInfo;
   readonly topic: Topic;
   readonly partition: Partition;
@@ -20,10 +20,10 @@ export interface Reading {
 type WritingMethod = 'recordFetchOffset' | 'leaveRun' | 'recordResponse';
 
 /** Where a consumer is in a partition, on one connection. */
-export type FetchPosition = InPartition<Omit<StoredFetchPosition, 'group' | WritingMethod>> & Reading;
+export type FetchPosition = InPartition<Omit<StoredFetchPosition, 'group' | WritingMethod>> & PartitionRead;
 
 /** A member learned that its group has no committed offset in a partition. */
-export type GroupStart = InPartition<StoredGroupStart> & Reading;
+export type GroupStart = InPartition<StoredGroupStart> & PartitionRead;
 
 /** The fetch positions of all consumers, in the order of their connections. */
 export const positionsOf = memoized((model): FetchPosition[] => {

@@ -9,9 +9,11 @@ import { isRemoved, mayBeRemoved } from './removed-batches.ts';
 import { type InPartition, inPartition, type Topic, topicAt } from './topics.ts';
 
 /** A transactional producer in one partition. */
-export type Writer = InPartition<TransactionalWriter>;
+export type PartitionWriter = InPartition<TransactionalWriter>;
 
-export const writersOf = memoized((model): Writer[] => Array.from(model.transactions.writers.values(), (each) => inPartition(model, each)));
+export const writersOf = memoized((model): PartitionWriter[] =>
+  Array.from(model.transactions.writers.values(), (each) => inPartition(model, each)),
+);
 
 /** The topics to which a transaction wrote. */
 export function topicsWrittenBy(model: Model, { writes }: Transaction): Topic[] {
@@ -34,7 +36,7 @@ export function abortedRecordsRead(model: Model, position: FetchPosition): numbe
   const abortedWrites = abortedWritesByPartition(model).get(position.partition) ?? [];
   return sumOf(abortedWrites, (write) => {
     const unreadBefore = Math.max(0, position.firstOffset - write.firstOffset);
-    const unreadAfter = Math.max(0, write.nextOffset - position.furthest);
+    const unreadAfter = Math.max(0, write.nextOffset - position.furthestOffset);
     return Math.max(0, write.records - (unreadBefore + unreadAfter));
   });
 }

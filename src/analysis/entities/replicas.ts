@@ -2,7 +2,7 @@ import { groupBy } from '../../base/collections.ts';
 import { compareTimes } from '../../request/instants.ts';
 import type { LeaderSign } from '../model/leader-signs.ts';
 import { type Model, memoized } from '../model/model.ts';
-import type { ListedState } from '../model/topics.ts';
+import type { ListedState } from '../model/partition-states.ts';
 import { brokerWithId } from './brokers.ts';
 import { type LeaderState, leaderStates } from './leaders.ts';
 import { type Partition, topicAt } from './topics.ts';

@@ -5,14 +5,14 @@ import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import type { Group } from '../entities/groups.ts';
 import type { Partition, Topic } from '../entities/topics.ts';
-import type { Wait } from '../inference/brokers/waits.ts';
-import type { NamedResource } from '../model/errors.ts';
+import type { ResponseWait } from '../inference/brokers/waits.ts';
+import type { ErrorResource } from '../model/errors.ts';
 
 /**
  * The view that shows the evidence for a finding, and what to select in it. scope/suggestion.ts turns this into a suggested command, and
  * adds the time range and the user's filters.
  */
-export type Evidence = View & Selection;
+export type Evidence = View & EvidenceSelection;
 
 type View =
   /** One line per exchange of these API keys, or of all APIs if `apis` is absent. `withRecords`: one line per record instead. */
@@ -24,18 +24,18 @@ type View =
   /** Tables show offsets as of the end of the capture, or as of the earlier time `asOf`. */
   | { readonly view: 'traffic' | 'summary'; readonly rows: string; readonly asOf?: Instant | null };
 
-export interface Selection {
+export interface EvidenceSelection {
   /** The command filters by client id if all these clients have the same id. */
   readonly clients?: readonly Pick<Client, 'id'>[];
   /** A client's address, with or without its port. */
   readonly host?: string | undefined;
   readonly server?: Server | undefined;
-  readonly resource?: Topic | Group | NamedResource | undefined;
+  readonly resource?: Topic | Group | ErrorResource | undefined;
   readonly configKey?: string | undefined;
   /** Error codes. */
   readonly errors?: readonly number[];
   /** Selects late, overdue or unanswered exchanges. If `counted` is set too, the command gets the options that exclude all other exchanges. */
-  readonly outcome?: Wait['outcome'];
+  readonly outcome?: ResponseWait['outcome'];
   /**
    * The requests that the finding counted. For a long run of requests, the first and the last are enough. The command then covers the time
    * from the first to the last, and is labelled as evidence if it lists no other request. If absent, the command shows the finding's context.
@@ -50,7 +50,7 @@ export interface Selection {
 const envelopes = apiKeysOf('Envelope');
 
 /** Evidence that lists all requests with the same APIs and clients as these. If only a forwarded copy was captured, it lists the Envelopes. */
-export function requestsLike(oneOrMore: RequestInfo | readonly RequestInfo[]): Evidence {
+export function evidenceOfRequests(oneOrMore: RequestInfo | readonly RequestInfo[]): Evidence {
   const requests = 'apiKey' in oneOrMore ? [oneOrMore] : oneOrMore;
   const directRequests = requests.filter((request) => !isForwardedCopy(request));
   const apis = unique(directRequests, ({ apiKey }) => apiKey);

@@ -8,8 +8,8 @@ import type { Model } from '../model/model.ts';
 import * as say from '../wording/say.ts';
 import type { Evidence } from './evidence.ts';
 import { tryRule } from './failed-checks.ts';
-import type { Linked } from './link.ts';
-import type { About, Finding, OwnFields, Rule } from './rule.ts';
+import type { LinkedFinding } from './link.ts';
+import type { About, Finding, PartialFinding, Rule } from './rule.ts';
 
 /** The titles of this many findings are quoted after that of the first. */
 const MAX_QUOTED_TITLES = 2;
@@ -17,7 +17,7 @@ const MAX_QUOTED_TITLES = 2;
 const MAX_NAMED_SUBJECTS = 8;
 
 /** The first and worst of the findings, extended by the subjects, counts, times and evidence of the others. */
-export function mergeFindings(model: Model, members: NonEmpty<Linked>): Finding {
+export function mergeFindings(model: Model, members: NonEmpty<LinkedFinding>): Finding {
   const [{ rule, finding: worst }] = members;
   if (members.length === 1) return worst;
 
@@ -93,7 +93,7 @@ function mergeApis(parts: readonly Evidence[]): number[] {
 }
 
 /** The title and text of the merged finding: the rule's own summary if it has one, otherwise a generic one. */
-function summarize(model: Model, rule: Rule, findings: NonEmpty<Finding>): OwnFields {
+function summarize(model: Model, rule: Rule, findings: NonEmpty<Finding>): PartialFinding {
   const [{ series }] = findings;
   const isOneSeries = series !== undefined && findings.every((finding) => finding.series === series);
 
@@ -102,7 +102,7 @@ function summarize(model: Model, rule: Rule, findings: NonEmpty<Finding>): OwnFi
 }
 
 /** Keeps only the times, counts and subjects of the worst episode. Those of all episodes together would read as one long fault. */
-function worstEpisode({ capture }: Model, episodes: NonEmpty<Finding>): OwnFields {
+function worstEpisode({ capture }: Model, episodes: NonEmpty<Finding>): PartialFinding {
   const [worst] = episodes;
   const quietMillis = elapsed(latest(episodes.map(({ last }) => last)), capture.end);
   return {
@@ -113,7 +113,7 @@ function worstEpisode({ capture }: Model, episodes: NonEmpty<Finding>): OwnField
 }
 
 /** The text of the first finding, followed by the titles of the next few and a count of the rest. */
-function firstAndOthers([first, ...others]: NonEmpty<Finding>): OwnFields {
+function firstAndOthers([first, ...others]: NonEmpty<Finding>): PartialFinding {
   const subjects = additionalSubjects(first, others);
   const titleSuffix = subjects ? message`similar findings for ${subjects}` : message`and ${countSimilar(others)}`;
 

@@ -22,7 +22,7 @@ const MAX_DIFFERENCES = 3;
 const PLAIN_NAME = /^[\w.-]{1,80}$/;
 
 /** An operation that a client attempted, successfully or not. Members that are absent or null are unknown, and are not compared. */
-export interface Attempt {
+export interface ClientAttempt {
   /** Null if no request of the client could be decoded. */
   readonly client: Client | null;
   readonly host: string;
@@ -35,7 +35,10 @@ export interface Attempt {
 }
 
 /** Describes the sender of a request, with the software from its client profile. */
-export function attemptOf(model: Model, { client, server, principal }: Pick<RequestInfo, 'client' | 'server' | 'principal'>): Attempt {
+export function attemptOf(
+  model: Model,
+  { client, server, principal }: Pick<RequestInfo, 'client' | 'server' | 'principal'>,
+): ClientAttempt {
   return { client, host: client.host, server, principal, software: onlyOne(model.profiles.of(client)?.software) };
 }
 
@@ -49,7 +52,7 @@ function onlyOne<Value>(values: readonly Value[] = []): Value | null {
 const NO_LOGIN = literal('no login');
 
 /** The properties in which attempts are compared. Each phrase completes the sentence "it used ...". */
-const traits: readonly ((attempt: Attempt) => Message | null | undefined)[] = [
+const traits: readonly ((attempt: ClientAttempt) => Message | null | undefined)[] = [
   ({ software }) => software && message`${quoteUnlessPlain(software.name)} ${quoteUnlessPlain(software.version)}`,
   ({ server }) => literal(server.isIpv6 ? 'IPv6' : 'IPv4'),
   ({ api }) => api && message`${say.api(api.key)} version ${api.version}`,
@@ -77,7 +80,7 @@ interface Difference {
 }
 
 interface PeerComparison {
-  readonly peer: Attempt;
+  readonly peer: ClientAttempt;
   /** When the peer succeeded. Null if that was during the failures, or if either time is unknown. */
   readonly otherTime: OtherTime | null;
   readonly differences: readonly Difference[];
@@ -90,12 +93,12 @@ interface PeerComparison {
  * null for a candidate that is not comparable. `success` gives the predicate of the sentence: `logged in as the same user`.
  */
 export function comparedWithPeer<Candidate>(
-  failed: NonEmpty<Attempt>,
+  failed: NonEmpty<ClientAttempt>,
   candidates: readonly Candidate[] | undefined,
-  toPeer: (candidate: Candidate) => Attempt | null,
-  success: (peer: Attempt) => Message,
+  toPeer: (candidate: Candidate) => ClientAttempt | null,
+  success: (peer: ClientAttempt) => Message,
 ): Sentences {
-  const peers: Attempt[] = [];
+  const peers: ClientAttempt[] = [];
   for (const [index, candidate] of (candidates ?? []).entries()) {
     if (index === MAX_CANDIDATES || peers.length === MAX_PEERS) break;
     const peer = toPeer(candidate);
@@ -109,7 +112,7 @@ export function comparedWithPeer<Candidate>(
 }
 
 /** The most similar peer says the most: whatever it has in common with the failed attempts can't be the reason for their failure. */
-function mostSimilarPeer(failed: NonEmpty<Attempt>, peers: readonly Attempt[]): PeerComparison {
+function mostSimilarPeer(failed: NonEmpty<ClientAttempt>, peers: readonly ClientAttempt[]): PeerComparison {
   const failedTraits = traits.map((trait) => commonValue(failed.map(trait)));
   const spans = failed.flatMap(({ span }) => span ?? []);
   const failureSpan = spans.length > 0 ? spanOf(spans) : undefined;
@@ -126,11 +129,11 @@ function commonValue(values: readonly (Message | null | undefined)[]): Message |
 }
 
 /** Among equally similar peers, another instance of a service that failed is preferred. */
-function sameServiceFirst(peers: readonly Attempt[], failed: readonly Attempt[]): Attempt[] {
-  const clientIdOf = ({ client }: Attempt) => client?.id ?? null;
+function sameServiceFirst(peers: readonly ClientAttempt[], failed: readonly ClientAttempt[]): ClientAttempt[] {
+  const clientIdOf = ({ client }: ClientAttempt) => client?.id ?? null;
   const failedIds = failed.map(clientIdOf).filter((id) => !isGenericId(id));
   const failedServices = new Set(failedIds.map(serviceKey));
-  const isSameService = (peer: Attempt) => failedServices.has(serviceKey(clientIdOf(peer)));
+  const isSameService = (peer: ClientAttempt) => failedServices.has(serviceKey(clientIdOf(peer)));
   return [...peers.filter(isSameService), ...peers.filter((peer) => !isSameService(peer))];
 }
 
@@ -141,7 +144,7 @@ function otherTimeOf(peerSpan: Span | undefined, failureSpan: Span | undefined):
 }
 
 /** `failedTraits` has, for each of the `traits`, the value that all failed attempts share. */
-function compare(peer: Attempt, failedTraits: readonly (Message | null)[], otherTime: OtherTime | null): PeerComparison {
+function compare(peer: ClientAttempt, failedTraits: readonly (Message | null)[], otherTime: OtherTime | null): PeerComparison {
   const differences: Difference[] = [];
   let unknownTraits = 0;
   for (const [index, trait] of traits.entries()) {
@@ -167,7 +170,7 @@ function successSentence({ peer, otherTime, differences }: PeerComparison, predi
 }
 
 /** `it used IPv4, while client "a" used IPv6`. A missing login is left out, since the sentence before has stated it. */
-function differenceSentence({ differences }: PeerComparison, failed: NonEmpty<Attempt>, sharesClientId: boolean): Message | null {
+function differenceSentence({ differences }: PeerComparison, failed: NonEmpty<ClientAttempt>, sharesClientId: boolean): Message | null {
   const listed = differences.filter((difference) => !isMissingLogin(difference)).slice(0, MAX_DIFFERENCES);
   if (listed.length === 0) return null;
 
@@ -182,7 +185,7 @@ function isMissingLogin({ ofFailed }: Difference): boolean {
   return ofFailed === NO_LOGIN;
 }
 
-function nameOf({ client, host }: Attempt): Message {
+function nameOf({ client, host }: ClientAttempt): Message {
   return client === null ? message`host ${say.host(host)}` : say.client(client);
 }
 
@@ -192,11 +195,11 @@ function markedAsPeer(name: Message): Message {
 }
 
 /** The API version of the latest request of this client that the server answered without an error; null if there was none. */
-export function servedApi(
+export function lastSuccessfulApiVersion(
   model: Model,
   { client, server }: Pick<RequestInfo, 'client' | 'server'>,
   key: number,
-): NonNullable<Attempt['api']> | null {
+): NonNullable<ClientAttempt['api']> | null {
   const version = model.profiles.of(client)?.served?.get(server)?.get(key);
   return version === undefined ? null : { key, version };
 }
@@ -215,12 +218,17 @@ const servedProfiles = memoized(({ profiles }) => {
 /**
  * Compares the failed attempts with a client whose requests of the same API succeeded at the same listener. `failing` clients are excluded.
  */
-export function comparedWithServed(model: Model, failed: NonEmpty<Attempt>, apiKey: number, failing: readonly Client[]): Sentences {
+export function comparedWithSuccessfulClient(
+  model: Model,
+  failed: NonEmpty<ClientAttempt>,
+  apiKey: number,
+  failing: readonly Client[],
+): Sentences {
   const [{ server }] = failed;
   const excluded = new Set(failing);
   const toPeer = ({ client, principals }: Profile) => {
     const sender = { client, server, principal: onlyOne(principals) };
-    return excluded.has(client) ? null : { ...attemptOf(model, sender), api: servedApi(model, sender, apiKey) };
+    return excluded.has(client) ? null : { ...attemptOf(model, sender), api: lastSuccessfulApiVersion(model, sender, apiKey) };
   };
 
   const success = message`succeeded with ${say.api(apiKey)} at the same listener`;

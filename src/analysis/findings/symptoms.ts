@@ -3,24 +3,24 @@
 
 import type { FindingCode } from '../../contract/findings.ts';
 import { compareHarm } from './harm.ts';
-import type { Linked } from './link.ts';
+import type { LinkedFinding } from './link.ts';
 import type { About, Finding } from './rule.ts';
 
 /** These report that requests failed with an error, and nothing that followed from it. */
 const REFUSALS: ReadonlySet<FindingCode> = new Set(['records-refused', 'request-refused', 'right-missing', 'login-refused']);
 
 /** The symptom whose probable cause explains this finding too, such as the record on which a restarting consumer fails. */
-export function deeperSymptom({ symptoms }: Linked): Linked | undefined {
+export function deeperSymptom({ symptoms }: LinkedFinding): LinkedFinding | undefined {
   return symptoms.find(({ finding }) => finding.isProbableCauseDeeper && finding.probableCause);
 }
 
 /** The worst symptom in which a config turned this finding into failed requests, such as min.insync.replicas while a broker is down. */
-export function configSymptom(linked: Linked): Linked | undefined {
+export function configSymptom(linked: LinkedFinding): LinkedFinding | undefined {
   return informativeSymptoms(linked).find(({ rule, finding }) => REFUSALS.has(rule.code) && finding.harm && finding.showValuesOf?.length);
 }
 
 /** A symptom that needs a remedy of its own, such as a producer that stays stopped. */
-export function lastingSymptom(linked: Linked): Linked | undefined {
+export function lastingSymptom(linked: LinkedFinding): LinkedFinding | undefined {
   return allSymptoms(linked).find(({ rule }) => rule.outlastsCause);
 }
 
@@ -32,10 +32,10 @@ export interface ListedSymptoms {
 }
 
 /** The symptoms other than the {@link deeperSymptom}. */
-export function listedSymptoms(linked: Linked): ListedSymptoms {
+export function listedSymptoms(linked: LinkedFinding): ListedSymptoms {
   const deeper = deeperSymptom(linked);
   const symptoms = informativeSymptoms(linked).filter((each) => each !== deeper);
-  const isChange = ({ rule }: Linked) => rule.code === 'safety-lowered';
+  const isChange = ({ rule }: LinkedFinding) => rule.code === 'safety-lowered';
   return {
     effects: symptoms.filter((each) => !isChange(each)).map(({ finding }) => finding),
     changes: symptoms.filter(isChange).map(({ finding }) => finding),
@@ -43,7 +43,7 @@ export function listedSymptoms(linked: Linked): ListedSymptoms {
 }
 
 /** All symptoms, except refusals that only repeat the error codes of their cause. The worst comes first, and refusals win a tie. */
-function informativeSymptoms(linked: Linked): Linked[] {
+function informativeSymptoms(linked: LinkedFinding): LinkedFinding[] {
   const errorsOfCause = linked.finding.about.errors ?? [];
   const repeatsCause = ({ errors = [] }: About) => errors.length > 0 && errors.every((code) => errorsOfCause.includes(code));
 
@@ -53,6 +53,6 @@ function informativeSymptoms(linked: Linked): Linked[] {
   return [...refusals, ...others].sort((one, other) => compareHarm(one.finding.harm, other.finding.harm));
 }
 
-function allSymptoms({ symptoms }: Linked): Linked[] {
+function allSymptoms({ symptoms }: LinkedFinding): LinkedFinding[] {
   return symptoms.flatMap((symptom) => [symptom, ...allSymptoms(symptom)]);
 }

@@ -11,7 +11,7 @@ import type { Member } from '../model/members.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { STORE_NAMES } from '../model/store-names.ts';
 import { groupsOfFlow } from './consumers/consumer-groups.ts';
-import { wouldShow } from './coverage.ts';
+import { wouldShowTraffic } from './coverage.ts';
 
 // Decides whether a write, a read, a commit or a member may have existed although the model lacks it. Code must check this before it says
 // that there was none. This file covers the captured hosts: capture-point.ts says which those are, and coverage.ts at which times.
@@ -30,12 +30,12 @@ const STORES = {
 } as const;
 
 /** Whether some facts of a kind were dropped at a limit. It is unknown whose they were. */
-export function hasDropped({ limits }: Model, kind: keyof typeof STORES): boolean {
+export function hasDroppedAtLimit({ limits }: Model, kind: keyof typeof STORES): boolean {
   return STORES[kind].some((store) => limits.dropped.has(store));
 }
 
 /** Whose activity is in question. Without `group` and `clients`, it is anybody's. `clients` narrows a group to some of its members. */
-export interface Subject {
+export interface ActivitySubject {
   readonly topics?: readonly Topic[];
   readonly group?: Group;
   readonly clients?: readonly Client[];
@@ -52,11 +52,11 @@ export interface Subject {
  */
 export type BlindSpot = 'limit' | 'topic-id' | 'group' | 'fetch-session' | 'unread';
 
-export type Activity = 'writes' | 'reads' | 'commits';
+export type ActivityKind = 'writes' | 'reads' | 'commits';
 
 /** Why the model may lack this activity of the subject, given that it has none. Null if it is safe to say that there was none. */
-export function blindSpotOf(model: Model, activity: Activity, subject: Subject): BlindSpot | null {
-  if (hasDropped(model, activity)) return 'limit';
+export function blindSpotOf(model: Model, activity: ActivityKind, subject: ActivitySubject): BlindSpot | null {
+  if (hasDroppedAtLimit(model, activity)) return 'limit';
   if (activity === 'commits') return blindSpotOfCommits(model, subject);
 
   const { group, topics = [] } = subject;
@@ -72,7 +72,7 @@ export function blindSpotOf(model: Model, activity: Activity, subject: Subject):
 }
 
 /** Null if the question is about any client. */
-function clientsOfSubject(model: Model, { clients, group }: Subject): readonly Client[] | null {
+function clientsOfSubject(model: Model, { clients, group }: ActivitySubject): readonly Client[] | null {
   if (clients) return clients;
   return group ? clientsOf(model, group) : null;
 }
@@ -102,7 +102,7 @@ const sampleFlows = memoized((model) => groupBy(onePerKindOfTopic(flowsOf(model)
 
 export const hasUnreadTraffic = memoized((model) => unreadData(model).some(hidesTraffic));
 
-function blindSpotOfCommits(model: Model, { group, topics = [] }: Subject): BlindSpot | null {
+function blindSpotOfCommits(model: Model, { group, topics = [] }: ActivitySubject): BlindSpot | null {
   if (group && hasPossibleAlias(topics, offsetsByGroup(model).get(group) ?? [])) return 'topic-id';
 
   const members = group ? membersOf(model, group) : [];
@@ -113,8 +113,8 @@ function blindSpotOfCommits(model: Model, { group, topics = [] }: Subject): Blin
 }
 
 /** A member commits on its connection to the coordinator, so only packets that are missing there matter. */
-export function wouldShowCommitsOf(model: Model, { request, lastRequest }: Member): boolean {
-  return [request, lastRequest].every((place) => wouldShow(model, place, request.sentAt, lastRequest.answeredAt));
+export function wouldShowCommitsOf(model: Model, { firstRequest: request, lastRequest }: Member): boolean {
+  return [request, lastRequest].every((place) => wouldShowTraffic(model, place, request.sentAt, lastRequest.answeredAt));
 }
 
 const clientsByGroup = memoized(() => new Map<Group, Client[]>());
@@ -123,8 +123,8 @@ const clientsByGroup = memoized(() => new Map<Group, Client[]>());
 function clientsOf(model: Model, group: Group): Client[] {
   return getOrCreate(clientsByGroup(model), group, () => {
     const requests = [
-      ...membersOf(model, group).flatMap(({ request, lastRequest }) => [request, lastRequest]),
-      ...(offsetsByGroup(model).get(group) ?? []).flatMap(({ committer }) => committer ?? []),
+      ...membersOf(model, group).flatMap(({ firstRequest: request, lastRequest }) => [request, lastRequest]),
+      ...(offsetsByGroup(model).get(group) ?? []).flatMap(({ lastCommit: committer }) => committer ?? []),
     ];
     return [...new Set(requests.map(({ client }) => client))];
   });
@@ -141,7 +141,7 @@ function mayHaveUnattributedReads(model: Model, group: Group, topics: readonly T
   const isOnlyOfGroup = (flow: Flow) => flow.group === group && groupsOfFlow(model, flow).length === 1;
   if (readsOfItsClients.some((flow) => isOfTopics(flow) && !isOnlyOfGroup(flow))) return true;
 
-  const areMembersKnown = membersOf(model, group).length > 0 && !hasDropped(model, 'members');
+  const areMembersKnown = membersOf(model, group).length > 0 && !hasDroppedAtLimit(model, 'members');
   if (areMembersKnown) return false;
 
   // Any consumer without a known group may be one of the unknown members.
@@ -157,5 +157,5 @@ const clientsInGroups = memoized((model) => new Set(Array.from(model.groups.memb
 
 /** For a consumer whose reads have no known group: whether its group may be in the capture all the same. */
 export function mayHaveGroupOf(model: Model, client: Client): boolean {
-  return clientsInGroups(model).has(client) || hasDropped(model, 'members') || hasDropped(model, 'commits');
+  return clientsInGroups(model).has(client) || hasDroppedAtLimit(model, 'members') || hasDroppedAtLimit(model, 'commits');
 }

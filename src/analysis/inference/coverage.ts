@@ -6,11 +6,19 @@ import { elapsed, spanOf } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { message } from '../../wording/message.ts';
-import { type Connection, carriesKafka, oriented, pathFacts, peerHost, tcpConnections, unreadData } from '../entities/connections.ts';
+import {
+  type CapturedConnection,
+  carriesKafka,
+  pathFacts,
+  peerHost,
+  tcpConnections,
+  unreadData,
+  withCorrectSides,
+} from '../entities/connections.ts';
 import type { Hole } from '../model/holes.ts';
 import { type Model, memoized } from '../model/model.ts';
-import { SILENCE_MILLIS, type Silence } from '../model/servers.ts';
-import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
+import { type ResponseSilence, SILENCE_MILLIS } from '../model/servers.ts';
+import { type EpochInterval, IntervalIndex, interval, middleOf } from './intervals.ts';
 
 // Says what the capture would have shown, and what it may have missed. Three terms are used below:
 //
@@ -19,7 +27,7 @@ import { type Interval, Intervals, interval, middleOf } from './intervals.ts';
 // - An extract is a capture that kafka-dissect wrote itself. It has selected messages, without the original TCP headers.
 
 /** A server or, if `endpoint` is set, one client connection to that server. A {@link RequestInfo} can be passed as its connection. */
-export interface Place {
+export interface ServerOrConnection {
   readonly server: Server;
   readonly endpoint?: string;
 }
@@ -35,7 +43,7 @@ const TOUCH_MILLIS = 0.001;
  *   that would have happened repeatedly.
  * - For a connection: in addition, no byte is missing in either direction.
  */
-export function wouldShow(model: Model, { server, endpoint }: Place, from: PacketTime, to: PacketTime | null): boolean {
+export function wouldShowTraffic(model: Model, { server, endpoint }: ServerOrConnection, from: PacketTime, to: PacketTime | null): boolean {
   const span = interval(from, to ?? model.capture.end, -TOUCH_MILLIS, -TOUCH_MILLIS);
   const uncaptured = uncapturedPeriods(model).get(server);
   if (uncaptured === undefined || uncaptured.findLast(span) !== undefined) return false;
@@ -63,7 +71,8 @@ export const lacksPureAcks = memoized((model) => {
   if (!wouldShowClosing(model)) return true;
 
   // A completed handshake ends with a pure ACK, but a capture of failed attempts rightly has none.
-  const hasCompletedHandshake = ({ attempts, clientBytes, isOneWay }: Connection) => attempts > 0 && clientBytes > 0 && !isOneWay;
+  const hasCompletedHandshake = ({ synCount: attempts, clientBytes, isOneWay }: CapturedConnection) =>
+    attempts > 0 && clientBytes > 0 && !isOneWay;
   return connections.some(hasCompletedHandshake);
 });
 
@@ -77,14 +86,14 @@ const pathsByServer = memoized((model) => groupBy(pathFacts(model), ({ server })
 const oneWayPaths = memoized((model) => {
   if (!hasTcpHeaders(model)) return new Set<string>();
   const oneWay = pathFacts(model).filter(({ toServer, toClient }) => !toServer.isSeen || !toClient.isSeen);
-  return new Set(oneWay.map((path) => oriented(model, path)).map((path) => `${peerHost(path)} ${path.server}`));
+  return new Set(oneWay.map((path) => withCorrectSides(model, path)).map((path) => `${peerHost(path)} ${path.server}`));
 });
 
 /**
  * Whether the capture may have only one direction of an established connection. It then can't show that a side sent nothing, or closed
  * first. Where a connection has too few packets to tell, its path decides.
  */
-export function lacksOneDirection(model: Model, connection: Connection): boolean {
+export function lacksOneDirection(model: Model, connection: CapturedConnection): boolean {
   const { isOneWay, outcome, server } = connection;
   if (isOneWay) return true;
 
@@ -142,7 +151,7 @@ export function millisCapturedAfter(model: Model, server: Server, at: PacketTime
 }
 
 /** Given the first or last packet of a capture, returns it if another capture was running at that time, and otherwise null. */
-export function ifWithinAnother({ connections }: Model, at: PacketPosition): PacketPosition | null {
+export function ifDuringAnotherCapture({ connections }: Model, at: PacketPosition): PacketPosition | null {
   return connections.captureSpans.some(({ first, last }) => elapsed(first, at) > 0 && elapsed(at, last) > 0) ? at : null;
 }
 
@@ -156,9 +165,9 @@ export const lacksPackets = memoized((model) =>
   unreadData(model).some(({ reason, diagnostic }) => reason === 'not-captured' && PACKET_LOSS_CODES.has(diagnostic)),
 );
 
-const indexedHoles = memoized(() => new Map<readonly Hole[], Intervals<Hole>>());
+const indexedHoles = memoized(() => new Map<readonly Hole[], IntervalIndex<Hole>>());
 
-function hasHole(model: Model, endpoint: string, server: Server, span: Interval): boolean {
+function hasHole(model: Model, endpoint: string, server: Server, span: EpochInterval): boolean {
   const holes = model.connections.holes.of(endpoint, server);
   if (holes.length === 0) return false;
 
@@ -166,8 +175,8 @@ function hasHole(model: Model, endpoint: string, server: Server, span: Interval)
   return index.findLast(span) !== undefined;
 }
 
-function indexHoles(holes: readonly Hole[]): Intervals<Hole> {
-  return new Intervals(holes, ({ from, to }) => interval(from, to));
+function indexHoles(holes: readonly Hole[]): IntervalIndex<Hole> {
+  return new IntervalIndex(holes, ({ from, to }) => interval(from, to));
 }
 
 /** For each server that ever responded, the periods in which its traffic was not captured. */
@@ -177,16 +186,16 @@ export const uncapturedPeriods = memoized((model) => {
   const lateRequests = Array.from(connections.late.values(), ({ request }) => request);
   const lateRequestsByServer = groupBy(lateRequests, ({ server }) => server);
 
-  const uncaptured = new Map<Server, Intervals<Interval>>();
+  const uncaptured = new Map<Server, IntervalIndex<EpochInterval>>();
   for (const [server, silences] of groupBy(servers.silences(), (silence) => silence.server)) {
     if (servers.of(server).lastResponse === null) continue;
 
     const holes = indexHoles(connectionsWithHoles.get(server)?.flatMap((connection) => connection.holes) ?? []);
-    const waits = new Intervals(lateRequestsByServer.get(server) ?? [], ({ sentAt, answeredAt }) => interval(sentAt, answeredAt));
+    const waits = new IntervalIndex(lateRequestsByServer.get(server) ?? [], ({ sentAt, answeredAt }) => interval(sentAt, answeredAt));
     const missedPeriods = silences
       .filter((silence) => wasMissedByCapture(model, silence, holes, waits))
       .map(({ from, to }) => interval(from, to));
-    uncaptured.set(server, new Intervals([...missedPeriods, ...periodsOutsideCapture(model, server)], (period) => period));
+    uncaptured.set(server, new IntervalIndex([...missedPeriods, ...periodsOutsideCapture(model, server)], (period) => period));
   }
   return uncaptured;
 });
@@ -195,7 +204,12 @@ export const uncapturedPeriods = memoized((model) => {
  * If a long time without responses from a server contains a TCP gap, the capture missed that period (a rotated file may be missing, for
  * example). The exception is a request that waited through it for a late response, which proves that the server really was silent.
  */
-function wasMissedByCapture({ capture }: Model, { from, to }: Silence, holes: Intervals<Hole>, waits: Intervals<RequestInfo>): boolean {
+function wasMissedByCapture(
+  { capture }: Model,
+  { from, to }: ResponseSilence,
+  holes: IntervalIndex<Hole>,
+  waits: IntervalIndex<RequestInfo>,
+): boolean {
   const [start, end] = interval(from ?? capture.start, to ?? capture.end);
   const isLong = (end - start) * 1000 >= SILENCE_MILLIS;
   const middle = middleOf([start, end]);
@@ -203,9 +217,9 @@ function wasMissedByCapture({ capture }: Model, { from, to }: Silence, holes: In
 }
 
 /** The time until `SILENCE_MILLIS` before the capture of a server began, and the time from `SILENCE_MILLIS` after it ended. */
-function periodsOutsideCapture(model: Model, server: Server): Interval[] {
+function periodsOutsideCapture(model: Model, server: Server): EpochInterval[] {
   const span = capturedSpans(model).get(server);
-  const periods: Interval[] = [];
+  const periods: EpochInterval[] = [];
   if (span?.first) periods.push(interval(null, span.first, 0, -SILENCE_MILLIS));
   if (span?.last) periods.push(interval(span.last, null, -SILENCE_MILLIS, 0));
   return periods;
@@ -223,7 +237,7 @@ const capturedSpans = memoized((model) => {
     const firstFile = captureSpans[traffic.first.capture] ?? traffic;
     const lastFile = captureSpans[traffic.last.capture] ?? traffic;
     const { first, last } = spanOf([traffic, firstFile, lastFile]);
-    spans.set(server, { first: ifWithinAnother(model, first), last: ifWithinAnother(model, last) });
+    spans.set(server, { first: ifDuringAnotherCapture(model, first), last: ifDuringAnotherCapture(model, last) });
   }
   return spans;
 });

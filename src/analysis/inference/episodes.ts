@@ -13,7 +13,7 @@ export interface Timed {
 }
 
 /** Splits items that are sorted by time into runs, wherever the gap between them exceeds `pauseMillis`. */
-export function runsOf<Item extends Timed>(items: readonly Item[], pauseMillis: number): NonEmpty<Item>[] {
+export function runsBetweenPauses<Item extends Timed>(items: readonly Item[], pauseMillis: number): NonEmpty<Item>[] {
   const runs: NonEmpty<Item>[] = [];
   // Times are relative to the start of the first item.
   let runEndMillis = Number.NEGATIVE_INFINITY;

@@ -7,10 +7,10 @@ import { RECOVERY_MILLIS } from '../../request/timings.ts';
 import { tcpConnections } from '../entities/connections.ts';
 import type { Model } from '../model/model.ts';
 import { wouldShowClosing } from './coverage.ts';
-import { epochSeconds, type Interval, interval } from './intervals.ts';
+import { type EpochInterval, epochSeconds, interval } from './intervals.ts';
 
 export interface FileBreaks {
-  readonly periods: readonly Interval[];
+  readonly periods: readonly EpochInterval[];
   /** Whether the breaks account for all TCP gaps. */
   readonly explainsGaps: boolean;
 }
@@ -21,7 +21,7 @@ export function fileBreaks(model: Model, gapCount: number): FileBreaks | null {
   if (pauses.length === 0) return null;
 
   const gapPeriods = [...model.connections.holes.connections()].flatMap((each) => each.holes).map(({ from, to }) => interval(from, to));
-  const hidesData = (pause: Interval) => {
+  const hidesData = (pause: EpochInterval) => {
     if (gapCount === 0) return false;
     // The times of gaps are known only for decoded connections. Without them, any long pause of an open connection is suspect.
     if (gapPeriods.length === 0) return isLong(pause) && countOpen(model, pause) > 0;
@@ -32,32 +32,32 @@ export function fileBreaks(model: Model, gapCount: number): FileBreaks | null {
 
   // A break leaves at most one gap in each direction of a connection.
   const maxGapsFromBreaks = 2 * sumOf(periods, (period) => countOpen(model, period));
-  const isAtBreak = (gap: Interval) => periods.some((period) => overlaps(gap, period));
+  const isAtBreak = (gap: EpochInterval) => periods.some((period) => overlaps(gap, period));
   return { periods, explainsGaps: gapCount <= maxGapsFromBreaks && gapPeriods.every(isAtBreak) };
 }
 
-function overlaps([start, end]: Interval, [from, to]: Interval): boolean {
+function overlaps([start, end]: EpochInterval, [from, to]: EpochInterval): boolean {
   return start < to && end > from;
 }
 
 /** Active clients don't all pause for this long. */
-function isLong([from, to]: Interval): boolean {
+function isLong([from, to]: EpochInterval): boolean {
   return (to - from) * 1000 >= RECOVERY_MILLIS;
 }
 
-function countOpen(model: Model, pause: Interval): number {
+function countOpen(model: Model, pause: EpochInterval): number {
   return tcpConnections(model).filter(({ first, ended }) => overlaps(interval(first, ended), pause)).length;
 }
 
 /** Whether a connection vanishes without a close or appears without a handshake at the pause, while no other one goes on. */
-function cutsConnections(model: Model, pause: Interval): boolean {
+function cutsConnections(model: Model, pause: EpochInterval): boolean {
   if (!wouldShowClosing(model)) return false;
 
   const connections = tcpConnections(model);
   if (connections.some(({ first, last }) => overlaps(interval(first, last), pause))) return false;
 
   const [pauseStart, pauseEnd] = pause;
-  return connections.some(({ attempts: synCount, first, last, ended }) => {
+  return connections.some(({ synCount, first, last, ended }) => {
     const vanishes = ended === null && isNear(last, pauseStart);
     const appears = synCount === 0 && isNear(first, pauseEnd);
     return vanishes || appears;

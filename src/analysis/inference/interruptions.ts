@@ -14,8 +14,8 @@ import { connectionOf, tcpConnections } from '../entities/connections.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { instantAt } from '../model/series.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
-import { capturedUntil, ifWithinAnother, uncapturedPeriods, wouldShowClosing } from './coverage.ts';
-import { ALL_TIME, epochSeconds, type Interval, Intervals, middleOf } from './intervals.ts';
+import { capturedUntil, ifDuringAnotherCapture, uncapturedPeriods, wouldShowClosing } from './coverage.ts';
+import { ALL_TIME, type EpochInterval, epochSeconds, IntervalIndex, middleOf } from './intervals.ts';
 
 /**
  * Until when a request is known to have had no response. Only its own capture counts, since a simultaneous one may have another clock. If
@@ -42,7 +42,7 @@ function endOfWait(model: Model, server: Server, lastSeen: PacketTime, capture: 
 
   // The end of the request's own file counts only among simultaneous captures. A rotated file is continued by the next one.
   const fileEnd = model.connections.captureSpans[capture]?.last;
-  if (fileEnd && ifWithinAnother(model, fileEnd) !== null) return fileEnd;
+  if (fileEnd && ifDuringAnotherCapture(model, fileEnd) !== null) return fileEnd;
   return capturedUntil(model, server);
 }
 
@@ -52,29 +52,29 @@ export function interruptionAfter(model: Model, server: Server, time: PacketTime
 }
 
 /** The periods in which nothing at all was captured, although there was traffic or probably was. */
-export function interruptionsOfCapture(model: Model): Interval[] {
+export function interruptionsOfCapture(model: Model): EpochInterval[] {
   return [...provenInterruptions(model).ofAllServers, ...likelyInterruptions(model)];
 }
 
 /** The next interruption for this server, and the next one for all servers. */
-function nextProvenInterruptions(model: Model, server: Server, time: PacketTime): Interval[] {
+function nextProvenInterruptions(model: Model, server: Server, time: PacketTime): EpochInterval[] {
   const { byServer, ofAllServers } = provenInterruptions(model);
   return [firstEndingAfter(byServer.get(server) ?? [], time), firstEndingAfter(ofAllServers, time)].filter((period) => period !== null);
 }
 
-function firstEndingAfter(sortedPeriods: readonly Interval[], time: PacketTime): Interval | null {
+function firstEndingAfter(sortedPeriods: readonly EpochInterval[], time: PacketTime): EpochInterval | null {
   const seconds = epochSeconds(time);
   const endedCount = countWhile(sortedPeriods, ([, to]) => to <= seconds);
   return sortedPeriods[endedCount] ?? null;
 }
 
-function earliestStart(periods: readonly Interval[]): Instant | null {
+function earliestStart(periods: readonly EpochInterval[]): Instant | null {
   return periods.length === 0 ? null : instantAt(Math.min(...periods.map(([from]) => from)));
 }
 
 /** All lists are in order of time. */
 const provenInterruptions = memoized((model) => {
-  const byServer = new Map<Server, Interval[]>();
+  const byServer = new Map<Server, EpochInterval[]>();
   for (const [server, periods] of uncapturedPeriods(model)) {
     // A period with an infinite end lies before or after the capture, and doesn't interrupt it.
     const innerPeriods = periods.overlapping(ALL_TIME).filter((period) => period.every(Number.isFinite));
@@ -82,7 +82,7 @@ const provenInterruptions = memoized((model) => {
   }
 
   // If one server's traffic was missed while nothing at all was captured, the capture of every server was interrupted.
-  const ofAnyServer = new Intervals([...byServer.values()].flat(), (period) => period);
+  const ofAnyServer = new IntervalIndex([...byServer.values()].flat(), (period) => period);
   const ofAllServers = model.connections.watched.pauses().filter((pause) => ofAnyServer.findLast(middleOf(pause)) !== undefined);
   return { byServer, ofAllServers };
 });
@@ -97,8 +97,8 @@ const likelyInterruptions = memoized((model) => {
 });
 
 /** Several connections appear without a handshake right after the pause. A single one may have been idle since before the capture. */
-function pausesHidingHandshakes(model: Model): Interval[] {
-  const withoutHandshake = tcpConnections(model).filter(({ attempts }) => attempts === 0);
+function pausesHidingHandshakes(model: Model): EpochInterval[] {
+  const withoutHandshake = tcpConnections(model).filter(({ synCount: attempts }) => attempts === 0);
   const startTimes = withoutHandshake.map(({ first }) => epochSeconds(first)).sort((one, other) => one - other);
   const countBefore = (seconds: number) => countWhile(startTimes, (start) => start < seconds);
 
@@ -109,12 +109,12 @@ function pausesHidingHandshakes(model: Model): Interval[] {
 }
 
 /** Connections with requests in flight vanish at the pause, at several brokers that respond afterwards. A single broker may be at fault. */
-function pausesHidingCloses(model: Model): Interval[] {
+function pausesHidingCloses(model: Model): EpochInterval[] {
   const { unanswered, watched } = model.connections;
   const inFlight = unanswered.all().filter(({ request }) => request.responseState === 'in-flight');
   const connections = unique(inFlight, ({ request }) => connectionOf(model, request)).filter((connection) => connection !== undefined);
 
-  const brokersByPause = new Map<Interval, Set<Broker>>();
+  const brokersByPause = new Map<EpochInterval, Set<Broker>>();
   for (const { last, server, broker } of connections) {
     const pause = firstEndingAfter(watched.pauses(), last);
     if (pause === null) continue;
@@ -126,6 +126,6 @@ function pausesHidingCloses(model: Model): Interval[] {
 }
 
 /** A server that never responds again may be frozen, which also silences its clients. */
-function respondsAfter({ servers }: Model, server: Server, [, to]: Interval): boolean {
+function respondsAfter({ servers }: Model, server: Server, [, to]: EpochInterval): boolean {
   return epochSeconds(servers.of(server).lastResponse) >= to;
 }

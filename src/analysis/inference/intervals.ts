@@ -1,16 +1,16 @@
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 
 /** Seconds since 1970. Both ends are inclusive, and either may be infinite. */
-export type Interval = readonly [from: number, to: number];
+export type EpochInterval = readonly [from: number, to: number];
 
-export const ALL_TIME: Interval = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
+export const ALL_TIME: EpochInterval = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
 
 /** An end that is null or has no timestamp becomes infinite. `millisBefore` and `millisAfter` widen the interval. */
-export function interval(from: PacketTime | null, to: PacketTime | null, millisBefore = 0, millisAfter = 0): Interval {
+export function interval(from: PacketTime | null, to: PacketTime | null, millisBefore = 0, millisAfter = 0): EpochInterval {
   return [epochSeconds(from) - millisBefore / 1000, epochSeconds(to, Number.POSITIVE_INFINITY) + millisAfter / 1000];
 }
 
-/** A time in the unit of an {@link Interval}. By default, an unknown time is before all others. */
+/** A time in the unit of an {@link EpochInterval}. By default, an unknown time is before all others. */
 export function epochSeconds(time: PacketTime | null, ifUnknown = Number.NEGATIVE_INFINITY): number {
   return time === null || Number.isNaN(time.seconds) ? ifUnknown : time.seconds + time.nanos / 1e9;
 }
@@ -19,11 +19,11 @@ export function epochSeconds(time: PacketTime | null, ifUnknown = Number.NEGATIV
  * Finds the items that overlap an interval in logarithmic time: an interval tree over a sorted array (Cormen et al., 3rd edition, section
  * 14.3). The middle entry of each range of the array is the root of a subtree, and the two halves are its children.
  */
-export class Intervals<Item> {
+export class IntervalIndex<Item> {
   /** Sorted by start. `maxEnd` is the latest end in the entry's subtree. */
-  readonly #entries: { readonly item: Item; readonly span: Interval; maxEnd: number }[];
+  readonly #entries: { readonly item: Item; readonly span: EpochInterval; maxEnd: number }[];
 
-  constructor(items: Iterable<Item>, intervalOf: (item: Item) => Interval) {
+  constructor(items: Iterable<Item>, intervalOf: (item: Item) => EpochInterval) {
     this.#entries = Array.from(items, (item) => ({ item, span: intervalOf(item), maxEnd: 0 }));
     // The difference of two infinite starts is NaN.
     this.#entries.sort((one, other) => one.span[0] - other.span[0] || 0);
@@ -31,7 +31,7 @@ export class Intervals<Item> {
   }
 
   /** Of the items that overlap an interval and pass a test, the one that began last. */
-  findLast([from, to]: Interval, test: (item: Item) => boolean = () => true): Item | undefined {
+  findLast([from, to]: EpochInterval, test: (item: Item) => boolean = () => true): Item | undefined {
     const search = (low: number, high: number): Item | undefined => {
       const middle = (low + high) >>> 1;
       const entry = low < high ? this.#entries[middle] : undefined;
@@ -48,7 +48,7 @@ export class Intervals<Item> {
   }
 
   /** The items that overlap an interval, sorted by start. */
-  overlapping(span: Interval): Item[] {
+  overlapping(span: EpochInterval): Item[] {
     const found: Item[] = [];
     // A test that never passes makes the search visit every overlapping item, the latest first.
     this.findLast(span, (item) => {
@@ -68,6 +68,6 @@ export class Intervals<Item> {
   }
 }
 
-export function middleOf([from, to]: Interval): Interval {
+export function middleOf([from, to]: EpochInterval): EpochInterval {
   return [(from + to) / 2, (from + to) / 2];
 }

@@ -1,5 +1,6 @@
 import { groupBy } from '../../base/collections.ts';
-import { byTime, type Point } from '../model/series.ts';
+import { byTime } from '../model/series.ts';
+import type { Point } from '../model/thinning.ts';
 
 /** A shorter rise is a burst. */
 export const MIN_RISE_SECONDS = 10;
@@ -24,7 +25,7 @@ export function heightOf({ from, peak }: Rise): number {
 }
 
 /** Whether a rise is more than the effect of interpolation, by which each of its ends can be off by `error`. */
-export function exceedsError(rise: Rise, error: number): boolean {
+export function exceedsInterpolationError(rise: Rise, error: number): boolean {
   return heightOf(rise) > 2 * error;
 }
 
@@ -107,7 +108,7 @@ function isGradual(slope: readonly Point[], riseSeconds: number, margin: number)
  * Adds up several series, with a point at every time at which any of them has one. Before its first point, a series counts with its first
  * value.
  */
-export function summed(series: readonly (readonly Point[])[]): Point[] {
+export function sumOfSeries(series: readonly (readonly Point[])[]): Point[] {
   const deltas: Point[] = [];
   for (const points of series) {
     let previousValue = points[0]?.value ?? 0;

@@ -2,7 +2,8 @@ import { MAX_CHART_SERIES } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Server } from '../../request/server.ts';
 import { CoarseLatency } from './coarse-latency.ts';
-import { Counter, Resolution } from './series.ts';
+import { Counter } from './counter.ts';
+import { Resolution } from './resolution.ts';
 
 /** The maximum number of intervals on the time axis of the report. */
 export const AXIS_INTERVALS = 128;
@@ -54,7 +55,7 @@ class SeriesMap<Key, Series> extends Map<Key | typeof OTHERS, Series> {
     this.#create = create;
   }
 
-  of(requestedKey: Key): Series {
+  ensure(requestedKey: Key): Series {
     const key = this.size < MAX_CHART_SERIES || this.has(requestedKey) ? requestedKey : OTHERS;
     if (!this.has(key)) this.set(key, this.#create());
     return this.get(key) as Series;
@@ -62,7 +63,7 @@ class SeriesMap<Key, Series> extends Map<Key | typeof OTHERS, Series> {
 }
 
 /** Time series for the charts of `report`. No rule needs them, so other commands don't collect them. */
-export class Activity {
+export class ChartActivity {
   /** The earliest request and the latest response. */
   start: PacketPosition | null = null;
   end: PacketPosition | null = null;

@@ -49,7 +49,7 @@ class Identities<Key> extends BoundedMap<Key, SeenIds> {
     );
   }
 
-  seen(key: Key, id: string, request: RequestInfo): void {
+  recordId(key: Key, id: string, request: RequestInfo): void {
     const seenIds = this.get(key) ?? { ids: [], latest: id, alternates: false };
     const wasSeenBefore = seenIds.ids.some((each) => each.id === id);
     if (wasSeenBefore) {

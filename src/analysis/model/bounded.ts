@@ -50,7 +50,7 @@ export class Limits {
     return new Limits(this.heap);
   }
 
-  drop(what: string, count = 1): void {
+  countDropped(what: string, count = 1): void {
     this.dropped.set(what, (this.dropped.get(what) ?? 0) + count);
   }
 }
@@ -118,7 +118,7 @@ export class Budget {
 
     const fits = this.#capacity.fits(1, priority);
     if (fits) this.#capacity.take(cost, priority);
-    else if (priority !== 'unrelated') this.#limits.drop(this.#what);
+    else if (priority !== 'unrelated') this.#limits.countDropped(this.#what);
     return fits;
   }
 
@@ -127,9 +127,9 @@ export class Budget {
   }
 
   /** Releases the cost of dropped entries, and reports their number. */
-  dropped(cost: number, count = 1, priority: Priority = 'context'): void {
+  releaseDropped(cost: number, count = 1, priority: Priority = 'context'): void {
     this.release(cost);
-    if (priority !== 'unrelated' && count > 0) this.#limits.drop(this.#what, count);
+    if (priority !== 'unrelated' && count > 0) this.#limits.countDropped(this.#what, count);
   }
 }
 
@@ -204,7 +204,7 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
   }
 
   /** Says which entries are in use. By default, it is those with a `request` whose client is connected. */
-  keeping(isInUse: (value: Value, key: Key) => boolean): this {
+  keepWhile(isInUse: (value: Value, key: Key) => boolean): this {
     this.#isInUse = isInUse;
     return this;
   }
@@ -291,7 +291,7 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     this.delete(key);
     if (priority === 'unrelated') return;
     this.#hasEvicted = true;
-    this.#limits.drop(this.#what);
+    this.#limits.countDropped(this.#what);
   }
 
   #prioritizedPartOf(value: Value): PrioritizedEntry {
@@ -333,7 +333,7 @@ export abstract class Store {
 
   /** A list of past events. None counts as in use, so the oldest are evicted even if their clients are still connected. */
   protected list<Item>(what: string, maxEntries: number, textOf?: (item: Item) => number): BoundedList<Item> {
-    return new BoundedList(this.limits, what, maxEntries, textOf).keeping(() => false);
+    return new BoundedList(this.limits, what, maxEntries, textOf).keepWhile(() => false);
   }
 
   protected budget(what: string, size: number, unitBytes?: number, dropEnded?: () => void): Budget {

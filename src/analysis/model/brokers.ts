@@ -9,7 +9,7 @@ import { LocalProxies } from './local-proxies.ts';
 const LOCALHOST = ['127.0.0.1', '::1'];
 
 /** A listener as Metadata, DescribeCluster or the controller advertises it. */
-export interface Listener {
+export interface BrokerListener {
   /** Null in Metadata 0 and 1. */
   readonly clusterId: string | null;
   readonly nodeId: number;
@@ -72,21 +72,21 @@ export class Brokers extends Store implements Topology {
   /** By address, the nodes that Metadata responses have listed together with it, and that therefore have a listener of the same name. */
   readonly #listedWith = this.map<string, Set<number>>('listeners', MAX_BROKER_ADDRESSES);
   readonly #listedBudget = this.budget('listeners', MAX_BROKER_ADDRESSES);
-  #lastAdvertised: readonly Listener[] = [];
+  #lastAdvertised: readonly BrokerListener[] = [];
   #firstNodeId: number | undefined;
   /** Whether more than one node id was advertised. */
   hasSeveralNodes = false;
 
   /** Records the listeners of one message. Most messages repeat those of the one before. */
-  advertised(listeners: readonly Listener[]): void {
+  recordListeners(listeners: readonly BrokerListener[]): void {
     const last = this.#lastAdvertised;
-    if (listeners.length === last.length && listeners.every((each, index) => isSameListener(each, last[index] as Listener))) return;
+    if (listeners.length === last.length && listeners.every((each, index) => isSameListener(each, last[index] as BrokerListener))) return;
 
     this.#lastAdvertised = listeners;
     for (const listener of listeners) this.#addListener(listener);
   }
 
-  #addListener({ clusterId, nodeId, host, port }: Listener): void {
+  #addListener({ clusterId, nodeId, host, port }: BrokerListener): void {
     if (clusterId !== null) this.clusterIds.set(clusterId, true);
     this.#firstNodeId ??= nodeId;
     this.hasSeveralNodes ||= nodeId !== this.#firstNodeId;
@@ -110,7 +110,7 @@ export class Brokers extends Store implements Topology {
   }
 
   /** Records the brokers of a Metadata response, and returns all nodes that are known to have the listener on which it was sent. */
-  listedTogether(addresses: readonly string[], nodeIds: readonly number[]): ReadonlySet<number> {
+  recordListedTogether(addresses: readonly string[], nodeIds: readonly number[]): ReadonlySet<number> {
     // Addresses that are listed together share one set.
     const listedNodeIds = addresses.map((address) => this.#listedWith.get(address)).find(Boolean) ?? new Set<number>();
     for (const address of addresses) if (this.#listedWith.get(address) !== listedNodeIds) this.#listedWith.set(address, listedNodeIds);
@@ -119,7 +119,7 @@ export class Brokers extends Store implements Topology {
   }
 
   /** Records a controller that DescribeCluster lists (KIP-919). */
-  noteController({ clusterId, nodeId, host, port }: Listener): void {
+  recordController({ clusterId, nodeId, host, port }: BrokerListener): void {
     const addresses = ipAddressesOf(host).map((ip) => endpointOf(ip, port));
     for (const key of [...addresses, `${nodeId}:${port}`]) this.#controllers.set(key, nodeOf(clusterId, nodeId));
   }
@@ -129,7 +129,7 @@ export class Brokers extends Store implements Topology {
   }
 
   /** Records that a server reported this cluster id, or accepted a request that contains it. */
-  noteClusterOf(server: Server, clusterId: string): void {
+  recordClusterId(server: Server, clusterId: string): void {
     this.clusterIds.set(clusterId, true);
     this.#clusterIdByServer.set(server, clusterId);
   }
@@ -162,13 +162,13 @@ export class Brokers extends Store implements Topology {
   }
 
   /** Records that a server returned the configs of a broker. A broker describes only its own configs (`ConfigHelper`). */
-  noteDescribedConfigs(server: Server, nodeId: string): void {
+  recordDescribedConfigs(server: Server, nodeId: string): void {
     const node = this.#byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#controllers.get(`${nodeId}:${server.port}`);
     if (node !== undefined && !this.#byDescribedConfigs.has(server)) this.#byDescribedConfigs.set(server, node);
   }
 
   /** The stated node of a server. Later messages may change the answer, so call this in queries, not while reading. */
-  of(server: Server): BrokerIdentity {
+  statedIdentityOf(server: Server): BrokerIdentity {
     const node = this.#statedNode(server);
     if (node === undefined) return unidentified(server);
     if (node.clusterId !== null) return node;
@@ -177,7 +177,7 @@ export class Brokers extends Store implements Topology {
     return this.#byNodeAndHost.get(`${node.nodeId} ${server.host}`) ?? node;
   }
 
-  noteServedRecords(server: Server): void {
+  markAsServingRecords(server: Server): void {
     const recordedNode = this.#recordServers.get(server);
     const node = recordedNode ?? this.#byAddress.get(server.address) ?? null;
     if (node !== recordedNode) this.#recordServers.set(server, node);
@@ -205,7 +205,7 @@ export class Brokers extends Store implements Topology {
    * name, or an additional listener on a node's host. A proxy or a WarpStream agent handles such requests for any leader, and so isn't
    * identified as a node.
    */
-  noteServedAsLeader(server: Server, nodeId: number): void {
+  recordServedAsLeader(server: Server, nodeId: number): void {
     const leader = this.#nodeAdvertisingPortOrHost(server, nodeId);
     const previousLeader = this.#leaderByServer.get(server);
     const isConsistent = previousLeader === undefined || previousLeader?.nodeId === nodeId;
@@ -224,7 +224,7 @@ export class Brokers extends Store implements Topology {
     return nodeOf(this.#clusterIdByServer.get(server) ?? node.clusterId, nodeId);
   }
 
-  /** Like {@link of}, but also infers the broker from the Produce and Fetch requests that the server handled, and through a local proxy. */
+  /** Like {@link statedIdentityOf}, but also infers the broker from the Produce and Fetch requests that the server handled, and through a local proxy. */
   identify(server: Server): BrokerIdentity {
     const identity = this.#identifyWithoutProxy(server);
     if (identity.nodeId !== null) return identity;
@@ -236,7 +236,7 @@ export class Brokers extends Store implements Topology {
 
   #identifyWithoutProxy(server: Server): BrokerIdentity {
     if (this.#wasTakenOver(server)) return unidentified(server);
-    if (this.#statedNode(server) !== undefined) return this.of(server);
+    if (this.#statedNode(server) !== undefined) return this.statedIdentityOf(server);
     return this.#inferredNode(server) ?? unidentified(server);
   }
 
@@ -359,7 +359,7 @@ function textOf(node: BrokerIdentity | null): number {
   return textLength(node?.clusterId);
 }
 
-function isSameListener(one: Listener, other: Listener): boolean {
+function isSameListener(one: BrokerListener, other: BrokerListener): boolean {
   return one.nodeId === other.nodeId && one.host === other.host && one.port === other.port && one.clusterId === other.clusterId;
 }
 

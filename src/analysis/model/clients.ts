@@ -25,7 +25,7 @@ export function isLongLived(client: Client): boolean {
  * Chooses what a full store drops: of the items whose clients have disconnected, the quarter that has been unused longest. Items that match
  * the user's filter are never chosen.
  */
-export function endedQuarter<Item>(
+export function oldestEndedQuarter<Item>(
   limits: Limits,
   items: readonly Item[],
   latestOf: (item: Item) => { readonly request: RequestInfo },
@@ -44,7 +44,7 @@ export function endedQuarter<Item>(
 export class Clients extends Store {
   /** Whether the user's filter may select this id. Such an id is never folded. */
   isSelected: (id: string | null) => boolean = () => false;
-  readonly #clients = this.map<string, Client>('clients', MAX_CLIENTS).keeping(isLongLived);
+  readonly #clients = this.map<string, Client>('clients', MAX_CLIENTS).keepWhile(isLongLived);
   #nextSerial = 0;
   /** The services whose ids may be folded, each as the `clientIdentity` of its folded id and its host. */
   #foldable = new Set<string>();
@@ -56,7 +56,7 @@ export class Clients extends Store {
   }
 
   /** Finds or creates the client with an id on a host. */
-  of(id: string | null, host: string): Client {
+  ensure(id: string | null, host: string): Client {
     return this.#clients.get(clientIdentity(id, host)) ?? this.#ensureFolded(id, host) ?? this.#ensure(id, host);
   }
 
@@ -81,7 +81,7 @@ export class Clients extends Store {
     const folded = foldedId(id);
     if (!this.#foldable.has(clientIdentity(folded, host))) return undefined;
 
-    this.limits.drop('client ids of further connections');
+    this.limits.countDropped('client ids of further connections');
     const client = this.#ensure(folded, host);
     client.hasUncountedPeers = true;
     return client;

@@ -93,7 +93,7 @@ export class Configs {
    * Records a successful DescribeConfigs result. It is merged into an identical earlier one, unless a query must tell the two times apart:
    * `mayExtend` decides that from the last packet of the earlier one.
    */
-  described(resourceId: Resource, result: DescribeResult, request: RequestInfo, mayExtend: (at: PacketPosition) => boolean): void {
+  recordDescription(resourceId: Resource, result: DescribeResult, request: RequestInfo, mayExtend: (at: PacketPosition) => boolean): void {
     const resource = this.#ensure(resourceId, READS);
     if (resource === null) return;
 
@@ -155,7 +155,7 @@ export class Configs {
   }
 
   /** Records a write, even a rejected one. Its copies, in Envelopes or from another capture point, are merged into it in any order. */
-  written(write: ConfigWrite): void {
+  recordWrite(write: ConfigWrite): void {
     const resource = this.#ensure(write.resource, CHANGES);
     if (resource === null) return;
     closeDescriptions(resource);
@@ -194,7 +194,7 @@ export class Configs {
   }
 
   /** Records the range of offsets in a response from the metadata log. Call this before its records are stored. */
-  fetchedLog(
+  recordLogRange(
     { firstOffset, nextOffset }: Pick<LogRun, 'firstOffset' | 'nextOffset'>,
     clusterId: string | null,
     { answeredAt }: RequestInfo,
@@ -212,7 +212,7 @@ export class Configs {
   }
 
   /** Records an entry of the metadata log. Every broker fetches each entry, so repeats are ignored. */
-  logged(resourceId: Resource, record: FetchedRecord, clusterId: string | null, fetch: RequestInfo): void {
+  recordLogEntry(resourceId: Resource, record: FetchedRecord, clusterId: string | null, fetch: RequestInfo): void {
     const { key, value, isOfCreation, offset, at } = record;
     const { server, answeredAt, client } = fetch;
     const log = this.#logs.get(clusterId) ?? { clusterId, server, skewMillis: Number.POSITIVE_INFINITY, recordIds: new Set() };
@@ -348,7 +348,7 @@ export class Configs {
     if (fits) {
       capacity.bytes.take(bytes, priority);
       capacity.text.take(text, priority);
-    } else if (priority !== 'unrelated') this.#limits.drop(store);
+    } else if (priority !== 'unrelated') this.#limits.countDropped(store);
     return fits;
   }
 }

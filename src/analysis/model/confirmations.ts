@@ -33,7 +33,7 @@ export interface ReplicationLink {
   readonly request: RequestInfo;
   readonly delays: CoarseLatency;
   /** The slow period that the follower is in; null while it is prompt. */
-  current: SlowPeriod | null;
+  openSlowPeriod: SlowPeriod | null;
 }
 
 const keyOf = (nodeId: number, { server }: RequestInfo) => `${nodeId} ${server}`;
@@ -46,7 +46,7 @@ export class Confirmations extends Store {
   );
 
   ensureLink(nodeId: number, request: RequestInfo): ReplicationLink {
-    return this.links.ensure(keyOf(nodeId, request), () => ({ nodeId, request, delays: new CoarseLatency(), current: null }));
+    return this.links.ensure(keyOf(nodeId, request), () => ({ nodeId, request, delays: new CoarseLatency(), openSlowPeriod: null }));
   }
 
   /** The median delay of the follower that sent this Fetch, at that listener; null if it confirmed no records there. */
@@ -60,8 +60,9 @@ export class Confirmations extends Store {
     link.delays.add(delayNanos);
 
     const isSlow = delayMillis >= SLOW_FOLLOWER_MILLIS;
-    if (isSlow) link.current ??= { link, first: respondedAt, last: confirmedAt, delays: new CoarseLatency(), slowCount: 0, promptInRow: 0 };
-    const period = link.current;
+    if (isSlow)
+      link.openSlowPeriod ??= { link, first: respondedAt, last: confirmedAt, delays: new CoarseLatency(), slowCount: 0, promptInRow: 0 };
+    const period = link.openSlowPeriod;
     if (period === null) return;
 
     period.delays.add(delayNanos);
@@ -72,7 +73,7 @@ export class Confirmations extends Store {
       if (period.slowCount === MIN_SLOW) this.slowPeriods.push(period);
     } else {
       period.promptInRow++;
-      if (period.promptInRow === PROMPT_TO_END) link.current = null;
+      if (period.promptInRow === PROMPT_TO_END) link.openSlowPeriod = null;
     }
   }
 }

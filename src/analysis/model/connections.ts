@@ -153,7 +153,7 @@ export class Connections extends Store {
   readonly tls = this.map<string, TlsGroup>('TLS listeners', MAX_SUMMARY_ROWS);
   readonly exposures = this.list<Exposure>('exposed secrets', MAX_CONNECTION_EVENTS, ({ key, client }) => textLength(key, client.id));
 
-  tlsEnded(facts: TlsFacts): void {
+  recordTlsConnection(facts: TlsFacts): void {
     const group = this.tls.ensure(tlsKey(facts), () => ({ facts, connections: 0, decrypted: 0, last: facts.first, hasOtherHosts: false }));
     group.connections++;
     if (isAfter(facts.first, group.last)) group.last = facts.first;

@@ -1,5 +1,6 @@
 import { ActivePeriods } from './active-periods.ts';
-import { byTime, MAX_COPIED_LENGTH, NO_POINTS, PRECISION_SECONDS, type Resolution } from './resolution.ts';
+import { MAX_COPIED_LENGTH, NO_POINTS, PRECISION_SECONDS, type Resolution } from './resolution.ts';
+import { byTime } from './series.ts';
 
 // A counter stores its buckets in one flat array: `[start, records, bytes, start, records, bytes, …]`. In this file, `at` is the index of a
 // bucket's start.

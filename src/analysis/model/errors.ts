@@ -26,7 +26,7 @@ const perBrokerApis = apiKeysOf('Fetch', 'ShareFetch', 'DescribeLogDirs', 'ListG
 
 /** A part of a response that has no error. */
 export interface Success {
-  readonly resource: NamedResource | null;
+  readonly resource: ErrorResource | null;
   readonly partition: number;
   /** The group that the request was for. */
   readonly group: string | null;
@@ -34,7 +34,7 @@ export interface Success {
   readonly batchBytes: number;
 }
 
-export interface NamedResource {
+export interface ErrorResource {
   /** `TOPIC`, `GROUP`, `TRANSACTIONAL_ID`, `BROKER`, … */
   readonly typeName: string;
   readonly name: string;
@@ -68,13 +68,13 @@ export interface ErrorDetails {
  * One episode of an error: the same error code, repeated to one client by one API for one resource of one cluster. An episode ends with a
  * pause of {@link PAUSE_MILLIS}. Successes don't end it, but divide it into runs of consecutive errors.
  */
-export class Failure {
+export class StoredFailure {
   /** The first request that failed. */
   readonly request: RequestInfo;
   readonly code: number;
   /** The code by which the error is judged and grouped. It differs from `code` where Kafka sends one error in place of another. */
   readonly effectiveCode: number;
-  readonly resource: NamedResource | null;
+  readonly resource: ErrorResource | null;
   readonly details: ErrorDetails;
   /** The number of responses with the error. */
   count = 0;
@@ -109,7 +109,7 @@ export class Failure {
   #runSince: PacketPosition;
   #failingPartitions: Set<number> | null = null;
 
-  constructor(request: RequestInfo, code: number, resource: NamedResource | null, details: ErrorDetails) {
+  constructor(request: RequestInfo, code: number, resource: ErrorResource | null, details: ErrorDetails) {
     this.request = this.lastRequest = request;
     this.code = code;
     this.effectiveCode = effectiveErrorCode(code, details.message);
@@ -127,7 +127,7 @@ export class Failure {
   }
 
   /** Records one more response with this error. */
-  failed(request: RequestInfo, partitions: readonly number[]): void {
+  recordError(request: RequestInfo, partitions: readonly number[]): void {
     const previousErrorAt = this.last;
     // An exchange that follows a gap in the TCP stream is reported late, and so out of order.
     if (!isAfter(previousErrorAt, request.answeredAt)) this.lastRequest = request;
@@ -166,7 +166,7 @@ export class Failure {
   }
 
   /** Records a success on a partition. Returns true once all the partitions of the latest error have succeeded. */
-  recovers(request: RequestInfo, { partition, group, batchBytes }: Success): boolean {
+  recordSuccess(request: RequestInfo, { partition, group, batchBytes }: Success): boolean {
     const isAboutBroker = this.resource === null && perBrokerApis.has(request.apiKey);
     if (isAboutBroker && request.server !== this.lastRequest.server) return false;
     // Consumers of different groups may share a client id.
@@ -193,8 +193,8 @@ export class Errors extends PerClusterStore {
   /** If set, each server has its own episodes. By default, an episode goes on when the client gets the same error from another server. */
   separatesServers = false;
   /** The latest episode of each code, by client, API and resource. */
-  readonly #current = this.perCluster<string, Failure[]>('errors', MAX_SUMMARY_ROWS, (failures) => sumOf(failures, textOf));
-  readonly #past = this.list<Failure>('errors', MAX_SUMMARY_ROWS, textOf);
+  readonly #current = this.perCluster<string, StoredFailure[]>('errors', MAX_SUMMARY_ROWS, (failures) => sumOf(failures, textOf));
+  readonly #past = this.list<StoredFailure>('errors', MAX_SUMMARY_ROWS, textOf);
   /** For each client, the number of failures without a recovery, by API key. */
   readonly #unrecoveredCounts = new WeakMap<Client, Record<number, number>>();
 
@@ -202,22 +202,22 @@ export class Errors extends PerClusterStore {
   readonly #tooLargeBytes = new WeakMap<Client, number>();
 
   /** Records an error in one response, and returns its episode. */
-  failed(
+  recordError(
     request: RequestInfo,
     code: number,
-    resource: NamedResource | null,
+    resource: ErrorResource | null,
     partitions: readonly number[],
     details: ErrorDetails,
-  ): Failure {
+  ): StoredFailure {
     const failure = this.#ensureEpisode(request, code, resource, details);
     const beginsRun = failure.count === 0 || failure.recovered !== null;
     if (beginsRun && code !== THROTTLED) this.#countUnrecovered(request, 1);
-    failure.failed(request, partitions);
+    failure.recordError(request, partitions);
     return failure;
   }
 
   /** The episode that an error continues, or else a new one. */
-  #ensureEpisode(request: RequestInfo, code: number, resource: NamedResource | null, details: ErrorDetails): Failure {
+  #ensureEpisode(request: RequestInfo, code: number, resource: ErrorResource | null, details: ErrorDetails): StoredFailure {
     const key = keyOf(request, resource, details.login);
     const episodes = this.#current.get(request.server, key) ?? [];
     const effectiveCode = effectiveErrorCode(code, details.message);
@@ -232,7 +232,7 @@ export class Errors extends PerClusterStore {
       this.#past.push(previous);
     }
 
-    const failure = new Failure(request, code, resource, details);
+    const failure = new StoredFailure(request, code, resource, details);
     this.#current.set(request.server, key, episodes.filter((episode) => episode !== previous).concat(failure));
     return failure;
   }
@@ -247,7 +247,7 @@ export class Errors extends PerClusterStore {
     return requestBytes >= (this.#tooLargeBytes.get(client) ?? Number.POSITIVE_INFINITY);
   }
 
-  refusedBatch(failure: Failure, { records, bytes }: { readonly records: number; readonly bytes: number }): void {
+  recordRefusedBatch(failure: StoredFailure, { records, bytes }: { readonly records: number; readonly bytes: number }): void {
     const { client } = failure.request;
     failure.records += records;
     if (failure.smallestBatchBytes === 0 || bytes < failure.smallestBatchBytes) failure.smallestBatchBytes = bytes;
@@ -255,21 +255,21 @@ export class Errors extends PerClusterStore {
     if (sizeErrors.has(failure.code)) this.#tooLargeBytes.set(client, Math.min(this.#tooLargeBytes.get(client) ?? bytes, bytes));
   }
 
-  succeeded(request: RequestInfo, success: Success): void {
+  recordSuccess(request: RequestInfo, success: Success): void {
     // The principal of a connection that began before the capture is unknown (null), and a retry may use another connection. So a success
     // also ends the failures of an unknown principal or, if its own is unknown, those of the anonymous one.
     const otherPrincipal = request.principal === null ? ANONYMOUS : null;
     for (const principal of [request.principal, otherPrincipal]) {
       const key = keyOf({ ...request, principal }, success.resource, null);
       for (const failure of this.#current.get(request.server, key) ?? []) {
-        const hasRecovered = failure.recovers(request, success);
+        const hasRecovered = failure.recordSuccess(request, success);
         if (hasRecovered) this.#countUnrecovered(request, -1);
       }
     }
   }
 
   /** Records that the producer resent, in a smaller batch, some records of a batch that was too large. */
-  sentAgain(request: RequestInfo, name: string, records: number): void {
+  recordResentRecords(request: RequestInfo, name: string, records: number): void {
     const current = this.#current.get(request.server, keyOf(request, { typeName: 'TOPIC', name }, null));
     const failure = current?.find(({ code }) => code === MESSAGE_TOO_LARGE);
     if (failure === undefined || failure.records < records) return;
@@ -283,19 +283,19 @@ export class Errors extends PerClusterStore {
     this.#unrecoveredCounts.set(client, countsByApi);
   }
 
-  all(): Failure[] {
+  all(): StoredFailure[] {
     return [...this.#past.values(), ...[...this.#current.values()].flat()];
   }
 }
 
-function textOf({ request, resource, details: { message, group, transactionalId, fields, software } }: Failure): number {
+function textOf({ request, resource, details: { message, group, transactionalId, fields, software } }: StoredFailure): number {
   return (
     senderTextLength(request) +
     textLength(resource?.name, message, group, transactionalId, fields.join(), software?.name, software?.version)
   );
 }
 
-function keyOf({ client, apiKey, principal, server }: RequestInfo, resource: NamedResource | null, login: SaslFacts | null): string {
+function keyOf({ client, apiKey, principal, server }: RequestInfo, resource: ErrorResource | null, login: SaslFacts | null): string {
   // Failed logins are told apart by their server, mechanism and user.
   const target = login === null ? resource?.typeName : [server, login.mechanism, login.user];
   return [client.serial, apiKey, principal, target, resource?.name].join(' ');

@@ -2,7 +2,8 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { OFFSET_OUT_OF_RANGE } from '../../protocol/schema/error-codes.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import { Gauge, type Resolution } from './series.ts';
+import { Gauge } from './gauge.ts';
+import type { Resolution } from './resolution.ts';
 import { MIN_PAUSE_SECONDS } from './thinning.ts';
 import type { Fetched } from './traffic-events.ts';
 
@@ -37,7 +38,7 @@ export interface StableOffsetWait {
   highWatermark: number;
   isOver: boolean;
   /** The longest other wait of this consumer in this partition. */
-  otherMillis: number;
+  longestOtherMillis: number;
 }
 
 /** A consumer got OFFSET_OUT_OF_RANGE. Offsets that the capture doesn't show are -1. */
@@ -68,7 +69,7 @@ export class StoredFetchPosition {
   /** The offset that the consumer asked for first. */
   firstOffset = -1;
   /** The high watermark minus the fetch offset, at each response with records; null if the consumer never got records. */
-  behind: Gauge | null = null;
+  fetchLag: Gauge | null = null;
   /** The latest reread, and the most often repeated one before it. */
   reread: Reread | null = null;
   longestReread: Reread | null = null;
@@ -85,10 +86,10 @@ export class StoredFetchPosition {
   /** The first offset that was delivered. Unlike `firstOffset`, it is also known if the fetch session began before the capture. */
   deliveredFrom = -1;
   /** The maximum of `deliveredTo`, and how many offsets between `deliveredFrom` and that maximum were delivered more than once. */
-  furthest = -1;
-  offsetsAgain = 0;
+  furthestOffset = -1;
+  redeliveredOffsets = 0;
   /** The first of those offsets that was delivered again; -1 if there is none. */
-  firstOffsetAgain = -1;
+  firstRedeliveredOffset = -1;
   /** The first Fetch, or the latest one that skipped offsets, as happens when the partition is reassigned back from another consumer. */
   since: PacketPosition;
   /** The number of responses whose records reached the high watermark. */
@@ -112,7 +113,7 @@ export class StoredFetchPosition {
   }
 
   recordFetchOffset(offset: number): void {
-    const isFirstFetch = this.offset < 0 && this.behind === null;
+    const isFirstFetch = this.offset < 0 && this.fetchLag === null;
     if (isFirstFetch) this.firstOffset = offset;
     this.offset = offset;
     if (this.reset?.isOpen && offset !== this.reset.from) this.reset.to = offset;
@@ -161,7 +162,7 @@ export class StoredFetchPosition {
     // A broker sends whole batches, so the first one may begin below the fetch offset.
     const from = Math.max(this.offset, batches.firstOffset);
     const to = batches.nextOffset;
-    const previousDeliveryAt = this.behind?.seen ?? answeredAt;
+    const previousDeliveryAt = this.fetchLag?.lastSeenAt ?? answeredAt;
     this.recordReread(from, previousDeliveryAt, answeredAt);
 
     const hasSkippedOffsets = this.deliveredTo >= 0 && this.offset > this.deliveredTo;
@@ -170,8 +171,8 @@ export class StoredFetchPosition {
 
     this.recordDeliveredOffsets(from, to);
     if (to >= highWatermark) this.catchUps++;
-    this.behind ??= new Gauge(this.#resolution);
-    this.behind.set(answeredAt, Math.max(0, highWatermark - from));
+    this.fetchLag ??= new Gauge(this.#resolution);
+    this.fetchLag.set(answeredAt, Math.max(0, highWatermark - from));
   }
 
   /** Clients prefetch, so a stuck consumer may fetch later offsets between two rereads of the same offset. */
@@ -198,11 +199,11 @@ export class StoredFetchPosition {
 
     // The overlap with the earlier deliveries is what the consumer got again.
     const overlapFrom = Math.max(from, this.deliveredFrom);
-    const overlapTo = Math.min(to, this.furthest);
-    this.offsetsAgain += Math.max(0, overlapTo - overlapFrom);
-    if (this.firstOffsetAgain < 0 && this.offsetsAgain > 0) this.firstOffsetAgain = overlapFrom;
+    const overlapTo = Math.min(to, this.furthestOffset);
+    this.redeliveredOffsets += Math.max(0, overlapTo - overlapFrom);
+    if (this.firstRedeliveredOffset < 0 && this.redeliveredOffsets > 0) this.firstRedeliveredOffset = overlapFrom;
 
-    this.furthest = Math.max(this.furthest, to);
+    this.furthestOffset = Math.max(this.furthestOffset, to);
     this.deliveredTo = to;
   }
 
@@ -222,7 +223,7 @@ export class StoredFetchPosition {
       until: run,
       highWatermark,
       isOver: false,
-      otherMillis: waitMillis(this.longestWait),
+      longestOtherMillis: waitMillis(this.longestWait),
     };
     this.wait.until = run;
     this.wait.highWatermark = highWatermark;
@@ -240,7 +241,7 @@ export class StoredFetchPosition {
 
     const { longestWait } = this;
     if (longestWait === null || millis > waitMillis(longestWait)) this.longestWait = wait;
-    else longestWait.otherMillis = Math.max(longestWait.otherMillis, millis);
+    else longestWait.longestOtherMillis = Math.max(longestWait.longestOtherMillis, millis);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Instant } from '../../contract/time.ts';
 import { MAX_TOPIC_NAMES } from '../../limits.ts';
-import type { Flow } from './traffic.ts';
+import type { StoredFlow } from './traffic.ts';
 import type { Fetched } from './traffic-events.ts';
 
 /** One partition is enough to name a topic, so only this many are kept for each flow, which is one client's reads of one topic. */
@@ -17,11 +17,11 @@ interface FetchedRange {
 
 /** A sample of the offsets that consumers got from topics without a known name. offset-names.ts matches them with commits to infer it. */
 export class FetchedRanges {
-  readonly #byFlow = new Map<Flow, FetchedRange[]>();
+  readonly #byFlow = new Map<StoredFlow, FetchedRange[]>();
   #rangeCount = 0;
 
   /** Extends the range of the partition, or adds one if there is room. */
-  recordFetch(flow: Flow, { request, partition, batches: { firstOffset: from, nextOffset: to } }: Fetched): void {
+  recordFetch(flow: StoredFlow, { request, partition, batches: { firstOffset: from, nextOffset: to } }: Fetched): void {
     const ranges = this.of(flow);
     for (let i = 0; i < ranges.length; i++) {
       const range = ranges[i] as FetchedRange;
@@ -36,7 +36,7 @@ export class FetchedRanges {
     this.#rangeCount++;
   }
 
-  of(flow: Flow): readonly FetchedRange[] {
+  of(flow: StoredFlow): readonly FetchedRange[] {
     return this.#byFlow.get(flow) ?? [];
   }
 }

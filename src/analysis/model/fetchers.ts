@@ -8,7 +8,7 @@ import { senderTextLength } from './clients.ts';
 import { type SessionRun, StoredFetchPosition } from './fetch-position.ts';
 import { type OccurrenceCount, withOccurrence } from './occurrences.ts';
 import { takeReplaced } from './replaced.ts';
-import type { Resolution } from './series.ts';
+import type { Resolution } from './resolution.ts';
 import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
 import { STORE_NAMES } from './store-names.ts';
 import type { Fetched } from './traffic-events.ts';
@@ -128,7 +128,7 @@ export class Fetchers extends Store {
   /** By `stream`, the number of the connection. */
   readonly #fetchers = this.map<number, Fetcher>(STORE_NAMES.fetchers, MAX_FETCH_POSITIONS, ({ textLength: text }) => text)
     .withEntryBytes(FETCHER_BYTES)
-    .keeping(({ isClosed }) => !isClosed)
+    .keepWhile(({ isClosed }) => !isClosed)
     .onEviction((fetcher) => this.#positionBudget.release(fetcher.positionsCost));
   /** The clients that have fetched, each with its latest response that had records. */
   readonly #lastRecordsByClient = new WeakMap<Client, PacketPosition | null>();
@@ -175,12 +175,12 @@ export class Fetchers extends Store {
 
     for (const [stream, fetcher] of dropped) {
       this.#fetchers.delete(stream);
-      this.#positionBudget.dropped(fetcher.positionsCost, fetcher.allPositions().length);
+      this.#positionBudget.releaseDropped(fetcher.positionsCost, fetcher.allPositions().length);
     }
   }
 
   /** Records a Fetch, before its partitions are read, and returns the fetcher of its connection. */
-  began(stream: number, round: FetchRound): Fetcher {
+  beginRound(stream: number, round: FetchRound): Fetcher {
     const fetcher = this.#fetchers.ensure(stream, () => new Fetcher(round));
     const { client } = round.request;
     if (fetcher.rounds === 0 && !this.#lastRecordsByClient.has(client)) this.#lastRecordsByClient.set(client, null);
@@ -221,7 +221,7 @@ export class Fetchers extends Store {
   }
 
   /** Finds or creates the position in a partition; null if the limit on positions has been reached. */
-  position(fetcher: Fetcher, topic: string, partition: number): StoredFetchPosition | null {
+  ensurePosition(fetcher: Fetcher, topic: string, partition: number): StoredFetchPosition | null {
     const existingPosition = fetcher.position(topic, partition);
     if (existingPosition !== undefined) return existingPosition;
 

@@ -1,7 +1,8 @@
 import { maxOf } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { byTime, MAX_COPIED_LENGTH, NO_POINTS, PRECISION_SECONDS, type Resolution, secondsOf } from './resolution.ts';
-import { type Dropped, droppedIn, errorIn, type Interval, interpolate, type Point, secondsIn, thin } from './thinning.ts';
+import { MAX_COPIED_LENGTH, NO_POINTS, PRECISION_SECONDS, type Resolution } from './resolution.ts';
+import { byTime, secondsOf } from './series.ts';
+import { type Dropped, droppedIn, errorIn, type GaugeInterval, interpolate, type Point, secondsIn, thin } from './thinning.ts';
 
 /** The most samples in an interval whose changes were dropped. */
 const MAX_SAMPLES = 16;
@@ -28,7 +29,7 @@ interface Thinning {
  */
 export class Gauge {
   /** When the value was last seen; null if it never was. */
-  seen: PacketPosition | null = null;
+  lastSeenAt: PacketPosition | null = null;
   #value: number | null = null;
   /** The points in order of time, as `[time, value, time, value, …]`. */
   #data = NO_POINTS;
@@ -58,7 +59,7 @@ export class Gauge {
   }
 
   set(at: PacketPosition, value: number): void {
-    this.seen = at;
+    this.lastSeenAt = at;
     if (value === this.value) return;
 
     const isNewPoint = this.storeChange(secondsOf(at), value);
@@ -74,8 +75,8 @@ export class Gauge {
   }
 
   /** All intervals, or those that overlap a period. */
-  intervals(from = Number.NEGATIVE_INFINITY, to = Number.POSITIVE_INFINITY): Interval[] {
-    const intervals: Interval[] = [];
+  intervals(from = Number.NEGATIVE_INFINITY, to = Number.POSITIVE_INFINITY): GaugeInterval[] {
+    const intervals: GaugeInterval[] = [];
     const firstIndex = Math.max(1, this.indexAfter(from));
     for (let index = firstIndex; index < this.pointCount && this.timeAt(index - 1) < to; index++)
       intervals.push(this.intervalEndingAt(index));
@@ -141,7 +142,7 @@ export class Gauge {
   }
 
   /** The interval that contains {@link roseAboveAt}. */
-  roseAboveIn(value: number): Interval | null {
+  roseAboveIn(value: number): GaugeInterval | null {
     return this.intervalOrNull(this.indexAbove(value));
   }
 
@@ -157,20 +158,20 @@ export class Gauge {
 
   /** Merges two gauges that track the same offset, as seen by different sources. */
   joined(other: Gauge): Gauge {
-    if (this.seen === null) return other;
-    if (other.seen === null) return this;
+    if (this.lastSeenAt === null) return other;
+    if (other.lastSeenAt === null) return this;
 
-    const [older, newer] = secondsOf(this.seen) > secondsOf(other.seen) ? [other, this] : [this, other];
+    const [older, newer] = secondsOf(this.lastSeenAt) > secondsOf(other.lastSeenAt) ? [other, this] : [this, other];
     const points = [...older.points(), ...newer.points()].sort(byTime);
     // The result must end with the value that was seen last, even if the other gauge changed more recently.
-    points.push({ time: secondsOf(newer.seen as PacketPosition), value: newer.value as number });
+    points.push({ time: secondsOf(newer.lastSeenAt as PacketPosition), value: newer.value as number });
 
     const finerResolution = this.#resolution.seconds < other.#resolution.seconds ? this.#resolution : other.#resolution;
     const merged = new Gauge(finerResolution);
     for (const { time, value } of points) {
       if (value !== merged.value) merged.storeChange(time, value);
     }
-    merged.seen = newer.seen;
+    merged.lastSeenAt = newer.lastSeenAt;
 
     if (this.#thinning !== null || other.#thinning !== null) merged.inheritThinning(this, other);
     return merged;
@@ -203,7 +204,7 @@ export class Gauge {
   }
 
   /** Replaces all points but the first. */
-  private replaceIntervals(intervals: readonly Interval[], gridSeconds: number, changes: number): void {
+  private replaceIntervals(intervals: readonly GaugeInterval[], gridSeconds: number, changes: number): void {
     const data = this.#data.slice(0, 2);
     const droppedNumbers: number[] = [];
     for (const { to, dropped } of intervals) {
@@ -274,7 +275,7 @@ export class Gauge {
   }
 
   /** When the value moved from that of the previous point to that of this one. */
-  private changeLeadingTo(index: number): Pick<Interval, 'from' | 'to'> {
+  private changeLeadingTo(index: number): Pick<GaugeInterval, 'from' | 'to'> {
     const { from, to, dropped } = this.intervalEndingAt(index);
     if (dropped !== null) return { from, to };
 
@@ -283,11 +284,11 @@ export class Gauge {
     return { from: { time: startTime, value: from.value }, to };
   }
 
-  private intervalOrNull(endIndex: number): Interval | null {
+  private intervalOrNull(endIndex: number): GaugeInterval | null {
     return endIndex === 0 || endIndex === this.pointCount ? null : this.intervalEndingAt(endIndex);
   }
 
-  private intervalEndingAt(index: number): Interval {
+  private intervalEndingAt(index: number): GaugeInterval {
     return { from: this.point(index - 1), to: this.point(index), dropped: this.droppedBefore(index) };
   }
 

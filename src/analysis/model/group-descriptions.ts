@@ -30,7 +30,7 @@ export interface GroupDescription {
   /** The first exchange that described the group in this way. */
   readonly request: RequestInfo;
   /** The latest response that did. */
-  confirmed: PacketPosition;
+  confirmedAt: PacketPosition;
   /** The checksum of the group's bytes in the response, which shows whether a later description is the same. */
   readonly checksum: number;
 }

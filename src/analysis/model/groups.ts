@@ -8,7 +8,7 @@ import { isConnected, type Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { senderTextLength } from './clients.ts';
 import type { Fetchers } from './fetchers.ts';
-import { AUTO_COMMIT_MILLIS, type Ending, isActive, Member, NO_GENERATION, type Status } from './members.ts';
+import { AUTO_COMMIT_MILLIS, type Ending, isActive, Member, NO_GENERATION, type StreamsStatus } from './members.ts';
 import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { STORE_NAMES } from './store-names.ts';
@@ -65,9 +65,9 @@ export class Groups extends PerClusterStore {
   readonly #members = this.list<Member>(
     STORE_NAMES.members,
     MAX_GROUP_MEMBERS,
-    ({ groupId, firstId, request }) => groupId.length + firstId.length + senderTextLength(request),
-  ).keeping(isActive);
-  readonly #byMemberId = this.perCluster<string, Member>('member ids', MAX_GROUP_MEMBERS).keeping(isActive);
+    ({ groupId, firstId, firstRequest: request }) => groupId.length + firstId.length + senderTextLength(request),
+  ).keepWhile(isActive);
+  readonly #byMemberId = this.perCluster<string, Member>('member ids', MAX_GROUP_MEMBERS).keepWhile(isActive);
   /** By the client's end of the connection of each member's latest request. */
   readonly #byEndpoint = this.map<string, Member>('connections of group members', MAX_GROUP_MEMBERS);
   /** By coordinator and group. */
@@ -75,13 +75,13 @@ export class Groups extends PerClusterStore {
   /** By coordinator, group and `group.instance.id`. */
   readonly #staticMembers = this.map<string, Member>('static members', MAX_GROUP_MEMBERS);
   /** Has an entry for each client and each group of which it was a member. */
-  readonly #groupClients = this.perCluster<string, Client>(STORE_NAMES.groupClients, MAX_GROUP_MEMBERS).keeping(isConnected);
+  readonly #groupClients = this.perCluster<string, Client>(STORE_NAMES.groupClients, MAX_GROUP_MEMBERS).keepWhile(isConnected);
   /** By client and topic. */
-  readonly #subscriptions = this.perCluster<string, Subscription>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS).keeping(({ client }) =>
+  readonly #subscriptions = this.perCluster<string, Subscription>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS).keepWhile(({ client }) =>
     isConnected(client),
   );
   /** The group of a client that is in only one group, as long as none of its topics is known; otherwise null. */
-  readonly #onlyGroup = this.perCluster<Client, string | null>(STORE_NAMES.groupClients, MAX_GROUP_MEMBERS).keeping((_, client) =>
+  readonly #onlyGroup = this.perCluster<Client, string | null>(STORE_NAMES.groupClients, MAX_GROUP_MEMBERS).keepWhile((_, client) =>
     isConnected(client),
   );
 
@@ -95,7 +95,7 @@ export class Groups extends PerClusterStore {
    * Records a request of a member, and returns that member. `generation` is {@link NO_GENERATION} if the exchange shows none. `isNew` says
    * that the member joins the group with this request.
    */
-  seen(request: RequestInfo, groupId: string, memberId: string, generation: number, isNew = false): Member {
+  recordRequest(request: RequestInfo, groupId: string, memberId: string, generation: number, isNew = false): Member {
     const existingMember = isNew ? undefined : this.member(groupId, memberId, request.server);
     const member = existingMember ?? this.#add(request, groupId, memberId, isNew);
 
@@ -188,7 +188,7 @@ export class Groups extends PerClusterStore {
   }
 
   /** Records the statuses in a Streams heartbeat response. One that the previous response had too keeps its `since`. */
-  recordStatuses(member: Member, statuses: readonly Omit<Status, 'since'>[]): void {
+  recordStatuses(member: Member, statuses: readonly Omit<StreamsStatus, 'since'>[]): void {
     member.statuses = statuses.slice(0, KEPT_STATUSES).map(({ name, detail }) => {
       const previousStatus = member.statuses.find((each) => each.name === name);
       return { name, detail: shortened(detail), since: previousStatus?.since ?? member.lastRequest };
@@ -225,7 +225,7 @@ export class Groups extends PerClusterStore {
   }
 
   /** The member of a generation whose latest request was on the same connection as this one. */
-  memberOn({ endpoint, server }: RequestInfo, groupId: string, generation: number): Member | undefined {
+  memberOnConnection({ endpoint, server }: RequestInfo, groupId: string, generation: number): Member | undefined {
     const member = this.#byEndpoint.get(endpoint);
     if (member?.lastRequest.server !== server) return undefined;
     return member.groupId === groupId && member.generation === generation ? member : undefined;
@@ -283,7 +283,7 @@ function recordSilence(member: Member, { sentAt }: RequestInfo): void {
   const { end, silence, lastRequest } = member;
   // Requests after the end of a membership don't count, unless its first request in the capture was already refused. Then only later
   // ones can show how far apart the member's requests are.
-  if (end !== null && end.request !== member.request) return;
+  if (end !== null && end.request !== member.firstRequest) return;
 
   const longestMillis = silence === null ? 0 : elapsed(silence.first, silence.last);
   if (elapsed(lastRequest.answeredAt, sentAt) > longestMillis) member.silence = { first: lastRequest.answeredAt, last: sentAt };

@@ -1,3 +1,4 @@
+import type { Batches } from '../../protocol/decode/records/batch-headers.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import {
@@ -9,7 +10,7 @@ import {
   mustShareOffset,
   type ProducerConnection,
 } from './offset-ranges.ts';
-import type { Batches, PartitionEvent } from './traffic-events.ts';
+import type { PartitionEvent } from './traffic-events.ts';
 
 /** Batches that follow each other within this time are merged at once, which saves garbage collection (`npm run bench -- --only chatty`). */
 const BURST_MILLIS = 500;

@@ -5,7 +5,7 @@ import { BoundedList, type Limits } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
 
 /** A successful DescribeAcls or DescribeClientQuotas. An entry that matches the filter and isn't listed did not exist at that time. */
-export interface Listing<Filter, Entry> {
+export interface EntryListing<Filter, Entry> {
   readonly filter: Filter;
   readonly entries: readonly Entry[];
   readonly request: RequestInfo;
@@ -14,7 +14,7 @@ export interface Listing<Filter, Entry> {
 }
 
 /** A listing with its request and its response as JSON, by which repetitions are recognised. */
-interface StoredListing<Filter, Entry> extends Listing<Filter, Entry> {
+interface StoredListing<Filter, Entry> extends EntryListing<Filter, Entry> {
   /** The number of changes before the request, its server and its filter. */
   readonly question: string;
   readonly answer: string;
@@ -34,7 +34,7 @@ export class Listings<Filter, Entry> {
     );
   }
 
-  listed(request: RequestInfo, filter: Filter, entries: readonly Entry[]): void {
+  recordListing(request: RequestInfo, filter: Filter, entries: readonly Entry[]): void {
     const question = JSON.stringify([this.#changes, `${request.server}`, filter]);
     const answer = JSON.stringify(entries);
 
@@ -44,11 +44,11 @@ export class Listings<Filter, Entry> {
   }
 
   /** Records that a request changed an entry, so that later listings aren't merged with earlier ones. */
-  changed(): void {
+  recordChange(): void {
     this.#changes++;
   }
 
-  all(): Listing<Filter, Entry>[] {
+  all(): EntryListing<Filter, Entry>[] {
     return this.#listings.all();
   }
 }

@@ -9,7 +9,7 @@ export class LocalProxies extends Store {
   /** By target, the listeners that forwarded to it first. Some may have forwarded to other servers since. */
   readonly #listeners = this.map<Server, Server[]>('listeners', MAX_BROKER_ADDRESSES);
 
-  forwarded(listener: Server, target: Server): void {
+  recordForwarding(listener: Server, target: Server): void {
     if (!listener.isLoopback || target.isLoopback) return;
 
     const previousTarget = this.#targets.get(listener);

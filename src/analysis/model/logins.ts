@@ -16,10 +16,10 @@ export interface AcceptedLogin {
 }
 
 /** Accepted logins, for comparison with rejected ones. No rule concludes anything from a missing entry, so evictions aren't reported. */
-export class Logins extends Store {
+export class AcceptedLogins extends Store {
   readonly #accepted = this.map<string, AcceptedLogin>('', MAX_CLIENTS, ({ request }) => senderTextLength(request));
 
-  accepted(request: RequestInfo, user: string | null, mechanism: string | null, software: Software | null): void {
+  recordLogin(request: RequestInfo, user: string | null, mechanism: string | null, software: Software | null): void {
     const key = JSON.stringify([request.client.serial, request.server, user, mechanism, software]);
     const login = this.#accepted.ensure(key, () => ({ request, user, mechanism, software, last: request.answeredAt }));
     login.last = request.answeredAt;

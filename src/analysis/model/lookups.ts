@@ -30,12 +30,12 @@ export class Lookups extends Store {
   /** When each host last resolved each name. A bootstrap server's name is resolved before it is advertised. */
   readonly #resolvedAt = new Recent<string, PacketPosition>();
 
-  advertise(host: string, request: RequestInfo): void {
+  recordAdvertisedHost(host: string, request: RequestInfo): void {
     if (isIP(host) === 0) this.advertised.ensure(dnsName(host), () => request);
   }
 
   /** Records a DNS error that a client host got. Names that no broker advertised are ignored. */
-  failed(host: string, queriedName: string, error: string, at: PacketPosition): void {
+  recordFailure(host: string, queriedName: string, error: string, at: PacketPosition): void {
     const name = dnsName(queriedName);
     const request = this.advertised.get(name);
     if (request === undefined) return;
@@ -54,7 +54,7 @@ export class Lookups extends Store {
    * Records a successful lookup, which ends the failures of that name. A resolver also tries a name with each search domain appended
    * (resolv.conf(5)), so an answer for `kafka.example.com` counts for `kafka.example` and `kafka` too.
    */
-  resolved(host: string, queriedName: string, at: PacketPosition): void {
+  recordSuccess(host: string, queriedName: string, at: PacketPosition): void {
     for (const labels = dnsName(queriedName).split('.'); labels.length > 0; labels.pop()) {
       const key = `${host} ${labels.join('.')}`;
       this.failures.delete(key);

@@ -16,7 +16,7 @@ export const NO_GENERATION = 0;
 const NONE: readonly never[] = [];
 
 /** What the coordinator of a Streams group reports in place of an error (KIP-1071). */
-export interface Status {
+export interface StreamsStatus {
   /** A name of `streamsStatuses`. */
   readonly name: string;
   readonly detail: string;
@@ -40,7 +40,7 @@ export class Member {
   /** Its `group.instance.id`, which makes it static (KIP-345). */
   instanceId: string | null = null;
   /** Its first request in the capture. */
-  readonly request: RequestInfo;
+  readonly firstRequest: RequestInfo;
   /** The member joined with that first request, so it wasn't in the group before. */
   readonly isNew: boolean;
   lastRequest: RequestInfo;
@@ -51,9 +51,9 @@ export class Member {
   /** The highest generation or member epoch that it has been part of. */
   generation = NO_GENERATION;
   /** The session timeout in its JoinGroup. Without a captured JoinGroup, Kafka's default is assumed. */
-  sessionTimeoutMillis = SESSION_TIMEOUT_MILLIS;
+  assumedSessionTimeoutMillis = SESSION_TIMEOUT_MILLIS;
   /** Its rebalance timeout, which consumers set to `max.poll.interval.ms`. Without a captured join, Kafka's default is assumed. */
-  pollIntervalMillis = POLL_INTERVAL_MILLIS;
+  assumedPollIntervalMillis = POLL_INTERVAL_MILLIS;
   /** The capture has a join of this member. Otherwise the two timeouts are only Kafka's defaults. */
   hasStatedTimeouts = false;
   /** The interval that the coordinator prescribes (KIP-848); null for a classic member. */
@@ -79,7 +79,7 @@ export class Member {
   /** One of its assignments in the capture was not empty. */
   hadPartitions = false;
   /** The statuses in its latest heartbeat response. */
-  statuses: readonly Status[] = NONE;
+  statuses: readonly StreamsStatus[] = NONE;
   /** Null while the membership lasts. */
   end: { readonly how: Ending; readonly request: RequestInfo; readonly reason: string | null } | null = null;
   /** When its client last got records, as of the member's latest request that the coordinator accepted. */
@@ -91,7 +91,7 @@ export class Member {
   constructor(request: RequestInfo, groupId: string, id: string, isNew: boolean) {
     this.groupId = groupId;
     this.id = this.firstId = id;
-    this.request = this.lastRequest = request;
+    this.firstRequest = this.lastRequest = request;
     this.isNew = isNew;
     this.steadySince = this.connectedSince = request.answeredAt;
   }

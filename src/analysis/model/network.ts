@@ -5,7 +5,9 @@ import type { ByteMeter } from '../../pipeline/tcp/connection-facts.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { BoundedMap, Limits, Store, textLength } from './bounded.ts';
-import { Counter, PRECISION_SECONDS, Resolution, secondsOf } from './series.ts';
+import { Counter } from './counter.ts';
+import { PRECISION_SECONDS, Resolution } from './resolution.ts';
+import { secondsOf } from './series.ts';
 
 /**
  * How many of a path's slowest Produce requests are kept: enough that one falls into a period of packet loss, unless the path had worse
@@ -98,7 +100,7 @@ export class Network extends Store {
     for (const map of [this.byStream, this.withoutServerName, this.alerted, this.forwarded]) map.delete(stream);
   }
 
-  opened(stream: number, { client, endpoint, server }: RequestInfo): ConnectionUse {
+  recordConnection(stream: number, { client, endpoint, server }: RequestInfo): ConnectionUse {
     const path = this.#paths.ensure(`${hostOf(endpoint)} ${server.address}`, () => new PathUse());
     const shouldList = path.clients.length < MAX_LISTED_PER_CLIENT && !path.clients.includes(client);
     if (shouldList && this.#listedText.take(textLength(client.id))) path.clients = path.clients.concat(client);

@@ -9,7 +9,7 @@ import type { Model } from './model.ts';
 import type { GroupOffset } from './offsets.ts';
 import { secondsOf } from './series.ts';
 import { itemsOf } from './small-index.ts';
-import type { Flow } from './traffic.ts';
+import type { StoredFlow } from './traffic.ts';
 
 /** A topic id and a name that may belong together. */
 interface Pair {
@@ -20,7 +20,7 @@ interface Pair {
 /** What one client did with the topics that lack a name or an id. */
 interface Consumer {
   /** Its reads of the topics whose names are unknown, one flow for each topic id. */
-  readonly flows: readonly Flow[];
+  readonly flows: readonly StoredFlow[];
   /** Its commits and subscriptions under names whose ids are unknown. */
   readonly commits: readonly GroupOffset[];
   readonly subscribedNames: readonly string[];
@@ -52,7 +52,7 @@ export function inferTopicNames(model: Model): void {
     .filter((pair) => pair !== null)
     .filter((pair) => isPossible(pair) && !pairedTopics.has(pair.id) && !pairedTopics.has(pair.name));
 
-  for (const { id, name } of unambiguous([...offsetPairs, ...eliminationPairs])) model.topics.inferred(id, name, 'offsets');
+  for (const { id, name } of unambiguous([...offsetPairs, ...eliminationPairs])) model.topics.recordInferredName(id, name, 'offsets');
 }
 
 function consumersOfUnnamedTopics(model: Model): Consumer[] {
@@ -62,7 +62,7 @@ function consumersOfUnnamedTopics(model: Model): Consumer[] {
   if (consumerFlows.length === 0) return [];
 
   // In a transaction, a producer commits for the member.
-  const commitsByClient = groupBy(offsets.all(), ({ member, committer }) => (member?.lastRequest ?? committer)?.client);
+  const commitsByClient = groupBy(offsets.all(), ({ member, lastCommit: committer }) => (member?.lastRequest ?? committer)?.client);
   const membersByClient = groupBy(groups.members(), ({ lastRequest }) => lastRequest.client);
 
   const consumers: Consumer[] = [];
@@ -87,7 +87,7 @@ function isNameWithoutId({ offsets, topics }: Model, nameOrId: string, server: S
 function refutedPairs({ traffic }: Model, consumer: Consumer): Pair[] {
   return pairsWhere(consumer, (flow, { index, committed }) => {
     const watermarks = traffic.logsOf(flow.nameOrId, index).map(({ highWatermark }) => highWatermark);
-    const logEnds = watermarks.flatMap(({ value, seen }) => (seen ? [{ offset: value ?? 0, time: secondsOf(seen) }] : []));
+    const logEnds = watermarks.flatMap(({ value, lastSeenAt: seen }) => (seen ? [{ offset: value ?? 0, time: secondsOf(seen) }] : []));
     if (logEnds.length === 0) return false;
 
     // The log may have grown since its end was last seen, so the committed offset is taken from that time.
@@ -109,7 +109,7 @@ function pairsByOffset({ fetchedRanges }: Model, consumer: Consumer): Pair[] {
 }
 
 /** Tests each of a consumer's flows against each of its commits. */
-function pairsWhere({ flows, commits }: Consumer, test: (flow: Flow, commit: GroupOffset) => boolean): Pair[] {
+function pairsWhere({ flows, commits }: Consumer, test: (flow: StoredFlow, commit: GroupOffset) => boolean): Pair[] {
   const pairs: Pair[] = [];
   for (const flow of flows) {
     for (const commit of commits) if (test(flow, commit)) pairs.push({ id: flow.nameOrId, name: commit.nameOrId });
@@ -132,7 +132,7 @@ function pairByElimination({ fetchedRanges }: Model, { flows, commits, subscribe
   // Without a subscription, the client must therefore have committed in a partition after it got records from it.
   for (const { partition, since } of fetchedRanges.of(flow)) {
     const partitionCommits = commits.filter(({ index }) => index === partition);
-    if (partitionCommits.some(({ committer }) => committer !== null && elapsed(since, committer.sentAt) > 0)) return pair;
+    if (partitionCommits.some(({ lastCommit: committer }) => committer !== null && elapsed(since, committer.sentAt) > 0)) return pair;
   }
   return null;
 }

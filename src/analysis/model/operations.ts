@@ -26,7 +26,7 @@ export type Action =
   | { readonly kind: 'quota'; readonly entity: QuotaEntity; readonly key: string; readonly value: number | null }
   | { readonly kind: 'credential-set' | 'credential-deleted'; readonly user: string; readonly mechanism: string };
 
-export type Operation = Action & { readonly request: RequestInfo };
+export type StoredOperation = Action & { readonly request: RequestInfo };
 
 /** Admin operations other than changes of configs. */
 export class Operations extends PerClusterStore {
@@ -50,7 +50,7 @@ export class Operations extends PerClusterStore {
     return this.#recordedCount === this.#operations.size;
   }
 
-  done(request: RequestInfo, action: Action): void {
+  recordAction(request: RequestInfo, action: Action): void {
     const isRepetition = this.#trackRepetition(request, action);
     if (isRepetition) return;
 
@@ -65,8 +65,8 @@ export class Operations extends PerClusterStore {
     }
 
     const operation = { action, request };
-    if ('acl' in action) this.aclListings.changed();
-    if (action.kind === 'quota') this.quotaListings.changed();
+    if ('acl' in action) this.aclListings.recordChange();
+    if (action.kind === 'quota') this.quotaListings.recordChange();
     this.#recordedCount++;
     this.#operations.push(operation);
     this.#latest.set(request.server, key, operation);
@@ -85,7 +85,7 @@ export class Operations extends PerClusterStore {
     return false;
   }
 
-  noteAdding(server: Server, topic: string, partition: number, nodeIds: readonly number[]): void {
+  recordAddingReplicas(server: Server, topic: string, partition: number, nodeIds: readonly number[]): void {
     if (nodeIds.length > 0) this.#adding.set(server, `${partition} ${topic}`, [...nodeIds]);
   }
 
@@ -94,7 +94,7 @@ export class Operations extends PerClusterStore {
   }
 
   /** In order of time. */
-  all(): Operation[] {
+  all(): StoredOperation[] {
     return this.#operations
       .all()
       .map(({ action, request }) => ({ ...action, request }))

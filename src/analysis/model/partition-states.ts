@@ -13,7 +13,7 @@ const MAX_POOLED_STATES = 10_000;
 const MAX_REPLACED_STATES = 4;
 const MAX_CONFIRMATIONS = 8;
 
-export interface PartitionState {
+export interface ReplicationState {
   /** -1 for none. */
   readonly leader: number;
   /** -1 where the message has none. */
@@ -28,7 +28,7 @@ export interface PartitionState {
 }
 
 /** A state that a message listed with its ISR. */
-export interface ListedState extends PartitionState {
+export interface ListedState extends ReplicationState {
   /** When it was last seen. */
   readonly seen: PacketPosition;
   /** When it was last seen before `--until`, or else `since`. */
@@ -49,7 +49,7 @@ export class StatePool {
   #responseAt: PacketPosition | null = null;
 
   /** The object for a partition's first state, or for one that differs from `previous`. */
-  newState(state: PartitionState, previous: ListedState | undefined): ListedState {
+  newState(state: ReplicationState, previous: ListedState | undefined): ListedState {
     const { leader, leaderEpoch, isr, replicas, offlineReplicas, since, server } = state;
     this.#limitToResponse(since);
 
@@ -71,7 +71,7 @@ export class StatePool {
   }
 
   /** A copy of `previous`, which `state` repeats. It has the new time, and the fields that earlier messages lacked. */
-  repeatedState(state: PartitionState, previous: ListedState, isInWindow: (at: PacketPosition) => boolean): ListedState {
+  repeatedState(state: ReplicationState, previous: ListedState, isInWindow: (at: PacketPosition) => boolean): ListedState {
     const seen = state.since;
     this.#limitToResponse(seen);
 
@@ -106,7 +106,7 @@ export class StatePool {
 }
 
 /** Whether a listed state that differs from the current one is older than it. */
-export function isStale(state: PartitionState, current: ListedState, source: StateSource, brokers: Brokers): boolean {
+export function isStale(state: ReplicationState, current: ListedState, source: StateSource, brokers: Brokers): boolean {
   const haveEpochs = state.leaderEpoch >= 0 && current.leaderEpoch >= 0;
   if (haveEpochs && state.leaderEpoch !== current.leaderEpoch) return state.leaderEpoch < current.leaderEpoch;
 
@@ -121,7 +121,7 @@ export function isStale(state: PartitionState, current: ListedState, source: Sta
 }
 
 /** A field that only one message has makes no difference. The order of the replicas does, since the first is the preferred leader. */
-export function isSameState(one: PartitionState, other: PartitionState): boolean {
+export function isSameState(one: ReplicationState, other: ReplicationState): boolean {
   if (one.leader !== other.leader) return false;
   if (one.leaderEpoch >= 0 && other.leaderEpoch >= 0 && one.leaderEpoch !== other.leaderEpoch) return false;
   if (one.offlineReplicas && other.offlineReplicas && !isSameSet(one.offlineReplicas, other.offlineReplicas)) return false;
@@ -152,6 +152,6 @@ function isPropagating({ since }: ListedState, now: PacketPosition): boolean {
 }
 
 /** Identifies a state. All brokers list an ISR in the controller's order, so the same ISR in another order is not a stale listing. */
-function leaderAndIsr({ leader, isr }: PartitionState): string {
+function leaderAndIsr({ leader, isr }: ReplicationState): string {
   return `${leader} ${isr}`;
 }

@@ -40,12 +40,12 @@ export class PerCluster<Key, Value> {
     };
     this.#entries = new BoundedMap(limits, what, maxKeys, textOfAll, (entries) => listOf(entries)[0]?.value);
     this.#brokers = brokers;
-    this.#reportDrop = () => limits.drop(what);
+    this.#reportDrop = () => limits.countDropped(what);
   }
 
-  /** See {@link BoundedMap.keeping}. */
-  keeping(isInUse: (value: Value, key: Key) => boolean): this {
-    this.#entries.keeping((entries, key) => listOf(entries).some(({ value }) => isInUse(value, key)));
+  /** See {@link BoundedMap.keepWhile}. */
+  keepWhile(isInUse: (value: Value, key: Key) => boolean): this {
+    this.#entries.keepWhile((entries, key) => listOf(entries).some(({ value }) => isInUse(value, key)));
     return this;
   }
 

@@ -6,8 +6,10 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { senderTextLength } from './clients.ts';
+import { Gauge } from './gauge.ts';
 import { PerClusterStore } from './per-cluster.ts';
-import { Gauge, Resolution, secondsOf } from './series.ts';
+import { Resolution } from './resolution.ts';
+import { secondsOf } from './series.ts';
 import type { Topics } from './topics.ts';
 import type { PartitionEvent, Produced } from './traffic-events.ts';
 
@@ -20,7 +22,7 @@ const MAX_AHEAD_MILLIS = 3_600_000;
 const MAX_BEHIND_MILLIS = 86_400_000;
 
 /** The accepted Produce requests of one connection. */
-export interface Sender {
+export interface ProducingConnection {
   readonly request: RequestInfo;
   /** The age of the first record of each request over time, in milliseconds: see {@link ageWhenSentMillis}. */
   readonly age: Gauge;
@@ -66,7 +68,9 @@ export function isSkewed(request: RequestInfo, timestamp: number): boolean {
 
 /** What rules need to know of producers besides their volume: their backlog, skewed timestamps and duplicated batches. */
 export class Producers extends PerClusterStore {
-  readonly senders = this.map<number, Sender>('producing connections', MAX_PRODUCERS, ({ request }) => senderTextLength(request));
+  readonly senders = this.map<number, ProducingConnection>('producing connections', MAX_PRODUCERS, ({ request }) =>
+    senderTextLength(request),
+  );
   readonly skewed = this.perCluster<string, SkewedRecords>('topics with skewed timestamps', MAX_PRODUCERS, ({ request }) =>
     senderTextLength(request),
   );
@@ -82,7 +86,7 @@ export class Producers extends PerClusterStore {
   }
 
   /** Records one partition of a Produce request. `stream` is the number of the connection. */
-  sent(stream: number, event: Produced, throttleMillis = 0): void {
+  recordProduce(stream: number, event: Produced, throttleMillis = 0): void {
     const { request, acks, errorCode } = event;
     const { maxTimestamp } = event.batches;
     this.#recordIfResent(stream, event);
@@ -107,7 +111,7 @@ export class Producers extends PerClusterStore {
     this.#recordAge(sender, event);
   }
 
-  #recordWait(sender: Sender, { sentAt, answeredAt }: RequestInfo, throttleMillis: number): void {
+  #recordWait(sender: ProducingConnection, { sentAt, answeredAt }: RequestInfo, throttleMillis: number): void {
     sender.waitedMillis += elapsed(sentAt, answeredAt) + throttleMillis;
 
     const nextStepMillis = (sender.waited?.value ?? 0) + WAITED_STEP_MILLIS;
@@ -117,13 +121,13 @@ export class Producers extends PerClusterStore {
     }
   }
 
-  #recordAge(sender: Sender, { request, batches }: Produced): void {
+  #recordAge(sender: ProducingConnection, { request, batches }: Produced): void {
     if (batches.maxTimestamp <= sender.newestTimestamp) return;
     sender.newestTimestamp = batches.maxTimestamp;
 
     const ageMillis = Math.round(ageWhenSentMillis(request, batches.baseTimestamp) / AGE_STEP_MILLIS) * AGE_STEP_MILLIS;
     // After a throttle, a producer sends its waiting batches at once, the oldest first. The younger ones don't show a smaller backlog.
-    const isInBurst = elapsed(sender.age.seen, request.sentAt) < AGE_STEP_MILLIS;
+    const isInBurst = elapsed(sender.age.lastSeenAt, request.sentAt) < AGE_STEP_MILLIS;
     const isYounger = ageMillis < (sender.age.value ?? 0);
     if (isInBurst && isYounger) return;
 
@@ -158,7 +162,7 @@ export class Producers extends PerClusterStore {
       topic,
       partition,
       // The topic is mixed into the checksum: the same batch in another topic or cluster is no retry, and must not displace this one.
-      checksum: checksum ^ this.#topics.serialOf(topic, request.server),
+      checksum: checksum ^ this.#topics.ensureSerial(topic, request.server),
       maxTimestamp,
       errorCode,
       baseOffset,

@@ -5,7 +5,7 @@ import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import type { SettingKey } from '../../wording/profile-settings.ts';
 import { costInEntries, Store, textLength } from './bounded.ts';
-import { endedQuarter } from './clients.ts';
+import { oldestEndedQuarter } from './clients.ts';
 import { LifeCycle } from './life-cycle.ts';
 import { SmallMap } from './small-map.ts';
 import { ConnectionTimer, type RequestTimeBreakdown } from './time-breakdown.ts';
@@ -112,15 +112,15 @@ export class Profiles extends Store {
   }
 
   /** Records the first exchange of a client on a connection. Returns null if the limit on profiles has been reached. */
-  connected(request: RequestInfo, connection: KafkaConnection): ProfiledConnection | null {
+  recordConnection(request: RequestInfo, connection: KafkaConnection): ProfiledConnection | null {
     const profile = this.#profiles.get(request.client) ?? this.#add(request);
     if (profile === null) return null;
-    profile.lifeCycle.connected(connection);
+    profile.lifeCycle.recordConnection(connection);
     return new ProfiledConnection(profile);
   }
 
   /** Records the version of a request that got a response without an error. */
-  served(connection: ProfiledConnection, { server, apiKey }: RequestInfo, apiVersion: number): void {
+  recordServedVersion(connection: ProfiledConnection, { server, apiKey }: RequestInfo, apiVersion: number): void {
     if (connection.served === null) {
       const { profile } = connection;
       profile.served ??= new Map();
@@ -130,7 +130,7 @@ export class Profiles extends Store {
     connection.served.set(apiKey, apiVersion);
   }
 
-  identified(profile: Profile, principal: string | null, software: Software | null): void {
+  recordIdentity(profile: Profile, principal: string | null, software: Software | null): void {
     if (principal !== null) profile.principals = this.#withValue(profile, profile.principals, principal, principal.length);
     if (software === null) return;
 
@@ -138,7 +138,7 @@ export class Profiles extends Store {
     if (!isListed) profile.software = this.#withValue(profile, profile.software, software, textLength(software.name, software.version));
   }
 
-  askedFor(profile: Profile, topic: string): void {
+  recordAskedTopic(profile: Profile, topic: string): void {
     profile.askedTopics = this.#withValue(profile, profile.askedTopics, topic, topic.length);
   }
 
@@ -146,7 +146,7 @@ export class Profiles extends Store {
    * Records a value of a setting. If a numeric setting has too many values, the least and the greatest are always kept: some libraries
    * derive their timeouts from a deadline, so each request has another one.
    */
-  setting(profile: Profile, key: SettingKey, value: string | number): void {
+  recordSetting(profile: Profile, key: SettingKey, value: string | number): void {
     const values = profile.settings.get(key) ?? [];
     if (values.includes(value)) return;
 
@@ -161,7 +161,7 @@ export class Profiles extends Store {
     if (newValues.length > 0) profile.settings.set(key, newValues);
   }
 
-  committed(profile: Profile, group: string, topic: string, isRefused: boolean): void {
+  recordCommit(profile: Profile, group: string, topic: string, isRefused: boolean): void {
     profile.commits ??= new Map();
     const commits = profile.commits.get(topic) ?? { group, sent: 0, refused: 0 };
     const isNewTopic = commits.sent === 0;
@@ -182,7 +182,7 @@ export class Profiles extends Store {
 
     const profile = new Profile(request);
     if (!this.#reserveDetail(profile, textLength(client.id))) {
-      this.#profileBudget.dropped(1);
+      this.#profileBudget.releaseDropped(1);
       this.#refused.add(client);
       return null;
     }
@@ -193,11 +193,11 @@ export class Profiles extends Store {
 
   #dropEnded(): void {
     const endedProfiles = [...this.all()].filter(({ lifeCycle }) => lifeCycle.end !== null);
-    const oldestProfiles = endedQuarter(this.limits, endedProfiles, ({ lifeCycle }) => ({ request: lifeCycle.lastRequest }));
+    const oldestProfiles = oldestEndedQuarter(this.limits, endedProfiles, ({ lifeCycle }) => ({ request: lifeCycle.lastRequest }));
     for (const { client, cost } of oldestProfiles) {
       this.#profiles.delete(client);
       this.#refused.add(client);
-      this.#profileBudget.dropped(1);
+      this.#profileBudget.releaseDropped(1);
       this.#detailBudget.release(cost);
     }
   }

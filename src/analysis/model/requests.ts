@@ -157,7 +157,7 @@ export class Requests extends PerClusterStore {
   readonly apis = new Map<number, ApiStatistics>();
   readonly byClient = this.map<Client, ClientLoad>('request counts of single clients', MAX_PROFILES, ({ client }) =>
     textLength(client.id),
-  ).keeping(({ client }) => isLongLived(client));
+  ).keepWhile(({ client }) => isLongLived(client));
   readonly #configClients = this.perCluster<string | null, readonly [id: string | null, ConfigClient]>(
     'clients of DescribeConfigs',
     MAX_SUMMARY_CLIENTS,
@@ -176,7 +176,7 @@ export class Requests extends PerClusterStore {
   readonly oldBrokerMaximums = new Map<number, number>();
   readonly #listedText = this.budget(LISTED_VALUES_NAME, MAX_STORE_TEXT, 1);
 
-  ofApi(apiKey: number): ApiStatistics {
+  ensureApi(apiKey: number): ApiStatistics {
     let api = this.apis.get(apiKey);
     if (api === undefined) {
       api = new ApiStatistics();
@@ -192,7 +192,7 @@ export class Requests extends PerClusterStore {
     return api;
   }
 
-  ofClient(client: Client): ClientLoad {
+  ensureClient(client: Client): ClientLoad {
     return this.byClient.ensure(client, newLoad);
   }
 
@@ -201,12 +201,12 @@ export class Requests extends PerClusterStore {
     return [...this.#configClients.values()];
   }
 
-  ofConfigClient(id: string | null, server?: Server): ConfigClient {
+  ensureConfigClient(id: string | null, server?: Server): ConfigClient {
     return this.#configClients.ensure(server, id, () => [id, new ConfigClient()])[1];
   }
 
   /** Adds an address, a principal and a software version to the lists of a client id. */
-  identify(client: ConfigClient, server: Server, address: string, principal: string | null, software: Software | null): void {
+  recordIdentity(client: ConfigClient, server: Server, address: string, principal: string | null, software: Software | null): void {
     if (client.servers.length < MAX_LISTED_PER_CLIENT && !client.servers.includes(server)) client.servers = client.servers.concat(server);
     if (!client.addresses.has(address) && this.#listedText.take(address.length)) client.addresses.add(address);
     if (!client.principals.includes(principal)) client.principals = this.#withItem(client.principals, principal, textLength(principal));
@@ -219,7 +219,7 @@ export class Requests extends PerClusterStore {
   /** A copy with one more item; the same list if there is no room. */
   #withItem<Item>(items: readonly Item[], item: Item, characters: number): readonly Item[] {
     if (items.length < MAX_LISTED_PER_CLIENT) return this.#listedText.take(characters) ? items.concat([item]) : items;
-    this.limits.drop(LISTED_VALUES_NAME);
+    this.limits.countDropped(LISTED_VALUES_NAME);
     return items;
   }
 }

@@ -1,8 +1,6 @@
-// What the two kinds of time series, Counter (counter.ts) and Gauge (gauge.ts), have in common: their time scale and their memory limit.
+// What the two kinds of time series, Counter and Gauge, have in common: they lower their resolution to limit memory.
 
-import type { Instant } from '../../contract/time.ts';
 import { MAX_SERIES_POINTS } from '../../limits.ts';
-import type { PacketTime } from '../../pipeline/capture/packet.ts';
 
 /** The initial width of a time bucket. Widths are powers of two, so the buckets of all series line up. */
 const FINEST_SECONDS = 1 / 256;
@@ -24,22 +22,6 @@ const POINTS_PER_PAUSE = 64;
 export const MAX_COPIED_LENGTH = 16;
 /** Shared by all empty series, and never written. */
 export const NO_POINTS: number[] = [];
-
-/** Seconds since 1970, the time of all series; 0 for a packet without a time. */
-export function secondsOf({ seconds, nanos }: PacketTime): number {
-  return seconds + nanos / 1e9 || 0;
-}
-
-/** The time of a point of a series. */
-export function instantAt(time: number): Instant {
-  const micros = Math.round(time * 1e6);
-  return { seconds: Math.floor(micros / 1e6), nanos: (micros % 1e6) * 1000, fine: false };
-}
-
-/** Like {@link secondsOf}, but 0 for a missing time. */
-export function secondsAt(time: Instant | null | undefined): number {
-  return time ? secondsOf(time) : 0;
-}
 
 /**
  * A bucket width. A resolution and the wider ones derived from it share a budget of {@link MAX_SERIES_POINTS} among all their series that
@@ -88,8 +70,4 @@ export class Resolution {
     if (points <= FEWEST_POINTS) return false;
     return points > MOST_POINTS || points * this.#shared.series > MAX_SERIES_POINTS;
   }
-}
-
-export function byTime(one: { readonly time: number }, other: { readonly time: number }): number {
-  return one.time - other.time;
 }

@@ -1,7 +1,8 @@
+import type { Batches } from '../../protocol/decode/records/batch-headers.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
 import type { Client } from '../../request/request-info.ts';
 import { secondsOf } from './series.ts';
-import type { Batches, Produced } from './traffic-events.ts';
+import type { Produced } from './traffic-events.ts';
 
 /** A broker recognises a retry among a producer's last five batches (`ProducerStateEntry.NUM_BATCHES_TO_RETAIN`). */
 export const RETAINED_BATCHES = 5;
@@ -33,7 +34,7 @@ export class Retries<Attempt> {
   readonly #failed = new Recent<string, Attempt>();
 
   /** Whether this batch of an idempotent producer was already counted as accepted. If not, and it `isAccepted` now, it is recorded. */
-  isDuplicate(topic: number, event: Produced, isAccepted: boolean): boolean {
+  trackDuplicate(topic: number, event: Produced, isAccepted: boolean): boolean {
     const { producerId, baseSequence } = event.batches;
     if (producerId < 0 || baseSequence < 0) return false;
 
@@ -55,12 +56,12 @@ export class Retries<Attempt> {
   }
 
   /** Records a failed attempt, which a retry may replace. */
-  failed(topic: number, { partition, batches }: Produced, attempt: Attempt): void {
+  recordFailedAttempt(topic: number, { partition, batches }: Produced, attempt: Attempt): void {
     this.#failed.set(keyOf(topic, partition, batches), attempt);
   }
 
   /** Removes and returns the earlier failed attempt to send the same batch. */
-  replaced(topic: number, { partition, batches }: Produced): Attempt | undefined {
+  takeFailedAttempt(topic: number, { partition, batches }: Produced): Attempt | undefined {
     if (this.#failed.isEmpty) return undefined;
     const key = keyOf(topic, partition, batches);
     const attempt = this.#failed.get(key);

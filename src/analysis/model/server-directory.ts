@@ -19,14 +19,14 @@ export class ServerDirectory extends Store {
   readonly #byStream = new BoundedMap<number, Server>(this.limits.separate(), '', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
 
   /** Records a connection that has Kafka requests, and returns its server. */
-  connected(address: string, stream: number, name: string | null): Server {
-    const server = this.seen(address, stream, name);
+  recordKafkaConnection(address: string, stream: number, name: string | null): Server {
+    const server = this.recordConnection(address, stream, name);
     if (name === null) this.#usedWithoutName.add(server);
     return server;
   }
 
   /** Records any connection, and returns its server. */
-  seen(address: string, stream: number, name: string | null): Server {
+  recordConnection(address: string, stream: number, name: string | null): Server {
     const firstServer = this.#servers.ensure(address, () => new Server(address));
     if (name === null) return this.#serverWithoutName(firstServer);
 

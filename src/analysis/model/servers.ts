@@ -41,7 +41,7 @@ export interface ServerState {
 }
 
 /** A period in which a server sent no response. `from` or `to` is null if that end lies outside the capture. */
-export interface Silence extends Readonly<Pick<ServerState, 'lastProduce'>> {
+export interface ResponseSilence extends Readonly<Pick<ServerState, 'lastProduce'>> {
   readonly server: Server;
   readonly from: PacketPosition | null;
   readonly to: PacketPosition | null;
@@ -97,7 +97,7 @@ export class Servers extends PerClusterStore {
   );
   /** The latest response that told each client the leader of a partition. */
   readonly leaderUpdates = new WeakMap<Client, Pick<RequestInfo, 'server' | 'answeredAt'>>();
-  readonly #silences = this.list<Silence>('pauses of servers', MAX_SUMMARY_ROWS);
+  readonly #silences = this.list<ResponseSilence>('pauses of servers', MAX_SUMMARY_ROWS);
   /** By node id, the silence since each follower's latest Fetch. */
   readonly #sinceLastFetch = this.perCluster<number, FollowerSilence>('followers', MAX_BROKER_ADDRESSES);
   readonly #followerSilences = this.list<FollowerSilence>('pauses of followers', MAX_SUMMARY_ROWS);
@@ -111,7 +111,7 @@ export class Servers extends PerClusterStore {
     return this.states.ensure(server, newState);
   }
 
-  responded(server: Server, apiKey: number, at: PacketPosition): ServerState {
+  recordResponse(server: Server, apiKey: number, at: PacketPosition): ServerState {
     const state = this.ensure(server);
     // The time before a server's first response counts as a silence.
     const pauseMillis = state.lastResponse === null ? SILENCE_MILLIS : elapsed(state.lastResponse, at);
@@ -127,21 +127,21 @@ export class Servers extends PerClusterStore {
     return state;
   }
 
-  redirected({ server, answeredAt }: RequestInfo): void {
+  recordRedirect({ server, answeredAt }: RequestInfo): void {
     const state = this.ensure(server);
     if (elapsed(state.lastRedirect, answeredAt) < SILENCE_MILLIS) return;
     state.lastRedirect = answeredAt;
     this.redirects.push({ server, at: answeredAt });
   }
 
-  acceptedHeartbeat({ server, answeredAt }: RequestInfo): void {
+  recordAcceptedHeartbeat({ server, answeredAt }: RequestInfo): void {
     const state = this.ensure(server);
     if (state.lastHeartbeat === null || elapsed(state.lastHeartbeat, answeredAt) >= SILENCE_MILLIS)
       this.activations.push({ server, at: answeredAt });
     state.lastHeartbeat = answeredAt;
   }
 
-  logDirDescribed(request: RequestInfo, path: string, isOffline: boolean): void {
+  recordLogDir(request: RequestInfo, path: string, isOffline: boolean): void {
     const key = `${request.server} ${path}`;
     const { answeredAt } = request;
     if (isOffline) {
@@ -155,7 +155,7 @@ export class Servers extends PerClusterStore {
     }
   }
 
-  followerFetched(nodeId: number, request: RequestInfo): void {
+  recordFollowerFetch(nodeId: number, request: RequestInfo): void {
     const silence = this.#sinceLastFetch.ensure(request.server, nodeId, () => ({ nodeId, lastFetch: request, to: null }));
     if (elapsed(silence.lastFetch.answeredAt, request.sentAt) >= SILENCE_MILLIS)
       this.#followerSilences.push({ ...silence, to: request.sentAt });
@@ -165,7 +165,7 @@ export class Servers extends PerClusterStore {
   /**
    * Periods in which a server sent no response on any connection, whether or not a request was pending. In order of time for each server.
    */
-  silences(): Silence[] {
+  silences(): ResponseSilence[] {
     const ongoingSilences = Array.from(this.states.values(), (state) => silenceOf(state, null));
     return [...this.#silences.values(), ...ongoingSilences];
   }
@@ -175,7 +175,7 @@ export class Servers extends PerClusterStore {
   }
 }
 
-function silenceOf({ server, lastResponse, lastProduce }: ServerState, to: PacketPosition | null): Silence {
+function silenceOf({ server, lastResponse, lastProduce }: ServerState, to: PacketPosition | null): ResponseSilence {
   return { server, from: lastResponse, to, lastProduce };
 }
 

@@ -1,7 +1,7 @@
 import { groupBy } from '../../base/collections.ts';
 
 /** Up to this many items are kept in a plain list, and searched linearly. */
-export const MOST_LISTED = 8;
+export const MAX_SCANNED_ITEMS = 8;
 
 /**
  * Items by a numeric key, which several may share. A few items are just a list, because a Map takes 200 bytes and each topic has several
@@ -22,8 +22,8 @@ export function itemsOf<Item>(index: SmallIndex<Item>): readonly Item[] {
   return index instanceof Map ? [...index.values()].flat() : index;
 }
 
-export function indexOf<Item>(items: readonly Item[], keyOf: (item: Item) => number): SmallIndex<Item> {
-  return items.length > MOST_LISTED ? groupBy(items, keyOf) : items;
+export function buildIndex<Item>(items: readonly Item[], keyOf: (item: Item) => number): SmallIndex<Item> {
+  return items.length > MAX_SCANNED_ITEMS ? groupBy(items, keyOf) : items;
 }
 
 /** Adds an item. The caller must use the result in place of `index`. */
@@ -32,5 +32,5 @@ export function withItem<Item>(index: SmallIndex<Item>, item: Item, keyOf: (item
     const key = keyOf(item);
     return index.set(key, candidates(index, key).concat([item]));
   }
-  return indexOf(index.concat([item]), keyOf);
+  return buildIndex(index.concat([item]), keyOf);
 }

@@ -24,7 +24,7 @@ export class Splits {
   readonly #openSplits = new Recent<string, Split[]>();
 
   /** Records a produced batch. Returns whether it is a part of an earlier batch that was refused as too large. */
-  isPart(event: Produced): boolean {
+  recordBatch(event: Produced): boolean {
     const { records } = event.batches;
     const needsSplit = event.errorCode === MESSAGE_TOO_LARGE && records > 1;
     if (this.#openSplits.isEmpty && !needsSplit) return false;

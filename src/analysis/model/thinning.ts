@@ -28,7 +28,7 @@ export interface Dropped {
 }
 
 /** Two neighbouring points of a gauge. */
-export interface Interval {
+export interface GaugeInterval {
   readonly from: Point;
   readonly to: Point;
   /** Null if the value did not change in between. */
@@ -42,16 +42,16 @@ export function interpolate(from: Point, to: Point, time: number): number {
   return from.value + ((to.value - from.value) * (time - from.time)) / (to.time - from.time);
 }
 
-export function secondsIn({ from, to }: Interval): number {
+export function secondsIn({ from, to }: GaugeInterval): number {
   return to.time - from.time;
 }
 
-export function longestUnchangedSeconds(interval: Interval): number {
+export function longestUnchangedSeconds(interval: GaugeInterval): number {
   return interval.dropped?.longestSeconds ?? secondsIn(interval);
 }
 
 /** How far an interpolated value can be from the true one, which moves in steps. */
-export function errorIn(interval: Interval): number {
+export function errorIn(interval: GaugeInterval): number {
   const { from, to, dropped } = interval;
   if (dropped === null) return 0;
 
@@ -61,10 +61,10 @@ export function errorIn(interval: Interval): number {
 
 /** Joins intervals until about a quarter of the capacity is free. The grid is `gridSeconds` wide, or doubled as often as needed. */
 export function thin(
-  intervals: readonly Interval[],
+  intervals: readonly GaugeInterval[],
   capacity: number,
   gridSeconds: number,
-): { intervals: Interval[]; gridSeconds: number } {
+): { intervals: GaugeInterval[]; gridSeconds: number } {
   const quarter = Math.floor(capacity / 4);
   let cellSeconds = gridSeconds;
   while (intervals.filter((interval) => crossesGrid(interval, cellSeconds)).length >= quarter) cellSeconds *= 2;
@@ -91,7 +91,7 @@ export function thin(
 }
 
 /** Whether an interval begins with the last point of a cell of the time grid. */
-function crossesGrid({ from, to }: Interval, cellSeconds: number): boolean {
+function crossesGrid({ from, to }: GaugeInterval, cellSeconds: number): boolean {
   return Math.floor(from.time / cellSeconds) < Math.floor(to.time / cellSeconds);
 }
 
@@ -117,17 +117,17 @@ function rangesBetween(isKept: readonly boolean[]): [start: number, end: number]
  * Rates the points that aren't kept yet, with the Ramer-Douglas-Peucker algorithm. It draws a line between two kept points, rates the point
  * furthest from that line by its distance, and repeats this on both sides of that point.
  */
-function significances(intervals: readonly Interval[], isKept: readonly boolean[]): number[] {
+function significances(intervals: readonly GaugeInterval[], isKept: readonly boolean[]): number[] {
   const distances = intervals.map(() => 0);
 
   /** Rates the points between two indexes, and returns their highest rating. */
   const split = (start: number, end: number): number => {
-    const { from } = intervals[start] as Interval;
-    const { to } = intervals[end - 1] as Interval;
+    const { from } = intervals[start] as GaugeInterval;
+    const { to } = intervals[end - 1] as GaugeInterval;
     let furthest = start;
     let largestDistance = 0;
     for (let at = start + 1; at < end; at++) {
-      const distance = distanceFromLine(from, to, (intervals[at] as Interval).from);
+      const distance = distanceFromLine(from, to, (intervals[at] as GaugeInterval).from);
       if (distance <= largestDistance) continue;
       furthest = at;
       largestDistance = distance;
@@ -149,16 +149,16 @@ function distanceFromLine(from: Point, to: Point, { time, value }: Point): numbe
 }
 
 /** One interval from point `start` to point `end`, with a summary of the points in between. */
-function join(intervals: readonly Interval[], start: number, end: number): Interval {
-  if (end === start + 1) return intervals[start] as Interval;
-  const { from } = intervals[start] as Interval;
-  const { to } = intervals[end - 1] as Interval;
+function join(intervals: readonly GaugeInterval[], start: number, end: number): GaugeInterval {
+  if (end === start + 1) return intervals[start] as GaugeInterval;
+  const { from } = intervals[start] as GaugeInterval;
+  const { to } = intervals[end - 1] as GaugeInterval;
 
   let longestSeconds = 0;
   let pausedSeconds = 0;
   let deviation = 0;
   for (let at = start; at < end; at++) {
-    const part = intervals[at] as Interval;
+    const part = intervals[at] as GaugeInterval;
     const distance = Math.max(distanceFromLine(from, to, part.from), distanceFromLine(from, to, part.to));
     longestSeconds = Math.max(longestSeconds, longestUnchangedSeconds(part));
     pausedSeconds += pausedSecondsIn(part);
@@ -167,7 +167,7 @@ function join(intervals: readonly Interval[], start: number, end: number): Inter
   return { from, to, dropped: { longestSeconds, pausedSeconds, deviation } };
 }
 
-function pausedSecondsIn(interval: Interval): number {
+function pausedSecondsIn(interval: GaugeInterval): number {
   if (interval.dropped !== null) return interval.dropped.pausedSeconds;
   const seconds = secondsIn(interval);
   return seconds >= MIN_PAUSE_SECONDS ? seconds : 0;
@@ -177,7 +177,7 @@ function pausedSecondsIn(interval: Interval): number {
  * Estimates what was dropped in an interval of a merged gauge. `sources` are the intervals of the original gauges that contain it. The one
  * with the most frequent changes is scaled down to the interval.
  */
-export function droppedIn(part: Interval, sources: readonly (Interval | null)[]): Dropped | null {
+export function droppedIn(part: GaugeInterval, sources: readonly (GaugeInterval | null)[]): Dropped | null {
   let best: Dropped | null = null;
   for (const source of sources) {
     // A source without a change says nothing: its client may just not have asked.

@@ -92,7 +92,7 @@ export class ConnectionTimer {
   }
 
   /** Called when requests may be missing from the capture, so that the time until the next request isn't counted as a pause. */
-  interrupted(): void {
+  forgetPreviousResponse(): void {
     this.#previousResponseAt = null;
     this.#throttleMillis = 0;
   }

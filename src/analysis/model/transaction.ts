@@ -2,7 +2,7 @@ import { sumOf } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
-import type { Flow, PartitionLog } from './traffic.ts';
+import type { StoredFlow, StoredPartitionLog } from './traffic.ts';
 import type { Produced } from './traffic-events.ts';
 
 export type TransactionOutcome = 'committed' | 'aborted';
@@ -17,8 +17,8 @@ export interface ProducerOfId {
 /** The accepted records of a transaction in one partition. */
 export interface Write {
   /** The counters of the client's writes to the topic, and those of the partition. */
-  readonly flow: Flow;
-  readonly log: PartitionLog;
+  readonly flow: StoredFlow;
+  readonly log: StoredPartitionLog;
   readonly firstOffset: number;
   nextOffset: number;
   records: number;
@@ -45,11 +45,11 @@ export class Transaction {
    * Traffic is counted once in the full model, and again for each filter that it matches. So each partition has one write for each of
    * these counts, that of the full model first. The key is the partition in the full model.
    */
-  readonly writes = new Map<PartitionLog, Write[]>();
+  readonly writes = new Map<StoredPartitionLog, Write[]>();
   /** Its latest accepted request. */
   lastRequest: RequestInfo;
   /** The earliest evidence that the transaction has ended; null while it is open. */
-  ended: PacketPosition | null = null;
+  endedAt: PacketPosition | null = null;
   /** That evidence is a transaction marker. */
   hasMarker = false;
   outcome: TransactionOutcome | null = null;
@@ -64,7 +64,7 @@ export class Transaction {
   areEndsCaptured = false;
   refusals: Refusals | null = null;
   /** The flows whose transaction counts already include this transaction. */
-  readonly #countedFlows = new Set<Flow>();
+  readonly #countedFlows = new Set<StoredFlow>();
   #isSettled = false;
 
   constructor(producer: ProducerOfId, client: Client, request: RequestInfo, timeoutMillis: number | null) {
@@ -75,7 +75,7 @@ export class Transaction {
   }
 
   get isTimedOut(): boolean {
-    return this.endedBy === 'coordinator' && this.isOverdueAt(this.ended);
+    return this.endedBy === 'coordinator' && this.isOverdueAt(this.endedAt);
   }
 
   /** The writes that are known to be aborted. */
@@ -95,11 +95,11 @@ export class Transaction {
 
   /** Whether a request may have ended this transaction. The marker that a request causes may be seen before its response. */
   mayBeEndedBy({ sentAt }: RequestInfo): boolean {
-    return this.ended === null || !isAfter(sentAt, this.ended);
+    return this.endedAt === null || !isAfter(sentAt, this.endedAt);
   }
 
   /** Whether a batch certainly belongs to this transaction: a marker takes an offset, so none can lie between adjacent batches. */
-  isContinuedBy(partition: PartitionLog, { request, baseOffset }: Produced): boolean {
+  isContinuedBy(partition: StoredPartitionLog, { request, baseOffset }: Produced): boolean {
     if (request === this.request) return true;
 
     const nextOffset = this.writes.get(partition)?.[0]?.nextOffset ?? -1;
@@ -107,7 +107,7 @@ export class Transaction {
   }
 
   /** `partition` is the entry in the full model. `log` is the same entry, or its counterpart in a filtered count. */
-  recordWrite(partition: PartitionLog, flow: Flow, log: PartitionLog, { baseOffset, batches }: Produced): void {
+  recordWrite(partition: StoredPartitionLog, flow: StoredFlow, log: StoredPartitionLog, { baseOffset, batches }: Produced): void {
     const writes = this.writes.get(partition) ?? [];
     let write = writes.find((each) => each.log === log);
     if (write === undefined) {

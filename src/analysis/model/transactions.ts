@@ -11,7 +11,7 @@ import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { PerClusterStore } from './per-cluster.ts';
-import type { Flow, Traffic } from './traffic.ts';
+import type { StoredFlow, Traffic } from './traffic.ts';
 import type { Fetched, PartitionEvent, Produced } from './traffic-events.ts';
 import { type ProducerOfId, Transaction, type TransactionOutcome, type Write } from './transaction.ts';
 
@@ -110,7 +110,7 @@ export class Transactions extends PerClusterStore {
   openOf(client: Client): Transaction[] {
     const openTransactions: Transaction[] = [];
     for (const [transaction, { hasCoordinator }] of this.#clients.get(client)?.kept ?? []) {
-      if (transaction.ended === null && hasCoordinator) openTransactions.push(transaction);
+      if (transaction.endedAt === null && hasCoordinator) openTransactions.push(transaction);
     }
     return openTransactions;
   }
@@ -177,7 +177,7 @@ export class Transactions extends PerClusterStore {
 
     const latest = state.transactions.at(-1);
     if (latest === undefined || latest.endedBy === 'client' || !latest.mayBeEndedBy(request)) return;
-    latest.ended ??= request.sentAt;
+    latest.endedAt ??= request.sentAt;
 
     // Without CONCURRENT_TRANSACTIONS, the transaction may have committed at a coordinator outside the capture.
     const mayHaveCommitted = latest.hasGap || (isSuccess && !latest.areEndsCaptured);
@@ -202,7 +202,7 @@ export class Transactions extends PerClusterStore {
     if (latest?.producer.producerId === producer.producerId) {
       const latestEpoch = latest.producer.producerEpoch;
       if (producer.producerEpoch < latestEpoch) return undefined;
-      if (producer.producerEpoch === latestEpoch && latest.ended === null) {
+      if (producer.producerEpoch === latestEpoch && latest.endedAt === null) {
         latest.lastRequest = request;
         return latest;
       }
@@ -214,7 +214,7 @@ export class Transactions extends PerClusterStore {
    * Records one partition of a transactional Produce. It is called first with the model's own `traffic`, and then again with that of each
    * filter that matches the request. `flow` belongs to that store.
    */
-  recordProduce(traffic: Traffic, flow: Flow, event: Produced, transactionalId: string, isV2: boolean): void {
+  recordProduce(traffic: Traffic, flow: StoredFlow, event: Produced, transactionalId: string, isV2: boolean): void {
     const { request, errorCode, batches } = event;
     const producer = { transactionalId, producerId: batches.producerId, producerEpoch: batches.producerEpoch };
     this.#lastProduce = request;
@@ -249,7 +249,7 @@ export class Transactions extends PerClusterStore {
 
     // An accepted abort need not be what ended the transaction: in v2 the coordinator also accepts it for one that it has aborted itself.
     if (transaction.mayBeEndedBy(request) || outcome === 'committed') transaction.endedBy = 'client';
-    transaction.ended ??= request.sentAt;
+    transaction.endedAt ??= request.sentAt;
     if (outcome === null) return;
 
     if (isFirstEnd) this.#lastEnd = { request, transaction };
@@ -274,7 +274,7 @@ export class Transactions extends PerClusterStore {
     transaction.refusals ??= { firstRequest: request, lastRequest: request, errorCode };
     transaction.refusals.lastRequest = request;
 
-    transaction.ended ??= request.answeredAt;
+    transaction.endedAt ??= request.answeredAt;
     if (wouldShowEndTxn(state, transaction)) abortByCoordinator(transaction);
   }
 
@@ -331,7 +331,7 @@ export class Transactions extends PerClusterStore {
     const { transactionalId, init, transactions } = state;
     const previous = transactions.at(-1);
     if (previous !== undefined) {
-      previous.ended ??= request.sentAt;
+      previous.endedAt ??= request.sentAt;
       if (transactions.length === KEPT_TRANSACTIONS || this.#budget.isUsedUp) this.#retire(transactions);
     }
     if (!this.#budget.take()) return undefined;
@@ -417,8 +417,8 @@ function wouldShowEndTxn({ hasCoordinator }: IdState, { hasGap }: Transaction): 
 }
 
 function recordMarker(transaction: Transaction, at: PacketPosition): void {
-  if (transaction.ended !== null) return;
-  transaction.ended = at;
+  if (transaction.endedAt !== null) return;
+  transaction.endedAt = at;
   transaction.hasMarker = true;
 }
 

@@ -42,7 +42,7 @@ export function accessChangeRows(options: ConfigOptions): AccessChangeRow[] {
   const timedRows = [...factsByCluster].flatMap(([clusterId, facts]) => {
     const { acls, quotas } = accessControlAt(model, facts[0].request.server);
     const hasMatchingRequest = ({ request }: Period<unknown, unknown>) =>
-      clusterIdOf(model, request.server) === clusterId && scope.hasRequest(request);
+      clusterIdOf(model, request.server) === clusterId && scope.selectsRequest(request);
     const aclChanges = changesIn(acls, (acl) => matchesAcl(scope, acl)).filter(hasMatchingRequest);
     const quotaChanges = changesIn(quotas, (quota) => matchesQuota(scope, quota)).filter(hasMatchingRequest);
 
@@ -84,12 +84,12 @@ function matchesAcl(scope: Scope, acl: Acl): boolean {
   const resourceWithoutType = resource?.replace(/^\w+:/, '');
   const filterNames = [topic, group, resourceWithoutType].flatMap((names) => names?.split(',') ?? []);
   const coveredNames = filterNames.filter((name) => isForAnyResource(acl) || (acl.isPrefixed && name.startsWith(acl.name)));
-  return [acl.name, ...coveredNames].some((name) => scope.hasResource(resourceOf({ typeName: acl.typeName, name })));
+  return [acl.name, ...coveredNames].some((name) => scope.selectsResource(resourceOf({ typeName: acl.typeName, name })));
 }
 
 /** A quota belongs to no resource, so a filter for resources matches none. */
 function matchesQuota(scope: Scope, { key }: QuotaTarget): boolean {
-  return !scope.filter?.topics && scope.hasKey(key);
+  return !scope.filter?.topics && scope.selectsKey(key);
 }
 
 function aclRow(change: AccessChange<Acl, Acl>, options: ConfigOptions): AclChangeRow {

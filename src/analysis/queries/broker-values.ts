@@ -14,7 +14,7 @@ import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { compareTimes } from '../../request/instants.ts';
 import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
-import { authorOf, type ConfigOptions, causeMembers, resourceMembers, sourced } from './config-members.ts';
+import { authorOf, type ConfigOptions, causeMembers, resourceMembers, sourcedValue } from './config-members.ts';
 import { type CausedRun, describedRuns, loggedRuns } from './value-runs.ts';
 
 // The rows of `timeline` on what each broker reported. A run is a period in which a config kept the same value and source. Each run gets a
@@ -74,7 +74,7 @@ export function* brokerRows(
 }
 
 function* viewsOf(resource: ConfigResource, history: ConfigHistory, { scope, onlyChanges }: TimelineOptions): Generator<View> {
-  if (!scope.hasResource(resource)) return;
+  if (!scope.selectsResource(resource)) return;
   if (onlyChanges && changingKeys(resource).size === 0) return;
 
   // With `--key`, the configs in CreateTopics responses count too.
@@ -87,7 +87,7 @@ function* viewsOf(resource: ConfigResource, history: ConfigHistory, { scope, onl
 function selectRuns(view: View, history: ConfigHistory, { scope, onlyChanges, onlySet }: TimelineOptions): RunsByStart {
   const { resource } = view;
   const allowedKeys = onlyChanges ? changingKeys(resource) : null;
-  const isWanted = (key: string) => (allowedKeys === null || allowedKeys.has(key)) && scope.hasKey(key);
+  const isWanted = (key: string) => (allowedKeys === null || allowedKeys.has(key)) && scope.selectsKey(key);
   const runsByKey =
     view.kind === 'log' ? loggedRuns(resource, view.records, history) : describedRuns(resource, view.descriptions, history, isWanted);
 
@@ -117,11 +117,11 @@ function runsMatchingFilter(runs: readonly CausedRun[], scope: Scope): SelectedR
 
 /** Null if no matching response had the value. */
 function partMatchingFilter(run: Run, scope: Scope): Run | null {
-  if (scope.exchanges === null) return run;
+  if (scope.exchangeFilter === null) return run;
   // A run without responses comes from a request or from the metadata log, and is matched by its time.
-  if (run.observations.length === 0) return scope.overlaps(run.first, null) ? run : null;
+  if (run.observations.length === 0) return scope.overlapsWindow(run.first, null) ? run : null;
 
-  const observations = run.observations.filter(({ at }) => scope.hasPacket(at));
+  const observations = run.observations.filter(({ at }) => scope.selectsPacket(at));
   const first = observations[0];
   const last = observations.at(-1);
   return first && last ? { entry: run.entry, first: first.at, last: last.at, observations } : null;
@@ -194,7 +194,7 @@ function identityMembers(view: View, key: string, { servers }: ConfigHistory) {
 }
 
 function valueMembers(resource: ConfigResource, { entry }: Run, { showSecrets }: ConfigOptions): SourcedValue {
-  return sourced(resource.type, entry, isSecretEntry(entry) && !showSecrets) as SourcedValue;
+  return sourcedValue(resource.type, entry, isSecretEntry(entry) && !showSecrets) as SourcedValue;
 }
 
 /**

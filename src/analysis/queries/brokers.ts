@@ -22,11 +22,11 @@ export class BrokerQuery {
   /** The traffic of each partition at a broker. */
   readonly logs: ByBroker<PartitionLog>;
   /** The partitions that a broker leads. */
-  readonly led: ByBroker<Partition>;
+  readonly ledPartitions: ByBroker<Partition>;
   /** The partitions that have a broker as their first replica. */
-  readonly preferred: ByBroker<Partition>;
+  readonly preferredPartitions: ByBroker<Partition>;
   /** The partitions of which a broker holds a replica. */
-  readonly held: ByBroker<Partition>;
+  readonly hostedPartitions: ByBroker<Partition>;
   /** The brokers that responses listed, or that hold a replica. Metadata doesn't list a broker while it is down. */
   readonly members: readonly Broker[];
   readonly #capturedBrokers: ReadonlySet<Broker>;
@@ -47,9 +47,9 @@ export class BrokerQuery {
     );
 
     const { byLeader, byFirstReplica, byReplica } = partitionsByBroker(model, leaders);
-    this.led = byLeader;
-    this.preferred = byFirstReplica;
-    this.held = byReplica;
+    this.ledPartitions = byLeader;
+    this.preferredPartitions = byFirstReplica;
+    this.hostedPartitions = byReplica;
     this.#clustersWithLeaders = clusterIdsIn(byLeader);
     this.#clustersWithReplicas = clusterIdsIn(byFirstReplica);
 
@@ -84,8 +84,8 @@ export class BrokerQuery {
       rack: this.rackOf(broker),
       isCaptured: this.#capturedBrokers.has(broker),
       isListed: this.#isInLatestListing(broker),
-      leads: countPartitions(broker, this.led, this.#clustersWithLeaders),
-      preferredFor: countPartitions(broker, this.preferred, this.#clustersWithReplicas),
+      leads: countPartitions(broker, this.ledPartitions, this.#clustersWithLeaders),
+      preferredFor: countPartitions(broker, this.preferredPartitions, this.#clustersWithReplicas),
       recordsProduced: volumeAt(logs, 'recordsProduced'),
       bytesProduced: volumeAt(logs, 'bytesProduced'),
       bytesConsumed: volumeAt(logs, 'bytesConsumed'),
@@ -128,7 +128,7 @@ function clusterIdsIn(partitions: ByBroker<Partition>): Set<string | null> {
 
 function brokersWithTraffic(scope: Scope): Set<Broker> {
   const connections = tcpConnections(scope.model).filter(
-    ({ first, ended, clientBytes, serverBytes }) => clientBytes + serverBytes > 0 && scope.overlaps(first, ended),
+    ({ first, ended, clientBytes, serverBytes }) => clientBytes + serverBytes > 0 && scope.overlapsWindow(first, ended),
   );
   return new Set(connections.map(({ broker }) => broker));
 }

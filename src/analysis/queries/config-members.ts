@@ -27,7 +27,7 @@ export function redactable(value: string | null, isHidden: boolean): Redactable 
 }
 
 /** A config's value and source, as members of a row. */
-export function sourced(resourceType: number, config: ReportedConfig, isHidden: boolean): KnownValue {
+export function sourcedValue(resourceType: number, config: ReportedConfig, isHidden: boolean): KnownValue {
   const { value, source } = config;
   const sourceName = source === null ? null : codeName(configSources, source);
   return Object.assign(redactable(value, isHidden), { source, sourceName, isDefault: isDefaultConfig(resourceType, config) });

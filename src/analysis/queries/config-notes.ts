@@ -7,7 +7,7 @@ import { BROKER } from '../../protocol/schema/enums.ts';
 import { literal, type Message, message, messageText, withMessages } from '../../wording/message.ts';
 import { clusterIdOf } from '../entities/brokers.ts';
 import { overriddenSentence } from '../findings/wording/config-changes.ts';
-import { sourcedMessage } from '../findings/wording/config-values.ts';
+import { valueWithSourceMessage } from '../findings/wording/config-values.ts';
 import { overridesOf } from '../inference/configs/overrides.ts';
 import { subscriptionCaveat } from '../inference/configs/unused-values.ts';
 import type { Model } from '../model/model.ts';
@@ -54,7 +54,7 @@ export function* configNoteRows(options: TimelineOptions): Generator<ConfigNoteR
     const { resource, server } = configured;
     const changesInAnyCluster = changesByResource.get(`${resource.type} ${resource.name}`) ?? [];
     const changes = changesInAnyCluster.filter((change) => servers.clusterOf(change.server) === servers.clusterOf(server));
-    const isInTables = changes.length > 0 || (!onlyChanges && scope.hasResource(resource));
+    const isInTables = changes.length > 0 || (!onlyChanges && scope.selectsResource(resource));
     if (!isInTables) continue;
 
     for (const { key, kind, text } of notesOn(configured, changes, options))
@@ -73,7 +73,7 @@ function* notesOn(configured: Configured, changes: readonly ConfigChange[], opti
   for (const lastValue of withCaveats(scope.model, configured, lastValuesOf(configured, options))) {
     const { key, caveat } = lastValue;
     const change = lastChanges.get(key);
-    const isInTables = change !== undefined || (!onlyChanges && scope.hasKey(key));
+    const isInTables = change !== undefined || (!onlyChanges && scope.selectsKey(key));
     if (!isInTables) continue;
 
     if (caveat !== null && change?.effect !== 'not-applied') yield { key, kind: 'caveat', text: literal(caveat) };
@@ -92,7 +92,7 @@ function* notesOn(configured: Configured, changes: readonly ConfigChange[], opti
 function replacedMessage({ resource }: Configured, last: LastValue): Message | null {
   if (last.value === null || last.isSecret) return null;
 
-  const value = () => sourcedMessage(resource, last.key, last);
+  const value = () => valueWithSourceMessage(resource, last.key, last);
   if (last.conflictsWith === 'change') return message`it was still ${value()} after a change of the value that it inherits`;
   if (last.conflictsWith === 'response') return message`a change would make it ${value()}, but a later response differs`;
   if (last.isOutdated) return message`it was ${value()}, but a later change may have replaced that`;

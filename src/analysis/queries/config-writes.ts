@@ -62,15 +62,17 @@ export function deletionMembers(write: ConfigWrite | null, model: Model, { packe
   const earlierCount = countUntil(deletions, write.sentAt, ({ request }) => request.sentAt);
   const laterDeletions = deletions.slice(earlierCount, earlierCount + LOOK_BACK);
   const deletion = laterDeletions.find(({ request }) => model.brokers.mayBeOneCluster(request.server, write.server));
-  if (deletion === undefined || !scope.overlaps(deletion.request.sentAt, null)) return {};
+  if (deletion === undefined || !scope.overlapsWindow(deletion.request.sentAt, null)) return {};
 
   const { sentAt, client, endpoint, principal } = deletion.request;
   return { deleted: { time: isoTime(sentAt), ...packets.ref(sentAt), clientId: client.id, client: endpoint, principal } };
 }
 
 function chosenWrites({ configs }: Model, { scope }: ConfigOptions): ConfigWrite[] {
-  const matchesConfigFilter = ({ sentAt }: ConfigWrite) => !scope.filter?.choosesConfigs || scope.hasExchange(sentAt);
-  return configs.writes().filter((write) => scope.hasRequest(write) && scope.hasResource(write.resource) && matchesConfigFilter(write));
+  const matchesConfigFilter = ({ sentAt }: ConfigWrite) => !scope.filter?.choosesConfigs || scope.selectsExchange(sentAt);
+  return configs
+    .writes()
+    .filter((write) => scope.selectsRequest(write) && scope.selectsResource(write.resource) && matchesConfigFilter(write));
 }
 
 function changesOf({ resource, edits }: ConfigWrite, { showSecrets, scope }: ConfigOptions): AlterationRow['changes'] {

@@ -4,7 +4,7 @@ import type { LastConfig } from '../../configs/last-values.ts';
 import { hasChanged } from '../../protocol/schema/config-verdicts.ts';
 import { isAfter } from '../../request/instants.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
-import { belongsToSide, descriptionsOf, type Side, snapshotOf } from './diff-snapshots.ts';
+import { belongsToSide, type ComparedSide, descriptionsOf, snapshotOf } from './diff-snapshots.ts';
 
 /** A config that changed after a side of `diff` last described it, so that the compared value is out of date. */
 interface OutdatedConfig extends Pick<ConfigChange, 'resource' | 'key'> {
@@ -13,8 +13,8 @@ interface OutdatedConfig extends Pick<ConfigChange, 'resource' | 'key'> {
 }
 
 /** `resources` are those that the side described. */
-export function outdatedConfigs(side: Side, resources: readonly ConfigResource[]): OutdatedConfig[] {
-  const { kind } = side.side;
+export function outdatedConfigs(side: ComparedSide, resources: readonly ConfigResource[]): OutdatedConfig[] {
+  const { kind } = side.selector;
   if (kind === 'server') return [];
 
   const alteredConfigs = chosenChanges(side.scope)
@@ -27,7 +27,7 @@ export function outdatedConfigs(side: Side, resources: readonly ConfigResource[]
 }
 
 /** Whether a change altered an existing config, and is the last such change within a side. */
-function isLastAlteration(side: Side, change: ConfigChange): boolean {
+function isLastAlteration(side: ComparedSide, change: ConfigChange): boolean {
   if (!mayHaveEffect(change) || change.op === 'CREATE') return false;
 
   const isOfSide = ({ resource, server, notAfter }: ConfigChange) => belongsToSide(side, resource, server, notAfter);
@@ -39,7 +39,7 @@ function isLastAlteration(side: Side, change: ConfigChange): boolean {
  * Whether a side described the changed key at or after `shownAt`, the first response with the new value. That response alone doesn't
  * suffice, because it may be about a topic which inherits the value.
  */
-function isDescribedAfter(side: Side, { resource, key, shownAt }: ConfigChange): boolean {
+function isDescribedAfter(side: ComparedSide, { resource, key, shownAt }: ConfigChange): boolean {
   if (shownAt === null) return false;
 
   const descriptions = side.model.configs.get(resource.type, resource.name)?.descriptions ?? [];
@@ -47,21 +47,21 @@ function isDescribedAfter(side: Side, { resource, key, shownAt }: ConfigChange):
     if (isAfter(shownAt, last)) return false;
 
     const coversKey = isComplete || configs.get(key) !== undefined || absentKeys.includes(key);
-    return coversKey && belongsToSide(side, resource, server, last) && side.scope.overlaps(last);
+    return coversKey && belongsToSide(side, resource, server, last) && side.scope.overlapsWindow(last);
   });
 }
 
 /** The configs of one broker or topic that inherit a value which has changed since they were described. */
-function outdatedInheritedConfigs(side: Side, resourceInAnyCluster: ConfigResource): OutdatedConfig[] {
+function outdatedInheritedConfigs(side: ComparedSide, resourceInAnyCluster: ConfigResource): OutdatedConfig[] {
   const { model, scope } = side;
   const descriptions = descriptionsOf(side, resourceInAnyCluster);
   const { server } = descriptions.at(-1) as ResourceDescription;
   const resource = model.configs.get(resourceInAnyCluster.type, resourceInAnyCluster.name, server) ?? resourceInAnyCluster;
 
   const snapshot = snapshotOf({ side, resource, descriptions });
-  const latestConfigs = model.configs.history.lastConfigs({ resource, server }, (at) => scope.overlaps(at, null));
+  const latestConfigs = model.configs.history.lastConfigs({ resource, server }, (at) => scope.overlapsWindow(at, null));
   return latestConfigs
-    .filter((latest) => scope.hasKey(latest.key) && inheritsNewValue(latest, snapshot.configs.get(latest.key)?.inEffect))
+    .filter((latest) => scope.selectsKey(latest.key) && inheritsNewValue(latest, snapshot.configs.get(latest.key)?.inEffect))
     .map(({ key, conflictsWith }) => ({ resource, key, hasConflictingRead: conflictsWith === 'change' }));
 }
 

@@ -18,15 +18,15 @@ import type { DiffSide } from './diff-side.ts';
 // and its `last` is the latest of those responses.
 
 /** One side of a comparison, with the model that was built from its captures. */
-export interface Side {
-  readonly side: DiffSide;
+export interface ComparedSide {
+  readonly selector: DiffSide;
   readonly model: Model;
   readonly scope: Scope;
 }
 
 /** A resource with those of its descriptions that belong to a side. */
 export interface SideResource {
-  readonly side: Side;
+  readonly side: ComparedSide;
   readonly resource: ConfigResource;
   readonly descriptions: readonly ResourceDescription[];
 }
@@ -46,16 +46,21 @@ export interface SnapshotValue {
 }
 
 /** The descriptions of a resource that belong to a side, in the order of their last responses. */
-export function descriptionsOf(side: Side, resource: ConfigResource): ResourceDescription[] {
+export function descriptionsOf(side: ComparedSide, resource: ConfigResource): ResourceDescription[] {
   // `allDescriptions` adds the configs that CreateTopics responses list.
-  const candidates = side.side.kind === 'topic' ? allDescriptions(resource) : resource.descriptions;
+  const candidates = side.selector.kind === 'topic' ? allDescriptions(resource) : resource.descriptions;
   return candidates
-    .filter(({ server, last }) => side.scope.hasPacket(last) && belongsToSide(side, resource, server, last))
+    .filter(({ server, last }) => side.scope.selectsPacket(last) && belongsToSide(side, resource, server, last))
     .sort((one, other) => compareTimes(one.last, other.last));
 }
 
 /** Whether a side includes what a server showed of a resource at some time. */
-export function belongsToSide({ side, scope }: Side, { type, name }: Resource, server: Server, at: PacketPosition): boolean {
+export function belongsToSide(
+  { selector: side, scope }: ComparedSide,
+  { type, name }: Resource,
+  server: Server,
+  at: PacketPosition,
+): boolean {
   switch (side.kind) {
     case 'capture':
       return true;
@@ -98,7 +103,7 @@ export function snapshotOf({ side, resource, descriptions }: SideResource): Conf
 }
 
 /** A CreateTopics response has the controller's defaults. This replaces such a default with that of the brokers, where that is known. */
-function withBrokerDefault({ model }: Side, resource: Resource, description: ResourceDescription, entry: ConfigEntry): ConfigEntry {
+function withBrokerDefault({ model }: ComparedSide, resource: Resource, description: ResourceDescription, entry: ConfigEntry): ConfigEntry {
   const { isOfController, server, last } = description;
   if (!isOfController || entry.source === ownSource(resource)) return entry;
 

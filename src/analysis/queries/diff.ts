@@ -8,15 +8,20 @@ import { isoTime } from '../../contract/time.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { hasChanged, isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../protocol/schema/enums.ts';
-import { type ConfigOptions, resourceMembers, sourced } from './config-members.ts';
+import { type ConfigOptions, resourceMembers, sourcedValue } from './config-members.ts';
 import { outdatedConfigs } from './diff-outdated.ts';
 import type { DiffSide } from './diff-side.ts';
-import { type ConfigSnapshot, descriptionsOf, type Side, type SideResource, type SnapshotValue, snapshotOf } from './diff-snapshots.ts';
-
-export type { Side };
+import {
+  type ComparedSide,
+  type ConfigSnapshot,
+  descriptionsOf,
+  type SideResource,
+  type SnapshotValue,
+  snapshotOf,
+} from './diff-snapshots.ts';
 
 /** The differences between two sides, and counts of what could and could not be compared. */
-export interface Comparison {
+export interface ConfigComparison {
   readonly rows: readonly DifferenceRow[];
   /** The number of configs that both sides described. */
   readonly compared: number;
@@ -47,33 +52,33 @@ interface Difference extends ValuePair {
   readonly key: string;
 }
 
-interface ResourceComparison extends Pick<Comparison, 'compared' | 'neverAsked'> {
+interface ResourceComparison extends Pick<ConfigComparison, 'compared' | 'neverAsked'> {
   readonly differences: readonly Difference[];
 }
 
 /** The resources that a side described. */
-export function resourcesOf(side: Side): ConfigResource[] {
+export function resourcesOf(side: ComparedSide): ConfigResource[] {
   return [...side.model.configs.resources()].filter(
-    (resource) => side.scope.hasResource(resource) && descriptionsOf(side, resource).length > 0,
+    (resource) => side.scope.selectsResource(resource) && descriptionsOf(side, resource).length > 0,
   );
 }
 
 /** The unambiguous names (`topic:NAME@CLUSTER`) of a side's topic, one for each cluster that has a topic of this name. */
-export function qualifiedTopicNames(side: Side): string[] {
-  if (side.side.kind !== 'topic') return [];
+export function qualifiedTopicNames(side: ComparedSide): string[] {
+  if (side.selector.kind !== 'topic') return [];
 
   const { configs } = side.model;
-  const resource = configs.get(TOPIC, side.side.topic);
+  const resource = configs.get(TOPIC, side.selector.topic);
   if (resource === undefined) return [];
   return unique(descriptionsOf(side, resource), ({ server }) => `topic:${resource.name}@${configs.history.servers.clusterOf(server)}`);
 }
 
 /** Compares the resources that both sides described, in value and source. */
-export function compare(left: Side, right: Side, options: DiffOptions): Comparison {
+export function compare(left: ComparedSide, right: ComparedSide, options: DiffOptions): ConfigComparison {
   const leftResources = resourcesOf(left);
   const rightResources = new Set(resourcesOf(right));
   // Resources are paired by name, unless each side names its own, as in `broker:1` against `broker:2`.
-  const rightName = resourceNameOf(right.side);
+  const rightName = resourceNameOf(right.selector);
 
   const rows: DifferenceRow[] = [];
   let pairedCount = 0;
@@ -122,7 +127,7 @@ function resourceNameOf(side: DiffSide): string | null {
   return null;
 }
 
-function describedBy(side: Side, resource: ConfigResource): SideResource {
+function describedBy(side: ComparedSide, resource: ConfigResource): SideResource {
   return { side, resource, descriptions: descriptionsOf(side, resource) };
 }
 
@@ -131,7 +136,7 @@ function compareResource(left: SideResource, right: SideResource): ResourceCompa
   const { scope } = left.side;
   const { configs } = left.descriptions[0] as ResourceDescription;
   const areIdentical = [...left.descriptions, ...right.descriptions].every((description) => description.configs === configs);
-  if (areIdentical) return { differences: [], compared: configs.entries.filter(({ key }) => scope.hasKey(key)).length, neverAsked: 0 };
+  if (areIdentical) return { differences: [], compared: configs.entries.filter(({ key }) => scope.selectsKey(key)).length, neverAsked: 0 };
 
   const differences: Difference[] = [];
   let compared = 0;
@@ -154,7 +159,7 @@ function* comparableValues(left: SideResource, right: SideResource): Generator<{
   const hasOneClusterPerSide = countClusters(left) === 1 && countClusters(right) === 1;
 
   for (const key of keys) {
-    if (!left.side.scope.hasKey(key)) continue;
+    if (!left.side.scope.selectsKey(key)) continue;
 
     // An override is the same on all brokers of a cluster. Defaults may differ between brokers, so they are compared broker by broker.
     const isOverride = [overallPair.left, overallPair.right].some(
@@ -216,7 +221,7 @@ function sideValue({ type }: Resource, value: SnapshotValue | undefined, { showS
   if (value === undefined) return null;
 
   const isSensitive = isSecretEntry(value.inEffect);
-  return Object.assign(sourced(type, value.inEffect, isSensitive && !showSecrets), { time: isoTime(value.at), isSensitive });
+  return Object.assign(sourcedValue(type, value.inEffect, isSensitive && !showSecrets), { time: isoTime(value.at), isSensitive });
 }
 
 function byName(one: DifferenceRow, other: DifferenceRow): number {

@@ -9,7 +9,7 @@ import { withPatternsAmong } from '../../wording/service-name.ts';
 import { withCluster } from '../findings/clusters.ts';
 import { tryRule } from '../findings/failed-checks.ts';
 import { type Fold, fold, isFolded } from '../findings/fold.ts';
-import { type Linked, link } from '../findings/link.ts';
+import { type LinkedFinding, link } from '../findings/link.ts';
 import { render, type Wording } from '../findings/render.ts';
 import type { Finding, Rule } from '../findings/rule.ts';
 import { withConfigValues } from '../findings/wording/config-values.ts';
@@ -23,9 +23,9 @@ import * as say from '../wording/say.ts';
 import { knownIds } from '../wording/services.ts';
 
 /** A finding that is ready for output. */
-export interface Found {
+export interface RenderedFinding {
   /** The finding with its rule, its cause and its symptoms. */
-  readonly linked: Linked;
+  readonly linked: LinkedFinding;
   readonly wording: Wording;
   readonly row: FindingRow;
 }
@@ -38,42 +38,42 @@ export const linkedFindings = memoized((model) => {
 });
 
 /** How many problems the filter leaves out. */
-export function hiddenProblems(scope: Scope): number {
+export function countHiddenProblems(scope: Scope): number {
   const findings = linkedFindings(scope.model);
   const matchingFindings = chosenFindings(findings, scope);
   return findings.filter((linked) => isProblem(linked) && !matchingFindings.has(linked)).length;
 }
 
 /** A problem is a root cause that did harm. All other findings are notices. */
-function isProblem({ finding, cause }: Linked): boolean {
+function isProblem({ finding, cause }: LinkedFinding): boolean {
   return cause === null && Boolean(finding.harm);
 }
 
 /** The findings that match the filter, in the order of {@link linkedFindings}. Their ids don't depend on the filter. */
-export function findingsIn(scope: Scope, packets: PacketNames): Found[] {
+export function findingsIn(scope: Scope, packets: PacketNames): RenderedFinding[] {
   const findings = linkedFindings(scope.model);
   const ids = new Map(findings.map((linked, index) => [linked, `f${index + 1}`]));
-  const idOf = (linked: Linked) => ids.get(linked) as string;
+  const idOf = (linked: LinkedFinding) => ids.get(linked) as string;
 
   const matchingFindings = chosenFindings(findings, scope);
   return findings.filter((linked) => matchingFindings.has(linked)).map((linked) => renderFinding(linked, idOf, scope, packets));
 }
 
 /** Leaves out the finding that the capture has no Kafka connection, if a finding about failed connections explains why. */
-export function withoutRedundant(findings: readonly Found[]): readonly Found[] {
+export function withoutRedundant(findings: readonly RenderedFinding[]): readonly RenderedFinding[] {
   const hasServerFailure = findings.some(({ linked: { finding } }) => finding.harm && finding.about.servers?.length);
   return hasServerFailure ? findings.filter(({ linked }) => !linked.finding.isAboutNoKafka) : findings;
 }
 
 /** Findings as people read them: those of one kind are merged into one fold, and security risks come last. */
-export function foldedFindings(findings: readonly Found[], scope: Scope, packets: PacketNames): Found[] {
+export function foldedFindings(findings: readonly RenderedFinding[], scope: Scope, packets: PacketNames): RenderedFinding[] {
   const originals = new Map(withoutRedundant(findings).map((found) => [found.linked, found]));
   const folds = fold(scope.model, [...originals.keys()]);
 
   // A fold takes the id of its first member.
-  for (const each of folds) originals.set(each, originals.get(each.members[0]) as Found);
-  const originalOf = (linked: Linked) => originals.get(linked) as Found;
-  const idOf = (linked: Linked) => originals.get(linked)?.row.id as string;
+  for (const each of folds) originals.set(each, originals.get(each.members[0]) as RenderedFinding);
+  const originalOf = (linked: LinkedFinding) => originals.get(linked) as RenderedFinding;
+  const idOf = (linked: LinkedFinding) => originals.get(linked)?.row.id as string;
 
   const results = folds.map((each) => (standsAlone(each) ? originalOf(each) : renderFinding(each, idOf, scope, packets)));
   return [...results.filter(({ row }) => !isSecurityRisk(row)), ...results.filter(({ row }) => isSecurityRisk(row))];
@@ -85,14 +85,19 @@ function standsAlone(candidate: Fold): boolean {
 }
 
 /** Adds the lines to a finding's row, in place. A copy of the row would lose its messages and commands, which are not enumerable. */
-export function labelledRow({ row, wording, linked }: Found): LabelledFindingRow {
+export function labelledRow({ row, wording, linked }: RenderedFinding): LabelledFindingRow {
   const lines = wording.lines.map(({ text, ...line }) =>
     withMessages({ ...line, text: messageText(text) }, { label: literal(line.label), text }),
   );
   return Object.assign(row, { lines, isAboutKeys: linked.finding.isAboutKeys === true });
 }
 
-function renderFinding(linked: Linked, idOf: (linked: Linked) => string, scope: Scope, packets: PacketNames): Found {
+function renderFinding(
+  linked: LinkedFinding,
+  idOf: (linked: LinkedFinding) => string,
+  scope: Scope,
+  packets: PacketNames,
+): RenderedFinding {
   const { rule, finding } = linked;
   const wording = wordingOf(linked, scope);
   const { title, text, routine, lines } = wording;
@@ -129,7 +134,7 @@ function renderFinding(linked: Linked, idOf: (linked: Linked) => string, scope: 
 }
 
 /** Renders a finding, and narrows each client id pattern in it, such as `cart-*`, so that it matches no other service in the capture. */
-function wordingOf(linked: Linked, { model }: Scope): Wording {
+function wordingOf(linked: LinkedFinding, { model }: Scope): Wording {
   const narrowPatterns = (words: Message) => withPatternsAmong(words, () => knownIds(model));
   const { title, lines, text, routine } = render(linked);
   return {

@@ -3,21 +3,21 @@ import type { HeaderMembers, ReplyTime } from '../../contract/path-row.ts';
 import { isoTime } from '../../contract/time.ts';
 import type { Replies, Silence } from '../../pipeline/tcp/connection-facts.ts';
 import { connectionCount, countConnections } from '../entities/connection-counts.ts';
-import type { Connection } from '../entities/connections.ts';
+import type { CapturedConnection } from '../entities/connections.ts';
 import { headerOnlyConnections, medianMillis, notableSilences, repliesOf } from '../inference/connections/header-only.ts';
 import { instantAt, secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
 
 /** Those of the connections that are known only from their TCP headers, and match the filter's addresses and times. */
-export function chosenHeaderOnly(scope: Scope, connections: readonly Connection[]): Connection[] {
+export function chosenHeaderOnly(scope: Scope, connections: readonly CapturedConnection[]): CapturedConnection[] {
   const headerOnly = headerOnlyConnections(scope.model);
-  const isChosen = ({ client, server, first, ended }: Connection) =>
-    scope.hasOccurrence({ client, server: server.address, first, last: ended });
+  const isChosen = ({ client, server, first, ended }: CapturedConnection) =>
+    scope.selectsNetworkEvent({ client, server: server.address, first, last: ended });
   return connections.filter((each) => headerOnly.has(each) && isChosen(each));
 }
 
 /** What the TCP headers show of some connections to one server whose payload can't be read. */
-export function headerMembers(scope: Scope, connections: readonly Connection[]): HeaderMembers {
+export function headerMembers(scope: Scope, connections: readonly CapturedConnection[]): HeaderMembers {
   // On a back-to-back connection, the client sends its next request at once after each reply, as a consumer does with its long polls.
   const replies = connections.flatMap((each) => repliesOf(each) ?? []);
   const backToBackReplies = replies.filter(({ isBackToBack }) => isBackToBack);
@@ -42,12 +42,12 @@ export function headerMembers(scope: Scope, connections: readonly Connection[]):
 
 /** A silence is a period in which the server sent no reply. Each connection that waited in it has an entry with the silence's id. */
 function waitsBySilence(scope: Scope, replies: readonly Replies[]): Map<number, Silence[]> {
-  const isInWindow = ({ first, millis }: Silence) => scope.overlaps(first, instantAt(secondsOf(first) + millis / 1000));
+  const isInWindow = ({ first, millis }: Silence) => scope.overlapsWindow(first, instantAt(secondsOf(first) + millis / 1000));
   const waits = replies.flatMap(({ silences }) => silences).filter((wait) => notableSilences(scope.model).has(wait) && isInWindow(wait));
   return groupBy(waits, ({ id }) => id);
 }
 
-function beganInCapture({ attempts, clientFirstBytes }: Connection): boolean {
+function beganInCapture({ synCount: attempts, clientFirstBytes }: CapturedConnection): boolean {
   return attempts > 0 || clientFirstBytes.length > 0;
 }
 

@@ -1,6 +1,6 @@
 import { type Unread, undecryptedConnections } from '../../contract/unread.ts';
 import { unreadTexts } from '../../wording/unread.ts';
-import { oriented, unreadData } from '../entities/connections.ts';
+import { unreadData, withCorrectSides } from '../entities/connections.ts';
 import type { Scope } from '../scope/scope.ts';
 
 /** Why a summary may miss a problem, as sentences without full stops or names; empty if it is complete. */
@@ -21,8 +21,8 @@ function relevantUnreadData(scope: Scope): readonly Unread[] {
 }
 
 function matchesUndecryptedListener(scope: Scope): boolean {
-  const listeners = Array.from(scope.model.connections.tls.values(), ({ facts }) => oriented(scope.model, facts));
-  return listeners.some(({ reason, server, first }) => reason !== null && scope.hasOccurrence({ server, first, last: null }));
+  const listeners = Array.from(scope.model.connections.tls.values(), ({ facts }) => withCorrectSides(scope.model, facts));
+  return listeners.some(({ reason, server, first }) => reason !== null && scope.selectsNetworkEvent({ server, first, last: null }));
 }
 
 function noRequestReasons({ model, filteredCounts }: Scope): string[] {

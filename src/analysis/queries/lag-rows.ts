@@ -32,7 +32,7 @@ export function* groupRows({ model, span }: Scope, lag: LagQuery, allOffsets: re
       resumedAfter: resumedAfter(model, offsets),
       partitions: Math.max(offsets.length, topic.partitionCount ?? 0),
       partitionsKnown: offsets.filter(hasLag).length,
-      ...lag.members(offsets),
+      ...lag.rowMembers(offsets),
       lagOverTime: lag.overTime(offsets),
       progress: progress.state,
       isProgressPartial: progress.isPartial,
@@ -63,8 +63,8 @@ export function* lagRows({ model, filteredCounts }: Scope, lag: LagQuery, offset
       ...partitionMembers(offset.partition),
       ...committedMembers(offset),
       highWatermark: log?.highWatermark.value ?? null,
-      highWatermarkTime: log?.highWatermark.seen ? isoTime(log.highWatermark.seen) : null,
-      ...lag.members([offset]),
+      highWatermarkTime: log?.highWatermark.lastSeenAt ? isoTime(log.highWatermark.lastSeenAt) : null,
+      ...lag.rowMembers([offset]),
     };
   }
 }
@@ -73,6 +73,6 @@ export function* lagRows({ model, filteredCounts }: Scope, lag: LagQuery, offset
 function committedMembers(offset: Offset): Pick<LagRow, 'committed' | 'committedTime'> {
   if (!isCommitted(offset)) return { committed: offset.latest.startOffset, committedTime: isoTime(offset.latest.request.answeredAt) };
 
-  const { value, seen } = offset.committed;
+  const { value, lastSeenAt: seen } = offset.committed;
   return { committed: value, committedTime: seen && isoTime(seen) };
 }

@@ -16,7 +16,7 @@ import { type CommittedOffset, commitTimes, committedOffsetsOf, firstUncommitted
 import type { ShareOffset } from '../entities/shares.ts';
 import { isInDoubt, plus } from '../entities/traffic.ts';
 import { commitsSeenUntil, isLogEndOld, knownLagSums } from '../inference/consumers/lag-coverage.ts';
-import { GroupProgress, type Progress } from '../inference/progress/progress.ts';
+import { GroupProgress, type ProgressResult } from '../inference/progress/progress.ts';
 import type { Member } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
 import { MIN_STALL_SECONDS } from '../model/offsets.ts';
@@ -59,14 +59,14 @@ export class LagQuery {
   }
 
   /** The lag as members of a row: the sum over those of a group's offsets whose lag is known. */
-  members(offsets: readonly Offset[]): LagMembers {
+  rowMembers(offsets: readonly Offset[]): LagMembers {
     const offsetsWithLag = offsets.filter(hasLag);
     if (offsets.every(isCommitted)) return this.#consumerGroupLag(offsetsWithLag.filter(isCommitted));
     return shareGroupLag(offsetsWithLag.filter(isShareOffset));
   }
 
   /** Whether a group keeps up, in all its topics. */
-  progressOf(group: Group): Progress {
+  progressOf(group: Group): ProgressResult {
     this.#progress ??= new GroupProgress(this.#model, this.#counts, this.#window && { from: this.#window.start, to: this.#window.end });
     return this.#progress.of(group);
   }

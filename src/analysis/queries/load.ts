@@ -9,7 +9,7 @@ import type { Model } from '../model/model.ts';
 import type { ClientLoad } from '../model/requests.ts';
 import type { Scope } from '../scope/scope.ts';
 import * as say from '../wording/say.ts';
-import { byService, consumerName, type Service, serviceOf } from '../wording/services.ts';
+import { byService, type ClientService, consumerName, serviceKeyOfClient } from '../wording/services.ts';
 import { hostText } from './host-text.ts';
 
 const MEASURES: readonly LoadMeasure[] = ['requests', 'requestBytes', 'responseBytes', 'newConnections'];
@@ -39,7 +39,7 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
   const allLoads = [...filteredCounts.requests.requests.byClient.values()];
   const followerLoads = allLoads.filter(({ client }) => client.nodeId !== null);
   const clientLoads = allLoads.filter(({ client }) => client.nodeId === null);
-  const services = [...groupBy(clientLoads, ({ client }) => serviceOf(model, client)).values()];
+  const services = [...groupBy(clientLoads, ({ client }) => serviceKeyOfClient(model, client)).values()];
   const clientCount = countClients(clientLoads.map(({ client }) => client));
 
   return MEASURES.flatMap((measure) => {
@@ -126,7 +126,7 @@ function amountsByApi(loads: readonly ClientLoad[], measure: LoadMeasure): Map<n
 
 /** The name of the service, followed by `, mostly 10.0.0.8` if one instance stands out. */
 function shareName(model: Model, { apiKey, amount }: Share, instances: NonEmpty<InstanceLoad>): Message {
-  const [service] = byService(model, instances, ({ client }) => client) as NonEmpty<Service<InstanceLoad>>;
+  const [service] = byService(model, instances, ({ client }) => client) as NonEmpty<ClientService<InstanceLoad>>;
   const name = apiKey === FETCH ? consumerName(model, service) : service.name;
   if (!hasDominantInstance(instances, amount)) return name;
 

@@ -3,19 +3,22 @@ import type { OpenConnectionsRow } from '../../contract/open-connections-row.ts'
 import type { Client } from '../../request/request-info.ts';
 import { type Message, message, messageText, withMessages } from '../../wording/message.ts';
 import { connectionCount, countConnections } from '../entities/connection-counts.ts';
-import { type Connection, isForKafka, tcpConnections } from '../entities/connections.ts';
+import { type CapturedConnection, isExpectedToBeKafka, tcpConnections } from '../entities/connections.ts';
 import { wouldShowClosing } from '../inference/coverage.ts';
 import { type Model, memoized } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 import * as say from '../wording/say.ts';
-import { byService, type Service, serviceOf } from '../wording/services.ts';
+import { byService, type ClientService, serviceKeyOfClient } from '../wording/services.ts';
 import { hostText } from './host-text.ts';
 import { largestFirst } from './largest-first.ts';
 
 const LISTED_SERVICES = 10;
 
 /** The services with the most open connections among `connections`. */
-export function openConnectionRows(scope: Scope, connections: readonly Connection[] = tcpConnections(scope.model)): OpenConnectionsRow[] {
+export function openConnectionRows(
+  scope: Scope,
+  connections: readonly CapturedConnection[] = tcpConnections(scope.model),
+): OpenConnectionsRow[] {
   const { model } = scope;
   const openConnections = openAtEnd(scope, connections).filter((each) => isKafkaClient(model, each) && matchesFilter(scope, each));
   const { count: total, isLowerBound } = countConnections(openConnections);
@@ -29,7 +32,9 @@ export function openConnectionRows(scope: Scope, connections: readonly Connectio
       type: 'openConnections',
       service: messageText(service),
       open: connectionCount(serviceConnections),
-      newlyOpened: connectionCount(serviceConnections.filter(({ attempts, first }) => attempts > 0 && scope.overlaps(first))),
+      newlyOpened: connectionCount(
+        serviceConnections.filter(({ synCount: attempts, first }) => attempts > 0 && scope.overlapsWindow(first)),
+      ),
       hostCount: byHost.size,
       topHost: topHostMembers(model, byHost),
       total,
@@ -41,42 +46,42 @@ export function openConnectionRows(scope: Scope, connections: readonly Connectio
 }
 
 /** The host with the most connections. */
-function topHostMembers(model: Model, byHost: ReadonlyMap<string, NonEmpty<Connection>>): OpenConnectionsRow['topHost'] {
+function topHostMembers(model: Model, byHost: ReadonlyMap<string, NonEmpty<CapturedConnection>>): OpenConnectionsRow['topHost'] {
   const hosts = Array.from(byHost.values(), (connections) => ({ sample: connections[0], open: connectionCount(connections) }));
   const { sample, open } = hosts.reduce((top, host) => (host.open > top.open ? host : top));
   return { client: hostText(sample.host), clientId: clientOf(model, sample)?.id ?? null, open };
 }
 
 /** The established connections that had begun, and had not ended, by the end of the selected time. */
-function openAtEnd(scope: Scope, connections: readonly Connection[]): Connection[] {
+function openAtEnd(scope: Scope, connections: readonly CapturedConnection[]): CapturedConnection[] {
   // A connection whose port was reused has ended, even if the capture missed that.
-  const latestByEndpoints = new Map<string, Connection>();
+  const latestByEndpoints = new Map<string, CapturedConnection>();
   for (const connection of connections) {
-    const hasBegun = predatesCapture(connection) || scope.overlaps(connection.first, null);
+    const hasBegun = predatesCapture(connection) || scope.overlapsWindow(connection.first, null);
     if (hasBegun) latestByEndpoints.set(`${connection.client} ${connection.server.address}`, connection);
   }
 
   return [...latestByEndpoints.values()].filter((connection) => {
     const { answer, clientBytes, outcome, ended } = connection;
     const isEstablished = predatesCapture(connection) || answer === 'accepted' || clientBytes > 0;
-    const endsAfterWindow = ended !== null && !scope.overlaps(ended, null);
+    const endsAfterWindow = ended !== null && !scope.overlapsWindow(ended, null);
     return isEstablished && (outcome === 'open' || endsAfterWindow);
   });
 }
 
 /** The capture has no SYN of such a connection. */
-function predatesCapture({ attempts }: Connection): boolean {
+function predatesCapture({ synCount: attempts }: CapturedConnection): boolean {
   return attempts === 0;
 }
 
 /** False for other protocols, and for the second leg of a proxied connection, which would count its client twice. */
-function isKafkaClient(model: Model, connection: Connection): boolean {
+function isKafkaClient(model: Model, connection: CapturedConnection): boolean {
   if (model.network.forwarded.has(connection.stream)) return false;
-  return clientOf(model, connection) !== undefined || isForKafka(model, connection.server);
+  return clientOf(model, connection) !== undefined || isExpectedToBeKafka(model, connection.server);
 }
 
 /** A filter on the contents of requests selects all connections of the clients that sent a matching one. */
-function matchesFilter(scope: Scope, connection: Connection): boolean {
+function matchesFilter(scope: Scope, connection: CapturedConnection): boolean {
   const { model, filter, matches } = scope;
   if (filter === null) return true;
 
@@ -85,34 +90,36 @@ function matchesFilter(scope: Scope, connection: Connection): boolean {
   if (!filter.isNetworkOnly && !hasMatchingClient) return false;
 
   const isWindowEmpty = scope.span.end === null;
-  return !isWindowEmpty && scope.hasOccurrence({ client: connection.client, server: connection.server.address });
+  return !isWindowEmpty && scope.selectsNetworkEvent({ client: connection.client, server: connection.server.address });
 }
 
-function clientOf({ network }: Model, { stream }: Connection): Client | undefined {
+function clientOf({ network }: Model, { stream }: CapturedConnection): Client | undefined {
   return network.byStream.get(stream)?.client;
 }
 
 /** The clients of each host on which the capture shows only one service. */
 const singleServiceHosts = memoized((model) => {
   const byHost = [...groupBy(model.clients.all(), ({ host }) => host)];
-  return new Map(byHost.filter(([, clients]) => clients.every((client) => serviceOf(model, client) === serviceOf(model, clients[0]))));
+  return new Map(
+    byHost.filter(([, clients]) => clients.every((client) => serviceKeyOfClient(model, client) === serviceKeyOfClient(model, clients[0]))),
+  );
 });
 
 /**
  * The key by which connections are grouped into rows. An idle or encrypted connection has no client id. It may belong to the only service
  * on its host, but that is not certain, so it is counted apart from that service.
  */
-function ownerKey(model: Model, connection: Connection): string {
+function ownerKey(model: Model, connection: CapturedConnection): string {
   const client = clientOf(model, connection);
-  if (client !== undefined) return `of ${serviceOf(model, client)}`;
+  if (client !== undefined) return `of ${serviceKeyOfClient(model, client)}`;
 
   const neighbour = singleServiceHosts(model).get(connection.host)?.[0];
-  return neighbour === undefined ? 'unknown' : `beside ${serviceOf(model, neighbour)}`;
+  return neighbour === undefined ? 'unknown' : `beside ${serviceKeyOfClient(model, neighbour)}`;
 }
 
 /** Names the owner of connections with the same {@link ownerKey}: a service, or `unknown, on 3 hosts of cart-*`. */
-function ownerName(model: Model, connections: NonEmpty<Connection>): Message {
-  const serviceWith = (clients: readonly Client[]): Service<Client> | undefined => byService(model, clients, (client) => client)[0];
+function ownerName(model: Model, connections: NonEmpty<CapturedConnection>): Message {
+  const serviceWith = (clients: readonly Client[]): ClientService<Client> | undefined => byService(model, clients, (client) => client)[0];
   const owner = serviceWith(connections.flatMap((each) => clientOf(model, each) ?? []));
   if (owner !== undefined) return owner.name;
 

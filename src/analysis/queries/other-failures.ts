@@ -14,15 +14,15 @@ import type { Server } from '../../request/server.ts';
 import { RECOVERY_MILLIS } from '../../request/timings.ts';
 import { literal, type Message, message, messageText, withMessages } from '../../wording/message.ts';
 import { connectionCount } from '../entities/connection-counts.ts';
-import type { Connection } from '../entities/connections.ts';
-import { brokersOf, countResponses, type Failure, failurePartsOf, resourceOfFailure } from '../entities/failures.ts';
+import type { CapturedConnection } from '../entities/connections.ts';
+import { brokersThatReturned, countResponses, type Failure, failurePartsOf, resourceOfFailure } from '../entities/failures.ts';
 import type { Topic } from '../entities/topics.ts';
 import { sentence } from '../findings/render.ts';
 import type { Finding, Sentences } from '../findings/rule.ts';
-import { attemptsSentence, beginningOf, brokerHostSentence } from '../findings/wording/attempts.ts';
+import { attemptsSentence, brokerHostSentence, closingStageText } from '../findings/wording/attempts.ts';
 import { hintOf } from '../findings/wording/hints.ts';
 import { outcomeSentence } from '../findings/wording/recoveries.ts';
-import { resourcesOf } from '../findings/wording/resources.ts';
+import { describeResources } from '../findings/wording/resources.ts';
 import { mayHost, outageAt, outageConnections, outages } from '../inference/brokers/outages.ts';
 import { failedConnections } from '../inference/connections/failed-attempts.ts';
 import { outageBehindFailure, reportedFailures, routineFailures } from '../inference/requests/triage.ts';
@@ -30,7 +30,7 @@ import { THROTTLED } from '../model/errors.ts';
 import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 import * as say from '../wording/say.ts';
-import { type Found, linkedFindings } from './findings.ts';
+import { linkedFindings, type RenderedFinding } from './findings.ts';
 
 /** A broker gives these to the clients of a partition whose leader has changed. */
 const leaderErrors = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'UNKNOWN_LEADER_EPOCH', 'LEADER_NOT_AVAILABLE');
@@ -48,7 +48,7 @@ const MAX_NAMED = 4;
 /** Errors with one API and code, or connection attempts with one destination and outcome. */
 export interface OtherFailure extends Span {
   readonly error: { readonly apiKey: number; readonly code: number } | null;
-  readonly outcome: Connection['outcome'] | null;
+  readonly outcome: CapturedConnection['outcome'] | null;
   readonly server: Server;
   readonly count: number;
   text(): Sentences;
@@ -58,14 +58,14 @@ export interface OtherFailure extends Span {
 type Coverage = (failure: Failure) => boolean;
 
 /** The failures that match the filter and that none of `found` reports, the most frequent first. */
-export function otherFailures(scope: Scope, found: readonly Found[]): OtherFailure[] {
+export function otherFailures(scope: Scope, found: readonly RenderedFinding[]): OtherFailure[] {
   return [...otherErrors(scope, found), ...otherAttempts(scope)].sort((one, other) => other.count - one.count);
 }
 
-function otherErrors(scope: Scope, found: readonly Found[]): OtherFailure[] {
+function otherErrors(scope: Scope, found: readonly RenderedFinding[]): OtherFailure[] {
   const { model, filteredCounts } = scope;
   const coverages = [errorCoverage(found), leaderChangeCoverage(model, found), restartCoverage(model)];
-  const hasMatchingTopic = ({ topic }: Failure) => topic === null || scope.hasResource({ type: TOPIC, name: topic.name });
+  const hasMatchingTopic = ({ topic }: Failure) => topic === null || scope.selectsResource({ type: TOPIC, name: topic.name });
   const isExplained = (episode: Failure) =>
     outageBehindFailure(model, episode) !== undefined || coverages.some((covers) => covers(episode));
 
@@ -101,7 +101,7 @@ function errorEntry(scope: Scope, failures: NonEmpty<Failure>): OtherFailure {
 }
 
 /** Covers an error that is the subject of a finding, or whose code and sender are named by a finding of that time. */
-function errorCoverage(found: readonly Found[]): Coverage {
+function errorCoverage(found: readonly RenderedFinding[]): Coverage {
   const findings = found.map(({ linked }) => linked.finding).filter(({ about }) => about.errors?.length);
   const subjects = new Set(findings.flatMap((finding) => finding.subjects ?? []));
   const findingsByCode = indexFindings(findings, ({ about }) => about.errors);
@@ -119,7 +119,7 @@ function namesSender({ about: { clients = [], groups = [] } }: Finding, { reques
 }
 
 /** Covers an error that only told a client of a new leader or coordinator, after an event that a finding reports. */
-export function leaderChangeCoverage(model: Model, found: readonly Found[]): Coverage {
+export function leaderChangeCoverage(model: Model, found: readonly RenderedFinding[]): Coverage {
   const leaderChanges = found.filter(({ linked }) => linked.rule.code === 'leader-changed').map(({ linked }) => linked.finding);
   const changesByTopic = indexFindings(leaderChanges, ({ about }) => about.topics);
   const movedCoordinatorTopics = [...changesByTopic.keys()].filter(({ name }) => coordinatorTopics.has(name));
@@ -173,9 +173,9 @@ export function isDuring({ first, last, until }: Finding, span: Span): boolean {
 
 function errorSentence({ model }: Scope, failures: NonEmpty<Failure>): Message {
   const [{ request, code }] = failures;
-  const resources = resourcesOf(failures.flatMap((each) => resourceOfFailure(each) ?? []));
+  const resources = describeResources(failures.flatMap((each) => resourceOfFailure(each) ?? []));
   // Without a topic, the group is the resource itself.
-  const groups = resourcesOf(failures.filter(({ topic }) => topic !== null).flatMap(({ group }) => group ?? []));
+  const groups = describeResources(failures.filter(({ topic }) => topic !== null).flatMap(({ group }) => group ?? []));
   const clients = unique(failures, (each) => each.request.client);
 
   const namesOf = ({ count, brief, listed }: typeof resources) => (count > MAX_NAMED ? brief : listed);
@@ -185,7 +185,7 @@ function errorSentence({ model }: Scope, failures: NonEmpty<Failure>): Message {
     resources.count > 0 && message`for ${namesOf(resources)}`,
     groups.count > 0 && message`in ${namesOf(groups)}`,
   );
-  return message`${requestText} failed ${say.times(countResponses(failures))} with ${say.error(code)} at ${say.brokers(brokersOf(model, failures))}`;
+  return message`${requestText} failed ${say.times(countResponses(failures))} with ${say.error(code)} at ${say.brokers(brokersThatReturned(model, failures))}`;
 }
 
 function meaningSentence({ model }: Scope, failures: NonEmpty<Failure>): Message {
@@ -205,16 +205,16 @@ function otherAttempts(scope: Scope): OtherFailure[] {
   // This uses all findings. A connection can outlast its finding, so a time range may leave out the finding but not the connection.
   const findings = linkedFindings(model).map(({ finding }) => finding);
   const findingsByServer = indexFindings(findings, ({ about }) => about.servers);
-  const isInFinding = (connection: Connection) =>
+  const isInFinding = (connection: CapturedConnection) =>
     findingsByServer
       .get(connection.server)
       ?.some((finding) => finding.about.hosts?.includes(connection.host) && isDuring(finding, connection));
 
   const unexplainedAttempts = [...failedConnections(model)]
-    .filter((connection) => scope.hasOccurrence({ ...connection, server: connection.server.address }))
+    .filter((connection) => scope.selectsNetworkEvent({ ...connection, server: connection.server.address }))
     .filter((connection) => !isPartOfOutage(model, connection) && !isInFinding(connection));
 
-  return groupByFields(unexplainedAttempts, (each) => [`${each.server}`, each.outcome, beginningOf(each)]).map((attempts) => ({
+  return groupByFields(unexplainedAttempts, (each) => [`${each.server}`, each.outcome, closingStageText(each)]).map((attempts) => ({
     ...spanOf(attempts.map(({ first }) => first)),
     error: null,
     outcome: attempts[0].outcome,
@@ -224,7 +224,7 @@ function otherAttempts(scope: Scope): OtherFailure[] {
   }));
 }
 
-function isPartOfOutage(model: Model, connection: Connection): boolean {
+function isPartOfOutage(model: Model, connection: CapturedConnection): boolean {
   if (outageConnections(model).has(connection)) return true;
 
   const { server, first } = connection;

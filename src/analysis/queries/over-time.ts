@@ -1,5 +1,6 @@
 import { TIME_PARTS } from '../../contract/traffic-rows.ts';
-import { type Counter, secondsOf } from '../model/series.ts';
+import type { Counter } from '../model/counter.ts';
+import { secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
 
 /** Splits a time span into equal parts, and sums the counters' bytes in each. */

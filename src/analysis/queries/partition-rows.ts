@@ -1,6 +1,6 @@
 import { groupBy, sumOf } from '../../base/collections.ts';
 import type { PartitionRow } from '../../contract/traffic-rows.ts';
-import type { Loss } from '../entities/losses.ts';
+import type { RecordLoss } from '../entities/losses.ts';
 import { logsOf, type PartitionLog } from '../entities/topics.ts';
 import type { Scope } from '../scope/scope.ts';
 import { rounded } from './lag.ts';
@@ -25,7 +25,7 @@ export function* partitionRows(scope: Scope, logs: readonly PartitionLog[]): Gen
       yield {
         type: 'partition',
         ...partitionMembers(partition),
-        ...leaders.members(partition),
+        ...leaders.stateMembers(partition),
         recordsProduced,
         recordsRefused: log.recordsRefused,
         recordsUnconfirmed: log.recordsUnconfirmed,
@@ -58,7 +58,7 @@ function busiestFirst(one: PartitionLog, other: PartitionLog): number {
 }
 
 /** Null unless the capture has both the writes and the history of the log, which are needed to detect a loss. */
-function lostRecords({ recordsProduced, partition }: PartitionLog, losses: readonly Loss[] = []): number | null {
+function lostRecords({ recordsProduced, partition }: PartitionLog, losses: readonly RecordLoss[] = []): number | null {
   if (recordsProduced === null || !partition.log?.history) return null;
   return sumOf(losses, ({ records }) => records);
 }

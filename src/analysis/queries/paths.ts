@@ -1,10 +1,10 @@
 import { groupBy, unique } from '../../base/collections.ts';
 import type { PathDirectionMembers, PathRow } from '../../contract/path-row.ts';
-import type { Connection } from '../entities/connections.ts';
+import type { CapturedConnection } from '../entities/connections.ts';
 import { tcpConnections } from '../entities/connections.ts';
 import { lacksPureAcks } from '../inference/coverage.ts';
 import { faultKinds, pathFaults } from '../inference/network/path-faults.ts';
-import { bothWays, type Path, type PathDirection, pathKey, paths } from '../inference/network/paths.ts';
+import { bothWays, type NetworkPath, type PathDirection, pathKey, paths } from '../inference/network/paths.ts';
 import type { Scope } from '../scope/scope.ts';
 import { chosenHeaderOnly, headerMembers } from './header-facts.ts';
 import { bytesOverTime } from './over-time.ts';
@@ -50,7 +50,7 @@ function worstPathsFirst(scope: Scope) {
   return rankedPaths.sort((one, other) => one.faultRank - other.faultRank || other.lossShare - one.lossShare || other.bytes - one.bytes);
 }
 
-function lossShareOf(path: Path): number {
+function lossShareOf(path: NetworkPath): number {
   const lostSegments = bothWays(path, 'lost');
   return lostSegments === 0 ? 0 : lostSegments / bothWays(path, 'segments');
 }
@@ -69,11 +69,12 @@ function directionMembers({ model, span }: Scope, direction: PathDirection, oppo
 }
 
 /** The paths that match the filter. */
-export function chosenPaths(scope: Scope): Path[] {
+export function chosenPaths(scope: Scope): NetworkPath[] {
   const { model, filter, matches } = scope;
   if (filter === null) return [...paths(model).values()];
 
-  const matchesAddressAndTime = (connection: Connection) => scope.hasOccurrence({ ...connection, server: connection.server.address });
+  const matchesAddressAndTime = (connection: CapturedConnection) =>
+    scope.selectsNetworkEvent({ ...connection, server: connection.server.address });
   const matchingKeys = new Set(tcpConnections(model).filter(matchesAddressAndTime).map(pathKey));
   const candidates = [...paths(model)].filter(([key]) => matchingKeys.has(key)).map(([, path]) => path);
   if (filter.isNetworkOnly) return candidates;

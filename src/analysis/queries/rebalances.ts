@@ -43,14 +43,14 @@ export function* rebalanceRows(scope: Scope, packets: PacketNames): Generator<Re
 }
 
 function matchesFilter(scope: Scope, { group, participants, absent, left, first, last }: Rebalance): boolean {
-  if (!scope.overlaps(first, last)) return false;
+  if (!scope.overlapsWindow(first, last)) return false;
 
   const joinsAndSyncs = participants.flatMap(({ join, sync }) => [join, sync]);
   const lastRequests = [...absent, ...left].map(({ lastRequest }) => lastRequest);
-  if (![...joinsAndSyncs, ...lastRequests].some((request) => request && scope.hasRequest(request))) return false;
+  if (![...joinsAndSyncs, ...lastRequests].some((request) => request && scope.selectsRequest(request))) return false;
 
-  const hasMatchingTopic = ({ topics }: Participant) => topics?.some((name) => scope.hasResource({ type: TOPIC, name }));
-  return scope.hasResource({ type: GROUP, name: group.id }) || participants.some(hasMatchingTopic);
+  const hasMatchingTopic = ({ topics }: Participant) => topics?.some((name) => scope.selectsResource({ type: TOPIC, name }));
+  return scope.selectsResource({ type: GROUP, name: group.id }) || participants.some(hasMatchingTopic);
 }
 
 function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {

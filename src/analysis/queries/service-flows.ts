@@ -1,7 +1,7 @@
 import { groupByFields, sumOf } from '../../base/collections.ts';
 import type { Flow } from '../entities/topics.ts';
 import type { Model } from '../model/model.ts';
-import { byServiceInTopic, isWorthFolding, type Service } from '../wording/services.ts';
+import { byServiceInTopic, type ClientService, shouldGroupByService } from '../wording/services.ts';
 import { largestFirst } from './largest-first.ts';
 
 /** An instance is dominant if it wrote this share of its service's records. */
@@ -14,8 +14,8 @@ const MIN_INSTANCES = 3;
  * Groups the flows of one topic and role by service, the largest first. A flow is one client's traffic in the topic. Returns null if
  * grouping isn't worth it for a list with room for `maxRows`.
  */
-export function flowsByService(model: Model, flows: readonly Flow[], maxRows: number): Service<Flow>[] | null {
-  if (!isWorthFolding(model, flows.length, maxRows)) return null;
+export function flowsByService(model: Model, flows: readonly Flow[], maxRows: number): ClientService<Flow>[] | null {
+  if (!shouldGroupByService(model, flows.length, maxRows)) return null;
 
   const servicesOf = (instances: readonly Flow[]) => byServiceInTopic(model, instances, ({ request }) => request.client);
   const services = servicesOf(flows).flatMap((service) => {
@@ -26,7 +26,7 @@ export function flowsByService(model: Model, flows: readonly Flow[], maxRows: nu
 }
 
 /** Keeps instances apart that differ in their errors, group or settings, or by writing nearly everything. */
-function groupSimilarInstances({ items: flows }: Service<Flow>): Flow[][] {
+function groupSimilarInstances({ items: flows }: ClientService<Flow>): Flow[][] {
   const totalRecords = sumOf(flows, ({ records }) => records);
   const mayHaveDominantWriter = flows[0].role === 'producer' && flows.length >= MIN_INSTANCES && totalRecords >= MIN_RECORDS;
   // The principal of a connection that began before the capture is unknown. That alone must not set an instance apart.

@@ -10,7 +10,7 @@ import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
 import type { Server } from '../../request/server.ts';
 import type { Scope } from '../scope/scope.ts';
-import { type ConfigOptions, resourceMembers, sourced } from './config-members.ts';
+import { type ConfigOptions, resourceMembers, sourcedValue } from './config-members.ts';
 
 // A synonym chain lists the values that a config has at each level, in order of precedence. For example, a topic's `retention.ms` comes
 // before the broker's `log.retention.ms`, and that before `log.retention.hours`. The first value is in effect.
@@ -29,7 +29,7 @@ export function* synonymRows(options: ConfigOptions): Generator<SynonymRow> {
 }
 
 function showsChain(resource: ConfigResource, key: string, scope: Scope): boolean {
-  if (!scope.hasResource(resource) || isClusterDefault(resource)) return false;
+  if (!scope.selectsResource(resource) || isClusterDefault(resource)) return false;
   return !scope.model.configs.history.secrecy.isSecret(resource.type, key) && fallbackKeys(resource.type, key).length > 0;
 }
 
@@ -54,7 +54,7 @@ function* rowsOf(resourceInAnyCluster: ConfigResource, key: string, { scope, onl
         key,
         broker: isSameOnAllBrokers ? null : servers.of(server).name,
         clusterId: resourcesByCluster.size > 1 ? servers.clusterIdOf(server) : null,
-        synonyms: chain.map((synonym) => ({ key: synonym.key, ...sourced(resource.type, synonym, false) })),
+        synonyms: chain.map((synonym) => ({ key: synonym.key, ...sourcedValue(resource.type, synonym, false) })),
       };
     }
   }
@@ -64,7 +64,7 @@ function* rowsOf(resourceInAnyCluster: ConfigResource, key: string, { scope, onl
 function chainsByBroker(resource: ConfigResource, key: string, scope: Scope): { server: Server; chain: Synonym[] }[] {
   const { servers } = scope.model.configs.history;
   const descriptions = allDescriptions(resource).filter(
-    ({ last, configs }) => scope.hasPacket(last) && configs.get(key)?.isSensitive === false,
+    ({ last, configs }) => scope.selectsPacket(last) && configs.get(key)?.isSensitive === false,
   );
   return groupByFields(descriptions, ({ server }) => servers.of(server).id).map((brokerDescriptions) => ({
     server: brokerDescriptions[0].server,
@@ -75,7 +75,7 @@ function chainsByBroker(resource: ConfigResource, key: string, scope: Scope): { 
 /** The values that override each other at one broker, in order of precedence. */
 function chainOf(resource: ConfigResource, key: string, description: ResourceDescription, scope: Scope): Synonym[] {
   const { history } = scope.model.configs;
-  const isBeforeWindowEnd: Moment = (at) => scope.overlaps(at, null);
+  const isBeforeWindowEnd: Moment = (at) => scope.overlapsWindow(at, null);
   const levels = history.levelsAt(description.server);
 
   const latestValue = history.lastConfigs({ resource, server: description.server }, isBeforeWindowEnd).find((each) => each.key === key);

@@ -10,7 +10,7 @@ import { compareTimes, isAfter } from '../../request/instants.ts';
 import type { Model } from '../model/model.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import { brokerRows, type TimelineOptions } from './broker-values.ts';
-import { authorOf, type ConfigOptions, causeMembers, resourceMembers, sourced } from './config-members.ts';
+import { authorOf, type ConfigOptions, causeMembers, resourceMembers, sourcedValue } from './config-members.ts';
 import { deletionMembers } from './config-writes.ts';
 
 interface TimedChange {
@@ -56,7 +56,7 @@ export function* topicEventRows({ configs }: Model, options: ConfigOptions): Gen
     for (const event of topicEventsOf(resource)) {
       const { kind, write } = event;
       const at = timeOf(event);
-      if (!options.scope.overlaps(at)) continue;
+      if (!options.scope.overlapsWindow(at)) continue;
 
       yield {
         type: 'topic-event',
@@ -93,7 +93,9 @@ function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
 function historyRow(change: ConfigChange, model: Model, options: ConfigOptions): HistoryRow {
   const { by: write, edit, inherited, isSecret, conflictingRead } = change;
   const valueMembers = (state: ConfigChange['from']) =>
-    Object.assign(sourced(change.resource.type, { key: change.key, ...state }, isSecret && !options.showSecrets), { isSet: state.isSet });
+    Object.assign(sourcedValue(change.resource.type, { key: change.key, ...state }, isSecret && !options.showSecrets), {
+      isSet: state.isSet,
+    });
   const causes = causeMembers({ by: write && edit ? [{ write, edit }] : [], inherited }, isSecret, options);
   const clusterId = model.configs.history.servers.clusterIdOf(change.server);
 

@@ -14,9 +14,9 @@ import { type ShareDelivery, type ShareOffset, shareDeliveriesIn, shareOffsetsIn
 import { type Flow, flowsOf, logsOf, type Topic } from '../entities/topics.ts';
 import { codecsText, plus, sumOfFlows } from '../entities/traffic.ts';
 import type { Model } from '../model/model.ts';
-import type { Role } from '../model/traffic-events.ts';
+import type { FlowRole } from '../model/traffic-events.ts';
 import type { Scope } from '../scope/scope.ts';
-import { type Service, serviceCell } from '../wording/services.ts';
+import { type ClientService, serviceCell } from '../wording/services.ts';
 import { hostText } from './host-text.ts';
 import { LagQuery, type Offset, rounded } from './lag.ts';
 import { groupRows, lagRows } from './lag-rows.ts';
@@ -140,12 +140,12 @@ export class TrafficQuery {
     return {
       type: 'topic',
       ...topicMembers(flows[0].topic),
-      records: total(flows, 'producer', 'records'),
-      bytes: total(flows, 'producer', 'bytes'),
-      recordsRefused: total(flows, 'producer', 'recordsRefused'),
+      records: totalOfRole(flows, 'producer', 'records'),
+      bytes: totalOfRole(flows, 'producer', 'bytes'),
+      recordsRefused: totalOfRole(flows, 'producer', 'recordsRefused'),
       recordsAborted: producers.map(({ recordsAborted }) => recordsAborted).reduce(plus, null),
-      bytesConsumed: total(flows, 'consumer', 'bytes'),
-      bytesReplicated: total(flows, 'follower', 'bytes'),
+      bytesConsumed: totalOfRole(flows, 'consumer', 'bytes'),
+      bytesReplicated: totalOfRole(flows, 'follower', 'bytes'),
       producers: producerIds.slice(0, NAMED_PRODUCERS),
       producerCount: producerIds.length,
       bytesOverTime: this.#bytesOverTime(producers),
@@ -156,7 +156,7 @@ export class TrafficQuery {
     for (const flow of flows) yield this.#flowRow(flow);
   }
 
-  #serviceRow(instances: Service<Flow>): ServiceFlowRow {
+  #serviceRow(instances: ClientService<Flow>): ServiceFlowRow {
     const { items } = instances;
     const service = serviceCell(this.#model, instances, items[0].topic.name, items[0].group?.id);
     const row = { ...this.#flowRow(sumOfFlows(items), items), service: messageText(service), instances: items.length };
@@ -176,9 +176,9 @@ export class TrafficQuery {
       group: flow.group?.id ?? null,
       ...topicMembers(flow.topic),
       requests,
-      records: total([flow], role, 'records'),
-      bytes: total([flow], role, 'bytes'),
-      recordsRefused: total([flow], 'producer', 'recordsRefused'),
+      records: totalOfRole([flow], role, 'records'),
+      bytes: totalOfRole([flow], role, 'bytes'),
+      recordsRefused: totalOfRole([flow], 'producer', 'recordsRefused'),
       recordsAborted,
       transactions: committed + aborted === 0 ? null : { committed, aborted },
       deliveries: flow.shareGroup === null ? null : deliveryMembers(instances.flatMap((each) => this.#deliveries.get(flowKey(each)) ?? [])),
@@ -221,14 +221,16 @@ export class TrafficQuery {
 
   /** The flows of each topic. Topics are sorted by the bytes written, or by the bytes read if none were written. */
   #flowsByTopic(): NonEmpty<Flow>[] {
-    const volume = (flows: readonly Flow[]) => total(flows, 'producer', 'bytes') || total(flows, 'consumer', 'bytes') || 0;
+    const volume = (flows: readonly Flow[]) => totalOfRole(flows, 'producer', 'bytes') || totalOfRole(flows, 'consumer', 'bytes') || 0;
     return largestFirst([...groupBy(this.#flows, ({ topic }) => topic).values()], volume);
   }
 
   #matchesFilter(topic: Topic, group: Group | null): boolean {
     const scope = this.#scope;
     if (scope.filter?.choosesConfigs) return false;
-    return scope.hasResource({ type: TOPIC, name: topic.name }) || (group !== null && scope.hasResource({ type: GROUP, name: group.id }));
+    return (
+      scope.selectsResource({ type: TOPIC, name: topic.name }) || (group !== null && scope.selectsResource({ type: GROUP, name: group.id }))
+    );
   }
 
   #bytesOverTime(flows: readonly Flow[]): number[] | null {
@@ -238,7 +240,10 @@ export class TrafficQuery {
 }
 
 /** Returns a test of whether a group took part in the exchanges that match the filter. `flows` are those of the matching exchanges. */
-function participationTest({ exchanges, matches, span }: Scope, flows: readonly Flow[]): (group: Group, server: Server) => boolean {
+function participationTest(
+  { exchangeFilter: exchanges, matches, span }: Scope,
+  flows: readonly Flow[],
+): (group: Group, server: Server) => boolean {
   if (exchanges === null) return () => true;
   // A time window selects every group, unless it lies outside the capture.
   if (exchanges.isTimeOnly) return () => span.start !== null;
@@ -263,7 +268,7 @@ function isCounted({ bytes, recordsRefused, uncounted, hasResponse }: Flow): boo
 }
 
 /** The sum over the flows of a role; null if none of them was counted. */
-export function total(flows: readonly Flow[], role: Role, member: 'records' | 'bytes' | 'recordsRefused'): number | null {
+export function totalOfRole(flows: readonly Flow[], role: FlowRole, member: 'records' | 'bytes' | 'recordsRefused'): number | null {
   let sum: number | null = null;
   for (const flow of flows) {
     if (flow.role === role && isCounted(flow)) sum = plus(sum, flow[member]);

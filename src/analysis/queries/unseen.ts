@@ -53,7 +53,7 @@ export function unreadRows(model: Model): UnseenRow[] {
 
 export function unconfirmedWriteRows(scope: Scope): UnseenRow[] {
   const writes = scope.model.configs.writes();
-  const count = writes.filter((write) => write.errorCode === null && !write.validateOnly && scope.hasRequest(write)).length;
+  const count = writes.filter((write) => write.errorCode === null && !write.validateOnly && scope.selectsRequest(write)).length;
   if (count === 0) return [];
 
   const explanation = `${pluralize(count, 'config change')} may have taken effect, but no response was seen (see summary --rows alteration)`;
@@ -71,7 +71,7 @@ export function unalignedClockRows({ capture }: Model): UnseenRow[] {
 export function noConfigRows(scope: Scope): UnseenRow[] {
   const { capture, configs } = scope.model;
   for (const resource of configs.resources()) {
-    if (scope.hasResource(resource) && isReadOrWritten(scope, resource)) return [];
+    if (scope.selectsResource(resource) && isReadOrWritten(scope, resource)) return [];
   }
   if (!capture.record?.connections.kafka) return [];
 
@@ -80,13 +80,13 @@ export function noConfigRows(scope: Scope): UnseenRow[] {
 
 /** Whether a matching key of a resource is in the metadata log, in a matching request, or in a matching response. */
 function isReadOrWritten(scope: Scope, resource: ConfigResource): boolean {
-  const hasMatchingKey = ({ key }: { readonly key: string | null }) => key !== null && scope.hasKey(key);
+  const hasMatchingKey = ({ key }: { readonly key: string | null }) => key !== null && scope.selectsKey(key);
   if (resource.records.some(hasMatchingKey)) return true;
-  if (resource.writes.some((write) => scope.hasRequest(write) && write.edits.some(hasMatchingKey))) return true;
+  if (resource.writes.some((write) => scope.selectsRequest(write) && write.edits.some(hasMatchingKey))) return true;
 
   // With `--key`, the configs in CreateTopics responses count too.
   const descriptions = scope.filter?.options.key === undefined ? resource.descriptions : allDescriptions(resource);
-  return descriptions.some(({ last, configs }) => scope.hasPacket(last) && configs.entries.some(hasMatchingKey));
+  return descriptions.some(({ last, configs }) => scope.selectsPacket(last) && configs.entries.some(hasMatchingKey));
 }
 
 /**

@@ -5,14 +5,15 @@ import { firstError } from '../../protocol/decode/first-error.ts';
 import { controllerApis } from '../../protocol/schema/api-keys.ts';
 import { isProtocolStep } from '../../protocol/schema/error-table.ts';
 import { isAfter } from '../../request/instants.ts';
-import type { Activity } from '../model/activity.ts';
-import { type Counter, secondsOf } from '../model/series.ts';
+import type { ChartActivity } from '../model/activity.ts';
+import type { Counter } from '../model/counter.ts';
+import { secondsOf } from '../model/series.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 
 /** Collects the time series for the charts of `report`. */
-export function activityHandler(activity: Activity): Handler {
+export function activityHandler(activity: ChartActivity): Handler {
   return {
-    DescribeConfigs: ({ request }) => countEvent(activity.describesByClientId.of(request.client.id), request.sentAt),
+    DescribeConfigs: ({ request }) => countEvent(activity.describesByClientId.ensure(request.client.id), request.sentAt),
 
     anyApi(exchange) {
       const { request, decoded } = exchange;
@@ -20,13 +21,13 @@ export function activityHandler(activity: Activity): Handler {
       if (activity.end === null || isAfter(request.answeredAt, activity.end)) activity.end = request.answeredAt;
       if (decoded.response === null) return;
 
-      const server = activity.servers.of(request.server);
+      const server = activity.servers.ensure(request.server);
       server.isController ||= controllerApis.has(request.apiKey);
       countEvent(server.responses, request.answeredAt);
       server.latency.add(secondsOf(request.sentAt), latencyWithoutWaitNanos(exchange));
 
       for (const code of distinctErrorCodes(request.apiKey, decoded.response))
-        countEvent(activity.errorsByCode.of(code), request.answeredAt);
+        countEvent(activity.errorsByCode.ensure(code), request.answeredAt);
     },
   };
 }

@@ -29,7 +29,7 @@ function recordActions<Name extends Api>(
 ): ExchangeHook<Name> {
   return ({ request, requestBody, responseBody }, { operations }) => {
     if (requestBody === null || responseBody === null || ('validateOnly' in requestBody && requestBody.validateOnly)) return;
-    for (const action of actionsOf(requestBody, responseBody)) operations.done(request, action);
+    for (const action of actionsOf(requestBody, responseBody)) operations.recordAction(request, action);
   };
 }
 
@@ -79,7 +79,7 @@ const aclAndQuotaHooks: Handler = {
     const acls = responseBody.resources.flatMap((resource) =>
       resource.acls.map((entry) => aclOnResource(resource, resource.patternType, entry)),
     );
-    operations.aclListings.listed(request, filter, acls);
+    operations.aclListings.recordListing(request, filter, acls);
   },
 
   DescribeClientQuotas({ request, requestBody, responseBody }, { operations }) {
@@ -91,7 +91,7 @@ const aclAndQuotaHooks: Handler = {
       const entity = entityOf(entry);
       return entry.values.map(({ key, value }) => ({ entity, key, value }));
     });
-    operations.quotaListings.listed(request, { components, isStrict: requestBody.strict }, quotas);
+    operations.quotaListings.recordListing(request, { components, isStrict: requestBody.strict }, quotas);
   },
 };
 

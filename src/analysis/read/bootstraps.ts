@@ -33,7 +33,7 @@ export const offers: Handler = {
   requestStarted(apiKey, clientId, _first, connectionState, { clients, bootstraps }) {
     if (connectionState.isBootstrapped || preparingApis.has(apiKey)) return;
 
-    const client = connectionState.client(clients, clientId);
+    const client = connectionState.ensureClient(clients, clientId);
     const { server } = connectionState;
     connectionState.isBootstrapped = client.isBootstrapped = true;
     bootstraps.unfinished.delete(client);
@@ -56,10 +56,10 @@ export const bootstraps: Handler = {
     if (responseBody === null) return;
     const { clusterId } = responseBody;
     if (clusterId) {
-      store.clustersAt.seen(request.server, clusterId, request);
-      store.clustersOf.seen(request.client, clusterId, request);
+      store.clustersAt.recordId(request.server, clusterId, request);
+      store.clustersOf.recordId(request.client, clusterId, request);
     }
-    for (const { host } of responseBody.brokers) store.lookups.advertise(host, request);
+    for (const { host } of responseBody.brokers) store.lookups.recordAdvertisedHost(host, request);
 
     if (request.client.isBootstrapped || responseBody.brokers.length === 0) return;
     const bootstrap = store.unfinished.ensure(request.client, () => newBootstrap(request, responseBody.brokers.slice(0, LISTED_ADDRESSES)));
@@ -75,7 +75,7 @@ export const bootstraps: Handler = {
     for (const result of responseBody?.results ?? []) {
       // A broker describes only its own configs, so the name is the node id of this server.
       const isOfOneBroker = result.resourceType === BROKER && /^\d+$/.test(result.resourceName);
-      if (isOfOneBroker && result.errorCode === 0) model.bootstraps.brokersAt.seen(request.server, result.resourceName, request);
+      if (isOfOneBroker && result.errorCode === 0) model.bootstraps.brokersAt.recordId(request.server, result.resourceName, request);
     }
   },
 };

@@ -16,13 +16,13 @@ export const commits: Handler = {
 
     const { groupId, memberId } = requestBody;
     const generation = requestBody.generationIdOrMemberEpoch ?? NO_GENERATION;
-    if (memberId && counts === model) model.groups.seen(request, groupId, memberId, generation);
+    if (memberId && counts === model) model.groups.recordRequest(request, groupId, memberId, generation);
 
     const member = memberId ? model.groups.member(groupId, memberId, request.server) : undefined;
     const events = acceptedCommits(exchange, member ?? null);
     const isFromNonMember = generation < 0;
     if (isFromNonMember && events.length > 0) offsets.recordNonMemberCommit(request, groupId, events);
-    for (const event of events) offsets.committed(event);
+    for (const event of events) offsets.recordCommit(event);
   },
 
   TxnOffsetCommit(exchange, model, { offsets } = model) {
@@ -30,7 +30,7 @@ export const commits: Handler = {
     if (requestBody === null) return;
 
     const member = model.groups.member(requestBody.groupId, requestBody.memberId ?? '', exchange.request.server) ?? null;
-    for (const event of acceptedCommits(exchange, member)) offsets.committedInTransaction(requestBody, event);
+    for (const event of acceptedCommits(exchange, member)) offsets.recordTransactionalCommit(requestBody, event);
   },
 
   DescribeGroups({ request, requestBody }, model, { offsets } = model) {

@@ -106,15 +106,15 @@ export class ConnectionState {
     const answeredAt = response?.last ?? sentAt;
     const { server, connection } = this;
     const { client: endpoint, principal = null } = connection;
-    return { client: this.client(clients, clientId), endpoint, principal, server, apiKey, sentAt, answeredAt, responseState };
+    return { client: this.ensureClient(clients, clientId), endpoint, principal, server, apiKey, sentAt, answeredAt, responseState };
   }
 
   /** The sender of a request on this connection. */
-  client(clients: Clients, clientId: Uint8Array | null): Client {
+  ensureClient(clients: Clients, clientId: Uint8Array | null): Client {
     // Requests with the same client id share one array of bytes, so comparing the references is enough.
     if (this.#sender?.clientId === clientId) return this.#sender.client;
 
-    const client = clients.of(clientId && utf8Text(clientId), this.clientHost);
+    const client = clients.ensure(clientId && utf8Text(clientId), this.clientHost);
     if (!this.#isClosed) {
       if (client.openConnections === 0) client.connectedPeriods++;
       client.openConnections++;
@@ -124,7 +124,7 @@ export class ConnectionState {
     return client;
   }
 
-  closed(): void {
+  recordClose(): void {
     this.#releaseSender();
     this.#isClosed = true;
   }
@@ -134,19 +134,19 @@ export class ConnectionState {
   }
 
   /** Bytes of the connection are missing. */
-  gap(): void {
+  recordGap(): void {
     this.hasGap = true;
     if (!this.isServed) this.#mayHaveMissedLogin = true;
   }
 
-  handshake(mechanism: string | null): void {
+  recordSaslHandshake(mechanism: string | null): void {
     this.usesSasl = true;
     this.#mechanism = mechanism;
     this.#hasBareToken = false;
   }
 
   /** Records a client's SASL token without a Kafka header, and returns whether it exposes a secret. Only a login's first token can. */
-  bareToken(token: Buffer): boolean {
+  recordBareToken(token: Buffer): boolean {
     const isFirst = !this.#hasBareToken;
     this.usesSasl = true;
     this.#hasBareToken = true;
@@ -165,13 +165,13 @@ export class ConnectionStates {
     this.#directory = directory;
   }
 
-  of(connection: KafkaConnection): ConnectionState {
+  ensure(connection: KafkaConnection): ConnectionState {
     // The last result is cached, because this is called several times for each exchange (`npm run bench -- --only summary`).
     if (this.#last !== null && this.#lastConnection === connection) return this.#last;
 
     let connectionState = this.#connectionStates.get(connection);
     if (connectionState === undefined) {
-      const server = this.#directory.connected(connection.server, connection.stream, connection.serverName ?? null);
+      const server = this.#directory.recordKafkaConnection(connection.server, connection.stream, connection.serverName ?? null);
       connectionState = new ConnectionState(connection, server);
       this.#connectionStates.set(connection, connectionState);
     }

@@ -28,9 +28,9 @@ export const lookups: Handler = {
     const question = questionOf(message);
     if (question === null) return;
 
-    if (error === undefined) store.resolved(host, question.name, copyPosition(at));
+    if (error === undefined) store.recordSuccess(host, question.name, copyPosition(at));
     // Only failed A queries count, because some servers fail the AAAA query for a name that has an IPv4 address (RFC 4074).
-    else if (question.type === TYPE_A) store.failed(host, question.name, error, copyPosition(at));
+    else if (question.type === TYPE_A) store.recordFailure(host, question.name, error, copyPosition(at));
   },
 };
 

@@ -24,7 +24,7 @@ export function dropObserver(scope: Scope): DropObserver {
   const { network, directory } = model;
   return {
     kindOf(facts) {
-      const { stream, first, ended, attempts, isReset } = facts;
+      const { stream, first, ended, synCount: attempts, isReset } = facts;
       const isShort = elapsed(first, ended) < TIMEOUT_MILLIS;
       const outcome = [Math.min(attempts, SEVERAL), isReset, isShort];
       const route = [directory.nameOf(stream), network.forwarded.has(stream)];
@@ -36,10 +36,10 @@ export function dropObserver(scope: Scope): DropObserver {
 
 /** Whether the filter matches a connection, and where it lies relative to `--since` and `--until`. */
 function filterTraits(scope: Scope, facts: ConnectionFacts): boolean[] {
-  const beginsBeforeUntil = scope.overlaps(facts.first, null);
-  const beginsAfterSince = scope.overlaps(null, facts.first);
-  const endsBeforeUntil = scope.overlaps(facts.ended, null);
-  return [scope.hasOccurrence(facts), beginsBeforeUntil, beginsAfterSince, endsBeforeUntil];
+  const beginsBeforeUntil = scope.overlapsWindow(facts.first, null);
+  const beginsAfterSince = scope.overlapsWindow(null, facts.first);
+  const endsBeforeUntil = scope.overlapsWindow(facts.ended, null);
+  return [scope.selectsNetworkEvent(facts), beginsBeforeUntil, beginsAfterSince, endsBeforeUntil];
 }
 
 /** What a connection carried: its Kafka client or, if no request could be read, what its bytes looked like. */

@@ -2,6 +2,7 @@ import { groupBy, groupByFields, type NonEmpty } from '../../base/collections.ts
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { mentionsOf, type Result } from '../../protocol/decode/mentions.ts';
+import type { Batches } from '../../protocol/decode/records/batch-headers.ts';
 import { partialViewOf } from '../../protocol/decode/views.ts';
 import { bodyEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { DESCRIBE_CONFIGS, PRODUCE } from '../../protocol/schema/api-keys.ts';
@@ -10,9 +11,8 @@ import { errorCodesOf, UNSUPPORTED_VERSION } from '../../protocol/schema/error-c
 import { isProtocolStep } from '../../protocol/schema/error-table.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { CountingStores } from '../model/counts.ts';
-import { type ErrorDetails, type Failure, THROTTLED } from '../model/errors.ts';
+import { type ErrorDetails, type StoredFailure, THROTTLED } from '../model/errors.ts';
 import type { Model } from '../model/model.ts';
-import type { Batches } from '../model/traffic-events.ts';
 import { type AnyRequest, brokerMessageOf, errorDetailsOf, NO_DETAILS } from './error-details.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 import { batchesOf } from './partitions.ts';
@@ -65,7 +65,8 @@ function readSuccesses(
   for (const result of results) {
     const { resource, partition } = result;
     const key = keyOf(result);
-    if (!failedKeys.has(key)) counts.errors.succeeded(request, { resource, partition, group, batchBytes: batches?.get(key)?.bytes ?? 0 });
+    if (!failedKeys.has(key))
+      counts.errors.recordSuccess(request, { resource, partition, group, batchBytes: batches?.get(key)?.bytes ?? 0 });
   }
 }
 
@@ -74,11 +75,11 @@ function keyOf({ partition, resource }: Result): string {
 }
 
 function readThrottle({ request }: ReadExchange, millis: number, counts: CountingStores): void {
-  const { throttled } = counts.requests.ofApi(request.apiKey);
+  const { throttled } = counts.requests.ensureApi(request.apiKey);
   throttled.responses++;
   throttled.maxMs = Math.max(throttled.maxMs, millis);
 
-  const failure = counts.errors.failed(request, THROTTLED, null, [], NO_DETAILS);
+  const failure = counts.errors.recordError(request, THROTTLED, null, [], NO_DETAILS);
   failure.longestThrottleMillis = Math.max(failure.longestThrottleMillis, millis);
 }
 
@@ -92,7 +93,7 @@ function readErrors(
 ): void {
   const { request, decoded } = exchange;
   const { apiKey } = request;
-  const statistics = counts.requests.ofApi(apiKey);
+  const statistics = counts.requests.ensureApi(apiKey);
   statistics.errors++;
   if (failedResults.every(({ code }) => isProtocolStep(apiKey, code))) statistics.routineErrors++;
 
@@ -101,7 +102,7 @@ function readErrors(
   let isFirstFailure = true;
   for (const [code, resultsWithCode] of groupBy(failedResults, (result) => result.code)) {
     const isTopLevel = resultsWithCode[0].struct === bodyEntry(response);
-    if (redirects.has(code) && isFirstPass) model.servers.redirected(request);
+    if (redirects.has(code) && isFirstPass) model.servers.recordRedirect(request);
     if (code === UNSUPPORTED_VERSION && isTopLevel)
       counts.requests.unsupported.push({ request, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
 
@@ -124,17 +125,22 @@ function recordFailure(
   results: NonEmpty<Result>,
   details: ErrorDetails,
   counts: CountingStores,
-): Failure {
+): StoredFailure {
   const { code, resource, struct } = results[0];
   const message = brokerMessageOf(response, struct);
   const partitions = results.map(({ partition }) => partition);
-  return counts.errors.failed(request, code, resource, partitions, message === null ? details : { ...details, message });
+  return counts.errors.recordError(request, code, resource, partitions, message === null ? details : { ...details, message });
 }
 
-function countRefusedBatches(failure: Failure, results: readonly Result[], batches: BatchesByPartition, counts: CountingStores): void {
+function countRefusedBatches(
+  failure: StoredFailure,
+  results: readonly Result[],
+  batches: BatchesByPartition,
+  counts: CountingStores,
+): void {
   for (const result of results) {
     const batch = batches.get(keyOf(result));
-    if (batch !== undefined) counts.errors.refusedBatch(failure, batch);
+    if (batch !== undefined) counts.errors.recordRefusedBatch(failure, batch);
   }
 }
 

@@ -46,11 +46,11 @@ function readGroup(
   const checksum = checksumOf(decoded.response, entryOf(group));
   const previous = descriptions.of(groupId, request.server);
   if (previous?.checksum === checksum) {
-    previous.confirmed = request.answeredAt;
+    previous.confirmedAt = request.answeredAt;
     return;
   }
 
-  descriptions.record({ groupId, state: group.groupState, members: readMembers(), request, confirmed: request.answeredAt, checksum });
+  descriptions.record({ groupId, state: group.groupState, members: readMembers(), request, confirmedAt: request.answeredAt, checksum });
 }
 
 /** The checksum of one field's bytes. The decoder's `tape` has an entry with the start and the end of each field. */

@@ -143,7 +143,7 @@ export function forwardedTo(handler: Handler): ExchangeHook<'Envelope'> {
     // The request is attributed to the original client, and not to the broker that forwarded it.
     const { apiKey, clientId, clientAddress, principal } = forwarded;
     const originalHost = clientAddress === null ? null : addressOf(clientAddress);
-    const client = model.clients.of(clientId && utf8Text(clientId), originalHost ?? request.client.host);
+    const client = model.clients.ensure(clientId && utf8Text(clientId), originalHost ?? request.client.host);
     const originalRequest = { ...request, client, endpoint: originalHost ?? request.endpoint, principal, apiKey };
     hook(new ReadExchange(originalRequest, decoded, connectionState, forwarded), model);
   };

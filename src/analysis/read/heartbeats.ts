@@ -134,7 +134,7 @@ function readHeartbeat(exchange: HeartbeatExchange, groups: Groups, protocol: Me
   if (isLeaving || member.end !== null) return null;
 
   if ('rebalanceTimeoutMs' in requestBody && requestBody.rebalanceTimeoutMs > 0) {
-    member.pollIntervalMillis = requestBody.rebalanceTimeoutMs;
+    member.assumedPollIntervalMillis = requestBody.rebalanceTimeoutMs;
     member.hasStatedTimeouts = true;
   }
   if (isAccepted) member.heartbeatIntervalMillis = responseBody.heartbeatIntervalMs;
@@ -162,7 +162,7 @@ function recordMember(groups: Groups, memberId: string, heartbeat: Heartbeat, jo
   }
 
   const isNew = joinKind === 'new' || joinKind === 'deferred';
-  return groups.seen(request, groupId, memberId, nextEpoch, isNew);
+  return groups.recordRequest(request, groupId, memberId, nextEpoch, isNew);
 }
 
 function recordChanges(groups: Groups, member: Member, heartbeat: Heartbeat, joinKind: JoinKind | null): void {
@@ -188,9 +188,9 @@ function recordNewEpoch(groups: Groups, member: Member, { request, sentEpoch, ch
 
   // For this member, the rebalance began with its deferred join, with the revocation of its partitions, or else with this heartbeat.
   const wasDeferred = previous?.isDeferred === true;
-  const firstRequest = wasDeferred ? member.request : (revocation ?? request);
+  const firstRequest = wasDeferred ? member.firstRequest : (revocation ?? request);
 
-  groups.participants.learned(request, member.groupId, member.generation, member.id, {
+  groups.participants.record(request, member.groupId, member.generation, member.id, {
     member,
     isNew: joinKind !== null || wasDeferred,
     isWithoutRebalance: joinKind === 'static-rejoin',
@@ -216,7 +216,7 @@ function recordChangeWithinEpoch(groups: Groups, member: Member, { request, sent
   if (changes.assignedCount < previousCount) {
     member.revocation = request;
   } else if (member.revocation === null && participantIn(groups, member, sentEpoch) !== undefined) {
-    groups.participants.learned(request, member.groupId, member.generation, member.id, { assignment: changes.assigned });
+    groups.participants.record(request, member.groupId, member.generation, member.id, { assignment: changes.assigned });
   }
 }
 

@@ -7,27 +7,27 @@ export const lifeCycles = {
   anyApi(exchange, model) {
     const { request, connectionState } = exchange;
     const connection = connectionState.profiledOf(request.client) ?? addConnection(exchange, model);
-    connection?.profile.lifeCycle.requested(request);
+    connection?.profile.lifeCycle.recordRequest(request);
   },
 
   LeaveGroup({ request, requestBody, responseBody, connectionState }) {
     const hasUnknownEffect = requestBody === null || Boolean(responseBody?.errorCode);
-    if (hasUnknownEffect) connectionState.profiledOf(request.client)?.profile.lifeCycle.mayHaveLeft();
+    if (hasUnknownEffect) connectionState.profiledOf(request.client)?.profile.lifeCycle.recordPossibleLeave();
   },
 
   // The missing bytes may have held a LeaveGroup.
   gap({ profiled }) {
-    for (const { profile } of profiled.values()) profile.lifeCycle.mayHaveLeft();
+    for (const { profile } of profiled.values()) profile.lifeCycle.recordPossibleLeave();
   },
 
   closed(_connection, closing, { profiled }) {
-    for (const { profile } of profiled.values()) profile.lifeCycle.closed(closing);
+    for (const { profile } of profiled.values()) profile.lifeCycle.recordClose(closing);
   },
 } satisfies Handler;
 
 /** Called for a client's first exchange on a connection. Null if the limit on profiles has been reached. */
 function addConnection({ request, connectionState }: ReadExchange, model: Model): ProfiledConnection | null {
-  const connection = model.profiles.connected(request, connectionState.connection);
+  const connection = model.profiles.recordConnection(request, connectionState.connection);
   if (connection === null) return null;
 
   // Another client id may have used this connection before.

@@ -48,7 +48,7 @@ export function readListOffsets(
         watermarks[latestOffsetField] = offset;
         if (isFirstReading) model.groupStarts.recordLogEnd({ request, topic, partition }, offset);
       }
-      counts.traffic.watermarks(watermarks);
+      counts.traffic.recordWatermarks(watermarks);
     }
   }
 }

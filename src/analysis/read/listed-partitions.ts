@@ -11,7 +11,7 @@ import type { Bodies } from '../../protocol/decode/views.ts';
 import { METADATA } from '../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import type { PartitionState } from '../model/topics.ts';
+import type { ReplicationState } from '../model/partition-states.ts';
 
 const [LISTENER_NOT_FOUND, REPLICA_NOT_AVAILABLE] = errorCodesOf('LISTENER_NOT_FOUND', 'REPLICA_NOT_AVAILABLE');
 /** The first version of Metadata with LISTENER_NOT_FOUND (`KafkaApis.handleTopicMetadataRequest`). */
@@ -19,7 +19,7 @@ const LISTENER_ERROR_VERSION = 6;
 const NO_LEADER = -1;
 
 /** A response to Metadata or DescribeTopicPartitions. */
-export interface Listing extends Pick<RequestInfo, 'apiKey' | 'server' | 'answeredAt'> {
+export interface PartitionListing extends Pick<RequestInfo, 'apiKey' | 'server' | 'answeredAt'> {
   readonly apiVersion: number;
   /** The brokers that are known to have the client's listener. Null if the response lists no brokers. */
   readonly withListener: ReadonlySet<number> | null;
@@ -33,9 +33,9 @@ type ListedPartition = Bodies['MetadataResponse']['topics'][number]['partitions'
  */
 export function provenState(
   partition: ListedPartition,
-  listing: Listing,
-  previousStateOf: (partitionIndex: number) => PartitionState | undefined,
-): PartitionState | null {
+  listing: PartitionListing,
+  previousStateOf: (partitionIndex: number) => ReplicationState | undefined,
+): ReplicationState | null {
   const { partitionIndex, leaderId } = partition;
   const leader = leaderId >= 0 ? leaderId : actualLeader(partition, listing, previousStateOf(partitionIndex));
   if (leader === null) return null;
@@ -53,7 +53,7 @@ export function provenState(
 }
 
 /** The leader of a partition that is listed without one: {@link NO_LEADER} if it is really offline, and null if that can't be told. */
-function actualLeader(partition: ListedPartition, listing: Listing, previous: PartitionState | undefined): number | null {
+function actualLeader(partition: ListedPartition, listing: PartitionListing, previous: ReplicationState | undefined): number | null {
   const { errorCode, leaderEpoch, isrNodes, offlineReplicas } = partition;
   const hasListenerError = errorCode === LISTENER_NOT_FOUND;
   const wouldHaveListenerError = listing.apiKey === METADATA && listing.apiVersion >= LISTENER_ERROR_VERSION;
@@ -91,13 +91,17 @@ function actualOfflineReplicas({ offlineReplicas, isrNodes }: ListedPartition, l
   return without(offlineReplicas, isrNodes);
 }
 
-function mayOmitReplicas({ errorCode, leaderId }: ListedPartition, { apiKey, apiVersion }: Listing): boolean {
+function mayOmitReplicas({ errorCode, leaderId }: ListedPartition, { apiKey, apiVersion }: PartitionListing): boolean {
   if (errorCode === REPLICA_NOT_AVAILABLE) return true;
   return apiKey === METADATA && apiVersion === 0 && leaderId < 0;
 }
 
 /** Restores the omitted replicas from the previous state. An empty list of replicas means that they are unknown. */
-function withOmittedReplicas(state: PartitionState, { withListener }: Listing, previous: PartitionState | undefined): PartitionState {
+function withOmittedReplicas(
+  state: ReplicationState,
+  { withListener }: PartitionListing,
+  previous: ReplicationState | undefined,
+): ReplicationState {
   if (previous === undefined) return { ...state, replicas: [] };
 
   // An omitted replica is still in the ISR if it only lacks the listener. If it is down, it has left, unless it was the last member.

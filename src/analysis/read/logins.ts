@@ -11,7 +11,7 @@ export const logins: Handler = {
   },
 
   SaslHandshake({ decoded: { request, response }, connectionState }) {
-    if (request !== null) connectionState.handshake(handshakeMechanism(request, response));
+    if (request !== null) connectionState.recordSaslHandshake(handshakeMechanism(request, response));
   },
 
   SaslAuthenticate({ request, responseBody, connectionState }) {
@@ -36,6 +36,6 @@ export const loginOutcomes: Handler = {
     connectionState.scramNonce = responseBody && scramNonce(mechanism, responseBody.authBytes);
 
     if (responseBody?.errorCode === 0 && isLastToken(mechanism, responseBody.authBytes))
-      model.logins.accepted(request, user, mechanism, connectionState.software);
+      model.logins.recordLogin(request, user, mechanism, connectionState.software);
   },
 };

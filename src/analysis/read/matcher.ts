@@ -39,7 +39,7 @@ export class Matcher {
     };
 
     this.#scope = scope;
-    this.#filter = handlers.requests ? scope.filter : scope.exchanges;
+    this.#filter = handlers.requests ? scope.filter : scope.exchangeFilter;
     this.#requestHooks = hooksOf('requests');
     this.#volumeHooks = hooksOf('volumes');
     this.#offsetHooks = hooksOf('offsets');
@@ -47,7 +47,7 @@ export class Matcher {
 
   /** Returns whether the filter admits a call. A request of an API without a schema is reported only as a call, never as an exchange. */
   chooseCall(call: Call): boolean {
-    const { exchanges, matches, start } = this.#scope;
+    const { exchangeFilter: exchanges, matches, start } = this.#scope;
     if (exchanges === null || !exchanges.admitsCall(call, start)) return false;
     // The model keeps the position of a call only if it has no response.
     if (call.response === null && exchanges.admitsUnanswered) matches.packets.add(call.first);
@@ -65,7 +65,7 @@ export class Matcher {
    * store asks which packets matched.
    */
   choose({ decoded }: ReadExchange): boolean {
-    const { exchanges, matches } = this.#scope;
+    const { exchangeFilter: exchanges, matches } = this.#scope;
     if (exchanges === null) return true;
     if (exchanges.apply(decoded) === null) return false;
 
@@ -82,14 +82,14 @@ export class Matcher {
 
     // Offsets are a state, so they come from all exchanges up to `--until`, whether they match or not.
     const countsOffsets = this.#offsetHooks.byApi.size > 0;
-    if (countsOffsets && this.#scope.overlaps(request.sentAt, null)) this.#offsetHooks.exchange(exchange);
+    if (countsOffsets && this.#scope.overlapsWindow(request.sentAt, null)) this.#offsetHooks.exchange(exchange);
 
     // Records and bytes come from the exchanges that `scope.exchanges` matches.
     if (!isChosen || filter === null) return;
     this.#volumeHooks.exchange(exchange);
 
     // Requests and errors must match the options for resources and configs too.
-    const matchesWholeFilter = filter === this.#scope.exchanges || filter.apply(decoded) !== null;
+    const matchesWholeFilter = filter === this.#scope.exchangeFilter || filter.apply(decoded) !== null;
     if (!matchesWholeFilter) return;
     if (!filter.isHeadOnly) this.#countRequest(callOf(decoded.exchange), connectionState);
     this.#requestHooks.exchange(exchange);
@@ -115,7 +115,7 @@ export class Matcher {
     for (const hook of this.#requestHooks.requestStarted) hook(apiKey, clientId, first, connectionState, model, filteredCounts.requests);
     for (const hook of this.#requestHooks.requestFinished) hook(call, connectionState, model, filteredCounts.requests);
 
-    clients.ensure(connectionState.client(model.clients, clientId), present);
+    clients.ensure(connectionState.ensureClient(model.clients, clientId), present);
     servers.ensure(connectionState.server, present);
     if (connection.duplicateOf) duplicateConnections.set(`${connection.duplicateOf.client} ${connection.duplicateOf.server}`, connection);
   }

@@ -3,8 +3,8 @@ import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Model } from '../model/model.ts';
+import type { ReplicationState } from '../model/partition-states.ts';
 import { sightingOf } from '../model/topic-ids.ts';
-import type { PartitionState } from '../model/topics.ts';
 import type { Handler } from './handler.ts';
 import { batchesOf } from './partitions.ts';
 
@@ -21,7 +21,7 @@ export const metadataLog: Handler = {
 
     // A controller refuses the id of another cluster (`KafkaRaftClient.hasValidClusterId`), so an accepted id is its own.
     const clusterId = requestBody?.clusterId ?? null;
-    if (clusterId !== null && responseOutline.errorCode === 0) model.brokers.noteClusterOf(request.server, clusterId);
+    if (clusterId !== null && responseOutline.errorCode === 0) model.brokers.recordClusterId(request.server, clusterId);
 
     // The metadata log is one partition of one topic.
     const partition = responseOutline.topics[0]?.partitions[0];
@@ -52,7 +52,7 @@ function readRecord(record: Decoded, request: RequestInfo, model: Model): void {
   if (registration !== null) {
     const { brokerId: nodeId, endPoints } = registration;
     servers.announcements.push({ kind: 'start', nodeId, server, at });
-    brokers.advertised(endPoints.map(({ host, port }) => ({ clusterId: brokers.clusterOf(server), nodeId, host, port })));
+    brokers.recordListeners(endPoints.map(({ host, port }) => ({ clusterId: brokers.clusterOf(server), nodeId, host, port })));
   }
 
   const brokerChange = recordOfType(record, 'BrokerRegistrationChangeRecord');
@@ -60,7 +60,7 @@ function readRecord(record: Decoded, request: RequestInfo, model: Model): void {
     servers.announcements.push({ kind: 'shutdown', nodeId: brokerChange.brokerId, server, at });
 
   const newTopic = recordOfType(record, 'TopicRecord');
-  if (newTopic !== null) topics.named(newTopic.topicId, newTopic.name, sightingOf(request));
+  if (newTopic !== null) topics.recordName(newTopic.topicId, newTopic.name, sightingOf(request));
 
   readPartitionRecord(record, request, model);
 }
@@ -80,12 +80,12 @@ function readPartitionRecord(record: Decoded, request: RequestInfo, { topics }: 
   const leaderEpoch = newPartition?.leaderEpoch ?? epochAfterChange(previous, leader);
   const isr = change.isr ?? previous?.isr;
   const replicas = change.replicas ?? previous?.replicas ?? [];
-  if (isr === undefined) topics.noteLeader(topicId, partitionId, request, leader, leaderEpoch);
-  else topics.noteState(topicId, partitionId, { leader, leaderEpoch, isr, replicas, since: answeredAt, server }, 'controller');
+  if (isr === undefined) topics.recordNamedLeader(topicId, partitionId, request, leader, leaderEpoch);
+  else topics.recordState(topicId, partitionId, { leader, leaderEpoch, isr, replicas, since: answeredAt, server }, 'controller');
 }
 
 /** A PartitionChangeRecord has no leader epoch. That grows with each new leader (`PartitionRegistration.merge`). */
-function epochAfterChange(previous: PartitionState | undefined, leader: number): number {
+function epochAfterChange(previous: ReplicationState | undefined, leader: number): number {
   if (previous === undefined || previous.leaderEpoch < 0) return UNKNOWN_EPOCH;
   return leader === previous.leader ? previous.leaderEpoch : previous.leaderEpoch + 1;
 }

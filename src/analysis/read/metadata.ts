@@ -1,14 +1,16 @@
 import { groupBy } from '../../base/collections.ts';
+import { NO_TOPIC_ID } from '../../protocol/decode/topic-names.ts';
 import { partialViewOf } from '../../protocol/decode/views.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
 import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import { endpointOf, type Listener } from '../model/brokers.ts';
+import { type BrokerListener, endpointOf } from '../model/brokers.ts';
 import type { Model } from '../model/model.ts';
+import type { ReplicationState } from '../model/partition-states.ts';
 import { sightingOf } from '../model/topic-ids.ts';
-import { NO_ID, type PartitionState, type Topics } from '../model/topics.ts';
+import type { Topics } from '../model/topics.ts';
 import type { Handler, ReadExchange } from './handler.ts';
-import { type Listing, provenState } from './listed-partitions.ts';
+import { type PartitionListing, provenState } from './listed-partitions.ts';
 
 /** `EndpointType.BROKER`; the other type lists controllers (KIP-919). */
 const BROKER_ENDPOINTS = 1;
@@ -22,42 +24,42 @@ export const names: Handler = {
     if (decoded.response === null) return;
     const responseBody = partialViewOf<'MetadataResponse'>(decoded.response);
     const { clusterId = null } = responseBody;
-    if (clusterId !== null) brokers.noteClusterOf(request.server, clusterId);
+    if (clusterId !== null) brokers.recordClusterId(request.server, clusterId);
 
-    const listeners: Listener[] = [];
+    const listeners: BrokerListener[] = [];
     // The port comes after the node id and the host, so a broker that has one wasn't truncated before them.
     for (const { nodeId = -1, host = '', port } of responseBody.brokers ?? [])
       if (port !== undefined) listeners.push({ clusterId, nodeId, host, port });
-    brokers.advertised(listeners);
+    brokers.recordListeners(listeners);
     nameTopics(responseBody.topics, request, topics);
   },
 
   DescribeCluster({ request, responseBody }, { brokers }) {
     if (responseBody?.errorCode !== 0) return;
     const { clusterId, endpointType = BROKER_ENDPOINTS } = responseBody;
-    brokers.noteClusterOf(request.server, clusterId);
+    brokers.recordClusterId(request.server, clusterId);
     const listeners = responseBody.brokers.map(({ brokerId: nodeId, host, port }) => ({ clusterId, nodeId, host, port }));
-    if (endpointType === BROKER_ENDPOINTS) brokers.advertised(listeners);
-    else for (const listener of listeners) brokers.noteController(listener);
+    if (endpointType === BROKER_ENDPOINTS) brokers.recordListeners(listeners);
+    else for (const listener of listeners) brokers.recordController(listener);
   },
 
   // Unlike Metadata, these two have all listeners of a broker.
   UpdateMetadata({ request, requestBody }, { brokers }) {
     const clusterId = brokers.clusterOf(request.server);
     for (const { id: nodeId, endpoints = [] } of requestBody?.liveBrokers ?? [])
-      brokers.advertised(endpoints.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
+      brokers.recordListeners(endpoints.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
   },
 
   BrokerRegistration({ request, requestBody, responseBody }, { brokers }) {
     if (requestBody === null || responseBody?.errorCode !== 0) return;
     const { clusterId, brokerId: nodeId } = requestBody;
-    brokers.noteClusterOf(request.server, clusterId);
-    brokers.advertised(requestBody.listeners.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
+    brokers.recordClusterId(request.server, clusterId);
+    brokers.recordListeners(requestBody.listeners.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
   },
 
   DescribeConfigs({ request, responseBody }, { brokers }) {
     for (const result of responseBody?.results ?? [])
-      if (result.resourceType === BROKER && result.errorCode === 0) brokers.noteDescribedConfigs(request.server, result.resourceName);
+      if (result.resourceType === BROKER && result.errorCode === 0) brokers.recordDescribedConfigs(request.server, result.resourceName);
   },
 
   DescribeTopicPartitions({ request, responseBody }, { topics }) {
@@ -75,7 +77,7 @@ function nameTopics(
   topics: Topics,
 ): void {
   const sighting = sightingOf(request);
-  for (const { topicId, name = null } of listedTopics ?? []) topics.named(topicId, name, sighting);
+  for (const { topicId, name = null } of listedTopics ?? []) topics.recordName(topicId, name, sighting);
 }
 
 /** Leaders, ISRs and replicas, and the addresses that can't identify a leader because several brokers share them. */
@@ -92,7 +94,7 @@ export const partitionStates: Handler = {
     }
 
     const nodeIds = brokers.map(({ nodeId }) => nodeId);
-    const nodesWithListener = brokers.length === 0 ? null : model.brokers.listedTogether([...byAddress.keys()], nodeIds);
+    const nodesWithListener = brokers.length === 0 ? null : model.brokers.recordListedTogether([...byAddress.keys()], nodeIds);
     readTopics(exchange, nodesWithListener, model);
     model.topics.hasListedAll ||= responseBody !== null && asksForAllTopics(exchange);
   },
@@ -119,15 +121,15 @@ function readControllerRequest(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMe
   // Old versions have one flat list of partitions, each with the name of its topic.
   const ungrouped = { topicName: '', topicId: undefined, partitionStates: requestBody.ungroupedPartitionStates ?? [] };
   for (const topic of requestBody.topicStates ?? [ungrouped]) {
-    topics.named(topic.topicId, topic.topicName, sightingOf(request));
+    topics.recordName(topic.topicId, topic.topicName, sightingOf(request));
     for (const state of topic.partitionStates) {
       const { partitionIndex, leader, leaderEpoch, isr, replicas } = state;
       const topicName = state.topicName ?? topic.topicName;
       // Only UpdateMetadata has this field.
-      const { offlineReplicas } = state as Pick<PartitionState, 'offlineReplicas'>;
-      if (leader === BEING_DELETED) topics.deleted(topicName, partitionIndex, server);
+      const { offlineReplicas } = state as Pick<ReplicationState, 'offlineReplicas'>;
+      if (leader === BEING_DELETED) topics.deletePartition(topicName, partitionIndex, server);
       else
-        topics.noteState(topicName, partitionIndex, { leader, leaderEpoch, isr, replicas, offlineReplicas, since, server }, 'controller');
+        topics.recordState(topicName, partitionIndex, { leader, leaderEpoch, isr, replicas, offlineReplicas, since, server }, 'controller');
     }
   }
 }
@@ -138,7 +140,7 @@ function readControllerRequest(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMe
  */
 function readTopics(
   exchange: ReadExchange<'Metadata' | 'DescribeTopicPartitions'>,
-  withListener: Listing['withListener'],
+  withListener: PartitionListing['withListener'],
   { topics }: Model,
   continuedTopic?: string,
 ): void {
@@ -146,9 +148,9 @@ function readTopics(
   const { server } = request;
   const listing = { ...request, apiVersion: exchange.decoded.exchange.apiVersion, withListener };
 
-  for (const { name, topicId = NO_ID, errorCode, partitions } of exchange.responseBody?.topics ?? []) {
+  for (const { name, topicId = NO_TOPIC_ID, errorCode, partitions } of exchange.responseBody?.topics ?? []) {
     if (name === null || topics.isFormerId(topicId, request)) continue;
-    if (errorCode === UNKNOWN_TOPIC) topics.noteUnknown(name, server);
+    if (errorCode === UNKNOWN_TOPIC) topics.recordUnknownTopic(name, server);
 
     const previousStateOf = (partition: number) => topics.partition(name, partition, server);
     let partitionCount = 0;
@@ -156,17 +158,17 @@ function readTopics(
     for (const partition of partitions) {
       const { partitionIndex, leaderEpoch = -1 } = partition;
       const state = provenState(partition, listing, previousStateOf);
-      if (state !== null) topics.noteState(name, partitionIndex, state, 'broker');
+      if (state !== null) topics.recordState(name, partitionIndex, state, 'broker');
       partitionCount = Math.max(partitionCount, partitionIndex + 1);
       if (partitionIndex === 0) epochOfPartition0 = leaderEpoch;
     }
 
     if (partitionCount === 0) continue;
-    if (name === continuedTopic) topics.noteSomePartitions(name, partitionCount, server);
+    if (name === continuedTopic) topics.recordMinPartitionCount(name, partitionCount, server);
     else
-      topics.notePartitionCount(name, {
+      topics.recordPartitionCount(name, {
         count: partitionCount,
-        topicId: topicId === NO_ID ? null : topicId,
+        topicId: topicId === NO_TOPIC_ID ? null : topicId,
         leaderEpoch: epochOfPartition0,
         request,
       });

@@ -10,7 +10,7 @@ export const pathUses: Handler = {
   requestFinished(call, connectionState, { network, clients, connections }) {
     const { connection, apiKey, first, response } = call;
     if (connectionState.use === null) {
-      connectionState.use = network.opened(connection.stream, connectionState.requestInfo(clients, call, first));
+      connectionState.use = network.recordConnection(connection.stream, connectionState.requestInfo(clients, call, first));
       connectionState.transitTime = connections.watched.transitTime(connection.client, connection.server);
     }
 

@@ -7,7 +7,7 @@ import { elapsed, isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { LeaderSign } from '../model/leader-signs.ts';
 import type { Model } from '../model/model.ts';
-import type { PartitionState } from '../model/topics.ts';
+import type { ReplicationState } from '../model/partition-states.ts';
 
 /** The checks of a server, at first and after each long silence. They are enough to notice that it serves several leaders' partitions. */
 const LEADER_CHECKS = 32;
@@ -22,7 +22,7 @@ export function inferNodeId(request: RequestInfo, response: Outline | null, mode
   const checksSinceSilence = serverState.leaderChecks - serverState.leaderChecksAtSilence;
   if (response === null || checksSinceSilence >= LEADER_CHECKS) return;
 
-  brokers.noteServedRecords(server);
+  brokers.markAsServingRecords(server);
   const isClusterKnown = brokers.clusterIds.size === 1 || brokers.clusterOf(server) !== null;
   if (!isClusterKnown) return;
 
@@ -30,7 +30,7 @@ export function inferNodeId(request: RequestInfo, response: Outline | null, mode
   const areAllLeadersTrusted = serverState.leaderChecks < LEADER_CHECKS && topics.changes.size === 0 && servers.redirects.size === 0;
 
   // If a message has stated the node id, later responses need no checks.
-  const hasStatedNodeId = brokers.of(server).nodeId !== null;
+  const hasStatedNodeId = brokers.statedIdentityOf(server).nodeId !== null;
   if (hasStatedNodeId) serverState.leaderChecks += LEADER_CHECKS;
 
   if (areAllLeadersTrusted) {
@@ -55,7 +55,7 @@ function checkPartitions({ server }: RequestInfo, response: Outline, toldAt: Pac
 
       checks++;
       const leader = toldAt === null ? state.leader : leaderAsOf(toldAt, state, topics.signsOf(topics.name(topic), partition, server));
-      if (leader !== null) brokers.noteServedAsLeader(server, leader);
+      if (leader !== null) brokers.recordServedAsLeader(server, leader);
     }
   }
   return checks;
@@ -75,7 +75,7 @@ function recentLeaderUpdate({ client, server, sentAt }: RequestInfo, { servers, 
 }
 
 /** A partition's latest known leader; null if it has none, or if that leader was first seen after `at`. */
-function leaderAsOf(at: PacketPosition, state: PartitionState, signs: readonly LeaderSign[]): number | null {
+function leaderAsOf(at: PacketPosition, state: ReplicationState, signs: readonly LeaderSign[]): number | null {
   // A message may have named a newer leader without listing the whole state, as some errors do (KIP-951).
   const namedLeader = signs.findLast((sign) => sign.kind === 'named');
   const isNewer = namedLeader !== undefined && namedLeader.leaderEpoch > state.leaderEpoch;

@@ -32,14 +32,14 @@ export const profileDetails = {
     const { profile } = connection;
     const { apiKey } = request;
     profile.requests.set(apiKey, (profile.requests.get(apiKey) ?? 0) + 1);
-    if (decoded.response?.hasErrorCode === false) model.profiles.served(connection, request, decoded.exchange.apiVersion);
+    if (decoded.response?.hasErrorCode === false) model.profiles.recordServedVersion(connection, request, decoded.exchange.apiVersion);
     recordIdentity(connectionState, connection, model);
   },
 
   gap({ profiled }) {
     for (const { produces, fetches } of profiled.values()) {
-      produces.interrupted();
-      fetches.interrupted();
+      produces.forgetPreviousResponse();
+      fetches.forgetPreviousResponse();
     }
   },
 
@@ -48,7 +48,7 @@ export const profileDetails = {
     if (!asksOnlyForBrokers) profile.hasAskedForTopics = true;
 
     if (!profile.lifeCycle.isPreparing) return;
-    for (const { name } of requestBody?.topics?.slice(0, LISTED_VALUES) ?? []) if (name) profiles.askedFor(profile, name);
+    for (const { name } of requestBody?.topics?.slice(0, LISTED_VALUES) ?? []) if (name) profiles.recordAskedTopic(profile, name);
   }),
 
   Produce: withProfile(readProduce),
@@ -123,7 +123,7 @@ function recordIdentity(connectionState: ConnectionState, connection: ProfiledCo
   connection.principal = principal;
   connection.software = software;
   if (usesSasl && principal !== null) connection.profile.hasLoggedIn = true;
-  model.profiles.identified(connection.profile, principal, software);
+  model.profiles.recordIdentity(connection.profile, principal, software);
 }
 
 /** Wraps a hook so that it skips the clients that have no profile because the limit was reached. */
@@ -147,7 +147,7 @@ function settingsIn<Name extends Api>(
 
 function recordSettings(model: Model, profile: Profile, settings: Settings): void {
   for (const [key, value] of Object.entries(settings))
-    if (value !== null && value !== undefined && value !== '') model.profiles.setting(profile, key as SettingKey, value);
+    if (value !== null && value !== undefined && value !== '') model.profiles.recordSetting(profile, key as SettingKey, value);
 }
 
 function readProduce(exchange: ReadExchange<'Produce'>, connection: ProfiledConnection, model: Model): void {
@@ -258,7 +258,7 @@ function addTime(exchange: ReadExchange, profile: Profile, timer: ConnectionTime
   const { request, response, waited } = decoded.exchange;
   const lacksResponse = !response?.last && requestOutline?.acks !== 0;
   if (request.last === null || lacksResponse) {
-    timer.interrupted();
+    timer.forgetPreviousResponse();
     return 0;
   }
 
@@ -289,7 +289,7 @@ function readCommit(
   model: Model,
 ): void {
   if (requestBody === null) return;
-  model.profiles.setting(profile, 'group.id', requestBody.groupId);
+  model.profiles.recordSetting(profile, 'group.id', requestBody.groupId);
 
   const refusedTopics = new Set<string>();
   for (const result of responseBody?.topics ?? []) {
@@ -298,6 +298,6 @@ function readCommit(
 
   for (const entry of requestBody.topics) {
     const topic = topicOf(entry);
-    model.profiles.committed(profile, requestBody.groupId, topic, refusedTopics.has(topic));
+    model.profiles.recordCommit(profile, requestBody.groupId, topic, refusedTopics.has(topic));
   }
 }

@@ -41,7 +41,7 @@ export const replication: Handler = {
   WriteTxnMarkers: identifyBroker,
 
   BrokerHeartbeat({ request, requestBody, responseBody }, model) {
-    if (responseBody?.errorCode === 0) model.servers.acceptedHeartbeat(request);
+    if (responseBody?.errorCode === 0) model.servers.recordAcceptedHeartbeat(request);
     if (requestBody?.wantShutDown)
       recordAnnouncement(responseBody?.shouldShutDown ? 'handed-over' : 'shutdown', requestBody.brokerId, request, model);
   },
@@ -58,7 +58,7 @@ export const replication: Handler = {
   DescribeLogDirs({ request, responseBody }, { servers }) {
     for (const { logDir, errorCode } of responseBody?.results ?? []) {
       const hasFailed = errorCode === KAFKA_STORAGE_ERROR;
-      if (errorCode === 0 || hasFailed) servers.logDirDescribed(request, logDir, hasFailed);
+      if (errorCode === 0 || hasFailed) servers.recordLogDir(request, logDir, hasFailed);
     }
   },
 
@@ -70,7 +70,7 @@ export const replication: Handler = {
 
         // The response has no replicas, so the known ones are kept.
         const replicas = topics.partition(topic, partitionIndex, server)?.replicas ?? [];
-        topics.noteState(topic, partitionIndex, { leader, leaderEpoch, isr, replicas, since: answeredAt, server }, 'controller');
+        topics.recordState(topic, partitionIndex, { leader, leaderEpoch, isr, replicas, since: answeredAt, server }, 'controller');
       }
     }
   },
@@ -78,7 +78,7 @@ export const replication: Handler = {
   ListPartitionReassignments({ request, responseBody }, { operations }) {
     for (const { name, partitions } of responseBody?.topics ?? [])
       for (const { partitionIndex, addingReplicas } of partitions)
-        operations.noteAdding(request.server, name, partitionIndex, addingReplicas);
+        operations.recordAddingReplicas(request.server, name, partitionIndex, addingReplicas);
   },
 
   Produce(exchange, model) {
@@ -93,7 +93,7 @@ export const replication: Handler = {
 export const followerFetches: Handler = {
   Fetch(exchange, { servers }) {
     const nodeId = followerOf(exchange);
-    if (nodeId >= 0 && !exchange.decoded.isOfMetadataLog) servers.followerFetched(nodeId, exchange.request);
+    if (nodeId >= 0 && !exchange.decoded.isOfMetadataLog) servers.recordFollowerFetch(nodeId, exchange.request);
   },
 };
 
@@ -126,7 +126,7 @@ function recordServedPartitions(
       const { partition, errorCode } = partitions[k] as PartitionOutline;
       if (errorCode !== 0) continue;
 
-      topicSerial ??= topics.serialOf(isId ? topics.name(topic) : topic, request.server);
+      topicSerial ??= topics.ensureSerial(isId ? topics.name(topic) : topic, request.server);
       topics.recordServedRequest(topicSerial, partition, request, kind);
     }
   }
@@ -149,7 +149,7 @@ function readNamedLeaders(request: RequestInfo, responseBody: Bodies['ProduceRes
     const { leaderId, leaderEpoch } = currentLeader;
     if (leaderId < 0 || leaderEpoch < 0) return;
 
-    topics.noteLeader(topic ?? '', partition, request, leaderId, leaderEpoch);
+    topics.recordNamedLeader(topic ?? '', partition, request, leaderId, leaderEpoch);
     recordLeaderUpdate(request, model);
   };
 
@@ -165,7 +165,7 @@ function readNamedLeaders(request: RequestInfo, responseBody: Bodies['ProduceRes
   for (const { nodeId, host, port } of responseBody.nodeEndpoints ?? []) {
     // Only the new leaders are listed, so a node on the server's own host would wrongly seem to be the only one there.
     if (host === request.server.host) continue;
-    brokers.advertised([{ clusterId: brokers.clusterOf(request.server), nodeId, host, port }]);
+    brokers.recordListeners([{ clusterId: brokers.clusterOf(request.server), nodeId, host, port }]);
   }
 }
 

@@ -29,7 +29,7 @@ export const exposedLogins: Handler = {
 
   secretToken(first, connectionState, { clients, connections }) {
     if (connectionState.connection.tls !== undefined) return;
-    const client = connectionState.client(clients, connectionState.clientId);
+    const client = connectionState.ensureClient(clients, connectionState.clientId);
     // The login completes later, and the connection then has its principal.
     const sender = connectionState.connection;
     connections.exposures.push({ first: copyPosition(first), apiName: 'SASL token', path: 'token', key: null, client, sender });

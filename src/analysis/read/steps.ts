@@ -11,13 +11,14 @@ import { transactions } from './transactions.ts';
 /** Passes exchanges and connection events to the tracer of `trace`. */
 export function stepHandler(tracer: Tracer): Handler {
   return {
-    anyApi: (exchange, { transactions }) => tracer.exchange(exchange.decoded, exchange.request, transactions.abortedAt(exchange.request)),
+    anyApi: (exchange, { transactions }) =>
+      tracer.recordExchange(exchange.decoded, exchange.request, transactions.abortedAt(exchange.request)),
     requestFinished(call, connectionState, { clients }) {
-      if (!apiNames.has(call.apiKey)) tracer.unknown(call, connectionState.requestInfo(clients, call, call.first));
+      if (!apiNames.has(call.apiKey)) tracer.recordUnknownApi(call, connectionState.requestInfo(clients, call, call.first));
     },
-    gap: ({ connection }) => tracer.gap(connection),
-    closed: (connection, closing) => tracer.closed(connection, closing),
-    tls: (facts) => tracer.tls(facts),
+    gap: ({ connection }) => tracer.recordGap(connection),
+    closed: (connection, closing) => tracer.recordClose(connection, closing),
+    tls: (facts) => tracer.recordTlsAlert(facts),
   };
 }
 
@@ -60,7 +61,7 @@ export function contextHandler(isTraced: (client: Client) => boolean): Handler {
 
     // One response is enough to show that a server speaks Kafka.
     requestFinished({ apiKey, response }, { server }, { servers }) {
-      if (response !== null && !servers.states.has(server)) servers.responded(server, apiKey, response.first);
+      if (response !== null && !servers.states.has(server)) servers.recordResponse(server, apiKey, response.first);
     },
 
     watchConnections(watched, model) {

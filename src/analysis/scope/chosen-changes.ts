@@ -6,19 +6,19 @@ import type { Scope } from './scope.ts';
 export function chosenChanges(scope: Scope): ConfigChange[] {
   return scope.model.configs
     .changes()
-    .filter((change) => scope.hasConfig(change) && (hasMatchingCause(change, scope) || isInMatchingResponses(change, scope)));
+    .filter((change) => scope.selectsConfig(change) && (hasMatchingCause(change, scope) || isInMatchingResponses(change, scope)));
 }
 
 /** Whether the filter matches the request that made a change or, if that wasn't captured, another message that announces the change. */
 function hasMatchingCause({ by: request, inherited: changesOfDefault, at, server, evidence }: ConfigChange, scope: Scope): boolean {
-  if (request !== null) return scope.hasRequest(request);
-  if (scope.hasPacket(at) || changesOfDefault.some(({ write }) => scope.hasRequest(write))) return true;
+  if (request !== null) return scope.selectsRequest(request);
+  if (scope.selectsPacket(at) || changesOfDefault.some(({ write }) => scope.selectsRequest(write))) return true;
   if (!evidence.includes('metadata-log')) return false;
 
   // A record of the metadata log has its own timestamp, which may be before the start of the capture. So it is matched by that time and
   // by the server that sent it, instead of by its packet.
-  const matchesServer = scope.exchanges?.isTimeOnly || scope.matches.servers.has(server);
-  return matchesServer && scope.overlaps(at);
+  const matchesServer = scope.exchangeFilter?.isTimeOnly || scope.matches.servers.has(server);
+  return matchesServer && scope.overlapsWindow(at);
 }
 
 /** Whether matching responses show the config both before the change, and after it but before the next change. */
@@ -28,7 +28,7 @@ function isInMatchingResponses({ resource, key, shownAt, next }: ConfigChange, s
   // A description is a run of identical responses. A complete one shows a key even by omitting it.
   const descriptions = scope.model.configs.get(resource.type, resource.name)?.descriptions ?? [];
   const matchingDescriptions = descriptions
-    .filter(({ last }) => scope.hasPacket(last))
+    .filter(({ last }) => scope.selectsPacket(last))
     .filter(({ configs, isComplete }) => isComplete || configs.get(key) !== undefined);
 
   // `shownAt` is the first response with the new value.

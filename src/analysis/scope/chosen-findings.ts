@@ -6,7 +6,7 @@ import { elapsed } from '../../request/instants.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import { serverAt } from '../entities/servers.ts';
 import { flowsOf } from '../entities/topics.ts';
-import type { Linked } from '../findings/link.ts';
+import type { LinkedFinding } from '../findings/link.ts';
 import type { Finding } from '../findings/rule.ts';
 import { Names, relatedNames, statedNames } from './names.ts';
 import type { Scope } from './scope.ts';
@@ -31,18 +31,18 @@ interface ComparedNames {
  * The findings that match the filter, with their causes. An undecided finding is kept if its cause matches, or if something that it names
  * took part in a matching exchange. `findings` must have each cause before its symptoms.
  */
-export function chosenFindings(findings: readonly Linked[], scope: Scope): ReadonlySet<Linked> {
+export function chosenFindings(findings: readonly LinkedFinding[], scope: Scope): ReadonlySet<LinkedFinding> {
   const { filter } = scope;
   if (filter === null) return new Set(findings);
 
   const matched = matchedNames(scope, filter);
-  const matchingFindings = new Set<Linked>();
-  const keptFindings = new Set<Linked>();
+  const matchingFindings = new Set<LinkedFinding>();
+  const keptFindings = new Set<LinkedFinding>();
   for (const linked of findings) {
     const { finding, cause } = linked;
     // A check that failed might have found something that matches.
     if (linked.rule.code === 'check-failed') keptFindings.add(linked);
-    if (!scope.overlaps(finding.first, endOf(finding))) continue;
+    if (!scope.overlapsWindow(finding.first, endOf(finding))) continue;
 
     const names = { stated: statedNames(finding), related: relatedNames(finding), matched };
     addAliases(names.related, finding.about.brokers ?? [], scope);
@@ -56,7 +56,7 @@ export function chosenFindings(findings: readonly Linked[], scope: Scope): Reado
   return keptFindings;
 }
 
-function addWithCauses(findings: Set<Linked>, linked: Linked): void {
+function addWithCauses(findings: Set<LinkedFinding>, linked: LinkedFinding): void {
   findings.add(linked);
   if (linked.cause !== null) addWithCauses(findings, linked.cause);
 }
@@ -74,7 +74,7 @@ function endOf({ first, last, until, harm }: Finding): PacketTime | null {
 function resourceVerdicts({ stated, related }: ComparedNames, scope: Scope, filter: Filter): Verdict[] {
   const verdicts: Verdict[] = [];
   if (filter.topics !== null) {
-    const hasMatch = related.allResources().some((resource) => scope.hasResource(resource));
+    const hasMatch = related.allResources().some((resource) => scope.selectsResource(resource));
     const statesSuchName = stated.allResources().some(({ type }) => filter.asksFor(type));
     verdicts.push(verdict(hasMatch, statesSuchName));
   }
@@ -92,7 +92,7 @@ function exchangeVerdicts(
   scope: Scope,
   filter: Filter,
 ): Verdict[] {
-  const isInMatchingExchange = [first, proof].some((packet) => packet && scope.hasPacket(packet));
+  const isInMatchingExchange = [first, proof].some((packet) => packet && scope.selectsPacket(packet));
   if (isInMatchingExchange) return ['match'];
 
   const { head, error, options } = filter;
@@ -122,13 +122,14 @@ function verdict(hasMatch: boolean, statesSuchName: boolean): Verdict {
  * then topics, then addresses.
  */
 function tookPartInMatch({ stated, related, matched }: ComparedNames): boolean {
-  const statesClientOrGroup = stated.clientIds.size > 0 || stated.of(GROUP).size > 0;
-  const statesTopic = stated.of(TOPIC).size > 0;
-  const sharesTopic = intersects(related.of(TOPIC), matched.of(TOPIC));
+  const statesClientOrGroup = stated.clientIds.size > 0 || stated.ofType(GROUP).size > 0;
+  const statesTopic = stated.ofType(TOPIC).size > 0;
+  const sharesTopic = intersects(related.ofType(TOPIC), matched.ofType(TOPIC));
 
   if (statesClientOrGroup) {
-    const sharesClientOrGroup = intersects(related.clientIds, matched.clientIds) || intersects(related.of(GROUP), matched.of(GROUP));
-    const isAboutOtherTopics = statesTopic && matched.of(TOPIC).size > 0 && !sharesTopic;
+    const sharesClientOrGroup =
+      intersects(related.clientIds, matched.clientIds) || intersects(related.ofType(GROUP), matched.ofType(GROUP));
+    const isAboutOtherTopics = statesTopic && matched.ofType(TOPIC).size > 0 && !sharesTopic;
     if (sharesClientOrGroup) return !isAboutOtherTopics;
     // A finding about other clients can still be relevant, but only if it is also about a server.
     if (stated.servers.size === 0) return false;
@@ -150,15 +151,16 @@ function matchedNames(scope: Scope, filter: Filter): Names {
     names.clients.add(host);
   }
   for (const server of matches.servers.keys()) names.servers.add(server);
-  for (const topic of matches.topics.keys()) names.of(TOPIC).add(model.topics.name(topic));
-  for (const group of matches.groups.values()) names.of(GROUP).add(group);
+  for (const topic of matches.topics.keys()) names.ofType(TOPIC).add(model.topics.name(topic));
+  for (const group of matches.groups.values()) names.ofType(GROUP).add(group);
 
   // A Fetch names no group, so add the groups for which the matching clients read.
-  for (const { request, group } of flowsOf(model)) if (group !== null && matches.clients.has(request.client)) names.of(GROUP).add(group.id);
+  for (const { request, group } of flowsOf(model))
+    if (group !== null && matches.clients.has(request.client)) names.ofType(GROUP).add(group.id);
   if (!filter.isNetworkOnly) return names;
 
   for (const connection of model.connections.watched.facts()) {
-    if (!scope.hasOccurrence(connection)) continue;
+    if (!scope.selectsNetworkEvent(connection)) continue;
     names.clients.add(hostOf(connection.client));
     names.servers.add(serverAt(model, connection.server, connection.stream));
   }
@@ -168,7 +170,7 @@ function matchedNames(scope: Scope, filter: Filter): Names {
 /** Adds other names for the same things: a broker's node id and all its listeners, and a connection's addresses before and after NAT. */
 function addAliases(names: Names, brokers: readonly Broker[], { model, matches }: Scope): void {
   const nodes = [...names.servers].map((server) => brokerAt(model, server));
-  for (const { nodeId } of nodes) if (nodeId !== null) names.of(BROKER).add(String(nodeId));
+  for (const { nodeId } of nodes) if (nodeId !== null) names.ofType(BROKER).add(String(nodeId));
   for (const { servers } of [...nodes, ...brokers]) for (const server of servers) names.servers.add(server);
 
   for (const { duplicateOf: original, client, server } of matches.duplicateConnections.values()) {

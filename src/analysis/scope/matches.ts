@@ -15,7 +15,7 @@ export class Matches extends PerClusterStore {
   readonly packets = new WeakSet<PacketTime>();
   /** The positions of the matching exchanges that also name a selected resource or config key, except Produce and Fetch. */
   readonly namingPackets = new WeakSet<PacketTime>();
-  readonly clients = this.map<Client, true>('matching clients', MAX_CLIENTS).keeping((_, client) => isLongLived(client));
+  readonly clients = this.map<Client, true>('matching clients', MAX_CLIENTS).keepWhile((_, client) => isLongLived(client));
   readonly servers = this.map<Server, true>('matching servers', MAX_CLIENTS);
   /** Topic names or topic ids. */
   readonly topics = this.map<string, true>('matching topics', MAX_TOPIC_NAMES);

@@ -5,7 +5,7 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { Group } from '../entities/groups.ts';
 import { Topic } from '../entities/topics.ts';
-import type { Finding, Subject } from '../findings/rule.ts';
+import type { Finding, LinkSubject } from '../findings/rule.ts';
 import type { PrioritizedEntry } from '../model/bounded.ts';
 
 /** The names that a finding or a set of exchanges refers to, in the kinds that filters can select. */
@@ -21,12 +21,12 @@ export class Names {
   readonly resources = new Map<number, Set<string>>();
 
   /** The modifiable set of the names of one resource type. */
-  of(type: number): Set<string> {
+  ofType(type: number): Set<string> {
     return getOrCreate(this.resources, type, () => new Set());
   }
 
-  add(resource: NonNullable<PrioritizedEntry['resource']>): void {
-    this.of(resourceOf(resource).type).add(resource.name);
+  addResource(resource: NonNullable<PrioritizedEntry['resource']>): void {
+    this.ofType(resourceOf(resource).type).add(resource.name);
   }
 
   allResources(): Resource[] {
@@ -52,22 +52,22 @@ export function resourceOf(resource: NonNullable<PrioritizedEntry['resource']>):
 export function statedNames({ about, clientId, resourceTypeName, resourceName }: Finding): Names {
   const names = new Names();
   for (const { nodeId, servers } of about.brokers ?? []) {
-    if (nodeId !== null) names.of(BROKER).add(String(nodeId));
+    if (nodeId !== null) names.ofType(BROKER).add(String(nodeId));
     else for (const server of servers) names.servers.add(server);
   }
 
   for (const server of about.servers ?? []) names.servers.add(server);
-  for (const { name } of about.topics ?? []) names.of(TOPIC).add(name);
-  for (const { id } of about.groups ?? []) names.of(GROUP).add(id);
+  for (const { name } of about.topics ?? []) names.ofType(TOPIC).add(name);
+  for (const { id } of about.groups ?? []) names.ofType(GROUP).add(id);
   for (const { id } of about.clients ?? []) names.clientIds.add(id);
   for (const id of about.clientIds ?? []) names.clientIds.add(id);
   for (const host of about.hosts ?? []) names.clients.add(host);
-  for (const resource of about.resources ?? []) names.add(resource);
+  for (const resource of about.resources ?? []) names.addResource(resource);
   for (const code of about.errors ?? []) names.errors.add(code);
   for (const key of about.configKeys ?? []) names.keys.add(key);
 
   if (clientId !== undefined) names.clientIds.add(clientId);
-  if (resourceTypeName && typeof resourceName === 'string') names.add({ typeName: resourceTypeName, name: resourceName });
+  if (resourceTypeName && typeof resourceName === 'string') names.addResource({ typeName: resourceTypeName, name: resourceName });
   return names;
 }
 
@@ -87,12 +87,12 @@ export function relatedNames(finding: Finding): Names {
 /** A subject may be any object of the model. These are the members from which names are taken, if it has them. */
 type SubjectMembers = PrioritizedEntry & { readonly request?: RequestInfo; readonly key?: unknown };
 
-function addSubject(names: Names, subject: Subject): void {
+function addSubject(names: Names, subject: LinkSubject): void {
   const { request, resource, key, topic }: SubjectMembers = subject;
-  if (topic instanceof Topic) names.of(TOPIC).add(topic.name);
-  if (subject instanceof Topic) names.of(TOPIC).add(subject.name);
-  if (subject instanceof Group) names.of(GROUP).add(subject.id);
-  if (resource) names.add(resource);
+  if (topic instanceof Topic) names.ofType(TOPIC).add(topic.name);
+  if (subject instanceof Topic) names.ofType(TOPIC).add(subject.name);
+  if (subject instanceof Group) names.ofType(GROUP).add(subject.id);
+  if (resource) names.addResource(resource);
   if (resource && typeof key === 'string') names.keys.add(key);
   if (!request) return;
 

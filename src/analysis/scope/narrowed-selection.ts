@@ -7,7 +7,7 @@ import { asCaptured } from '../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { exactPattern } from '../../wording/exact-pattern.ts';
 import type { Evidence } from '../findings/evidence.ts';
-import type { Wait } from '../inference/brokers/waits.ts';
+import type { ResponseWait } from '../inference/brokers/waits.ts';
 import { requestsByOutcome } from '../inference/brokers/waits.ts';
 import { type Model, maxShiftMillis } from '../model/model.ts';
 import { epochMillis, rangeOfRequests } from './suggested-times.ts';
@@ -59,7 +59,7 @@ export function narrowSelection(evidence: Evidence & { readonly view: 'lines' },
 }
 
 /** The other requests with this outcome that were sent between the first and the last counted one. */
-function uncountedRequests(model: Model, outcome: Wait['outcome'], counted: readonly RequestInfo[]): RequestInfo[] {
+function uncountedRequests(model: Model, outcome: ResponseWait['outcome'], counted: readonly RequestInfo[]): RequestInfo[] {
   const { since, until } = rangeOfRequests(counted);
 
   // The requests are sorted by a clock that is aligned across all files, but the command selects by each file's own times, which may be

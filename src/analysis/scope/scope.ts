@@ -46,13 +46,13 @@ export class Scope {
    * The filter without its resource and config options. Those select rows instead of exchanges, because one exchange can name many
    * resources, and the name of a topic id may be learned later.
    */
-  readonly exchanges: Filter | null;
+  readonly exchangeFilter: Filter | null;
   /** The unfiltered model, which is the source of all facts. */
   readonly model: Model;
   readonly filteredCounts: {
     /** Requests and errors of the exchanges that {@link filter} matches. */
     readonly requests: CountingStores;
-    /** Records and bytes of the exchanges that {@link exchanges} matches. */
+    /** Records and bytes of the exchanges that {@link exchangeFilter} matches. */
     readonly volumes: CountingStores;
     /** Watermarks and committed offsets of all exchanges before `--until`. */
     readonly offsets: CountingStores;
@@ -66,17 +66,17 @@ export class Scope {
     this.model = builtModel ?? new Model();
     this.matches = new Matches(this.model.limits, this.model.brokers);
     this.filter = filter;
-    this.exchanges = filter?.withoutRows() ?? null;
+    this.exchangeFilter = filter?.withoutRows() ?? null;
     this.filteredCounts = {
       requests: filter === null ? this.model : emptyCounts(this.model),
-      volumes: this.exchanges === null ? this.model : emptyCounts(this.model),
+      volumes: this.exchangeFilter === null ? this.model : emptyCounts(this.model),
       offsets: filter?.options.until === undefined ? this.model : emptyCounts(this.model),
     };
     if (builtModel) return;
 
     if (filter !== null) this.model.limits.priorityOf = (item) => this.#priorityOf(item);
     this.model.clients.isSelected = (id) => selectsClientId(filter, id);
-    this.model.topics.isInWindow = (at) => this.overlaps(at, null);
+    this.model.topics.isInWindow = (at) => this.overlapsWindow(at, null);
   }
 
   /** How many entries of each kind were dropped at a limit, by the model or else by a filtered count. */
@@ -99,10 +99,10 @@ export class Scope {
 
   /** Whether the filter matched no packet, exchange or name. Call this after the queries, because they also match names. */
   get matchesNothing(): boolean {
-    const { filter, exchanges, matches, model } = this;
+    const { filter, exchangeFilter: exchanges, matches, model } = this;
     if (filter === null) return false;
     if (filter.window !== null && this.span.start === null) return true;
-    if (filter.isNetworkOnly && model.connections.watched.facts().some((each) => this.hasOccurrence(each))) return false;
+    if (filter.isNetworkOnly && model.connections.watched.facts().some((each) => this.selectsNetworkEvent(each))) return false;
 
     const matchesNoExchange = exchanges !== null && matches.servers.size === 0;
     const hasUnmatchedOption = filter.misses.some(({ hasMatched }) => !hasMatched);
@@ -115,33 +115,33 @@ export class Scope {
   }
 
   /** Whether a packet position from the model belongs to a matching exchange. */
-  hasPacket(at: PacketTime): boolean {
-    return this.exchanges === null || this.matches.packets.has(at);
+  selectsPacket(at: PacketTime): boolean {
+    return this.exchangeFilter === null || this.matches.packets.has(at);
   }
 
-  /** Like {@link hasPacket}, for a row without a resource of its own: the exchange must also name a resource that matches the filter. */
-  hasExchange(at: PacketTime): boolean {
-    return this.filter?.choosesRows ? this.matches.namingPackets.has(at) : this.hasPacket(at);
+  /** Like {@link selectsPacket}, for a row without a resource of its own: the exchange must also name a resource that matches the filter. */
+  selectsExchange(at: PacketTime): boolean {
+    return this.filter?.choosesRows ? this.matches.namingPackets.has(at) : this.selectsPacket(at);
   }
 
   /** A request also matches if its connection was captured a second time after NAT, and the filter matches that copy. */
-  hasRequest({ sentAt, endpoint, server }: RequestInfo): boolean {
-    return this.hasPacket(sentAt) || (this.matches.duplicateConnections.has(`${endpoint} ${server}`) && this.overlaps(sentAt));
+  selectsRequest({ sentAt, endpoint, server }: RequestInfo): boolean {
+    return this.selectsPacket(sentAt) || (this.matches.duplicateConnections.has(`${endpoint} ${server}`) && this.overlapsWindow(sentAt));
   }
 
-  hasOccurrence({ client, server, first = null, last = first }: NetworkEvent): boolean {
+  selectsNetworkEvent({ client, server, first = null, last = first }: NetworkEvent): boolean {
     if (client !== undefined && this.filter?.head.client?.(client) === false) return false;
     if (server !== undefined && this.filter?.head.server?.(server) === false) return false;
-    return this.overlaps(first, last);
+    return this.overlapsWindow(first, last);
   }
 
   /** Whether a time span overlaps the selected time window. A null time is an open end. */
-  overlaps(first: PacketTime | null, last = first): boolean {
+  overlapsWindow(first: PacketTime | null, last = first): boolean {
     return this.filter?.window?.overlaps(first, last, this.start) ?? true;
   }
 
   /** A topic may be given by its name or its id. */
-  hasResource({ type, name }: Resource): boolean {
+  selectsResource({ type, name }: Resource): boolean {
     if (!this.filter?.topics) return true;
     if (type !== TOPIC) return this.filter.resource(type, name);
     if (this.model.isUnnamedTopic(name)) return this.filter.topics.has(null, name);
@@ -151,18 +151,18 @@ export class Scope {
     return this.filter.topics.has(topicName, topicId);
   }
 
-  hasKey(key: string): boolean {
+  selectsKey(key: string): boolean {
     return this.filter?.key(key) ?? true;
   }
 
-  hasConfig({ resource, key }: { readonly resource: Resource; readonly key: string }): boolean {
-    return this.hasKey(key) && this.hasResource(resource);
+  selectsConfig({ resource, key }: { readonly resource: Resource; readonly key: string }): boolean {
+    return this.selectsKey(key) && this.selectsResource(resource);
   }
 
   /** When a store is full, `chosen` entries are dropped last. Dropped `context` entries are reported, and `unrelated` ones are not. */
   #priorityOf(entry: PrioritizedEntry): Priority {
     const { request, topic } = entry;
-    const matchesExchange = request ? this.hasPacket(request.sentAt) : this.exchanges === null;
+    const matchesExchange = request ? this.selectsPacket(request.sentAt) : this.exchangeFilter === null;
     // `filter.topics` is null unless the filter selects resources of some type.
     if (!this.filter?.topics) return request && matchesExchange ? 'chosen' : 'context';
 
@@ -178,7 +178,7 @@ export class Scope {
 
   #needsResource(resource: Resource): boolean {
     // Broker configs are the defaults of the selected resources.
-    if (this.hasResource(resource) || resource.type === BROKER) return true;
+    if (this.selectsResource(resource) || resource.type === BROKER) return true;
     // A group's lag needs the topics that the group reads.
     return this.filter?.asksFor(GROUP) === true && this.matches.topics.has(resource.name);
   }

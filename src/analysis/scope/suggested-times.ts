@@ -26,8 +26,8 @@ export function timeOptions(finding: Finding, evidence: Evidence, scope: Scope):
 
   // Stay within the user's own time window, unless that would cut off the packet that proves the finding.
   const userWindow = scope.span;
-  if (userWindow.start !== null && scope.hasPacket(provenAt)) since = Math.max(since, Math.floor(epochMillis(userWindow.start)));
-  if (userWindow.end !== null && scope.overlaps(provenAt, null)) until = Math.min(until, Math.ceil(epochMillis(userWindow.end)));
+  if (userWindow.start !== null && scope.selectsPacket(provenAt)) since = Math.max(since, Math.floor(epochMillis(userWindow.start)));
+  if (userWindow.end !== null && scope.overlapsWindow(provenAt, null)) until = Math.min(until, Math.ceil(epochMillis(userWindow.end)));
 
   const options: OptionWords[] = [];
   if (since > epochMillis(start)) options.push(['--since', timeText(since, scope)]);

@@ -9,7 +9,7 @@ import { firstError } from '../../protocol/decode/first-error.ts';
 import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { apiKeysOf, apiNames, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
 import { isProtocolStep } from '../../protocol/schema/error-table.ts';
-import { type Entry, type MergeRule, mergeRules } from './step.ts';
+import { type MergeRule, mergeRules, type TraceEntry } from './step.ts';
 
 // `trace` merges similar exchanges into one step, which is one line of output. Exchanges can merge if they have the same key, and their
 // merge rule (see step.ts) says which other steps they end. A transfer is the summary of a Produce, Fetch, commit or acknowledgement.
@@ -33,7 +33,7 @@ export const stateApis = apisNamed(
 );
 
 /** Classifies an exchange: which other exchanges it can be merged with into one step, and which steps it ends. */
-export function entryOf(decoded: DecodedExchange, describer: Describer, clientKey: string): Entry {
+export function entryOf(decoded: DecodedExchange, describer: Describer, clientKey: string): TraceEntry {
   const { exchange } = decoded;
   const { apiKey, connection, request, response, responseState } = exchange;
   const isComplete = decoded.reason === null;

@@ -5,17 +5,17 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsAlert } from '../../pipeline/tls/tls-facts.ts';
 import { elapsed, inOrder, type PacketNames, type Span } from '../../request/instants.ts';
-import { hasDroppedPeers } from '../entities/connection-counts.ts';
-import type { Connection, Stall } from '../entities/connections.ts';
-import { carriesKafka, isForKafka, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
+import { wereSimilarConnectionsDropped } from '../entities/connection-counts.ts';
+import type { CapturedConnection, TcpStall } from '../entities/connections.ts';
+import { carriesKafka, isExpectedToBeKafka, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
 import { isHandshakeUnfinished } from '../inference/connections/short-connections.ts';
 import { isUnconfirmed, type PathEpisode, pathFaults } from '../inference/network/path-faults.ts';
 import { stalls } from '../inference/network/paths.ts';
 import type { Model } from '../model/model.ts';
 import { connectionsText } from './connection-steps.ts';
-import { connectionEventEntry, type Entry, type MergeRule, mergeRules } from './step.ts';
+import { connectionEventEntry, type MergeRule, mergeRules, type TraceEntry } from './step.ts';
 
-export interface NetworkEntry extends Entry {
+export interface NetworkEntry extends TraceEntry {
   readonly stream: number;
 }
 
@@ -38,7 +38,7 @@ const STAGES = {
   other: '',
 };
 
-type Ends = Pick<Connection, 'stream' | 'client' | 'server'>;
+type Ends = Pick<CapturedConnection, 'stream' | 'client' | 'server'>;
 
 /**
  * The entries that come from TCP and TLS rather than from Kafka messages, in order of time: stalls, episodes of delays, TLS alerts, and
@@ -67,8 +67,8 @@ export function networkEntries(
 }
 
 /** If the client sent nothing, only the server's address can tell. */
-function mayBeKafka(model: Model, { server, clientBytes }: Connection): boolean {
-  return clientBytes === 0 ? isForKafka(model, server) : carriesKafka(model, server);
+function mayBeKafka(model: Model, { server, clientBytes }: CapturedConnection): boolean {
+  return clientBytes === 0 ? isExpectedToBeKafka(model, server) : carriesKafka(model, server);
 }
 
 interface NetworkEvent {
@@ -136,7 +136,7 @@ function eventText(kind: Episode['kind'], { sender, first, last }: EpisodeEvent)
 }
 
 /** The display filter for some packets of a connection. Wireshark numbers the packets of each file separately. */
-function wiresharkHint(packets: PacketNames, { client, first, last }: Pick<Stall, 'client' | 'first' | 'last'>): string {
+function wiresharkHint(packets: PacketNames, { client, first, last }: Pick<TcpStall, 'client' | 'first' | 'last'>): string {
   const file = packets.captureOf(first) === null ? '' : `, capture ${first.capture + 1}`;
   return `Wireshark${file}: ${portPacketsFilter(client, first.number, first.capture === last.capture ? last.number : null)}`;
 }
@@ -146,8 +146,8 @@ function withCount(text: string, count: number): string {
 }
 
 /** The entries of a connection without a readable request. `attempts` counts its SYNs, so it is 0 if the capture lacks its start. */
-function unreadConnectionEntries(connection: Connection): NetworkEntry[] {
-  const { outcome, attempts, ended } = connection;
+function unreadConnectionEntries(connection: CapturedConnection): NetworkEntry[] {
+  const { outcome, synCount: attempts, ended } = connection;
   if (outcome === 'refused' || outcome === 'unanswered') return [failedAttemptEntry(connection)];
 
   const opening = openingEntries(connection);
@@ -158,16 +158,16 @@ function unreadConnectionEntries(connection: Connection): NetworkEntry[] {
   return [...opening, closingEntry(connection, ended, whoClosed)];
 }
 
-function isEmpty({ clientBytes, serverBytes }: Connection): boolean {
+function isEmpty({ clientBytes, serverBytes }: CapturedConnection): boolean {
   return clientBytes + serverBytes === 0;
 }
 
 /** The count is a lower bound if similar connections were dropped at the limit. */
-function connectionCountText(connection: Connection, count: number): string {
-  return hasDroppedPeers(connection) ? `at least ${pluralize(count, 'connection')}` : connectionsText(count);
+function connectionCountText(connection: CapturedConnection, count: number): string {
+  return wereSimilarConnectionsDropped(connection) ? `at least ${pluralize(count, 'connection')}` : connectionsText(count);
 }
 
-function failedAttemptEntry(connection: Connection): NetworkEntry {
+function failedAttemptEntry(connection: CapturedConnection): NetworkEntry {
   const { outcome, first, last } = connection;
   const failure = outcome === 'refused' ? 'server refused' : 'no reply to the SYNs of';
   const text = (count: number) => `${failure} ${connectionCountText(connection, count)}`;
@@ -175,7 +175,7 @@ function failedAttemptEntry(connection: Connection): NetworkEntry {
 }
 
 /** One entry for a connection that was opened and closed without data. */
-function emptyConnectionEntry(connection: Connection, ended: PacketPosition, whoClosed: string): NetworkEntry {
+function emptyConnectionEntry(connection: CapturedConnection, ended: PacketPosition, whoClosed: string): NetworkEntry {
   const { outcome, isReset, first } = connection;
   const mayBeClosedByClient = outcome === 'closed-by-client' || outcome === 'closed';
   return entryOn(connection, {
@@ -188,8 +188,8 @@ function emptyConnectionEntry(connection: Connection, ended: PacketPosition, who
 }
 
 /** Says that a connection was opened, or used if it was open before. Empty if the capture has neither data nor a reply to a SYN. */
-function openingEntries(connection: Connection): NetworkEntry[] {
-  const { attempts, answer, first, last } = connection;
+function openingEntries(connection: CapturedConnection): NetworkEntry[] {
+  const { synCount: attempts, answer, first, last } = connection;
   const hasHandshake = attempts > 0 && answer !== null;
   if (isEmpty(connection) && !hasHandshake) return [];
 
@@ -200,12 +200,12 @@ function openingEntries(connection: Connection): NetworkEntry[] {
   return [entryOn(connection, { mergeKey, mergeRule: mergeRules.background, first, last, text })];
 }
 
-function contentText(connection: Connection): string {
+function contentText(connection: CapturedConnection): string {
   if (isEmpty(connection)) return 'no data';
   return isTls(connection.clientFirstBytes) ? 'TLS, no readable request' : 'no readable request';
 }
 
-function closingEntry(connection: Connection, ended: PacketPosition, whoClosed: string): NetworkEntry {
+function closingEntry(connection: CapturedConnection, ended: PacketPosition, whoClosed: string): NetworkEntry {
   const stage = closingStageOf(connection);
   return entryOn(connection, {
     mergeKey: [connection.outcome, connection.isReset, stage],
@@ -215,8 +215,8 @@ function closingEntry(connection: Connection, ended: PacketPosition, whoClosed: 
   });
 }
 
-function closingStageOf(connection: Connection): keyof typeof STAGES {
-  const { attempts, serverBytes, outcome, first, ended } = connection;
+function closingStageOf(connection: CapturedConnection): keyof typeof STAGES {
+  const { synCount: attempts, serverBytes, outcome, first, ended } = connection;
   if (isEmpty(connection)) return 'empty';
   if (attempts === 0) return 'other';
   if (serverBytes === 0 && outcome === 'closed-by-server') return 'unanswered';
@@ -224,7 +224,7 @@ function closingStageOf(connection: Connection): keyof typeof STAGES {
   return elapsed(first, ended) < BRIEF_MILLIS ? 'brief' : 'other';
 }
 
-function stallEntry(packets: PacketNames, stall: Stall): NetworkEntry {
+function stallEntry(packets: PacketNames, stall: TcpStall): NetworkEntry {
   const { kind, first, last, millis, outcome } = stall;
   const singleText = stallText(stall, `${outcome === 'recovered' ? '' : 'at least '}${durationText(millis)}`);
   const mergedText = stallText(stall, `at least ${durationText(Math.floor(millis / 1000) * 1000)}`);
@@ -242,7 +242,7 @@ function stallEntry(packets: PacketNames, stall: Stall): NetworkEntry {
 }
 
 /** Stalls are merged into one step if they lasted the same number of whole seconds, and have the same evidence. */
-function stallMergeKey({ kind, sender, outcome, millis, retransmissions, ttls, evidence }: Stall): unknown[] {
+function stallMergeKey({ kind, sender, outcome, millis, retransmissions, ttls, evidence }: TcpStall): unknown[] {
   const seconds = kind === 'foreign-reset' ? 0 : Math.floor(millis / 1000);
   const key: unknown[] = [kind, sender, outcome === 'recovered', seconds, ttls];
   if (evidence === null) return key;
@@ -252,7 +252,7 @@ function stallMergeKey({ kind, sender, outcome, millis, retransmissions, ttls, e
   return key;
 }
 
-function stallText(stall: Stall, time: string): string {
+function stallText(stall: TcpStall, time: string): string {
   const { kind, sender, retransmissions, evidence, ttls } = stall;
   if (kind === 'foreign-reset')
     return `the ${sender} got a reset from a firewall or proxy${ttls ? ` (TTL ${ttls[0]}, not ${ttls[1]})` : ''}`;

@@ -12,16 +12,16 @@ import { compareTimes, elapsed, isAfter, type PacketNames } from '../../request/
 import type { Client } from '../../request/request-info.ts';
 import { literal, withMessages } from '../../wording/message.ts';
 import { brokerAt, hasSeveralClusters } from '../entities/brokers.ts';
-import { resolved } from '../entities/connections.ts';
+import { withServerAndHost } from '../entities/connections.ts';
 import { serverAt } from '../entities/servers.ts';
-import { onlyBrokerOf } from '../inference/capture-point.ts';
+import { onlyCapturedBrokerFor } from '../inference/capture-point.ts';
 import { departuresWithoutLeaving } from '../inference/connections/departures.ts';
 import { lacksPackets } from '../inference/coverage.ts';
 import { stalls } from '../inference/network/paths.ts';
 import type { Member } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
 import { networkEntries } from './network-steps.ts';
-import { mergeRules, type Step } from './step.ts';
+import { mergeRules, type TraceStep } from './step.ts';
 import { StepMerger } from './step-merger.ts';
 import { stepText } from './step-text.ts';
 import type { TracedClient, Tracer } from './tracer.ts';
@@ -51,13 +51,13 @@ interface TraceContext {
   readonly hostsWithForeignResets: ReadonlySet<string>;
   /** The members that went away without leaving their group, by the TCP stream that they closed. */
   readonly departedMembers: ReadonlyMap<number, Member>;
-  readonly stepsLackingOffsetAgain: ReadonlySet<Step>;
+  readonly stepsLackingOffsetAgain: ReadonlySet<TraceStep>;
   /** The text of the latest response to each request for topic metadata. It is updated as the rows are built, in order of time. */
   readonly latestTopology: Map<string, string>;
 }
 
 /** Like {@link stepRows}, with the first packet of each step. */
-export function timedStepRows(tracer: Tracer, model: Model, packets: PacketNames): { row: StepRow; first: Step['first'] }[] {
+export function timedStepRows(tracer: Tracer, model: Model, packets: PacketNames): { row: StepRow; first: TraceStep['first'] }[] {
   const foreignResets = stalls(model).filter(({ kind }) => kind === 'foreign-reset');
   const context: TraceContext = {
     model,
@@ -69,7 +69,7 @@ export function timedStepRows(tracer: Tracer, model: Model, packets: PacketNames
   };
 
   // A reconnect comes before the step of its connection, which has the same time.
-  const rank = ({ entry }: Step) => (entry.mergeRule === mergeRules.reconnect ? 0 : 1);
+  const rank = ({ entry }: TraceStep) => (entry.mergeRule === mergeRules.reconnect ? 0 : 1);
   return [...tracer.clients, ...networkClients(tracer, model, packets)]
     .flatMap(({ client, merger }) => merger.steps.map((step) => ({ client, step })))
     .sort((one, other) => compareTimes(one.step.first, other.step.first) || rank(one.step) - rank(other.step))
@@ -77,9 +77,9 @@ export function timedStepRows(tracer: Tracer, model: Model, packets: PacketNames
 }
 
 /** The steps of one client in which an OffsetFetch found no committed offset, as the same request had in an earlier step. */
-function stepsFindingNoOffsetAgain(steps: readonly Step[]): Step[] {
+function stepsFindingNoOffsetAgain(steps: readonly TraceStep[]): TraceStep[] {
   const earlierRequests = new Set<string>();
-  const repeatingSteps: Step[] = [];
+  const repeatingSteps: TraceStep[] = [];
   for (const step of steps) {
     if (!isOfApi(step, offsetFetchApis)) continue;
 
@@ -90,11 +90,11 @@ function stepsFindingNoOffsetAgain(steps: readonly Step[]): Step[] {
   return repeatingSteps;
 }
 
-function isOfApi({ entry: { apiKey } }: Step, apis: ReadonlySet<number>): boolean {
+function isOfApi({ entry: { apiKey } }: TraceStep, apis: ReadonlySet<number>): boolean {
   return apiKey !== null && apis.has(apiKey);
 }
 
-function rowOf(context: TraceContext, { host, id: clientId }: ClientSteps['client'], step: Step): StepRow {
+function rowOf(context: TraceContext, { host, id: clientId }: ClientSteps['client'], step: TraceStep): StepRow {
   const { entry, first, last, count, servers } = step;
   const { client, server, apiKey, errorCode } = entry;
   const text = textOf(context, host, step);
@@ -131,10 +131,10 @@ function brokerLabel(model: Model, address: string): string {
 function textOf(
   { model, hostsWithForeignResets, departedMembers, stepsLackingOffsetAgain }: TraceContext,
   host: string,
-  step: Step,
+  step: TraceStep,
 ): string {
   // Only the text of a pause says at which broker the capture was taken.
-  const onlyBroker = step.pauseMillis === null ? null : onlyBrokerOf(model, { host });
+  const onlyBroker = step.pauseMillis === null ? null : onlyCapturedBrokerFor(model, { host });
   const text = stepText(step, {
     hasForeignResets: hostsWithForeignResets.has(hostOf(step.entry.client)),
     departed: step.memberStreams?.map((stream) => departedMembers.get(stream)).find((member) => member !== undefined),
@@ -147,12 +147,12 @@ function textOf(
 }
 
 /** Whether a request was still waiting at the end of the capture, clearly longer than it allows the broker to hold it. */
-function isLongPending({ capture }: Model, { entry, first }: Step): boolean {
+function isLongPending({ capture }: Model, { entry, first }: TraceStep): boolean {
   return entry.isPending && elapsed(first, capture.end) > (entry.transfer?.waitMillis ?? 0) + LATE_MILLIS;
 }
 
 /** The kind of a complete step. Notable setup is promoted to `routine`, and routine that says nothing new is demoted to `setup`. */
-function kindOf({ model, latestTopology }: TraceContext, step: Step): StepRow['kind'] {
+function kindOf({ model, latestTopology }: TraceContext, step: TraceStep): StepRow['kind'] {
   const { entry, first, last, count } = step;
   // A missing response is no error if the capture lacks packets.
   if (entry.isOverdue && !lacksPackets(model)) return 'error';
@@ -169,12 +169,12 @@ function kindOf({ model, latestTopology }: TraceContext, step: Step): StepRow['k
 }
 
 /** The last Fetch of a consumer has no partitions, and only closes its session. */
-function onlyClosesFetchSession({ count, entry: { transfer } }: Step): boolean {
+function onlyClosesFetchSession({ count, entry: { transfer } }: TraceStep): boolean {
   return count === 1 && transfer?.kind === 'fetch' && transfer.partitions.all.length === 0;
 }
 
 /** Stores the responses of a step, and returns whether any differs from the previous response to the same request. */
-function updateTopology(latestTopology: Map<string, string>, { descriptions }: Step): boolean {
+function updateTopology(latestTopology: Map<string, string>, { descriptions }: TraceStep): boolean {
   let hasChanged = false;
   for (const { request, response } of descriptions.values()) {
     if (latestTopology.get(request.text) !== phraseText(response)) hasChanged = true;
@@ -191,7 +191,7 @@ function networkClients(tracer: Tracer, model: Model, packets: PacketNames): Ite
   const { clientByStream, stoppedAt, scope } = tracer;
   const hostsWithSteps = new Set(tracer.clients.flatMap(({ client, merger }) => (merger.steps.length > 0 ? client.host : [])));
   const clients = new Map<TracedClient | string, ClientSteps>();
-  const alerts = tracer.alerts.map((each) => resolved(model, each));
+  const alerts = tracer.alerts.map((each) => withServerAndHost(model, each));
   const hasReadableRequest = (stream: number) => clientByStream[stream] !== undefined || model.network.forwarded.has(stream);
 
   for (const entry of networkEntries(model, packets, alerts, hasReadableRequest)) {
@@ -201,7 +201,7 @@ function networkClients(tracer: Tracer, model: Model, packets: PacketNames): Ite
     // The owner is null if the filter excludes the connection's client, and undefined if no request identifies the client.
     const owner = clientByStream[stream];
     const connection = { stream, client, server, fromStart: false };
-    if (owner === null || scope.filter?.admitsConnection(connection) === false || !scope.overlaps(first, last)) continue;
+    if (owner === null || scope.filter?.admitsConnection(connection) === false || !scope.overlapsWindow(first, last)) continue;
 
     const host = hostOf(client);
     const clientId = owner?.client.id ?? null;

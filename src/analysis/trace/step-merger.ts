@@ -5,7 +5,7 @@ import { hasRecords } from '../../phrases/transfer-text.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
 import { addAborts } from './aborts.ts';
-import { BreakLevel, type ConnectionEvent, type Entry, type Step } from './step.ts';
+import { BreakLevel, type ConnectionEvent, type TraceEntry, type TraceStep } from './step.ts';
 import { StepTiming } from './step-timing.ts';
 
 // Merges the entries of one client into steps. An entry is one exchange or connection event, and a step is one line of `trace`. Entries
@@ -39,7 +39,7 @@ interface Interruption {
 
 /** The latest step with a given key, and the state that decides whether the next entry continues it. */
 interface OpenStep {
-  readonly step: Step;
+  readonly step: TraceStep;
   /** Cursors into the two lists that can end the step: that of its `endedBy` level, and that of its API. Only later nodes count. */
   levelCursor: Interruption;
   apiCursor: Interruption;
@@ -61,19 +61,19 @@ interface OpenStep {
 export type BreakReason = number | 'changed' | 'jump' | null;
 
 export class StepMerger {
-  readonly steps: Step[] = [];
-  readonly #openSteps = new Map<Entry['apiKey'], Map<string, OpenStep>>();
+  readonly steps: TraceStep[] = [];
+  readonly #openSteps = new Map<TraceEntry['apiKey'], Map<string, OpenStep>>();
   /** The tail of each list of interruptions, by the name of the list. */
   readonly #lastInterruptions = new Map<string, Interruption>();
   /** The number of new events so far. While it stays the same, the client only repeats itself. */
   #newEventCount = 0;
 
-  latestStepFor({ apiKey, key }: Entry): Step | undefined {
+  latestStepFor({ apiKey, key }: TraceEntry): TraceStep | undefined {
     return this.#openSteps.get(apiKey)?.get(key)?.step;
   }
 
   /** Adds an entry to its step, or begins a new step. Returns an estimate of the additional memory used, in bytes. */
-  add(entry: Entry, reason: BreakReason = null): number {
+  add(entry: TraceEntry, reason: BreakReason = null): number {
     const openStep = this.#openSteps.get(entry.apiKey)?.get(entry.key);
     const hasStepEnded = openStep === undefined || reason === 'jump' || isInterrupted(openStep, entry.first);
     const pauseMillis = pauseToShow(entry, reason, hasStepEnded);
@@ -94,7 +94,7 @@ export class StepMerger {
     return addToStep(step, entry);
   }
 
-  #isInLoop({ mergeRule }: Entry, openStep: OpenStep): boolean {
+  #isInLoop({ mergeRule }: TraceEntry, openStep: OpenStep): boolean {
     if (this.#hasNewEventSince(openStep)) return false;
     return mergeRule.repeatsRoutinely === true || openStep.round >= SHOWN_ROUNDS;
   }
@@ -104,12 +104,12 @@ export class StepMerger {
   }
 
   /** Begins a step for an entry that is no repetition. If it is an event, that ends any loop. */
-  #beginAsNew(entry: Entry, previous: OpenStep | undefined, pauseMillis: number | null): number {
+  #beginAsNew(entry: TraceEntry, previous: OpenStep | undefined, pauseMillis: number | null): number {
     if (isEvent(entry)) this.#newEventCount++;
     return this.#beginStep(entry, previous, pauseMillis);
   }
 
-  #beginStep(entry: Entry, previous: OpenStep | undefined, pauseMillis: number | null): number {
+  #beginStep(entry: TraceEntry, previous: OpenStep | undefined, pauseMillis: number | null): number {
     const { key, mergeRule, first, apiKey } = entry;
     for (let level = BreakLevel.lookups; level <= mergeRule.ends; level++) this.#appendInterruption(`level ${level}`, first);
 
@@ -148,17 +148,17 @@ export class StepMerger {
   }
 }
 
-function isEvent({ mergeRule }: Entry): boolean {
+function isEvent({ mergeRule }: TraceEntry): boolean {
   return mergeRule.ends !== BreakLevel.none;
 }
 
 /** If an event ended the step, that event explains the pause, so it isn't shown. Before an error it is shown, as a possible cause. */
-function pauseToShow({ mergeRule }: Entry, reason: BreakReason, hasStepEnded: boolean): number | null {
+function pauseToShow({ mergeRule }: TraceEntry, reason: BreakReason, hasStepEnded: boolean): number | null {
   if (typeof reason !== 'number') return null;
   return hasStepEnded && mergeRule.kind !== 'error' ? null : reason;
 }
 
-function recursAfterQuiet(entry: Entry, gapMillis: number, { longestGapMillis }: OpenStep): boolean {
+function recursAfterQuiet(entry: TraceEntry, gapMillis: number, { longestGapMillis }: OpenStep): boolean {
   if (entry.mergeRule.repeatsRoutinely) return false;
 
   const isNotable = isEvent(entry) || entry.mergeRule.kind === 'error';
@@ -185,7 +185,7 @@ function hasHappenedBy(interruption: Interruption | null, now: PacketPosition): 
   return !isAfter(interruption.at, now);
 }
 
-function emptyStep(entry: Entry, pauseMillis: number | null): Step {
+function emptyStep(entry: TraceEntry, pauseMillis: number | null): TraceStep {
   return {
     entry,
     first: entry.first,
@@ -209,7 +209,7 @@ function emptyStep(entry: Entry, pauseMillis: number | null): Step {
 }
 
 /** Adds an entry to the totals of a step, and returns the additional bytes of memory. */
-function addToStep(step: Step, entry: Entry): number {
+function addToStep(step: TraceStep, entry: TraceEntry): number {
   const { first, last, latencyMillis, transfer, description, connectionEvent } = entry;
   const isFirstEntry = entry === step.entry;
   const itemsBefore = isFirstEntry ? 0 : countItems(step);
@@ -239,7 +239,7 @@ function addToStep(step: Step, entry: Entry): number {
   return bytes;
 }
 
-function addConnectionEvent(step: Step, { notes, memberStream }: ConnectionEvent): void {
+function addConnectionEvent(step: TraceStep, { notes, memberStream }: ConnectionEvent): void {
   for (const note of notes) step.notes.add(note);
   if (memberStream === undefined) return;
 
@@ -248,7 +248,7 @@ function addConnectionEvent(step: Step, { notes, memberStream }: ConnectionEvent
 }
 
 /** Returns the additional bytes of memory. */
-function addDescription(step: Step, description: ExchangePhrases): number {
+function addDescription(step: TraceStep, description: ExchangePhrases): number {
   const { request, response } = description;
   const previous = step.descriptions.get(request.text);
   step.descriptions.set(request.text, description);
@@ -258,7 +258,7 @@ function addDescription(step: Step, description: ExchangePhrases): number {
   return 0;
 }
 
-function countItems({ entry, servers, notes, memberStreams, timing }: Step): number {
+function countItems({ entry, servers, notes, memberStreams, timing }: TraceStep): number {
   const buckets = timing === null ? 0 : timing.intervals.bucketCount + timing.latencies.bucketCount;
   return servers.size + notes.size + (memberStreams?.length ?? 0) + buckets + (entry.transfer?.partitions.all.length ?? 0);
 }

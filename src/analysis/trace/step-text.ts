@@ -10,7 +10,7 @@ import { elapsed } from '../../request/instants.ts';
 import type { Member } from '../model/members.ts';
 import { abortsText } from './aborts.ts';
 import { PAUSE_FACTOR, PAUSE_MILLIS } from './pause-detector.ts';
-import type { Step } from './step.ts';
+import type { TraceStep } from './step.ts';
 
 const SHOWN_REQUESTS = 2;
 /** A trace shows times in whole seconds. */
@@ -33,7 +33,7 @@ export interface TraceFacts {
 }
 
 /** `Fetch ×3 signups-0 → 5 records @0-4` */
-export function stepText(step: Step, facts: TraceFacts): string {
+export function stepText(step: TraceStep, facts: TraceFacts): string {
   const { entry, isRecurring } = step;
   return joined(
     '; ',
@@ -48,7 +48,7 @@ export function stepText(step: Step, facts: TraceFacts): string {
   );
 }
 
-function mainText(step: Step, { hasForeignResets, departed, lacksOffsetAgain }: TraceFacts): string {
+function mainText(step: TraceStep, { hasForeignResets, departed, lacksOffsetAgain }: TraceFacts): string {
   const { entry, count, notes, restarts } = step;
   if (entry.connectionEvent !== null) {
     const eventText = entry.connectionEvent.text(count, { notes: [...notes], restarts, hasForeignResets });
@@ -61,24 +61,24 @@ function mainText(step: Step, { hasForeignResets, departed, lacksOffsetAgain }: 
 }
 
 /** For several connects or closes, which would otherwise seem simultaneous. */
-function spreadText({ entry, count, first, last }: Step): string | null {
+function spreadText({ entry, count, first, last }: TraceStep): string | null {
   const millis = elapsed(first, last);
   const isSpread = entry.mergeRule.kind === 'connection' && count > 1 && millis >= SAME_TIME_MILLIS;
   return isSpread ? `spread over ${durationText(millis)}` : null;
 }
 
-function slownessText({ entry, count, maxLatencyMillis }: Step): string | null {
+function slownessText({ entry, count, maxLatencyMillis }: TraceStep): string | null {
   if (!entry.isLate) return null;
   return `slow: ${count > 1 ? 'up to ' : ''}${durationText(maxLatencyMillis ?? 0)}`;
 }
 
-function pauseText({ pauseMillis }: Step, { onlyBroker }: TraceFacts): string | null {
+function pauseText({ pauseMillis }: TraceStep, { onlyBroker }: TraceFacts): string | null {
   if (pauseMillis === null) return null;
   return `after a pause of ${durationText(pauseMillis)}${onlyBroker === null ? '' : ` at broker ${onlyBroker}`}`;
 }
 
 /** Only the classic protocol has a LeaveGroup. The others leave with a heartbeat (KIP-848). */
-function departureText({ request, lastRequest }: Member): string {
+function departureText({ firstRequest: request, lastRequest }: Member): string {
   return classicGroupApis.has(request.apiKey) || classicGroupApis.has(lastRequest.apiKey)
     ? 'without LeaveGroup'
     : 'without leaving its group';
@@ -89,7 +89,7 @@ function arrow(request: string, response: string): string {
 }
 
 /** The requests of a step, grouped by response. A response's detail is left out if it repeats that of the first response. */
-function requestsText({ descriptions, hasVaried }: Step, lacksOffsetAgain: boolean): string {
+function requestsText({ descriptions, hasVaried }: TraceStep, lacksOffsetAgain: boolean): string {
   const byResponse = groupByFields(descriptions.values(), ({ response }) => phraseText(response));
   const firstDetail = byResponse[0]?.[0].response.detail;
 
@@ -107,7 +107,7 @@ function requestsText({ descriptions, hasVaried }: Step, lacksOffsetAgain: boole
 }
 
 /** The text for a step of Produce, Fetch or commit requests, whose records and offsets are summed up in `transfer`. */
-function transferText(step: Step, transfer: Transfer): string {
+function transferText(step: TraceStep, transfer: Transfer): string {
   const isRun = step.count > 1;
   const noRecordsMillis = elapsed(step.lastRecords, step.last);
   const endsWithoutRecords = transfer.kind === 'fetch' && noRecordsMillis > NO_RECORDS_MILLIS;
@@ -122,7 +122,7 @@ function transferText(step: Step, transfer: Transfer): string {
 }
 
 /** Whether a routine run of successful requests has a gap that is much longer than their mean interval. */
-function hasNotableGap({ entry, count, first, last, longestGapMillis, isRecurring }: Step): boolean {
+function hasNotableGap({ entry, count, first, last, longestGapMillis, isRecurring }: TraceStep): boolean {
   if (isRecurring || entry.mergeRule.kind !== 'routine' || entry.description !== null) return false;
   return longestGapMillis > Math.max(PAUSE_MILLIS, (PAUSE_FACTOR * elapsed(first, last)) / count);
 }

@@ -59,7 +59,7 @@ export interface ConnectionEvent {
 }
 
 /** An exchange or an event, before folding. */
-export interface Entry {
+export interface TraceEntry {
   /** Entries are folded together only if they have the same API and the same key. */
   readonly key: string;
   readonly mergeRule: MergeRule;
@@ -85,9 +85,9 @@ export interface Entry {
   readonly connectionEvent: ConnectionEvent | null;
 }
 
-export interface Step {
+export interface TraceStep {
   /** The step's first entry. Its `transfer` accumulates the transfers of all entries. */
-  readonly entry: Entry;
+  readonly entry: TraceEntry;
   first: PacketPosition;
   last: PacketPosition;
   count: number;
@@ -119,9 +119,9 @@ export interface Step {
 export function connectionEventEntry(
   key: string,
   mergeRule: MergeRule,
-  { client, server, first, last }: Pick<Entry, 'client' | 'server' | 'first' | 'last'>,
+  { client, server, first, last }: Pick<TraceEntry, 'client' | 'server' | 'first' | 'last'>,
   connectionEvent: ConnectionEvent,
-): Entry {
+): TraceEntry {
   return {
     key,
     mergeRule,

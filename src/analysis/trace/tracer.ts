@@ -31,7 +31,7 @@ import { abortsOf } from './aborts.ts';
 import { entryOf, heartbeatApis, stateApis } from './classify.ts';
 import { ConnectionHistory, closeEntry, connectEntry, reconnectEntry } from './connection-steps.ts';
 import { PauseDetector } from './pause-detector.ts';
-import { connectionEventEntry, type Entry, mergeRules, type Step } from './step.ts';
+import { connectionEventEntry, mergeRules, type TraceEntry, type TraceStep } from './step.ts';
 import { type BreakReason, StepMerger } from './step-merger.ts';
 
 const resultOfUnknown: Readonly<Record<ResponseState, string>> = {
@@ -66,7 +66,7 @@ class TracedConnection extends ConnectionHistory {
   /** Whether the filter has matched an exchange of this connection. */
   hasMatched = false;
   /** The step of the oldest request that the close left without a response. */
-  pendingStep: Step | undefined;
+  pendingStep: TraceStep | undefined;
 }
 
 /** Estimates of memory use. That of a client includes its profile in the model. */
@@ -95,7 +95,7 @@ export class Tracer {
   readonly #byClient: PerCluster<Client, TracedClient>;
   readonly #tracedReconnects = new WeakSet<Reconnect>();
   /** The step of each reconnect that may yet turn out to be a restart. */
-  readonly #possibleRestarts = new WeakMap<Reconnect, Step>();
+  readonly #possibleRestarts = new WeakMap<Reconnect, TraceStep>();
   readonly scope: Scope;
   #bytesLeft: number;
 
@@ -105,10 +105,10 @@ export class Tracer {
     this.#bytesLeft = scaledToHeap(options.maxBytes ?? MAX_TRACE_BYTES);
     this.#describer = new Describer(options);
     this.#byClient = new PerCluster(scope.model.brokers, scope.model.limits, 'clients', MAX_CLIENTS);
-    this.#byClient.keeping((_, client) => isLongLived(client));
+    this.#byClient.keepWhile((_, client) => isLongLived(client));
   }
 
-  exchange(decoded: DecodedExchange, request: RequestInfo, aborted: Transaction | null): void {
+  recordExchange(decoded: DecodedExchange, request: RequestInfo, aborted: Transaction | null): void {
     if (this.stoppedAt !== null) return;
 
     const { exchange } = decoded;
@@ -148,7 +148,7 @@ export class Tracer {
   }
 
   /** A request of an API that Apache Kafka doesn't have. */
-  unknown({ connection, responseState }: Call, request: RequestInfo): void {
+  recordUnknownApi({ connection, responseState }: Call, request: RequestInfo): void {
     if (this.stoppedAt !== null) return;
 
     const { apiKey, sentAt, answeredAt } = request;
@@ -165,17 +165,17 @@ export class Tracer {
     this.#add(client, { ...entry, apiKey });
   }
 
-  gap(connection: KafkaConnection): void {
+  recordGap(connection: KafkaConnection): void {
     this.#tracedConnectionOf(connection).followsGap = true;
   }
 
-  tls({ stream, client, server, alert }: TlsFacts): void {
+  recordTlsAlert({ stream, client, server, alert }: TlsFacts): void {
     if (alert === null || this.stoppedAt !== null) return;
     this.alerts.push({ stream, client, server, alert });
     this.#countMemory(ALERT_BYTES, alert.at);
   }
 
-  closed(connection: KafkaConnection, closing: Closing): void {
+  recordClose(connection: KafkaConnection, closing: Closing): void {
     const traced = this.#tracedConnections.get(connection);
     if (!traced?.client || this.stoppedAt !== null) return;
 
@@ -188,7 +188,7 @@ export class Tracer {
   }
 
   /** Whether the model should track a client's life cycle for the trace. */
-  follows(client: Client): boolean {
+  needsLifeCycleOf(client: Client): boolean {
     const { filter, model } = this.scope;
     // After the memory limit no client is added, but what a known one does can still change its earlier steps.
     if (this.stoppedAt !== null) return model.profiles.of(client) !== undefined;
@@ -250,7 +250,7 @@ export class Tracer {
     return this.scope.filter?.window?.has(at, this.scope.start) ?? true;
   }
 
-  #add({ merger }: TracedClient, entry: Entry, reason: BreakReason = null): void {
+  #add({ merger }: TracedClient, entry: TraceEntry, reason: BreakReason = null): void {
     this.#countMemory(merger.add(entry, reason), entry.first);
   }
 
@@ -310,7 +310,7 @@ export class Tracer {
   }
 
   /** Records an entry's response and time, and returns why it should begin a new step, if it should. */
-  #detectBreak(entry: Entry, client: TracedClient, traced: TracedConnection, connection: KafkaConnection): BreakReason {
+  #detectBreak(entry: TraceEntry, client: TracedClient, traced: TracedConnection, connection: KafkaConnection): BreakReason {
     const { apiKey, transfer, description } = entry;
     if (apiKey === null) return null;
 
@@ -328,7 +328,7 @@ export class Tracer {
   }
 
   /** Stores a response, and returns whether the same request had got a different one before. */
-  #updateState(client: TracedClient, { server, apiKey }: Entry, { request, response }: ExchangePhrases): boolean {
+  #updateState(client: TracedClient, { server, apiKey }: TraceEntry, { request, response }: ExchangePhrases): boolean {
     const key = `${client.key} ${server} ${apiKey} ${request.text}`;
     const previousState = this.#latestStates.get(key);
     const state = phraseText(response);
@@ -339,13 +339,13 @@ export class Tracer {
   }
 }
 
-function asOutOfOrder(entry: Entry, correlationId: number, overtakerId: number): Entry {
+function asOutOfOrder(entry: TraceEntry, correlationId: number, overtakerId: number): TraceEntry {
   const remark = `out of order: correlation id ${correlationId} was answered after ${overtakerId}`;
   return { ...entry, key: `${entry.key} overtaken`, mergeRule: mergeRules.error, remark };
 }
 
 /** Whether a routine transfer doesn't continue the run of those before it, because its connection is new or its offsets jump. */
-function breaksRun(entry: Entry, { merger }: TracedClient, { opened }: KafkaConnection): boolean {
+function breaksRun(entry: TraceEntry, { merger }: TracedClient, { opened }: KafkaConnection): boolean {
   const isRoutineTransfer = entry.description === null && entry.mergeRule === mergeRules.run;
   if (!isRoutineTransfer) return false;
 
@@ -357,7 +357,7 @@ function breaksRun(entry: Entry, { merger }: TracedClient, { opened }: KafkaConn
   return hasReconnected || hasOffsetJump(run.entry, entry);
 }
 
-function hasOffsetJump(run: Entry, { transfer, client }: Entry): boolean {
+function hasOffsetJump(run: TraceEntry, { transfer, client }: TraceEntry): boolean {
   // Transfers that name a group, such as commits, are not checked.
   if (run.transfer === null || transfer === null || transfer.group !== '') return false;
 

@@ -21,7 +21,7 @@ import * as say from './say.ts';
 const MAX_CLIENTS_WITHOUT_FOLDING = 30;
 
 /** The items of a list that belong to one service. */
-export interface Service<Item> {
+export interface ClientService<Item> {
   readonly items: NonEmpty<Item>;
   /** The clients of these items, each once. The service may have other instances. */
   readonly clients: NonEmpty<Client>;
@@ -32,8 +32,8 @@ export interface Service<Item> {
 }
 
 /** Groups items by the service of their client, in the order of their first items. */
-export function byService<Item>(model: Model, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
-  const itemsByService = groupBy(items, (item) => serviceOf(model, clientOf(item)));
+export function byService<Item>(model: Model, items: Iterable<Item>, clientOf: (item: Item) => Client): ClientService<Item>[] {
+  const itemsByService = groupBy(items, (item) => serviceKeyOfClient(model, clientOf(item)));
   return Array.from(itemsByService.values(), (serviceItems) => {
     const work = workOf(model, clientOf(serviceItems[0]));
     return serviceFrom(model, serviceItems, clientOf, work);
@@ -41,7 +41,7 @@ export function byService<Item>(model: Model, items: Iterable<Item>, clientOf: (
 }
 
 /** Like {@link byService}, for the users of one topic. There, clients with one generic id are told apart only if their groups differ. */
-export function byServiceInTopic<Item>(model: Model, items: Iterable<Item>, clientOf: (item: Item) => Client): Service<Item>[] {
+export function byServiceInTopic<Item>(model: Model, items: Iterable<Item>, clientOf: (item: Item) => Client): ClientService<Item>[] {
   return byServiceKey(items, (item) => clientOf(item).id).flatMap((itemsOfKey) => {
     const groups = itemsOfKey.map((item) => workOf(model, clientOf(item))).filter((work) => work?.kind === 'group');
     const hasSeveralGroups = unique(groups, (group) => group?.name).length > 1;
@@ -49,7 +49,7 @@ export function byServiceInTopic<Item>(model: Model, items: Iterable<Item>, clie
   });
 }
 
-function serviceFrom<Item>(model: Model, items: NonEmpty<Item>, clientOf: (item: Item) => Client, work: Work | null): Service<Item> {
+function serviceFrom<Item>(model: Model, items: NonEmpty<Item>, clientOf: (item: Item) => Client, work: Work | null): ClientService<Item> {
   const clients = unique(items, clientOf) as NonEmpty<Client>;
   return {
     items,
@@ -67,7 +67,7 @@ function serviceFrom<Item>(model: Model, items: NonEmpty<Item>, clientOf: (item:
 }
 
 /** A key that is equal for the instances of one service. Clients with a generic id are told apart by their work, or else by their host. */
-export function serviceOf(model: Model, client: Client): string {
+export function serviceKeyOfClient(model: Model, client: Client): string {
   return getOrCreate(serviceKeys(model), client, () => {
     const key = serviceKey(client.id);
     if (!isGenericId(client.id)) return key;
@@ -78,14 +78,14 @@ export function serviceOf(model: Model, client: Client): string {
 }
 
 /** Whether a list should show services instead of its `count` clients. */
-export function isWorthFolding(model: Model, count: number, maxListed: number): boolean {
+export function shouldGroupByService(model: Model, count: number, maxListed: number): boolean {
   return count > maxListed || allClients(model).length > MAX_CLIENTS_WITHOUT_FOLDING;
 }
 
 /** A service's name for a cell of a table, without quotes. It leaves out a group or topic that the row has anyway. */
 export function serviceCell(
   model: Model,
-  { clients, name }: Pick<Service<unknown>, 'clients' | 'name'>,
+  { clients, name }: Pick<ClientService<unknown>, 'clients' | 'name'>,
   ...namesInRow: readonly (string | undefined)[]
 ): Message {
   const work = workOf(model, clients[0]);
@@ -98,7 +98,7 @@ function withoutQuotes(words: Message): Message {
 }
 
 /** A service's name in a statement about its reads. It omits `(writes to "a")`, since that topic would be mistaken for the one being read. */
-export function consumerName(model: Model, { clients, name }: Service<unknown>): Message {
+export function consumerName(model: Model, { clients, name }: ClientService<unknown>): Message {
   const [first] = clients;
   if (workOf(model, first)?.kind !== 'topic') return name;
 

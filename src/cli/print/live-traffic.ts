@@ -1,4 +1,4 @@
-import { hiddenProblems } from '../../analysis/queries/findings.ts';
+import { countHiddenProblems } from '../../analysis/queries/findings.ts';
 import { newestFindingRows } from '../../analysis/queries/newest-findings.ts';
 import { allHandlers } from '../../analysis/read/index.ts';
 import type { ReadSettings } from '../../library/settings.ts';
@@ -33,7 +33,7 @@ export async function liveTraffic(settings: ReadSettings, parsed: AnswerArgument
       recentFindings: [...redacted(newestFindingRows(answer.scope))],
     };
     const cells = new Cells(theme, new RowTimes(times, record), { captures: [], keyLogs: [], isRedacted: redactor !== null });
-    const filter = answer.scope.filter && filterHeading(answer.scope.filter, hiddenProblems(answer.scope), run);
+    const filter = answer.scope.filter && filterHeading(answer.scope.filter, countHiddenProblems(answer.scope), run);
     return view.lines({ ...rows, filter }, record, new TablePrinter(columns, theme), cells, height);
   });
   return { ...answer, display };

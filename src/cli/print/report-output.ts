@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import { hiddenProblems } from '../../analysis/queries/findings.ts';
+import { countHiddenProblems } from '../../analysis/queries/findings.ts';
 import type { Scope } from '../../analysis/scope/scope.ts';
 import { pluralize } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
@@ -40,7 +40,7 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
       isAnalysisInterrupted = run.isInterrupted;
       const noMatch = noMatchLines(scope, run);
       run.note(noMatch.map((line, at) => (at === 0 ? line : `  ${line}`)));
-      if (filter !== null) heading = noMatch.join(' ') || filterHeading(filter, hiddenProblems(scope), run);
+      if (filter !== null) heading = noMatch.join(' ') || filterHeading(filter, countHiddenProblems(scope), run);
     },
     readAgain: inputs.canReadAgain ? readAgain : null,
   };

@@ -1,6 +1,6 @@
 // The conditions of `--fail-on`. They are tested on the analysis, so that the format and `--rows` can't change the exit code.
 
-import type { Comparison } from '../../analysis/queries/diff.ts';
+import type { ConfigComparison } from '../../analysis/queries/diff.ts';
 import { findingsIn } from '../../analysis/queries/findings.ts';
 import { incompleteReasons } from '../../analysis/queries/incomplete.ts';
 import type { Scope } from '../../analysis/scope/scope.ts';
@@ -20,7 +20,7 @@ export function checkSummary(conditions: readonly ('problem' | 'incomplete')[], 
 export function checkDiff(
   conditions: readonly ('difference' | 'incomplete')[],
   difference: Difference,
-  comparison: Partial<Comparison>,
+  comparison: Partial<ConfigComparison>,
   run: Run,
 ): void {
   if (conditions.length === 0) return;

@@ -13,9 +13,9 @@ const METADATA_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ';
 export const NO_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
 
 interface NameListener {
-  named(id: string, name: string): void;
+  recordName(id: string, name: string): void;
   /** If present, this gets the names that no message states. */
-  inferred?(id: string, name: string, source: NameSource): void;
+  recordInferredName?(id: string, name: string, source: NameSource): void;
 }
 
 /** What an inferred name rests on: a record batch that appears under the name and the id, or consumers' commits and subscriptions. */
@@ -48,15 +48,15 @@ export class TopicNames implements NameListener {
   }
 
   /** Remembers a name, unless the id is new and {@link MAX_TOPIC_NAMES} are known. A request that names its topics has the null id. */
-  named(id: string, name: string): void {
+  recordName(id: string, name: string): void {
     if (id === NO_TOPIC_ID) return;
     if (this.#names.size >= MAX_TOPIC_NAMES && !this.#names.has(id)) return;
     this.#names.set(id, name);
-    for (const listener of this.#listeners) listener.named(id, name);
+    for (const listener of this.#listeners) listener.recordName(id, name);
   }
 
   /** Remembers a name that no message states, unless the id has one. */
-  inferred(id: string, name: string, source: NameSource): void {
+  recordInferredName(id: string, name: string, source: NameSource): void {
     if (this.#names.has(id) || this.#names.size >= MAX_TOPIC_NAMES) return;
     this.#names.set(id, name);
     this.#sources.set(id, source);
@@ -69,8 +69,8 @@ export class TopicNames implements NameListener {
 
   #tell(listener: NameListener, id: string, name: string): void {
     const source = this.#sources.get(id);
-    if (source !== undefined && listener.inferred) listener.inferred(id, name, source);
-    else listener.named(id, name);
+    if (source !== undefined && listener.recordInferredName) listener.recordInferredName(id, name, source);
+    else listener.recordName(id, name);
   }
 
   /** Whether a message has a topic id whose name isn't known. */
@@ -110,7 +110,7 @@ export class TopicNames implements NameListener {
       if (!namingNodes.includes(plan.nodes[tape[index + Word.node] as number] as PlanNode)) continue;
       const id = roleEntry(decoded, index, 'topicId');
       const name = textAt(decoded, roleEntry(decoded, index, 'topicName'));
-      if (id !== NO_ENTRY && name !== null) this.named(uuidAt(decoded, id), name);
+      if (id !== NO_ENTRY && name !== null) this.recordName(uuidAt(decoded, id), name);
     }
   }
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import type { Comparison } from '../../../src/analysis/queries/diff.ts';
+import type { ConfigComparison } from '../../../src/analysis/queries/diff.ts';
 import { parseSide } from '../../../src/analysis/queries/diff-side.ts';
 import { captureInputs } from '../../../src/base/platform/given-capture.ts';
 import type { FilterOptions } from '../../../src/filters/filter-options.ts';
@@ -15,7 +15,7 @@ interface Options {
   readonly onlySet?: boolean;
 }
 
-async function comparisonOf(captures: readonly (readonly ScriptedConnection[])[], settings: DiffSettings): Promise<Comparison> {
+async function comparisonOf(captures: readonly (readonly ScriptedConnection[])[], settings: DiffSettings): Promise<ConfigComparison> {
   const difference = new Difference(captureInputs(captures.map((connections) => captureOf(...connections))), settings);
   for (const run of difference.runs) run.end(await observe(run.captures, settings, run.analysisPass));
   return difference.compare();
@@ -34,7 +34,7 @@ function diffOfCaptures(left: readonly ScriptedConnection[], right: readonly Scr
   return comparisonOf([left, right], {});
 }
 
-function textsOf({ rows }: Comparison): string[] {
+function textsOf({ rows }: ConfigComparison): string[] {
   const side = (value: (typeof rows)[number]['left']) => (value === null ? 'none' : `${value.value}/${value.source}`);
   return rows.map(({ resourceName, key, left, right }) => `${resourceName} ${key}: ${side(left)} ${side(right)}`);
 }

@@ -21,7 +21,7 @@ for (const [libraries, setting, expected, isLacking] of [
 ] as const)
   test(`advice writes ${setting} for ${libraries.join(' and ')} as ${expected}`, async (t) => {
     const { model } = await modelOf(libraries.map((name, index) => connectionFrom(`app-${index}`, [apiVersions(1, name, '2.4.0')])));
-    const clients = libraries.map((_, index) => model.clients.of(`app-${index}`, '10.0.0.9'));
+    const clients = libraries.map((_, index) => model.clients.ensure(`app-${index}`, '10.0.0.9'));
     t.is(messageText(clientSetting(model, clients, setting)), expected);
     t.is(lacksSetting(model, clients, setting), isLacking);
   });

@@ -1,5 +1,5 @@
 import test from 'ava';
-import type { Linked } from '../../../src/analysis/findings/link.ts';
+import type { LinkedFinding } from '../../../src/analysis/findings/link.ts';
 import { render } from '../../../src/analysis/findings/render.ts';
 import type { Finding } from '../../../src/analysis/findings/rule.ts';
 import { brokerStopped } from '../../../src/analysis/rules/brokers/broker-stopped.ts';
@@ -12,15 +12,16 @@ import { errorCodeOf } from '../../helpers/error-codes.ts';
 const harm = { kind: 'blocked', clients: 1, millis: 9000 } as const;
 const usual = { about: {}, count: 1, first: null, last: null, evidence: null, harm, action: 'Start it.' };
 
-function linked(title: string, fields: Partial<Finding> = {}, ...symptoms: Linked[]): Linked {
+function linked(title: string, fields: Partial<Finding> = {}, ...symptoms: LinkedFinding[]): LinkedFinding {
   const cause = { rule: brokerStopped, finding: { ...usual, title: literal(title), ...fields }, cause: null, symptoms };
   for (const symptom of symptoms) symptom.cause = cause;
   return cause;
 }
 
-const linesOf = (root: Linked) => linesInForm(render(root).lines, 'short').map(({ label, text }) => `${label}: ${messageText(text)}`);
+const linesOf = (root: LinkedFinding) =>
+  linesInForm(render(root).lines, 'short').map(({ label, text }) => `${label}: ${messageText(text)}`);
 
-const refusal = (): Linked => ({
+const refusal = (): LinkedFinding => ({
   ...linked('writes failed', {
     about: { errors: [errorCodeOf('NOT_ENOUGH_REPLICAS')] },
     showValuesOf: ['min.insync.replicas'],

@@ -7,7 +7,7 @@ type Advertised = readonly [nodeId: number, host: string, port?: number, cluster
 
 function brokersOf(...listeners: readonly Advertised[]): Brokers {
   const brokers = new Brokers(new Limits());
-  for (const [nodeId, host, port = 9092, clusterId = 'a'] of listeners) brokers.advertised([{ nodeId, host, port, clusterId }]);
+  for (const [nodeId, host, port = 9092, clusterId = 'a'] of listeners) brokers.recordListeners([{ nodeId, host, port, clusterId }]);
   return brokers;
 }
 
@@ -41,14 +41,14 @@ const names: readonly (readonly [title: string, listeners: readonly Advertised[]
 
 for (const [title, listeners, server, name] of names) {
   test(`a server is named ${title}`, (t) => {
-    t.is(brokersOf(...listeners).of(new Server(server)).name, name);
+    t.is(brokersOf(...listeners).statedIdentityOf(new Server(server)).name, name);
   });
 }
 
 test('two listeners of a node are one broker, and nodes of two clusters are two', (t) => {
   const brokers = brokersOf([1, '10.0.0.1'], [1, '10.0.0.1', 9094], [1, '10.0.0.2', 9092, 'b']);
-  t.is(brokers.of(new Server('10.0.0.1:9092')).id, brokers.of(new Server('10.0.0.1:9094')).id);
-  t.not(brokers.of(new Server('10.0.0.1:9092')).id, brokers.of(new Server('10.0.0.2:9092')).id);
+  t.is(brokers.statedIdentityOf(new Server('10.0.0.1:9092')).id, brokers.statedIdentityOf(new Server('10.0.0.1:9094')).id);
+  t.not(brokers.statedIdentityOf(new Server('10.0.0.1:9092')).id, brokers.statedIdentityOf(new Server('10.0.0.2:9092')).id);
   t.deepEqual([...brokers.clusterIds.keys()], ['a', 'b']);
 });
 
@@ -57,9 +57,9 @@ test("a server that describes broker N on N's port is N", (t) => {
   const servers = Object.entries({ '10.0.0.1:9093': '1', '10.0.0.2:9092': '2', '10.0.0.1:9092': '1' }).map(
     ([address, nodeId]) => [new Server(address), nodeId] as const,
   );
-  for (const [server, nodeId] of servers) brokers.noteDescribedConfigs(server, nodeId);
+  for (const [server, nodeId] of servers) brokers.recordDescribedConfigs(server, nodeId);
   t.deepEqual(
-    servers.map(([server]) => brokers.of(server).nodeId),
+    servers.map(([server]) => brokers.statedIdentityOf(server).nodeId),
     [null, null, 1],
   );
 });

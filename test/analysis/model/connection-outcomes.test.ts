@@ -20,5 +20,5 @@ test('each connection has one outcome, and those with a request belong to their 
   const model = pass.observer.snapshot(await observe(captureInputs(capture), {}, pass));
   const outcomes = tcpConnections(model).map(({ outcome }) => outcome);
   t.deepEqual(outcomes, ['closed-by-client', 'closed-by-server', 'open', 'refused', 'unanswered']);
-  t.deepEqual(connectionsOf(model, model.clients.of('app', '10.0.0.9')), tcpConnections(model).slice(0, 3));
+  t.deepEqual(connectionsOf(model, model.clients.ensure('app', '10.0.0.9')), tcpConnections(model).slice(0, 3));
 });

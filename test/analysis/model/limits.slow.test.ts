@@ -22,7 +22,7 @@ import { scratchFile } from '../../helpers/scratch.ts';
 const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
 const server = new Server('10.0.0.1:9092');
 const request = {
-  client: new Model().clients.of('app', '10.0.0.9'),
+  client: new Model().clients.ensure('app', '10.0.0.9'),
   endpoint: '10.0.0.9:1',
   principal: null,
   server,
@@ -47,13 +47,21 @@ const details = {
 const state = { leader: 1, leaderEpoch: 0, isr: [1], replicas: [1], since: at, server };
 
 const stores: readonly (readonly [what: string, limit: number, add: (model: Model, n: number) => unknown])[] = [
-  ['clients', MAX_CLIENTS, ({ clients }, n) => clients.of(`${n}`, 'h')],
-  ['clients', MAX_STORE_TEXT / 10_000, ({ clients }, n) => clients.of(`${n}`.padEnd(9998), 'h')],
-  ['request counts of single clients', MAX_PROFILES, ({ requests }, n) => requests.ofClient({ ...request.client, id: `${n}` })],
-  ['listeners', MAX_BROKER_ADDRESSES, ({ brokers }, port) => brokers.advertised([{ clusterId: 'a', nodeId: 1, host: '10.0.0.1', port }])],
-  ['clusters', MAX_BROKER_ADDRESSES, ({ brokers }, n) => brokers.advertised([{ clusterId: `${n}`, nodeId: 1, host: '10.0.0.1', port: 1 }])],
-  ['states of partitions', MAX_PARTITION_STATES, ({ topics }, n) => topics.noteState('t', n, state, 'broker')],
-  ['errors', MAX_SUMMARY_ROWS, ({ errors }, n) => errors.failed(request, 29, { typeName: 'TOPIC', name: `${n}` }, [], details)],
+  ['clients', MAX_CLIENTS, ({ clients }, n) => clients.ensure(`${n}`, 'h')],
+  ['clients', MAX_STORE_TEXT / 10_000, ({ clients }, n) => clients.ensure(`${n}`.padEnd(9998), 'h')],
+  ['request counts of single clients', MAX_PROFILES, ({ requests }, n) => requests.ensureClient({ ...request.client, id: `${n}` })],
+  [
+    'listeners',
+    MAX_BROKER_ADDRESSES,
+    ({ brokers }, port) => brokers.recordListeners([{ clusterId: 'a', nodeId: 1, host: '10.0.0.1', port }]),
+  ],
+  [
+    'clusters',
+    MAX_BROKER_ADDRESSES,
+    ({ brokers }, n) => brokers.recordListeners([{ clusterId: `${n}`, nodeId: 1, host: '10.0.0.1', port: 1 }]),
+  ],
+  ['states of partitions', MAX_PARTITION_STATES, ({ topics }, n) => topics.recordState('t', n, state, 'broker')],
+  ['errors', MAX_SUMMARY_ROWS, ({ errors }, n) => errors.recordError(request, 29, { typeName: 'TOPIC', name: `${n}` }, [], details)],
   [
     'requests in unsupported versions',
     MAX_SUMMARY_ROWS,
@@ -69,11 +77,11 @@ const stores: readonly (readonly [what: string, limit: number, add: (model: Mode
     MAX_CONNECTION_EVENTS,
     ({ connections }) => connections.foreign.push({ client: 'c', server: server.address, protocol: 'TLS', at }),
   ],
-  ['clients of DescribeConfigs', MAX_SUMMARY_CLIENTS, ({ requests }, n) => requests.ofConfigClient(`${n}`)],
+  ['clients of DescribeConfigs', MAX_SUMMARY_CLIENTS, ({ requests }, n) => requests.ensureConfigClient(`${n}`)],
   [
     'addresses, principals and software of clients',
     MAX_LISTED_PER_CLIENT,
-    ({ requests }, n) => requests.identify(requests.ofConfigClient('a'), new Server('10.0.0.1:9092'), 'h', `${n}`, null),
+    ({ requests }, n) => requests.recordIdentity(requests.ensureConfigClient('a'), new Server('10.0.0.1:9092'), 'h', `${n}`, null),
   ],
 ];
 
@@ -95,12 +103,12 @@ test('a full map drops its oldest entries, and goes on updating the others', (t)
 
 test('times are measured for a limited number of API keys', (t) => {
   const { requests } = new Model();
-  const apis = Array.from({ length: MAX_MEASURED_APIS + 1 }, (_, apiKey) => requests.ofApi(apiKey));
+  const apis = Array.from({ length: MAX_MEASURED_APIS + 1 }, (_, apiKey) => requests.ensureApi(apiKey));
   t.is(apis.filter(({ times }) => times !== null).length, MAX_MEASURED_APIS);
 });
 
 test("the count of a client's busiest minute is capped at MAX_WINDOW_REQUESTS", (t) => {
-  const { busiest } = new Model().requests.ofConfigClient('app');
+  const { busiest } = new Model().requests.ensureConfigClient('app');
   for (let n = 0; n <= MAX_WINDOW_REQUESTS; n++) busiest.add(at);
   t.is(busiest.most, MAX_WINDOW_REQUESTS);
 });

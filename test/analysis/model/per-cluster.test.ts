@@ -20,8 +20,8 @@ function create() {
 
 test('the brokers of a cluster share a value, and another cluster has its own', (t) => {
   const { brokers, values } = create();
-  for (const server of [a1, a2]) brokers.noteClusterOf(server, 'a');
-  brokers.noteClusterOf(b1, 'b');
+  for (const server of [a1, a2]) brokers.recordClusterId(server, 'a');
+  brokers.recordClusterId(b1, 'b');
   values.set(a1, 'key', 'of a');
   t.is(values.get(b1, 'key'), undefined);
   values.set(b1, 'key', 'of b');
@@ -33,16 +33,16 @@ test('the brokers of a cluster share a value, and another cluster has its own', 
 test("a value stays with its server when that server's cluster and an unrelated cluster become known", (t) => {
   const { brokers, values } = create();
   values.set(a1, 'key', 'of a');
-  brokers.noteClusterOf(b1, 'b');
+  brokers.recordClusterId(b1, 'b');
   t.is(values.get(a2, 'key'), 'of a');
-  for (const server of [a1, a2]) brokers.noteClusterOf(server, 'a');
+  for (const server of [a1, a2]) brokers.recordClusterId(server, 'a');
   t.deepEqual([values.get(a2, 'key'), values.get(b1, 'key')], ['of a', undefined]);
 });
 
 test('a server of unknown cluster gets a value only while one cluster has the key', (t) => {
   const { brokers, values } = create();
-  brokers.noteClusterOf(a1, 'a');
-  brokers.noteClusterOf(b1, 'b');
+  brokers.recordClusterId(a1, 'a');
+  brokers.recordClusterId(b1, 'b');
   values.set(a1, 'key', 'of a');
   t.deepEqual([values.get(other, 'key'), values.clusterOf(other, 'key')], ['of a', 'a']);
   values.set(b1, 'key', 'of b');
@@ -51,8 +51,8 @@ test('a server of unknown cluster gets a value only while one cluster has the ke
 
 test('two known clusters never share the value of a server of unknown cluster', (t) => {
   const { brokers, values } = create();
-  brokers.noteClusterOf(a1, 'a');
-  brokers.noteClusterOf(b1, 'b');
+  brokers.recordClusterId(a1, 'a');
+  brokers.recordClusterId(b1, 'b');
   values.set(other, 'key', 'first');
   t.deepEqual(
     [a1, b1, other].map((server) => values.ensure(server, 'key', () => 'second')),
@@ -64,7 +64,7 @@ test('a name is tracked in a limited number of clusters, and further ones are re
   const { brokers, limits, values } = create();
   for (let port = 0; port <= MAX_CLUSTERS_PER_NAME; port++) {
     const server = new Server(`10.0.0.1:${port}`);
-    brokers.noteClusterOf(server, `${port}`);
+    brokers.recordClusterId(server, `${port}`);
     values.set(server, 'key', `${port}`);
   }
   t.is(values.allOf('key').length, MAX_CLUSTERS_PER_NAME);

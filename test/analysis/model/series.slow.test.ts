@@ -1,6 +1,9 @@
 import test from 'ava';
+import { Counter } from '../../../src/analysis/model/counter.ts';
+import { Gauge } from '../../../src/analysis/model/gauge.ts';
 import { Model } from '../../../src/analysis/model/model.ts';
-import { Counter, Gauge, instantAt, Resolution } from '../../../src/analysis/model/series.ts';
+import { Resolution } from '../../../src/analysis/model/resolution.ts';
+import { instantAt } from '../../../src/analysis/model/series.ts';
 import { longestUnchangedSeconds } from '../../../src/analysis/model/thinning.ts';
 import { consumerStopped } from '../../../src/analysis/rules/consumers/consumer-stopped.ts';
 import { lagGrowing } from '../../../src/analysis/rules/consumers/lag-growing.ts';
@@ -85,7 +88,7 @@ function reported(series: number, seconds: number, recordsAt: (time: number) => 
   const model = new Model();
   sharedWith(series, model.traffic.resolution);
   const listeners = [new Server('s:1'), new Server('s:2')] as const;
-  const client = model.clients.of('app', 'h');
+  const client = model.clients.ensure('app', 'h');
   const eventAt = (time: number, server = listeners[0]) => {
     const request: RequestInfo = {
       client,
@@ -103,11 +106,11 @@ function reported(series: number, seconds: number, recordsAt: (time: number) => 
   for (let time = 0, end = 0; time <= seconds; time += 4) {
     end += recordsAt(time);
     for (const server of listeners)
-      model.traffic.watermarks({ ...eventAt(time, server), highWatermark: end, lastStableOffset: end, logStartOffset: 0 });
+      model.traffic.recordWatermarks({ ...eventAt(time, server), highWatermark: end, lastStableOffset: end, logStartOffset: 0 });
     for (const [group, offsetAt] of Object.entries(groups)) {
       const offset = offsetAt(time, end, offsets.get(group) ?? 0);
       offsets.set(group, offset);
-      model.offsets.committed({ ...eventAt(time + 0.5), group, offset });
+      model.offsets.recordCommit({ ...eventAt(time + 0.5), group, offset });
     }
   }
   model.capture = { ...model.capture, start: at(0), end: at(seconds + 1) };

@@ -17,7 +17,7 @@ const cases: readonly (readonly [title: string, asked: readonly (string | null)[
 for (const [title, asked, count, names] of cases) {
   test(title, (t) => {
     const directory = new ServerDirectory(new Limits());
-    const servers = asked.map((name, stream) => directory.connected(ADDRESS, stream, name));
+    const servers = asked.map((name, stream) => directory.recordKafkaConnection(ADDRESS, stream, name));
     t.is(new Set(servers).size, count);
     t.deepEqual(
       servers.map(({ name }) => name),
@@ -32,8 +32,10 @@ for (const [title, asked, count, names] of cases) {
 
 test('brokers behind one address are told apart by the names that they advertise', (t) => {
   const [directory, brokers] = [new ServerDirectory(new Limits()), new Brokers(new Limits())];
-  for (const nodeId of [0, 1]) brokers.advertised([{ clusterId: 'a', nodeId, host: `b${nodeId}.example`, port: 9093 }]);
-  const servers = ['bootstrap.example', 'b1.example', 'b0.example', null].map((name, stream) => directory.connected(ADDRESS, stream, name));
+  for (const nodeId of [0, 1]) brokers.recordListeners([{ clusterId: 'a', nodeId, host: `b${nodeId}.example`, port: 9093 }]);
+  const servers = ['bootstrap.example', 'b1.example', 'b0.example', null].map((name, stream) =>
+    directory.recordKafkaConnection(ADDRESS, stream, name),
+  );
   t.deepEqual(
     servers.map((server) => brokers.nodeAt(server)),
     [null, 1, 0, null],

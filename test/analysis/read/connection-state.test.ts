@@ -17,9 +17,9 @@ function newState(): ConnectionState {
 test('only the first bare token of a PLAIN login exposes a secret', (t) => {
   const state = newState();
   const token = Buffer.from('\0alice\0pass');
-  state.handshake('PLAIN');
-  t.true(state.bareToken(token));
-  t.false(state.bareToken(token));
+  state.recordSaslHandshake('PLAIN');
+  t.true(state.recordBareToken(token));
+  t.false(state.recordBareToken(token));
 });
 
 const logins = [

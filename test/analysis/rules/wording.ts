@@ -1,4 +1,4 @@
-import type { Found } from '../../../src/analysis/queries/findings.ts';
+import type { RenderedFinding } from '../../../src/analysis/queries/findings.ts';
 import { statedNames } from '../../../src/analysis/scope/names.ts';
 import type { FindingRow } from '../../../src/contract/rows.ts';
 import { parseTexts } from '../../../src/filters/pattern.ts';
@@ -43,12 +43,12 @@ export function wordingFaults(row: FindingRow): string[] {
  * The topics, groups, clients, errors and config keys that a finding mentions in its title or text but does not declare as its subjects. A
  * filter for one of them would miss the finding.
  */
-export function unstatedNames({ linked, wording }: Found) {
+export function unstatedNames({ linked, wording }: RenderedFinding) {
   const names = statedNames(linked.finding);
   return [...wording.title, ...wording.text].filter((part) => {
     if (typeof part === 'string') return false;
-    if (part.kind === 'topic') return !names.of(TOPIC).has(part.value);
-    if (part.kind === 'group') return !names.of(GROUP).has(part.value);
+    if (part.kind === 'topic') return !names.ofType(TOPIC).has(part.value);
+    if (part.kind === 'group') return !names.ofType(GROUP).has(part.value);
     if ('isPattern' in part) return ![...names.clientIds].some((id) => id !== null && parseTexts('--client-id', part.value)(id));
     if (part.kind === 'client') return !part.isPeer && !names.clientIds.has(part.value);
     if (part.kind === 'error') return !names.errors.has(codeNamed(errorNames, part.name));

@@ -13,7 +13,7 @@ import { captureOf, describeConfigs } from '../../helpers/lab.ts';
 function requestIn({ model }: Scope): RequestInfo {
   const at = { capture: 0, number: 1, seconds: 0, nanos: 0, fine: false };
   return {
-    client: model.clients.of('a', '10.0.0.9'),
+    client: model.clients.ensure('a', '10.0.0.9'),
     endpoint: '10.0.0.9:1',
     principal: null,
     server: new Server('10.0.0.1:9092'),
@@ -26,7 +26,7 @@ function requestIn({ model }: Scope): RequestInfo {
 
 test('the chosen topic gets a flow after others have taken all', (t) => {
   const scope = new Scope(new Filter({ topic: 'orders' }));
-  const flowOf = (topic: string) => scope.model.traffic.requested(requestIn(scope), 'producer', topic, false, 0);
+  const flowOf = (topic: string) => scope.model.traffic.recordRequest(requestIn(scope), 'producer', topic, false, 0);
   for (let at = 0; at < MAX_FLOWS; at++) flowOf(`t${at}`);
   t.is(flowOf('late'), null);
   t.not(flowOf('orders'), null);

@@ -1,7 +1,9 @@
 import test from 'ava';
+import { Counter } from '../../../src/analysis/model/counter.ts';
+import { Gauge } from '../../../src/analysis/model/gauge.ts';
 import { Model } from '../../../src/analysis/model/model.ts';
+import { Resolution } from '../../../src/analysis/model/resolution.ts';
 import { Retries } from '../../../src/analysis/model/retries.ts';
-import { Counter, Gauge, Resolution } from '../../../src/analysis/model/series.ts';
 import { sumOf } from '../../../src/base/collections.ts';
 import {
   MAX_COMMITTED_OFFSETS,
@@ -18,7 +20,7 @@ import { Server } from '../../../src/request/server.ts';
 
 const at = (seconds: number) => ({ capture: 0, number: 1, seconds, nanos: 0, fine: false });
 const request: RequestInfo = {
-  client: { ...new Model().clients.of('app', 'h'), openConnections: 1 },
+  client: { ...new Model().clients.ensure('app', 'h'), openConnections: 1 },
   endpoint: 'h:1',
   principal: null,
   server: new Server('s:1'),
@@ -33,15 +35,15 @@ const topic = 't'.repeat(99 * 256);
 test('flows beyond MAX_FLOWS are refused and reported', (t) => {
   const { traffic, limits } = new Model();
   for (let serial = 0; serial <= MAX_FLOWS / 100; serial++)
-    traffic.requested({ ...request, client: { ...request.client, serial } }, 'producer', topic, false, 1);
+    traffic.recordRequest({ ...request, client: { ...request.client, serial } }, 'producer', topic, false, 1);
   t.deepEqual([...limits.dropped.values()], [1]);
-  t.is(traffic.requested(request, 'producer', topic, false, 1)?.requests, 2);
+  t.is(traffic.recordRequest(request, 'producer', topic, false, 1)?.requests, 2);
 });
 
 test('at MAX_FLOWS, the flows of ended clients make room for that of a new one', (t) => {
   const { traffic, limits } = new Model();
   const requestsOf = (serial: number, openConnections: number) =>
-    traffic.requested({ ...request, client: { ...request.client, serial, openConnections } }, 'producer', topic, false, 1)?.requests;
+    traffic.recordRequest({ ...request, client: { ...request.client, serial, openConnections } }, 'producer', topic, false, 1)?.requests;
   requestsOf(0, 1);
   for (let serial = 1; serial < MAX_FLOWS / 100; serial++) requestsOf(serial, 0);
   t.deepEqual([requestsOf(MAX_FLOWS, 1), requestsOf(0, 1)], [1, 2]);
@@ -51,7 +53,7 @@ test('at MAX_FLOWS, the flows of ended clients make room for that of a new one',
 test('partitions beyond MAX_TRAFFIC_PARTITIONS are refused and reported', (t) => {
   const { traffic, limits } = new Model();
   for (let partition = 0; partition <= MAX_TRAFFIC_PARTITIONS / 100; partition++)
-    traffic.watermarks({ request, topic, partition, highWatermark: 1, lastStableOffset: 1, logStartOffset: 0 });
+    traffic.recordWatermarks({ request, topic, partition, highWatermark: 1, lastStableOffset: 1, logStartOffset: 0 });
   t.deepEqual([...limits.dropped.values()], [1]);
 });
 
@@ -59,16 +61,16 @@ test('offsets beyond MAX_COMMITTED_OFFSETS are dropped and reported', (t) => {
   const { offsets, limits } = new Model();
   const event = { request, group: 'g', topic: 't', isId: false, partition: 0, offset: 1 };
   for (let producerId = 0; producerId <= MAX_COMMITTED_OFFSETS; producerId++)
-    offsets.committedInTransaction({ producerId, producerEpoch: 0 }, event);
+    offsets.recordTransactionalCommit({ producerId, producerEpoch: 0 }, event);
   t.deepEqual([...limits.dropped.values()], [1]);
 });
 
 test('a retry is recognised among the last MAX_RETRIED_BATCHES', (t) => {
   const retries = new Retries<number>();
   const event = { request, topic: 't', partition: 0, acks: 1, batches: noBatches(), errorCode: 6, logStartOffset: 0, baseOffset: -1 };
-  for (let serial = 0; serial <= 2 * MAX_RETRIED_BATCHES; serial++) retries.failed(serial, event, serial);
+  for (let serial = 0; serial <= 2 * MAX_RETRIED_BATCHES; serial++) retries.recordFailedAttempt(serial, event, serial);
   t.deepEqual(
-    [0, MAX_RETRIED_BATCHES].map((serial) => retries.replaced(serial, event)),
+    [0, MAX_RETRIED_BATCHES].map((serial) => retries.takeFailedAttempt(serial, event)),
     [undefined, MAX_RETRIED_BATCHES],
   );
 });
@@ -103,11 +105,11 @@ test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its c
   const model = new Model();
   const { fetchers, producers, limits } = model;
   const round = { minBytes: 1, maxWaitMs: 500, isReadCommitted: false, sessionEpoch: -1, addsSession: false, errorCode: 0 };
-  const stopped = fetchers.began(-1, { ...round, request: { ...request, server: new Server('s:2') } });
+  const stopped = fetchers.beginRound(-1, { ...round, request: { ...request, server: new Server('s:2') } });
   for (let stream = 0; stream < MAX_FETCH_POSITIONS / 50; stream++) {
     const now = { ...request, answeredAt: at((stream * REPLACED_CONNECTION_SECONDS) / 10) };
-    fetchers.position(fetchers.began(stream, { ...round, request: now }), topic, 0);
-    producers.sent(stream, {
+    fetchers.ensurePosition(fetchers.beginRound(stream, { ...round, request: now }), topic, 0);
+    producers.recordProduce(stream, {
       request: now,
       topic,
       partition: 0,

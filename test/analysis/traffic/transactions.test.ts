@@ -19,7 +19,7 @@ async function modelOf(connections: readonly ScriptedConnection[]) {
 
 async function countsOf(connections: readonly ScriptedConnection[]) {
   const { transactions, clients } = await modelOf(connections);
-  return Object.values(transactions.countsOf(clients.of('job', '10.0.0.9')) ?? {});
+  return Object.values(transactions.countsOf(clients.ensure('job', '10.0.0.9')) ?? {});
 }
 
 async function abortedIn(connections: readonly ScriptedConnection[], filter: FilterOptions = {}) {

@@ -56,6 +56,6 @@ for (const [title, rows, told] of running) {
   test(`a connection that was there before the capture: ${title}`, (t) => {
     const analyzer = analyzerOf(rows);
     const [facts] = analyzer.facts();
-    t.like(facts, { attempts: 0, clientFirstBytes: new Uint8Array(0), serverFirstBytes: new Uint8Array(0), ...told });
+    t.like(facts, { synCount: 0, clientFirstBytes: new Uint8Array(0), serverFirstBytes: new Uint8Array(0), ...told });
   });
 }

@@ -34,7 +34,7 @@ function tell(names: TopicNames, first: number, last: number, prefix = 'topic'):
 
 test('the null topic id gets no name', (t) => {
   const names = new TopicNames();
-  names.named(NO_TOPIC_ID, 'orders');
+  names.recordName(NO_TOPIC_ID, 'orders');
   t.is(names.get(NO_TOPIC_ID), null);
 });
 

@@ -90,7 +90,7 @@ export function conflictSuffix(changes: readonly ConfigChange[]): Message {
 }
 
 /** "Changed" if the old values are known to have been different, otherwise "set". */
-export function verbOf(changes: readonly ConfigChange[]) {
+export function changedOrSet(changes: readonly ConfigChange[]) {
   return changes.every(({ effect }) => effect === 'changed') ? 'changed' : 'set';
 }
 
@@ -107,7 +107,7 @@ type Verb = 'changed' | 'set' | 'cut';
  * Who did what to which configs, with the old and the new values. If all resources of the batch got the same changes, `parts` has one
  * change for each key; otherwise it is null.
  */
-export function batchSentences({ changes, parts }: Batch, verb: Verb = verbOf(changes)): Sentences {
+export function batchSentences({ changes, changesOfOneRequest: parts }: Batch, verb: Verb = changedOrSet(changes)): Sentences {
   const caveat = unconfirmedSentence(changes[0]);
   if (parts === null) return [...mixedBatchSentences(changes, verb), caveat];
   if (parts.length === 1) return [...oneKeySentences(changes, parts, verb), caveat];
@@ -165,7 +165,7 @@ function valuesClause(changes: readonly ConfigChange[], verbOfBatch: Verb): Mess
     const setsSecret = change.isSecret && change.to.isSet !== false;
     return message`${say.configKey(change.key)}${setsSecret ? ' to a secret value' : valuesMessage(change)}`;
   });
-  return message`${verbOfBatch === 'cut' ? 'cut' : verbOf(changes)} ${say.list(keysWithValues)}`;
+  return message`${verbOfBatch === 'cut' ? 'cut' : changedOrSet(changes)} ${say.list(keysWithValues)}`;
 }
 
 /** Describes the first change that edits the items of a list value, if there is one. */

@@ -1,19 +1,20 @@
 import { groupBy } from '../../../base/collections.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { OutOfSyncPeriod } from '../../inference/brokers/isr.ts';
-import { type Outage, outageBehind } from '../../inference/brokers/outages.ts';
+import type { Outage } from '../../inference/brokers/outage.ts';
+import { outageBehind } from '../../inference/brokers/outages.ts';
 import { shortIsrs } from '../../inference/requests/short-isrs.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
 /** The periods in which a replica was out of sync, and the leader refused records because the ISR was below min.insync.replicas. */
-export const refusingPeriods = memoized((model) => new Set([...shortIsrs(model).values()].flat()));
+export const underMinIsrPeriods = memoized((model) => new Set([...shortIsrs(model).values()].flat()));
 
 const refusingPeriodsByOutage = memoized((model) =>
-  groupBy(refusingPeriods(model), ({ nodeId, state }) => outageBehind(model, nodeId, state)),
+  groupBy(underMinIsrPeriods(model), ({ nodeId, state }) => outageBehind(model, nodeId, state)),
 );
 
-export function refusingPeriodsIn(model: Model, outage: Outage): readonly OutOfSyncPeriod[] {
+export function underMinIsrPeriodsIn(model: Model, outage: Outage): readonly OutOfSyncPeriod[] {
   return refusingPeriodsByOutage(model).get(outage) ?? [];
 }
 

@@ -4,24 +4,24 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { aclMembers, grantMessage, patternMessage, quotaEntityMessage, quotaMessage, quotaValueMessage } from '../../../wording/access.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import type { Operation } from '../../entities/operations.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
 import type { AnyResource } from '../../entities/resources.ts';
 import { addedPartitionsInUse } from '../../inference/producers/added-partitions.ts';
 import { accessOutcome } from '../../inference/requests/access-outcomes.ts';
 import type { Model } from '../../model/model.ts';
 import type { OffsetMove } from '../../model/offsets.ts';
 import * as say from '../../wording/say.ts';
-import { type About, type Finding, findingFrom, type Sentences } from '../rule.ts';
+import { type About, type Finding, findingFromRequests, type Sentences } from '../rule.ts';
 import { noFurtherChange } from './config-outcomes.ts';
 import { newPartitionsSentence } from './partition-increases.ts';
 import { namesInQuotas } from './quota-sentences.ts';
-import { resourcesOf } from './resources.ts';
+import { describeResources } from './resources.ts';
 
 /** At most this many different actions of one client and API get a sentence of their own. */
 const MAX_DESCRIBED = 4;
 
 /** One finding for the operations of each combination of client, principal, API and cluster. */
-export function operationFindings(model: Model, operations: readonly Operation[]): Finding[] {
+export function operationFindings(model: Model, operations: readonly AdminOperation[]): Finding[] {
   const senderOf = ({ client, principal, apiKey, server }: RequestInfo) => [client.serial, principal, apiKey, clusterIdOf(model, server)];
   return groupByFields(operations, ({ request }) => senderOf(request)).map((operationsOfSender) =>
     operationFinding(model, operationsOfSender),
@@ -29,9 +29,9 @@ export function operationFindings(model: Model, operations: readonly Operation[]
 }
 
 /** The finding for operations of one client in one cluster. */
-export function operationFinding(model: Model, operations: NonEmpty<Operation>): Finding {
+export function operationFinding(model: Model, operations: NonEmpty<AdminOperation>): Finding {
   const requests = operations.map(({ request }) => request);
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: operationTitle(operations),
     text: [
       ...operationSentences(operations),
@@ -46,7 +46,7 @@ export function operationFinding(model: Model, operations: NonEmpty<Operation>):
   });
 }
 
-export function resourceOfOperation(operation: Operation): AnyResource {
+export function resourceOfOperation(operation: AdminOperation): AnyResource {
   if ('topic' in operation) return operation.topic;
   if ('group' in operation) return operation.group;
   if ('user' in operation) return { typeName: 'USER', name: operation.user };
@@ -54,12 +54,12 @@ export function resourceOfOperation(operation: Operation): AnyResource {
   return { typeName: 'QUOTA', name: operation.entity.map(({ name }) => name ?? '').join(' ') };
 }
 
-export function aboutOperations(operations: NonEmpty<Operation>): About {
+export function aboutOperations(operations: NonEmpty<AdminOperation>): About {
   const [{ request }] = operations;
   const topics = operations.flatMap((each) => ('topics' in each ? each.topics : []));
   const quotas = operations.filter((each) => each.kind === 'quota');
   return {
-    ...resourcesOf([...operations.map(resourceOfOperation), ...topics]).about,
+    ...describeResources([...operations.map(resourceOfOperation), ...topics]).about,
     clients: [request.client],
     clientIds: namesInQuotas(quotas, 'client-id'),
     hosts: namesInQuotas(quotas, 'ip'),
@@ -67,11 +67,11 @@ export function aboutOperations(operations: NonEmpty<Operation>): About {
 }
 
 /** What happened, without who did it: `topic "orders" was deleted`. If the operations are of several kinds, it describes the first kind. */
-export function operationTitle(operations: NonEmpty<Operation>): Message {
-  return phrasesOf(operations.filter(({ kind }) => kind === operations[0].kind) as NonEmpty<Operation>).title;
+export function operationTitle(operations: NonEmpty<AdminOperation>): Message {
+  return phrasesOf(operations.filter(({ kind }) => kind === operations[0].kind) as NonEmpty<AdminOperation>).title;
 }
 
-function operationSentences(operations: NonEmpty<Operation>): Sentences {
+function operationSentences(operations: NonEmpty<AdminOperation>): Sentences {
   const [{ request }] = operations;
   // Operations that differ only in their request, topic or group are one action, such as "deleted topics a and b".
   const actions = groupByFields(operations, (operation) => ({ ...operation, request: null, topic: null, group: null }));
@@ -90,7 +90,7 @@ function operationSentences(operations: NonEmpty<Operation>): Sentences {
 }
 
 /** Whether changes of ACLs or quotas still held at the end of the capture. Null for other operations. */
-export function accessOutcomeSentence(model: Model, operations: NonEmpty<Operation>): Message | null {
+export function accessOutcomeSentence(model: Model, operations: NonEmpty<AdminOperation>): Message | null {
   const outcomes = operations.flatMap((each) => accessOutcome(model, each) ?? []);
   const [operation] = operations;
   const [first] = outcomes;
@@ -117,7 +117,7 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<Operati
 }
 
 /** `end` is whether an ACL exists, or the value of a quota (null if it is not set). */
-function endStateClause(operation: Operation, end: boolean | number | null): Message {
+function endStateClause(operation: AdminOperation, end: boolean | number | null): Message {
   if (typeof end === 'boolean') return message`the ACL ${end ? 'existed' : 'did not exist'}`;
   if (typeof end === 'number' && 'key' in operation) return message`the quota was ${quotaValueMessage({ key: operation.key, value: end })}`;
   return message`the quota was not set`;
@@ -136,14 +136,14 @@ function moveSentence({ partitions, from, to, forward, back }: OffsetMove): Mess
 }
 
 /** The predicate of a sentence about an operation: `deleted topic "orders"`. */
-export function operationMessage(operation: Operation): Message {
+export function operationMessage(operation: AdminOperation): Message {
   return phrasesOf([operation]).predicate;
 }
 
 /** The phrases for operations of one kind. `predicate` requires that they differ only in their topics or groups. */
-function phrasesOf(operations: NonEmpty<Operation>): { readonly title: Message; readonly predicate: Message } {
+function phrasesOf(operations: NonEmpty<AdminOperation>): { readonly title: Message; readonly predicate: Message } {
   const [operation] = operations;
-  const { brief, listed, count } = resourcesOf(operations.map(resourceOfOperation));
+  const { brief, listed, count } = describeResources(operations.map(resourceOfOperation));
   const phrases = (title: Message, predicate: Message) => ({ title, predicate });
 
   switch (operation.kind) {
@@ -196,7 +196,7 @@ function phrasesOf(operations: NonEmpty<Operation>): { readonly title: Message; 
   }
 }
 
-type QuotaOperation = Extract<Operation, { kind: 'quota' }>;
+type QuotaOperation = Extract<AdminOperation, { kind: 'quota' }>;
 
 function quotaTitle({ entity, key, value }: QuotaOperation, changeCount: number): Message {
   if (changeCount > 1) return message`client quotas were changed ${say.times(changeCount)}`;

@@ -7,7 +7,7 @@ import * as say from '../../wording/say.ts';
 import type { Sentences } from '../rule.ts';
 
 /** Groups the increases that have the same old and new partition count in one cluster, so that one sentence can describe each group. */
-export function alikeIncreases(increases: readonly PartitionIncrease[]): NonEmpty<PartitionIncrease>[] {
+export function groupIncreasesByCounts(increases: readonly PartitionIncrease[]): NonEmpty<PartitionIncrease>[] {
   return groupByFields(increases, ({ topic, from, to }) => [topic.clusterId, from.count, to.count, hasSameId(from, to)]);
 }
 

@@ -10,7 +10,7 @@ import {
   quotasFor,
   quotasOfPossibleUsers,
   sentFarLessThan,
-  showsAllQuotasBefore,
+  showsAllOverridingQuotas,
   userOfQuota,
 } from '../../inference/requests/quota-decisions.ts';
 import type { Model } from '../../model/model.ts';
@@ -41,7 +41,7 @@ export function explainThrottle(model: Model, failure: Failure): Explanation {
 
   const isFarBelow = sentFarLessThan(model, quota, failure);
   // A quota of higher precedence may exist that the capture doesn't show.
-  const isCertain = showsAllQuotasBefore(model, request, quota.key, quota);
+  const isCertain = showsAllOverridingQuotas(model, request, quota.key, quota);
   return {
     sentences: [
       message`${quotaMessage(quota)} applies to the client, and is ${quotaValueMessage(quota)}`,
@@ -64,7 +64,7 @@ function explainUnknownUser(model: Model, { request }: Failure, userQuotas: NonE
   const otherUsers = unique(userQuotas, userOfQuota)
     .slice(1)
     .map((name) => typed('user', name ?? ''));
-  const isCertain = showsAllQuotasBefore(model, request, (fallback ?? first).key, fallback);
+  const isCertain = showsAllOverridingQuotas(model, request, (fallback ?? first).key, fallback);
 
   return {
     sentences: [
@@ -93,7 +93,7 @@ function explainNoQuota(model: Model, { request }: Failure, keys: readonly strin
     names: quota.entity.map(({ type, name }) => [name, type === 'user' ? client.user : client.clientId]),
   }));
 
-  const isCertain = keys.every((key) => showsAllQuotasBefore(model, request, key, undefined));
+  const isCertain = keys.every((key) => showsAllOverridingQuotas(model, request, key, undefined));
   return {
     sentences: [
       isCertain

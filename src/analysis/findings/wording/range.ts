@@ -1,7 +1,7 @@
 import { type Message, message, messageText } from '../../../wording/message.ts';
 
 /** `2 ms`, `2 ms to 17 ms`; there must be a value. */
-export function range(values: readonly number[], text: (value: number) => Message): Message {
+export function rangeMessage(values: readonly number[], text: (value: number) => Message): Message {
   const least = values.reduce((one, other) => Math.min(one, other));
   const most = values.reduce((one, other) => Math.max(one, other));
   return messageText(text(least)) === messageText(text(most)) ? text(most) : message`${text(least)} to ${text(most)}`;

@@ -12,8 +12,8 @@ import { elapsed, spanOf } from '../../../request/instants.ts';
 import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
-import { brokersOf, type Failure, seriesOf } from '../../entities/failures.ts';
-import { dataPathApis } from '../../inference/requests/triage.ts';
+import { brokersThatReturned, type Failure, groupEpisodesByError } from '../../entities/failures.ts';
+import { dataPathApis } from '../../inference/requests/error-verdicts.ts';
 import { sizeErrors } from '../../model/errors.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -30,7 +30,7 @@ const QUIET_FACTOR = 2;
 
 /** What the successes after some errors show; null unless each of the errors was followed by one. `end` is that of the observation. */
 export function successSentence(model: Model, failures: readonly Failure[], end = model.capture.end): Message | null {
-  const series = seriesOf(failures);
+  const series = groupEpisodesByError(failures);
   const lastEpisodes = series.map(latestOf);
   if (lastEpisodes.some(({ recovered, isResent }) => recovered === null || isResent)) return null;
 
@@ -58,7 +58,7 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
 
 /** Null if all successes were at brokers that had returned the errors. */
 function successElsewhereSentence(model: Model, failures: readonly Failure[], lastEpisodes: readonly Failure[]): Message | null {
-  const refusingBrokers = brokersOf(model, failures);
+  const refusingBrokers = brokersThatReturned(model, failures);
   const otherBrokers = lastEpisodes
     .flatMap(({ comparableSuccess }) => comparableSuccess ?? [])
     .map(({ server }) => brokerAt(model, server))
@@ -77,7 +77,7 @@ function successElsewhereSentence(model: Model, failures: readonly Failure[], la
 export function outcomeSentence(model: Model, failures: NonEmpty<Failure>, end: Instant | null): Message | null {
   if (failures.every(({ isResent }) => isResent)) return literal('the producer sent the records again in smaller batches');
 
-  const series = seriesOf(failures);
+  const series = groupEpisodesByError(failures);
   const lastEpisodes = series.map(latestOf);
   const unrecovered = lastEpisodes.filter(({ recovered }) => recovered === null);
   if (unrecovered.length === 0) return successSentence(model, failures, end);

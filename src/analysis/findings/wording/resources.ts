@@ -4,7 +4,7 @@ import { Topic } from '../../entities/topics.ts';
 import * as say from '../../wording/say.ts';
 
 /** The distinct resources that requests to one cluster named: topics, groups and others. */
-export function resourcesOf(mixedResources: readonly AnyResource[]) {
+export function describeResources(mixedResources: readonly AnyResource[]) {
   const topics = [...new Set(mixedResources.filter((each) => each instanceof Topic))];
   const groups = [...new Set(mixedResources.filter((each) => each instanceof Group))];
   const others = mixedResources.filter((each) => 'typeName' in each);

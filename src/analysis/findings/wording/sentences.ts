@@ -3,9 +3,9 @@ import { paragraph } from '../render.ts';
 import type { Sentences } from '../rule.ts';
 
 /** Several sentences for one slot or one piece of advice, without the last full stop; null if there are none. */
-export function inSentences(first: Message, ...others: Sentences): Message;
-export function inSentences(...lines: Sentences): Message | null;
-export function inSentences(...lines: Sentences): Message | null {
+export function joinSentences(first: Message, ...others: Sentences): Message;
+export function joinSentences(...lines: Sentences): Message | null;
+export function joinSentences(...lines: Sentences): Message | null {
   if (!lines.some(Boolean)) return null;
 
   // The last part of the paragraph is its final full stop.

@@ -1,5 +1,5 @@
 import { type Message, message, typed } from '../../../wording/message.ts';
-import { unknownTopicErrors } from '../../inference/requests/blame.ts';
+import { unknownTopicErrors } from '../../inference/requests/change-effects.ts';
 import type { Finding } from '../rule.ts';
 
 /**

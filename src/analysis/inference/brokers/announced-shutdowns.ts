@@ -4,7 +4,7 @@ import type { Server } from '../../../request/server.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
 import type { Model } from '../../model/model.ts';
-import { Intervals, interval } from '../intervals.ts';
+import { IntervalIndex, interval } from '../intervals.ts';
 import { SHUTDOWN_MILLIS } from './closures.ts';
 import type { Outage } from './outage.ts';
 
@@ -14,7 +14,7 @@ import type { Outage } from './outage.ts';
  */
 export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
   const closings = outages.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
-  const closingsByTime = new Intervals(closings, ({ at }) => interval(at, at, SHUTDOWN_MILLIS, EARLY_MILLIS));
+  const closingsByTime = new IntervalIndex(closings, ({ at }) => interval(at, at, SHUTDOWN_MILLIS, EARLY_MILLIS));
 
   function beginShutdown(nodeId: number, controller: Server, at: PacketPosition): Outage {
     const closing = closingsByTime.overlapping(interval(at, at)).find(({ outage }) => mayBeOfNode(model, outage, nodeId, controller));
@@ -25,7 +25,7 @@ export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
       return closing.outage;
     }
 
-    const shutdown: Outage = { kind: 'shutdown', nodeId, servers: [], seenAt: controller, first: at, back: null, stops: [] };
+    const shutdown: Outage = { kind: 'shutdown', nodeId, servers: [], observedServer: controller, first: at, back: null, stops: [] };
     outages.push(shutdown);
     return shutdown;
   }
@@ -55,5 +55,5 @@ export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
 }
 
 function mayBeOfNode(model: Model, outage: Outage, nodeId: number, controller: Server): boolean {
-  return (outage.nodeId === null || outage.nodeId === nodeId) && mayBeOneCluster(model, outage.seenAt, controller);
+  return (outage.nodeId === null || outage.nodeId === nodeId) && mayBeOneCluster(model, outage.observedServer, controller);
 }

@@ -2,9 +2,9 @@ import { groupBy, lastWhere } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
-import { type Connection, connectionOf } from '../../entities/connections.ts';
+import { type CapturedConnection, connectionOf } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { Silence } from '../../model/servers.ts';
+import type { ResponseSilence } from '../../model/servers.ts';
 import { lacksPackets } from '../coverage.ts';
 import { isDroppedByProxy, isNotAccepted, isServed, showsWork } from './connection-outcomes.ts';
 
@@ -22,17 +22,17 @@ export const SHUTDOWN_MILLIS = 30_000;
 /** A listener closed all its connections. stops.ts judges whether its broker stopped, and how. */
 export interface Closure {
   readonly at: PacketPosition;
-  readonly closed: readonly Connection[];
+  readonly closed: readonly CapturedConnection[];
   /** Connections that the listener never served as it went down. The kernel keeps accepting them until the listening socket is closed. */
-  readonly backlog: readonly Connection[];
+  readonly backlog: readonly CapturedConnection[];
   /** The connection attempts that failed before the listener was back. */
-  readonly failed: readonly Connection[];
+  readonly failed: readonly CapturedConnection[];
   /** When the listener next served a new connection; null if it never did. */
   readonly back: PacketPosition | null;
 }
 
 /** Finds the moments at which a server closed connections and no open connection survived. `connections` must be sorted by start time. */
-export function* closuresOf(model: Model, server: Server, connections: readonly Connection[]): Generator<Closure> {
+export function* closuresOf(model: Model, server: Server, connections: readonly CapturedConnection[]): Generator<Closure> {
   const closedByServer = connections
     .filter((connection) => connection.endedBy === 'server' && isServed(connection))
     .sort((one, other) => compareTimes(endOf(one), endOf(other)));
@@ -42,9 +42,9 @@ export function* closuresOf(model: Model, server: Server, connections: readonly 
   let burstEnd = 0;
   while (burstEnd < closedByServer.length) {
     const burstStart = burstEnd;
-    const firstCloseAt = endOf(closedByServer[burstStart] as Connection);
+    const firstCloseAt = endOf(closedByServer[burstStart] as CapturedConnection);
     burstEnd = skipWhile(closedByServer, burstStart + 1, (connection) => elapsed(firstCloseAt, endOf(connection)) < STOP_MILLIS);
-    const lastCloseAt = endOf(closedByServer[burstEnd - 1] as Connection);
+    const lastCloseAt = endOf(closedByServer[burstEnd - 1] as CapturedConnection);
 
     listener.advanceTo(lastCloseAt);
     if (listener.isStopped) continue;
@@ -65,7 +65,7 @@ export function* closuresOf(model: Model, server: Server, connections: readonly 
 
 /** The connections that ended with a late response. When a cut path is restored, the client's FIN may arrive before the server's. */
 const endedWithLateResponse = memoized((model) => {
-  const connections = new Set<Connection>();
+  const connections = new Set<CapturedConnection>();
   for (const { request, until } of model.connections.late.all()) {
     const connection = connectionOf(model, request);
     if (connection && Math.abs(elapsed(until, connection.ended)) < STOP_MILLIS) connections.add(connection);
@@ -83,11 +83,11 @@ function fellSilent(model: Model, server: Server, at: PacketPosition): boolean {
 const silencesByServer = memoized((model) => groupBy(model.servers.silences(), ({ server }) => server));
 
 /** The server's latest period without responses that began no later than STOP_MILLIS after `at`. */
-export function silenceAt(model: Model, server: Server, at: PacketPosition): Silence | undefined {
+export function silenceAt(model: Model, server: Server, at: PacketPosition): ResponseSilence | undefined {
   return lastWhere(silencesByServer(model).get(server) ?? [], ({ from }) => from === null || elapsed(at, from) < STOP_MILLIS);
 }
 
-function closureAt(at: PacketPosition, closed: readonly Connection[], listener: ListenerState): Closure {
+function closureAt(at: PacketPosition, closed: readonly CapturedConnection[], listener: ListenerState): Closure {
   // Attempts that began well before the closure did not fail because of it.
   const attempts = listener.unservedAttempts().filter(({ first }) => elapsed(first, at) < STOP_MILLIS);
   const backlog = attempts.filter(({ first }) => elapsed(at, first) < STOP_MILLIS);
@@ -103,9 +103,9 @@ function closureAt(at: PacketPosition, closed: readonly Connection[], listener: 
 /** What the connections of a listener show about it at one time. That time only moves forward, so all closures are found in one pass. */
 class ListenerState {
   /** Sorted by start time. */
-  readonly #connections: readonly Connection[];
-  readonly #refused: readonly Connection[];
-  readonly #endedLate: ReadonlySet<Connection>;
+  readonly #connections: readonly CapturedConnection[];
+  readonly #refused: readonly CapturedConnection[];
+  readonly #endedLate: ReadonlySet<CapturedConnection>;
   /** The number of connections that have begun. */
   #begunCount = 0;
   /** The last and the next connection that show the listener at work. */
@@ -117,7 +117,7 @@ class ListenerState {
   #keptOpenUntil: PacketPosition | null = null;
   #isStopped = false;
 
-  constructor(connections: readonly Connection[], endedLate: ReadonlySet<Connection>) {
+  constructor(connections: readonly CapturedConnection[], endedLate: ReadonlySet<CapturedConnection>) {
     this.#connections = connections;
     this.#refused = connections.filter(({ outcome }) => outcome === 'refused');
     this.#endedLate = endedLate;
@@ -126,7 +126,7 @@ class ListenerState {
   advanceTo(time: PacketPosition): void {
     const begunCount = skipWhile(this.#connections, this.#begunCount, ({ first }) => !isAfter(first, time));
     for (let index = this.#begunCount; index < begunCount; index++) {
-      const connection = this.#connections[index] as Connection;
+      const connection = this.#connections[index] as CapturedConnection;
       if (!isServed(connection)) continue;
 
       if (showsWork(connection)) {
@@ -174,19 +174,19 @@ class ListenerState {
   }
 
   /** The connections that were not served between the last and the next time at which the listener worked. */
-  unservedAttempts(): Connection[] {
+  unservedAttempts(): CapturedConnection[] {
     return this.#connections.slice(this.#lastWorkingIndex + 1, this.#nextWorkingIndex).filter((each) => !isServed(each));
   }
 }
 
 /** The index of the first connection from `start` on that fails the test, or else the length of the list. */
-function skipWhile(connections: readonly Connection[], start: number, test: (connection: Connection) => boolean): number {
+function skipWhile(connections: readonly CapturedConnection[], start: number, test: (connection: CapturedConnection) => boolean): number {
   let index = start;
-  while (index < connections.length && test(connections[index] as Connection)) index++;
+  while (index < connections.length && test(connections[index] as CapturedConnection)) index++;
   return index;
 }
 
-function endOf({ ended, last }: Connection): PacketPosition {
+function endOf({ ended, last }: CapturedConnection): PacketPosition {
   return ended ?? last;
 }
 

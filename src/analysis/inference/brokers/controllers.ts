@@ -13,7 +13,7 @@ const activations = memoized(({ servers }) => servers.activations.all().sort((on
 
 /** If an outage was that of the active controller: the controller that took over, and when it first accepted a heartbeat. */
 export function successorOf(model: Model, outage: Outage): { node: Broker; at: PacketPosition } | undefined {
-  const clusterActivations = activations(model).filter(({ server }) => mayBeOneCluster(model, server, outage.seenAt));
+  const clusterActivations = activations(model).filter(({ server }) => mayBeOneCluster(model, server, outage.observedServer));
   const nextIndex = countWhile(clusterActivations, ({ at }) => !isAfter(at, outage.first));
   const previous = clusterActivations[nextIndex - 1];
   const next = clusterActivations[nextIndex];

@@ -7,7 +7,7 @@ import { type Broker, brokerWithId } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { type Partition, topicAt } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { PartitionState } from '../../model/topics.ts';
+import type { ReplicationState } from '../../model/partition-states.ts';
 import { leaderMoves, offlineFromTheStart } from './leader-moves.ts';
 
 const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
@@ -18,7 +18,7 @@ export interface MissingCoordinator {
   readonly failure: Failure;
   readonly partition: Partition;
   /** Its state without a leader. */
-  readonly state: PartitionState;
+  readonly state: ReplicationState;
   readonly replicas: readonly Broker[];
 }
 

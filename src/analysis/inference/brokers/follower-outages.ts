@@ -7,13 +7,13 @@ import { brokerAt, clusterIdOf, mayBeOneCluster } from '../../entities/brokers.t
 import { connectionOf } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';
-import { wouldShow } from '../coverage.ts';
-import { type Intervals, interval } from '../intervals.ts';
+import { wouldShowTraffic } from '../coverage.ts';
+import { type IntervalIndex, interval } from '../intervals.ts';
 import { SHUTDOWN_MILLIS } from './closures.ts';
 import { coveredWaits } from './freezes.ts';
 import { brokerOf, indexByTime, type Outage } from './outage.ts';
 import { ISR_MILLIS, isDelayedBy, isProvenByCapture, isrExitOf, outageDelaying } from './outage-delays.ts';
-import { type Wait, waits } from './waits.ts';
+import { type ResponseWait, waits } from './waits.ts';
 
 /**
  * Infers outages of brokers that the capture shows only as followers. A follower that stops fetching is a suspect. It counts as down if it
@@ -37,21 +37,21 @@ export function followerOutages(model: Model, knownOutages: readonly Outage[]): 
   const unexplainedWaits = unexplainedIsrWaits(model, indexByTime([...knownOutages, ...confirmedByIsr]));
   const waitsByCluster = groupBy(unexplainedWaits, ({ broker }) => broker.clusterId);
   const confirmedByDelay = remainingSuspects.filter((suspect) => {
-    const waitsInCluster = waitsByCluster.get(clusterIdOf(model, suspect.seenAt)) ?? [];
+    const waitsInCluster = waitsByCluster.get(clusterIdOf(model, suspect.observedServer)) ?? [];
     return causedWait(model, suspect, waitsInCluster);
   });
   return [...confirmedByIsr, ...confirmedByDelay];
 }
 
 /** A tentative outage for each period in which a follower sent no Fetch, unless something else in the capture explains that. */
-function* suspectedOutages(model: Model, knownOutages: Intervals<Outage>): Generator<Outage> {
+function* suspectedOutages(model: Model, knownOutages: IntervalIndex<Outage>): Generator<Outage> {
   for (const { nodeId, lastFetch, to: back } of model.servers.followerSilences()) {
     const { server: leader, answeredAt: first } = lastFetch;
-    const suspect: Outage = { kind: 'unresponsive', nodeId, servers: [], seenAt: leader, first, back, stops: [] };
+    const suspect: Outage = { kind: 'unresponsive', nodeId, servers: [], observedServer: leader, first, back, stops: [] };
     if (wasAlreadyDown(model, suspect, knownOutages)) continue;
 
     const isLongEnough = elapsed(first, back ?? model.capture.end) >= SILENCE_MILLIS;
-    if (!isLongEnough || !wouldShow(model, { server: leader }, first, back)) continue;
+    if (!isLongEnough || !wouldShowTraffic(model, { server: leader }, first, back)) continue;
     if (isWaitingForLeader(model, lastFetch)) continue;
 
     const connection = connectionOf(model, lastFetch);
@@ -68,14 +68,14 @@ function* suspectedOutages(model: Model, knownOutages: Intervals<Outage>): Gener
   }
 }
 
-function wasAlreadyDown(model: Model, suspect: Outage, knownOutages: Intervals<Outage>): boolean {
+function wasAlreadyDown(model: Model, suspect: Outage, knownOutages: IntervalIndex<Outage>): boolean {
   const beganLater = (outage: Outage) => elapsed(suspect.first, outage.first) > EARLY_MILLIS;
   const silence = interval(suspect.first, suspect.back);
   return knownOutages.findLast(silence, (outage) => isSameNode(model, outage, suspect) && !beganLater(outage)) !== undefined;
 }
 
 function isSameNode(model: Model, one: Outage, other: Outage): boolean {
-  return one.nodeId === other.nodeId && mayBeOneCluster(model, one.seenAt, other.seenAt);
+  return one.nodeId === other.nodeId && mayBeOneCluster(model, one.observedServer, other.observedServer);
 }
 
 const waitsByEndpoint = memoized((model) => groupBy(waits(model), ({ request }) => request.endpoint));
@@ -96,20 +96,20 @@ function isrExitNearStop(model: Model, suspect: Outage): PacketPosition | null {
 }
 
 /** In a controlled shutdown a broker stops fetching first, and closes its listeners last. */
-function isStartOfKnownOutage(model: Model, suspect: Outage, knownOutages: Intervals<Outage>): boolean {
+function isStartOfKnownOutage(model: Model, suspect: Outage, knownOutages: IntervalIndex<Outage>): boolean {
   const soonAfter = interval(suspect.first, suspect.first, 0, SHUTDOWN_MILLIS);
   return knownOutages.findLast(soonAfter, (outage) => isSameNode(model, outage, suspect)) !== undefined;
 }
 
 /** The long waits of requests that need the whole ISR, sorted by time. A wait that another outage explains proves nothing. */
-function unexplainedIsrWaits(model: Model, knownOutages: Intervals<Outage>): Wait[] {
+function unexplainedIsrWaits(model: Model, knownOutages: IntervalIndex<Outage>): ResponseWait[] {
   return coveredWaits(model)
     .filter(({ needsIsr, millis }) => needsIsr && millis >= SILENCE_MILLIS)
     .filter((wait) => isProvenByCapture(model, wait) && !outageDelaying(model, knownOutages, wait));
 }
 
 /** Whether a suspect explains the last of the waits that began before it fetched again or left the ISR. */
-function causedWait(model: Model, suspect: Outage, isrWaits: readonly Wait[]): boolean {
+function causedWait(model: Model, suspect: Outage, isrWaits: readonly ResponseWait[]): boolean {
   const exit = isrExitOf(model, suspect);
   const untilExitMillis = exit === null ? ISR_MILLIS : elapsed(suspect.first, exit);
   const silentMillis = elapsed(suspect.first, suspect.back ?? model.capture.end);

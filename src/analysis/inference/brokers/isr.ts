@@ -8,8 +8,8 @@ import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../enti
 import { partitionHistories } from '../../entities/replicas.ts';
 import type { Partition } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { ListedState, PartitionState } from '../../model/topics.ts';
-import { type Interval, Intervals, interval } from '../intervals.ts';
+import type { ListedState, ReplicationState } from '../../model/partition-states.ts';
+import { type EpochInterval, IntervalIndex, interval } from '../intervals.ts';
 import { replicaCountRange, replicasByBroker } from './replica-counts.ts';
 
 /** A time in which a replica was not in the ISR. */
@@ -18,7 +18,7 @@ export interface OutOfSyncPeriod {
   readonly broker: Broker;
   readonly partition: Partition;
   /** The first state without the replica in the ISR. */
-  readonly state: PartitionState;
+  readonly state: ReplicationState;
   /** The state before that; null if the replica was missing from the first one that was captured. */
   readonly before: ListedState | null;
   /** The partition had a leader in this time. Without one it is offline, not under-replicated (`Partition.isUnderReplicated`). */
@@ -39,7 +39,7 @@ export const outOfSyncPeriods = memoized((model): OutOfSyncPeriod[] =>
 );
 
 /** A leader is always in the ISR, and a replica may be seen to lead before the ISR is listed again. */
-function endIfElected(period: OutOfSyncPeriod, leaders: readonly PartitionState[]): void {
+function endIfElected(period: OutOfSyncPeriod, leaders: readonly ReplicationState[]): void {
   const nextState = leaders[countWhile(leaders, ({ since }) => !isAfter(since, period.lastSeen))];
   if (nextState?.leader !== period.nodeId) return;
   if (period.back === null || isAfter(period.back, nextState.since)) period.back = nextState.since;
@@ -95,27 +95,27 @@ function isBeingAdded(model: Model, nodeId: number, partition: Partition, states
  * Whether a node that left the ISR in this state was being removed from the replicas. A ZooKeeper controller shrinks the ISR first, and
  * AlterPartition does not list replicas, so a later state may be the first to show the removal.
  */
-function isBeingRemoved(nodeId: number, states: readonly PartitionState[], index: number): boolean {
+function isBeingRemoved(nodeId: number, states: readonly ReplicationState[], index: number): boolean {
   const leftIsrAt = states[index]?.since ?? null;
   for (let later = index; later < states.length; later++) {
-    const { replicas, isr, since } = states[later] as PartitionState;
+    const { replicas, isr, since } = states[later] as ReplicationState;
     if (isr.includes(nodeId) || elapsed(leftIsrAt, since) > PROPAGATION_MILLIS) return false;
     if (replicas.length > 0 && !replicas.includes(nodeId)) return true;
   }
   return false;
 }
 
-const periodsByStart = memoized((model) => new Intervals(outOfSyncPeriods(model), ({ state: { since } }) => interval(since, since)));
+const periodsByStart = memoized((model) => new IntervalIndex(outOfSyncPeriods(model), ({ state: { since } }) => interval(since, since)));
 
 /** The out-of-sync periods in a server's cluster that were first seen within `span`. */
-export function outOfSyncPeriodsWithin(model: Model, server: Server, span: Interval): OutOfSyncPeriod[] {
+export function outOfSyncPeriodsWithin(model: Model, server: Server, span: EpochInterval): OutOfSyncPeriod[] {
   return periodsByStart(model)
     .overlapping(span)
     .filter(({ state }) => mayBeOneCluster(model, server, state.server));
 }
 
 /** The partition states that show the broker at `server` leaving an ISR between two times, or soon afterwards. */
-export function isrExits(model: Model, server: Server, first: Instant, last: Instant | null): PartitionState[] {
+export function isrExits(model: Model, server: Server, first: Instant, last: Instant | null): ReplicationState[] {
   const { nodeId } = brokerAt(model, server);
   if (nodeId === null) return [];
 

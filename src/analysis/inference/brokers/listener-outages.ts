@@ -5,7 +5,7 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { brokerAt, mayBeOneCluster } from '../../entities/brokers.ts';
 import type { Model } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';
-import { Intervals, interval } from '../intervals.ts';
+import { IntervalIndex, interval } from '../intervals.ts';
 import { stalls } from '../network/paths.ts';
 import { isNotAccepted } from './connection-outcomes.ts';
 import { freezes } from './freezes.ts';
@@ -29,7 +29,7 @@ export function listenerOutages(model: Model): Outage[] {
   // The most precisely identified listener is sorted first, so that the outage is named after it.
   const provenSigns = signs.filter(({ isProven }) => isProven).sort((one, other) => vaguenessOf(one) - vaguenessOf(other));
   const unprovenSigns = signs.filter(({ isProven }) => !isProven);
-  const provenByTime = new Intervals(provenSigns, (sign) =>
+  const provenByTime = new IntervalIndex(provenSigns, (sign) =>
     interval(stoppedAt(sign), sign.kind === 'unresponsive' ? sign.back : stoppedAt(sign)),
   );
 
@@ -69,12 +69,12 @@ function signsOfUndecodedFreezes(model: Model): Sign[] {
     });
 }
 
-function placeOf(model: Model, server: Server): Pick<Outage, 'nodeId' | 'servers' | 'seenAt'> {
-  return { nodeId: brokerAt(model, server).nodeId, servers: [server], seenAt: server };
+function placeOf(model: Model, server: Server): Pick<Outage, 'nodeId' | 'servers' | 'observedServer'> {
+  return { nodeId: brokerAt(model, server).nodeId, servers: [server], observedServer: server };
 }
 
 /** How many identifiers a listener lacks: its node id, and its TLS server name if several names share its address. */
-function vaguenessOf({ nodeId, seenAt: server }: Sign): number {
+function vaguenessOf({ nodeId, observedServer: server }: Sign): number {
   let missingCount = 0;
   if (nodeId === null) missingCount++;
   if (server.isShared && server.name === null) missingCount++;
@@ -83,14 +83,14 @@ function vaguenessOf({ nodeId, seenAt: server }: Sign): number {
 
 /** Whether a sign is part of an outage that happened at about the same time. */
 function belongsTo(model: Model, sign: Sign, outage: Outage): boolean {
-  if (!isSameBroker(sign, outage) || !mayBeOneCluster(model, outage.seenAt, sign.seenAt)) return false;
+  if (!isSameBroker(sign, outage) || !mayBeOneCluster(model, outage.observedServer, sign.observedServer)) return false;
 
   const isSignFreeze = sign.kind === 'unresponsive';
   const isOutageFreeze = outage.kind === 'unresponsive';
   // If the capture lacks a connection's FIN, that connection seems to keep waiting, and the stopped broker looks frozen too.
   if (isSignFreeze && !isOutageFreeze) return elapsed(sign.first, stoppedAt(outage)) < SILENCE_MILLIS;
 
-  const isOtherListener = !outage.servers.includes(sign.seenAt);
+  const isOtherListener = !outage.servers.includes(sign.observedServer);
   return isSignFreeze === isOutageFreeze && isOtherListener;
 }
 
@@ -98,11 +98,11 @@ function belongsTo(model: Model, sign: Sign, outage: Outage): boolean {
  * Whether a sign and an outage concern the same broker. Without a node id, the listeners of one host are assumed to be one broker, unless
  * the host routes to several brokers by TLS server name.
  */
-function isSameBroker({ nodeId, seenAt: server, stops }: Sign, outage: Outage): boolean {
+function isSameBroker({ nodeId, observedServer: server, stops }: Sign, outage: Outage): boolean {
   if (nodeId !== null) return nodeId === outage.nodeId;
-  if (server.host !== outage.seenAt.host) return false;
+  if (server.host !== outage.observedServer.host) return false;
 
-  const hasOtherName = server.isShared && server.name !== null && server.name !== outage.seenAt.name;
+  const hasOtherName = server.isShared && server.name !== null && server.name !== outage.observedServer.name;
   if (!hasOtherName) return true;
 
   // If the brokers' server names are known, a name without a node id is a bootstrap name.
@@ -113,7 +113,7 @@ function isSameBroker({ nodeId, seenAt: server, stops }: Sign, outage: Outage): 
 }
 
 function mergeInto(outage: Outage, sign: Sign): void {
-  if (!outage.servers.includes(sign.seenAt)) outage.servers.push(sign.seenAt);
+  if (!outage.servers.includes(sign.observedServer)) outage.servers.push(sign.observedServer);
   outage.stops.push(...sign.stops);
 
   if (sign.kind === 'shutdown') {

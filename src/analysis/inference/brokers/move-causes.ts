@@ -4,7 +4,7 @@ import { elapsed, isAfter } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import type { Partition } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { Intervals, interval } from '../intervals.ts';
+import { IntervalIndex, interval } from '../intervals.ts';
 import { adminOperations } from '../requests/operations.ts';
 import { type LeaderMove, leaderMoves } from './leader-moves.ts';
 import type { Outage } from './outage.ts';
@@ -36,7 +36,9 @@ export function causesOfMoves(model: Model): Map<LeaderMove, MoveCause> {
   }
 
   // A move is no failback if its old leader lost other partitions for no known reason at the same time. That broker has a fault of its own.
-  const unexplainedByTime = new Intervals(unexplainedMoves, ({ first }) => interval(first, first, PROPAGATION_MILLIS, PROPAGATION_MILLIS));
+  const unexplainedByTime = new IntervalIndex(unexplainedMoves, ({ first }) =>
+    interval(first, first, PROPAGATION_MILLIS, PROPAGATION_MILLIS),
+  );
   for (const [move, outage] of possibleFailbacks) {
     const simultaneousLoss = unexplainedByTime.findLast(interval(move.first, move.first), ({ oldLeader }) => oldLeader === move.oldLeader);
     if (simultaneousLoss === undefined) causes.set(move, outage);

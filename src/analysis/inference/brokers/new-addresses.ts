@@ -3,7 +3,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Broker } from '../../entities/brokers.ts';
-import { type Connection, tcpConnections } from '../../entities/connections.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 // A broker may come back at another address, as a Kubernetes pod does whenever it is replaced.
@@ -42,6 +42,6 @@ const lastServedAt = memoized((model) => {
 });
 
 /** The first connection to each server of a broker that may have replaced `old`, in order of time. */
-export function laterServersOf(model: Model, old: Server, broker: Broker): Connection[] {
+export function laterServersOf(model: Model, old: Server, broker: Broker): CapturedConnection[] {
   return (firstServedByBroker(model).get(broker) ?? []).filter(({ server }) => mayReplace(model, server, old));
 }

@@ -10,11 +10,11 @@ import { outages } from './outages.ts';
  */
 export function withInferredNodeIds(model: Model): Model {
   const revealingOutages = outages(model).filter(
-    ({ nodeId, servers, seenAt }) => nodeId !== null && servers.includes(seenAt) && brokerAt(model, seenAt).nodeId === null,
+    ({ nodeId, servers, observedServer: seenAt }) => nodeId !== null && servers.includes(seenAt) && brokerAt(model, seenAt).nodeId === null,
   );
 
   const nodeIds = new Map<Server, number>();
-  for (const [server, outagesOfServer] of groupBy(revealingOutages, (outage) => outage.seenAt)) {
+  for (const [server, outagesOfServer] of groupBy(revealingOutages, (outage) => outage.observedServer)) {
     const { nodeId } = outagesOfServer[0];
     // A server that failed together with different nodes is a proxy.
     const isProxy = outagesOfServer.some((outage) => outage.nodeId !== nodeId) || model.brokers.isOfSeveralNodes(server);

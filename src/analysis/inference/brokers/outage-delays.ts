@@ -5,17 +5,17 @@ import { connectionOf } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { lacksPackets, wouldShowResponse } from '../coverage.ts';
-import { type Intervals, interval } from '../intervals.ts';
+import { type IntervalIndex, interval } from '../intervals.ts';
 import { exitFromMostIsrs } from './isr.ts';
 import { brokerOf, isDuring, type Outage } from './outage.ts';
 import { hasFollowers } from './replica-counts.ts';
-import type { Wait } from './waits.ts';
+import type { ResponseWait } from './waits.ts';
 
 /** A follower that stops fetching is removed from the ISR within 1.5 times `replica.lag.time.max.ms`. */
 export const ISR_MILLIS = 45_000;
 
 /** The outage that explains a wait for a response. An outage of the server itself is preferred to that of a follower. */
-export function outageDelaying(model: Model, outages: Intervals<Outage>, wait: Wait): Outage | undefined {
+export function outageDelaying(model: Model, outages: IntervalIndex<Outage>, wait: ResponseWait): Outage | undefined {
   const duringWait = interval(wait.request.sentAt, wait.until);
   const explainsWait = (outage: Outage) => isDelayedBy(model, outage, wait);
 
@@ -24,7 +24,7 @@ export function outageDelaying(model: Model, outages: Intervals<Outage>, wait: W
 }
 
 /** Whether an outage delayed a response, because the broker that was down was either the server or a follower in its ISR. */
-export function isDelayedBy(model: Model, outage: Outage, { request, needsIsr, until, millis }: Wait): boolean {
+export function isDelayedBy(model: Model, outage: Outage, { request, needsIsr, until, millis }: ResponseWait): boolean {
   const { server, sentAt } = request;
   // A request that was sent before the outage may have been queued behind others on its connection until the outage began.
   const processingStart = until === null ? sentAt : instantAt(secondsOf(until) - millis / 1000);
@@ -57,10 +57,10 @@ export function isrExitOf(model: Model, outage: Outage): PacketPosition | null {
  * Whether the capture alone proves a wait. Other waits count only if an outage confirms them: the request may have been queued behind a
  * long poll that was not captured, and a response that is missing at the start or end of a stream leaves no TCP gap.
  */
-export function isProvenByCapture(model: Model, { outcome, request, until }: Wait): boolean {
+export function isProvenByCapture(model: Model, { outcome, request, until }: ResponseWait): boolean {
   const connection = connectionOf(model, request);
   // Neither a SYN nor any byte from the server was captured.
-  const isAtStartOfStream = connection?.attempts === 0 && connection.serverBytes === 0;
+  const isAtStartOfStream = connection?.synCount === 0 && connection.serverBytes === 0;
   const isAtEndOfStream = outcome === 'overdue';
   if (isAtStartOfStream || isAtEndOfStream) return !lacksPackets(model);
 

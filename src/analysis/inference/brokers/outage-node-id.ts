@@ -5,7 +5,7 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { brokerWithId, isController, mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';
-import { Intervals, interval } from '../intervals.ts';
+import { IntervalIndex, interval } from '../intervals.ts';
 import { outOfSyncPeriodsWithin } from './isr.ts';
 import { laterServersOf } from './new-addresses.ts';
 import { type Outage, stoppedAt } from './outage.ts';
@@ -14,44 +14,44 @@ import { type Outage, stoppedAt } from './outage.ts';
  * Infers the node id of an outage when brokers are advertised by host name, so that the address doesn't give it. It is the only node that
  * stopped fetching from working brokers at that time or, if none stopped, the only node that left an ISR.
  */
-export function inferNodeId(model: Model, outage: Outage, outages: Intervals<Outage>): number | null {
+export function inferNodeId(model: Model, outage: Outage, outages: IntervalIndex<Outage>): number | null {
   const [nodeId, ...otherNodeIds] = new Set(suspectedNodeIds(model, outage, outages));
   if (nodeId === undefined || otherNodeIds.length > 0) return null;
   return fitsAddress(model, outage, nodeId) ? nodeId : null;
 }
 
-function suspectedNodeIds(model: Model, outage: Outage, outages: Intervals<Outage>): number[] {
+function suspectedNodeIds(model: Model, outage: Outage, outages: IntervalIndex<Outage>): number[] {
   const silences = followerSilencesAtStart(model, outage).filter(({ lastFetch }) =>
     wasWorking(model, lastFetch.server, outage.first, outages),
   );
   if (silences.length > 0) return silences.map(({ nodeId }) => nodeId);
 
   const duringOutage = interval(outage.first, outage.back, EARLY_MILLIS);
-  return outOfSyncPeriodsWithin(model, outage.seenAt, duringOutage).map(({ nodeId }) => nodeId);
+  return outOfSyncPeriodsWithin(model, outage.observedServer, duringOutage).map(({ nodeId }) => nodeId);
 }
 
 const followerSilences = memoized(
-  ({ servers }) => new Intervals(servers.followerSilences(), ({ lastFetch: { answeredAt } }) => interval(answeredAt, answeredAt)),
+  ({ servers }) => new IntervalIndex(servers.followerSilences(), ({ lastFetch: { answeredAt } }) => interval(answeredAt, answeredAt)),
 );
 
 /** The followers that stopped fetching when an outage began. */
 export function followerSilencesAtStart(model: Model, outage: Outage) {
   return followerSilences(model)
     .overlapping(interval(outage.first, stoppedAt(outage), EARLY_MILLIS, EARLY_MILLIS))
-    .filter(({ lastFetch }) => mayBeOneCluster(model, outage.seenAt, lastFetch.server));
+    .filter(({ lastFetch }) => mayBeOneCluster(model, outage.observedServer, lastFetch.server));
 }
 
-function wasWorking(model: Model, server: Server, at: PacketPosition, outages: Intervals<Outage>): boolean {
+function wasWorking(model: Model, server: Server, at: PacketPosition, outages: IntervalIndex<Outage>): boolean {
   const respondedLater = elapsed(at, model.servers.of(server).lastResponse) > SILENCE_MILLIS;
   return respondedLater && outages.findLast(interval(at, at), (outage) => outage.servers.includes(server)) === undefined;
 }
 
 /** Whether the node may have run on the host that was down. Hosts to which it moved afterwards don't contradict that. */
 function fitsAddress(model: Model, outage: Outage, nodeId: number): boolean {
-  const broker = brokerWithId(model, nodeId, outage.seenAt);
-  const laterHosts = new Set(laterServersOf(model, outage.seenAt, broker).map(({ server }) => server.host));
+  const broker = brokerWithId(model, nodeId, outage.observedServer);
+  const laterHosts = new Set(laterServersOf(model, outage.observedServer, broker).map(({ server }) => server.host));
   const knownListener = broker.servers.find(({ host }) => !laterHosts.has(host));
-  if (knownListener !== undefined) return knownListener.host === outage.seenAt.host;
+  if (knownListener !== undefined) return knownListener.host === outage.observedServer.host;
 
   // The node was suspected as a replica, and a controller has no replicas unless it is a broker too.
   return !isController(model, outage);

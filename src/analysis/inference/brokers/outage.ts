@@ -6,7 +6,7 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
 import type { Model } from '../../model/model.ts';
 import type { AnnouncementKind } from '../../model/servers.ts';
-import { Intervals, interval } from '../intervals.ts';
+import { IntervalIndex, interval } from '../intervals.ts';
 import type { Stop } from './stops.ts';
 
 /** A period in which a broker did not work, across all its listeners. */
@@ -20,7 +20,7 @@ export interface Outage {
   /** The affected listeners. Empty if the capture shows the broker only as a client of other brokers. */
   readonly servers: Server[];
   /** Any server of the broker's cluster, which identifies that cluster. */
-  readonly seenAt: Server;
+  readonly observedServer: Server;
   /** The first sign of the outage. In a controlled shutdown, that is the start of the handover of partitions. */
   first: PacketPosition;
   /** When the broker was running again; null if the capture doesn't show that. */
@@ -31,7 +31,7 @@ export interface Outage {
   announced?: Exclude<AnnouncementKind, 'start'>;
 }
 
-export function brokerOf(model: Model, { nodeId, seenAt }: Outage): Broker {
+export function brokerOf(model: Model, { nodeId, observedServer: seenAt }: Outage): Broker {
   return nodeId === null ? brokerAt(model, seenAt) : brokerWithId(model, nodeId, seenAt);
 }
 
@@ -44,10 +44,10 @@ export function stoppedAt({ stops, first }: Outage): PacketPosition {
 export function isDuring(model: Model, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
   const hadBegun = elapsed(outage.first, at) > -EARLY_MILLIS;
   const hadEnded = outage.back !== null && elapsed(outage.back, at) > graceMillis;
-  return hadBegun && !hadEnded && mayBeOneCluster(model, outage.seenAt, server);
+  return hadBegun && !hadEnded && mayBeOneCluster(model, outage.observedServer, server);
 }
 
 /** In the index each outage begins a little early, because a symptom may precede its first sign. */
-export function indexByTime(outages: readonly Outage[]): Intervals<Outage> {
-  return new Intervals(outages, ({ first, back }) => interval(first, back, EARLY_MILLIS));
+export function indexByTime(outages: readonly Outage[]): IntervalIndex<Outage> {
+  return new IntervalIndex(outages, ({ first, back }) => interval(first, back, EARLY_MILLIS));
 }

@@ -4,12 +4,12 @@ import { elapsed } from '../../../request/instants.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { Intervals, interval } from '../intervals.ts';
+import { IntervalIndex, interval } from '../intervals.ts';
 import { dataPathApis } from '../requests/error-verdicts.ts';
 import { SHUTDOWN_MILLIS } from './closures.ts';
 import { brokerOf, type Outage, stoppedAt } from './outage.ts';
 import { outages, waitsByCause } from './outages.ts';
-import { type Delayed, withQueued } from './waits.ts';
+import { type DelayedResponse, withQueued } from './waits.ts';
 
 /** The next broker is stopped when the previous one has caught up. Stops that are further apart are taken for separate events. */
 const MAX_PAUSE_MILLIS = 30 * 60_000;
@@ -58,12 +58,12 @@ const clientWaits = memoized((model) => {
     .flat()
     .filter(({ request }) => request.client.nodeId === null && dataPathApis.has(request.apiKey));
   const longWaits = dataPathWaits.filter(({ outcome, millis }) => outcome === 'late' || millis >= LATE_MILLIS);
-  return new Intervals(withQueued(model, longWaits), ({ request }) => interval(request.sentAt, request.sentAt));
+  return new IntervalIndex(withQueued(model, longWaits), ({ request }) => interval(request.sentAt, request.sentAt));
 });
 
 /** The longest wait of a client at any broker during these outages, whether or not they caused it. */
-export function longestWaitDuring(model: Model, restart: readonly Outage[]): Delayed | null {
-  const waits = restart.flatMap(({ first, back, seenAt }) =>
+export function longestWaitDuring(model: Model, restart: readonly Outage[]): DelayedResponse | null {
+  const waits = restart.flatMap(({ first, back, observedServer: seenAt }) =>
     clientWaits(model)
       .overlapping(interval(first, back ?? first, EARLY_MILLIS, SHUTDOWN_MILLIS))
       .filter(({ request }) => mayBeOneCluster(model, seenAt, request.server)),

@@ -1,9 +1,9 @@
 import { groupBy, type NonEmpty } from '../../../base/collections.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { type Connection, isTls, type Stall, tcpConnections } from '../../entities/connections.ts';
+import { type CapturedConnection, isTls, type TcpStall, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';
-import { runsOf } from '../episodes.ts';
+import { runsBetweenPauses } from '../episodes.ts';
 import { faultBehind } from '../network/path-faults.ts';
 import { stalls } from '../network/paths.ts';
 import { outageAt } from './outages.ts';
@@ -18,7 +18,7 @@ export const MIN_OVERLAP_MILLIS = EARLY_MILLIS;
  * Finds frozen servers by TCP alone, where their Kafka traffic can't be decoded. An unanswered stall is a period in which a client had sent
  * data on a connection and got none back. Each result is a group of simultaneous such stalls at one address.
  */
-export const serverSilences = memoized((model): NonEmpty<Stall>[] => {
+export const serverSilences = memoized((model): NonEmpty<TcpStall>[] => {
   const candidates = stalls(model)
     .filter((stall) => stall.kind === 'unanswered' && isUndecoded(model, stall))
     .filter((stall) => !isInKnownOutage(model, stall) && isServerAtFault(model, stall));
@@ -26,7 +26,9 @@ export const serverSilences = memoized((model): NonEmpty<Stall>[] => {
 
   // `runsOf` takes the longest allowed gap between two stalls, so a negative value demands an overlap.
   const stallsByAddress = groupBy(candidates, ({ server }) => server.address);
-  const simultaneousStalls = [...stallsByAddress.values()].flatMap((stallsOfAddress) => runsOf(stallsOfAddress, -MIN_OVERLAP_MILLIS));
+  const simultaneousStalls = [...stallsByAddress.values()].flatMap((stallsOfAddress) =>
+    runsBetweenPauses(stallsOfAddress, -MIN_OVERLAP_MILLIS),
+  );
 
   const connectionsByStream = new Map(tcpConnections(model).map((connection) => [connection.stream, connection]));
   return simultaneousStalls
@@ -34,18 +36,18 @@ export const serverSilences = memoized((model): NonEmpty<Stall>[] => {
     .filter((group) => group.some((stall) => isResponseDue(stall, connectionsByStream.get(stall.stream))));
 });
 
-function isUndecoded(model: Model, { server }: Stall): boolean {
+function isUndecoded(model: Model, { server }: TcpStall): boolean {
   // If the snapshot length truncated a request, we don't know how long it allows the broker to wait.
   const isTruncated = model.capture.record?.lost['tcp-snaplen'] !== undefined;
   return isTruncated || model.servers.of(server).apis.size === 0;
 }
 
-function isInKnownOutage(model: Model, { server, last }: Stall): boolean {
+function isInKnownOutage(model: Model, { server, last }: TcpStall): boolean {
   const outage = outageAt(model, server, last, ({ kind, servers }) => kind === 'unresponsive' && servers.includes(server), RECOVERY_MILLIS);
   return outage !== undefined;
 }
 
-function isResponseDue({ expectsResponse }: Stall, connection: Connection | undefined): boolean {
+function isResponseDue({ expectsResponse }: TcpStall, connection: CapturedConnection | undefined): boolean {
   if (connection === undefined) return false;
 
   const awaitsTlsHandshake = connection.serverBytes === 0 && isTls(connection.clientFirstBytes);
@@ -55,7 +57,7 @@ function isResponseDue({ expectsResponse }: Stall, connection: Connection | unde
 /** A response that the network dropped looks like one that was never sent, so a wait doesn't count if a network fault explains it. */
 export function isServerAtFault(
   model: Model,
-  { client, server, first, millis }: Pick<Stall, 'client' | 'server' | 'first' | 'millis'>,
+  { client, server, first, millis }: Pick<TcpStall, 'client' | 'server' | 'first' | 'millis'>,
 ): boolean {
   const stallEnd = { seconds: first.seconds + millis / 1000, nanos: first.nanos };
   return faultBehind(model, { endpoint: client, server }, stallEnd, millis) === null;

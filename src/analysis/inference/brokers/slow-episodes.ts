@@ -4,11 +4,11 @@ import { groupBy, isNonEmpty, maxOf, type NonEmpty } from '../../../base/collect
 import { elapsed } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import type { Model } from '../../model/model.ts';
-import { isFrequent, runsOf } from '../episodes.ts';
+import { isFrequent, runsBetweenPauses } from '../episodes.ts';
 import { SHUTDOWN_MILLIS } from './closures.ts';
 import { brokerOf, type Outage } from './outage.ts';
 import { outageAt } from './outages.ts';
-import type { Wait } from './waits.ts';
+import type { ResponseWait } from './waits.ts';
 
 /** Fewer slow responses within a minute may come from a broker that was busy for a moment. */
 export const MIN_SLOW_RESPONSES = 5;
@@ -16,13 +16,13 @@ export const MIN_SLOW_RESPONSES = 5;
 const WINDOW_MILLIS = 60_000;
 
 export interface SlowEpisode {
-  readonly waits: NonEmpty<Wait>;
+  readonly waits: NonEmpty<ResponseWait>;
   /** The controlled shutdown of another broker, if all the waits happened while it handed over its partitions. */
   readonly shutdown: Outage | null;
 }
 
 /** The episodes that are worth a finding, the one with the longest wait first. `waits` are those of one server, sorted by time. */
-export function slowEpisodes(model: Model, waits: readonly Wait[]): SlowEpisode[] {
+export function slowEpisodes(model: Model, waits: readonly ResponseWait[]): SlowEpisode[] {
   return splitAtPauses(model, waits)
     .flatMap((run) => splitAtShutdowns(model, run))
     .filter((episode) => isNotable(episode.waits))
@@ -30,42 +30,42 @@ export function slowEpisodes(model: Model, waits: readonly Wait[]): SlowEpisode[
 }
 
 /** The shutdown that explains all of `selectedWaits`, which are some of the waits at a server; null if there is none. */
-export function shutdownBehind(model: Model, selectedWaits: NonEmpty<Wait>, serverWaits: readonly Wait[]): Outage | null {
+export function shutdownBehind(model: Model, selectedWaits: NonEmpty<ResponseWait>, serverWaits: readonly ResponseWait[]): Outage | null {
   const episode = slowEpisodes(model, serverWaits).find(({ waits }) => waits.includes(selectedWaits[0]));
   const inEpisode = new Set(episode?.waits);
   return episode && selectedWaits.every((wait) => inEpisode.has(wait)) ? episode.shutdown : null;
 }
 
 /** Whether the waits of an episode are more than a few. Long waits in a row count even if they don't fit into one window. */
-export function isSustained(waits: readonly Wait[]): boolean {
+export function isSustained(waits: readonly ResponseWait[]): boolean {
   if (waits.filter(({ millis }) => millis >= TIMEOUT_MILLIS).length >= MIN_SLOW_RESPONSES) return true;
 
   const requests = waits.map(({ request }) => request);
   return isFrequent(requests, MIN_SLOW_RESPONSES, WINDOW_MILLIS);
 }
 
-function isNotable(waits: readonly Wait[]): boolean {
+function isNotable(waits: readonly ResponseWait[]): boolean {
   return longestMillis(waits) >= TIMEOUT_MILLIS || isSustained(waits);
 }
 
-function longestMillis(waits: readonly Wait[]): number {
+function longestMillis(waits: readonly ResponseWait[]): number {
   return maxOf(waits, ({ millis }) => millis);
 }
 
-function splitAtPauses(model: Model, waits: readonly Wait[]): NonEmpty<Wait>[] {
+function splitAtPauses(model: Model, waits: readonly ResponseWait[]): NonEmpty<ResponseWait>[] {
   const timed = waits.map((wait) => ({ wait, first: wait.request.sentAt, millis: millisWithDowntime(model, wait) }));
-  return runsOf(timed, WINDOW_MILLIS)
+  return runsBetweenPauses(timed, WINDOW_MILLIS)
     .map((run) => run.map(({ wait }) => wait))
     .filter(isNonEmpty);
 }
 
 /** A broker that is down sends no slow responses, so an outage that follows a wait doesn't end the episode. */
-function millisWithDowntime(model: Model, { broker, request: { server, sentAt, answeredAt }, delayMillis }: Wait): number {
+function millisWithDowntime(model: Model, { broker, request: { server, sentAt, answeredAt }, delayMillis }: ResponseWait): number {
   const recoveredAt = outageAt(model, server, answeredAt, (outage) => brokerOf(model, outage) === broker)?.back;
   return recoveredAt ? Math.max(delayMillis, elapsed(sentAt, recoveredAt)) : delayMillis;
 }
 
-function splitAtShutdowns(model: Model, run: NonEmpty<Wait>): SlowEpisode[] {
+function splitAtShutdowns(model: Model, run: NonEmpty<ResponseWait>): SlowEpisode[] {
   const byShutdown = groupBy(run, (wait) => shutdownDuring(model, wait));
 
   // If the server was about as slow just before or after a handover, then the handover explains nothing.
@@ -77,7 +77,7 @@ function splitAtShutdowns(model: Model, run: NonEmpty<Wait>): SlowEpisode[] {
 }
 
 /** In the first seconds of a controlled shutdown, the other brokers take over the partitions and load the groups of the one that stops. */
-function shutdownDuring(model: Model, { broker, until, request: { server, sentAt } }: Wait): Outage | null {
+function shutdownDuring(model: Model, { broker, until, request: { server, sentAt } }: ResponseWait): Outage | null {
   const isHandover = (outage: Outage) => {
     const sinceStartMillis = elapsed(outage.first, until);
     return outage.kind === 'shutdown' && brokerOf(model, outage) !== broker && sinceStartMillis > 0 && sinceStartMillis < SHUTDOWN_MILLIS;

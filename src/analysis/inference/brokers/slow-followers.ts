@@ -6,9 +6,9 @@ import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
 import type { CoarseLatency } from '../../model/coarse-latency.ts';
 import { type ReplicationLink, SLOW_FOLLOWER_MILLIS, type SlowPeriod } from '../../model/confirmations.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { Intervals, interval } from '../intervals.ts';
-import { type Path, pathKey, paths, pathsTo } from '../network/paths.ts';
-import type { Wait } from './waits.ts';
+import { IntervalIndex, interval } from '../intervals.ts';
+import { type NetworkPath, pathKey, paths, pathsTo } from '../network/paths.ts';
+import type { ResponseWait } from './waits.ts';
 
 // A follower confirms the records of a Fetch response by sending its next Fetch. A write with acks=all waits for that confirmation from
 // each follower in the ISR. A link is one follower's replication from one listener of a leader.
@@ -25,7 +25,7 @@ export interface FollowerPace {
   readonly broker: Broker;
   /** The median time from a Fetch response with uncommitted records to the next Fetch. */
   readonly delayMillis: number;
-  readonly path: Path | undefined;
+  readonly path: NetworkPath | undefined;
 }
 
 /** A period in which the writes at a leader waited for one follower in the ISR. */
@@ -59,12 +59,12 @@ function slowFollowerIn(model: Model, period: SlowPeriod): SlowFollower | null {
   if (!standsOut) return null;
 
   const wasSlowFromStart = elapsed(link.request.answeredAt, first) < EARLY_MILLIS;
-  const isStillSlow = link.current?.first === first;
+  const isStillSlow = link.openSlowPeriod?.first === first;
   return { ...pace, leader, link, first, last, count: slowCount, isThroughout: wasSlowFromStart && isStillSlow, others };
 }
 
 const slowPeriodsByTime = memoized(
-  (model) => new Intervals(model.confirmations.slowPeriods.all(), ({ first, last }) => interval(first, last)),
+  (model) => new IntervalIndex(model.confirmations.slowPeriods.all(), ({ first, last }) => interval(first, last)),
 );
 const linksByLeader = memoized((model) => groupBy(model.confirmations.links.values(), ({ request }) => request.server));
 
@@ -116,8 +116,8 @@ export function hasSlowNetwork({ path, delayMillis }: FollowerPace): boolean {
  * Groups the waits at one server by the slow follower that explains them, or by null. A follower explains the waits for the ISR during its
  * slow periods if its delay accounts for at least half of their median.
  */
-export function waitsByFollower(model: Model, waits: readonly Wait[]) {
-  const followerByWait = new Map<Wait, Broker>();
+export function waitsByFollower(model: Model, waits: readonly ResponseWait[]) {
+  const followerByWait = new Map<ResponseWait, Broker>();
   for (const [period, waitsInPeriod] of groupBy(waits, (wait) => slowFollowerDuring(model, wait))) {
     if (period === undefined) continue;
 
@@ -129,15 +129,15 @@ export function waitsByFollower(model: Model, waits: readonly Wait[]) {
 }
 
 const slowFollowersByTime = memoized(
-  (model) => new Intervals(slowFollowers(model), ({ first, last }) => interval(first, last, EARLY_MILLIS)),
+  (model) => new IntervalIndex(slowFollowers(model), ({ first, last }) => interval(first, last, EARLY_MILLIS)),
 );
 
-function slowFollowerDuring(model: Model, { needsIsr, request, until }: Wait): SlowFollower | undefined {
+function slowFollowerDuring(model: Model, { needsIsr, request, until }: ResponseWait): SlowFollower | undefined {
   if (!needsIsr) return undefined;
   return slowFollowersByTime(model).findLast(interval(request.sentAt, until), (period) => isLeader(period, request.server));
 }
 
-function medianMillis(waits: readonly Wait[]): number {
+function medianMillis(waits: readonly ResponseWait[]): number {
   const durations = waits.map(({ millis }) => millis).sort((one, other) => one - other);
   return durations[Math.floor(durations.length / 2)] ?? 0;
 }

@@ -32,7 +32,9 @@ function listenersOf(model: Model, outage: Outage) {
 export function isSeenAgain(model: Model, outage: Outage): boolean {
   const registrationTimes = model.servers.announcements
     .all()
-    .filter(({ kind, nodeId, server }) => kind === 'start' && nodeId === outage.nodeId && mayBeOneCluster(model, server, outage.seenAt))
+    .filter(
+      ({ kind, nodeId, server }) => kind === 'start' && nodeId === outage.nodeId && mayBeOneCluster(model, server, outage.observedServer),
+    )
     .map(({ at }) => at);
   const responseTimes = listenersOf(model, outage).map((server) => model.servers.of(server).lastResponse);
   return [...registrationTimes, ...responseTimes].some((at) => elapsed(stoppedAt(outage), at) > EARLY_MILLIS);
@@ -59,13 +61,13 @@ const recordServers = memoized((model) => [...model.servers.states.values()].fil
 
 function otherBrokerKeptServing(model: Model, outage: Outage): boolean {
   return recordServers(model)
-    .filter(({ server }) => mayBeOneCluster(model, server, outage.seenAt) && !outage.servers.includes(server))
+    .filter(({ server }) => mayBeOneCluster(model, server, outage.observedServer) && !outage.servers.includes(server))
     .some(({ lastResponse }) => elapsed(outage.first, lastResponse) > 0);
 }
 
 /** The broker was already idle when the capture began, shortly before it stopped. It may have handed over its partitions earlier. */
 export function mayHaveMissedHandover({ capture }: Model, { stops, first }: Outage): boolean {
   // A connection without a captured SYN (`attempts`) is older than the capture.
-  const wasIdleFromTheStart = ({ wasBusy, closed }: Stop) => !wasBusy && closed.some(({ attempts }) => attempts === 0);
+  const wasIdleFromTheStart = ({ wasBusy, closed }: Stop) => !wasBusy && closed.some(({ synCount: attempts }) => attempts === 0);
   return elapsed(capture.start, first) < HANDOVER_MILLIS && stops.some(wasIdleFromTheStart);
 }

@@ -13,7 +13,7 @@ const MAX_VARIANTS = 5;
 export interface Batch {
   readonly changes: Changes;
   /** The changes of the first request; the other requests made the same ones. Null if the values vary too much to list. */
-  readonly parts: Changes | null;
+  readonly changesOfOneRequest: Changes | null;
 }
 
 /** The cluster, the client and the type of resource of a change. Changes that differ in these never share a finding. */
@@ -34,8 +34,8 @@ export function batches(model: Model, changes: readonly ConfigChange[]): Batch[]
 /** Makes one batch for each combination of values. Each item of `requests` holds the changes of one request. */
 function splitByValues(requests: NonEmpty<Changes>): Batch[] {
   const variants = groupByFields(requests, (changes) => changes.map(valueIdentityOf));
-  if (variants.length > MAX_VARIANTS) return [{ changes: concatenate(requests), parts: null }];
-  return variants.map((variant) => ({ changes: concatenate(variant), parts: variant[0] }));
+  if (variants.length > MAX_VARIANTS) return [{ changes: concatenate(requests), changesOfOneRequest: null }];
+  return variants.map((variant) => ({ changes: concatenate(variant), changesOfOneRequest: variant[0] }));
 }
 
 function valueIdentityOf({ from, to, edit, isSecret }: ConfigChange): unknown[] {

@@ -1,10 +1,10 @@
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { CertificateFacts, TlsFacts } from '../../../pipeline/tls/tls-facts.ts';
 import { isAdvertisedByAddress } from '../../entities/brokers.ts';
-import type { Resolved } from '../../entities/connections.ts';
+import type { WithServerAndHost } from '../../entities/connections.ts';
 import type { Model } from '../../model/model.ts';
 
-type Handshake = Pick<Resolved<TlsFacts>, 'server' | 'serverName' | 'lacksServerName'>;
+type Handshake = Pick<WithServerAndHost<TlsFacts>, 'server' | 'serverName' | 'lacksServerName'>;
 
 /** Whether a server's certificate has the host name or address that the client used. */
 export function nameCoverage(model: Model, { altNames }: CertificateFacts, handshake: Handshake): 'covered' | 'missing' | 'unknown' {

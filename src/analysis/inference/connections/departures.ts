@@ -1,6 +1,6 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
-import { type Connection, connectionOf } from '../../entities/connections.ts';
+import { type CapturedConnection, connectionOf } from '../../entities/connections.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { lacksPackets } from '../coverage.ts';
@@ -12,7 +12,7 @@ const SHUTDOWN_MILLIS = 2000;
 export interface Departure {
   readonly member: Member;
   /** The connection of the member's last request, which the client closed. */
-  readonly connection: Connection;
+  readonly connection: CapturedConnection;
   readonly at: PacketPosition;
 }
 

@@ -2,9 +2,15 @@ import { groupBy } from '../../../base/collections.ts';
 import { hasKafkaPort, isLoopback } from '../../../contract/address.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
-import { brokersOnHost, type Connection, hasForeignPort, isForKafka, tcpConnections } from '../../entities/connections.ts';
+import {
+  brokersOnHost,
+  type CapturedConnection,
+  hasSshOrHttpPort,
+  isExpectedToBeKafka,
+  tcpConnections,
+} from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { isNotAccepted } from '../brokers/stops.ts';
+import { isNotAccepted } from '../brokers/connection-outcomes.ts';
 import { lacksOneDirection } from '../coverage.ts';
 import { isFrequent } from '../episodes.ts';
 import { clientHosts } from './failed-lookups.ts';
@@ -19,13 +25,13 @@ export const SHORTEST_TIMEOUT_MILLIS = 900;
  * The connections that failed before they carried a Kafka request. A controller that is down sends nothing and is in no Metadata response,
  * so this includes servers that are not known to be part of the cluster.
  */
-export const failedConnections = memoized((model): ReadonlySet<Connection> => {
+export const failedConnections = memoized((model): ReadonlySet<CapturedConnection> => {
   const failures = tcpConnections(model).filter((connection) => hasFailed(model, connection));
   const byServer = groupBy(failures, ({ server }) => server);
   return new Set([...byServer].flatMap(([server, attempts]) => meantForKafka(model, server, attempts)));
 });
 
-function hasFailed(model: Model, connection: Connection): boolean {
+function hasFailed(model: Model, connection: CapturedConnection): boolean {
   if (isNotAccepted(connection)) return !hasLocalhostFallback(model, connection.server);
 
   const gotNoReply = isClosedWithoutReply(model, connection) || isHelloGivenUp(connection);
@@ -43,14 +49,14 @@ const openLocalPorts = memoized((model) => {
 });
 
 /** A proxy refuses a client by accepting its connection and closing it without a reply. */
-function isClosedWithoutReply({ network }: Model, { outcome, attempts: synCount, serverBytes, stream }: Connection): boolean {
+function isClosedWithoutReply({ network }: Model, { outcome, synCount, serverBytes, stream }: CapturedConnection): boolean {
   const isClosed = outcome === 'closed-by-server' || outcome === 'reset-by-network';
   const hasKafkaRequest = network.byStream.has(stream);
   return isClosed && synCount > 0 && serverBytes === 0 && !hasKafkaRequest;
 }
 
 /** Whether the client closed the connection after waiting for a reply to its ClientHello. Its timeout also covers the TCP handshake. */
-export function isHelloGivenUp(connection: Connection): boolean {
+export function isHelloGivenUp(connection: CapturedConnection): boolean {
   const { endedBy, first, ended, lastData } = connection;
   const closedWhileWaiting = endedBy === 'client' && lastData?.sender === 'client';
   if (!closedWhileWaiting || !isHandshakeUnfinished(connection)) return false;
@@ -62,9 +68,9 @@ export function isHelloGivenUp(connection: Connection): boolean {
 }
 
 /** Those of a server's failed connections that were probably meant for a broker or controller. */
-function meantForKafka(model: Model, server: Server, failures: Connection[]): Connection[] {
-  if (isForKafka(model, server) || hasKafkaPort(server.address)) return failures;
-  if (hasForeignPort(server.address)) return [];
+function meantForKafka(model: Model, server: Server, failures: CapturedConnection[]): CapturedConnection[] {
+  if (isExpectedToBeKafka(model, server) || hasKafkaPort(server.address)) return failures;
+  if (hasSshOrHttpPort(server.address)) return [];
 
   const isKafkaHost = (host: string) => clientHosts(model).has(host) || brokersOnHost(model, host).length > 0;
   const attempts = failures.filter((each) => isNotAccepted(each) && isKafkaHost(each.host));

@@ -6,7 +6,7 @@
 
 import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import type { Replies, Silence } from '../../../pipeline/tcp/connection-facts.ts';
-import { type Connection, carriesKafka, oriented, tcpConnections } from '../../entities/connections.ts';
+import { type CapturedConnection, carriesKafka, tcpConnections, withCorrectSides } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isServerAtFault, MIN_RESPONSES } from '../brokers/silent-servers.ts';
 import { lacksOneDirection } from '../coverage.ts';
@@ -20,13 +20,13 @@ const MIN_LONE_SILENCES = 3;
 const MAX_DRAWN = 1009;
 
 /** The established connections without a readable request, at the addresses where such connections carry most of the bytes. */
-export const headerOnlyConnections = memoized((model): ReadonlySet<Connection> => {
+export const headerOnlyConnections = memoized((model): ReadonlySet<CapturedConnection> => {
   const byAddress = groupBy(tcpConnections(model), ({ server }) => server.address);
   return new Set([...byAddress.values()].flatMap((connections) => headerOnlyAmong(model, connections)));
 });
 
 /** `connections` are all those to one address. */
-function headerOnlyAmong(model: Model, connections: NonEmpty<Connection>): Connection[] {
+function headerOnlyAmong(model: Model, connections: NonEmpty<CapturedConnection>): CapturedConnection[] {
   const [{ server }] = connections;
   if (!carriesKafka(model, server)) return [];
 
@@ -41,22 +41,22 @@ function headerOnlyAmong(model: Model, connections: NonEmpty<Connection>): Conne
   return hidesRequests ? unreadConnections : [];
 }
 
-function isUnread(model: Model, connection: Connection): boolean {
+function isUnread(model: Model, connection: CapturedConnection): boolean {
   const hasKafkaRequest = model.network.byStream.has(connection.stream);
   return connection.answer === 'accepted' && !hasKafkaRequest && !lacksOneDirection(model, connection);
 }
 
-export function bytesOf(connections: readonly Connection[]): number {
+export function bytesOf(connections: readonly CapturedConnection[]): number {
   return sumOf(connections, ({ clientBytes, serverBytes }) => clientBytes + serverBytes);
 }
 
 const undecryptedAddresses = memoized((model) => {
   const undecrypted = [...model.connections.tls.values()].filter(({ facts }) => facts.undecrypted);
-  return new Set(undecrypted.map(({ facts }) => oriented(model, facts).server));
+  return new Set(undecrypted.map(({ facts }) => withCorrectSides(model, facts).server));
 });
 
 /** Null for a connection with too few replies. */
-export function repliesOf({ responses, replies }: Connection): Replies | null {
+export function repliesOf({ responses, replies }: CapturedConnection): Replies | null {
   return responses >= MIN_RESPONSES ? replies : null;
 }
 
@@ -66,14 +66,14 @@ export const notableSilences = memoized((model): ReadonlySet<Silence> => {
   return new Set([...byAddress.values()].flatMap((connections) => notableSilencesAmong(model, connections)));
 });
 
-function notableSilencesAmong(model: Model, connections: readonly Connection[]): Silence[] {
+function notableSilencesAmong(model: Model, connections: readonly CapturedConnection[]): Silence[] {
   const waits = connections.flatMap((each) => unusualWaits(model, each));
   const waitsBySilence = [...groupBy(waits, ({ id }) => id).values()];
   if (waitsBySilence.length >= MIN_LONE_SILENCES) return waitsBySilence.flat();
   return waitsBySilence.filter((simultaneousWaits) => simultaneousWaits.length > 1).flat();
 }
 
-function unusualWaits(model: Model, connection: Connection): Silence[] {
+function unusualWaits(model: Model, connection: CapturedConnection): Silence[] {
   const { client, server } = connection;
   const replies = repliesOf(connection);
   if (!replies?.silences.length) return [];

@@ -10,7 +10,7 @@ export interface OversizedProduces {
   /** The size in bytes of each request that was followed by a close. */
   readonly sizes: readonly number[];
   /** The number of the other requests. */
-  readonly others: number;
+  readonly otherCount: number;
   readonly largestOtherBytes: number;
 }
 
@@ -31,7 +31,7 @@ export function oversizedProduces(model: Model, requestsBeforeClose: readonly Re
     maxOf(lastProduces, ({ earlierBytes }) => earlierBytes),
   );
   const areOversized = sizes.every((bytes) => bytes >= MIN_FACTOR * largestOtherBytes);
-  return areOversized ? { sizes, others: otherCount, largestOtherBytes } : null;
+  return areOversized ? { sizes, otherCount: otherCount, largestOtherBytes } : null;
 }
 
 /** The last Produce with acks=0 of each connection. Of the earlier ones, only their number and their largest size are kept. */

@@ -7,7 +7,7 @@ import { countWhile, groupBy, lastWhere } from '../../../base/collections.ts';
 import { hasKafkaPort } from '../../../contract/address.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
-import { type Connection, isForKafka, peerHost, tcpConnections } from '../../entities/connections.ts';
+import { type CapturedConnection, isExpectedToBeKafka, peerHost, tcpConnections } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { pathKey } from '../network/paths.ts';
 
@@ -21,7 +21,7 @@ const MAX_TRIES = 4;
 const MAX_COMPARED = 32;
 
 /** Maps each connection that a local proxy closed without sending data to the proxy's failed attempt to reach the broker. */
-export const proxyFailures = memoized((model): ReadonlyMap<Connection, Connection> => {
+export const proxyFailures = memoized((model): ReadonlyMap<CapturedConnection, CapturedConnection> => {
   const connections = tcpConnections(model).filter((each) => mayBeClosedByProxy(model, each));
   if (connections.length === 0) return new Map();
 
@@ -37,25 +37,25 @@ export const proxyFailures = memoized((model): ReadonlyMap<Connection, Connectio
   return pairs;
 });
 
-function mayBeClosedByProxy(model: Model, connection: Connection): boolean {
-  const { attempts: synCount, outcome, serverBytes, stream, server } = connection;
+function mayBeClosedByProxy(model: Model, connection: CapturedConnection): boolean {
+  const { synCount, outcome, serverBytes, stream, server } = connection;
   const isClosedWithoutData = synCount > 0 && outcome === 'closed-by-server' && serverBytes === 0;
   if (!endsOnCapturedHost(connection) || !isClosedWithoutData) return false;
 
   const hasKafkaRequest = model.network.byStream.has(stream);
-  return hasKafkaRequest || isForKafka(model, server);
+  return hasKafkaRequest || isExpectedToBeKafka(model, server);
 }
 
-function endsOnCapturedHost({ server, isRedirected }: Connection): boolean {
+function endsOnCapturedHost({ server, isRedirected }: CapturedConnection): boolean {
   return server.isLoopback || isRedirected;
 }
 
-function isFailedAttemptAtBroker(model: Model, attempt: Connection): boolean {
-  const { attempts: synCount, answer, clientBytes, server } = attempt;
+function isFailedAttemptAtBroker(model: Model, attempt: CapturedConnection): boolean {
+  const { synCount, answer, clientBytes, server } = attempt;
   // One SYN without a reply counts too: a proxy may give up before the first retransmission, or get an ICMP error.
   const hasFailed = synCount > 0 && answer !== 'accepted' && clientBytes === 0;
   if (endsOnCapturedHost(attempt) || !hasFailed) return false;
-  return isLikelyBroker(model, server) || isForKafka(model, server);
+  return isLikelyBroker(model, server) || isExpectedToBeKafka(model, server);
 }
 
 /**
@@ -64,17 +64,17 @@ function isFailedAttemptAtBroker(model: Model, attempt: Connection): boolean {
  */
 function pairWithProxyAttempts(
   model: Model,
-  connections: readonly Connection[],
-  attempts: readonly Connection[],
-): Map<Connection, Connection> {
+  connections: readonly CapturedConnection[],
+  attempts: readonly CapturedConnection[],
+): Map<CapturedConnection, CapturedConnection> {
   const attemptsByPath = groupBy(attempts, pathKey);
-  const attemptsOnPathOf = (attempt: Connection) => attemptsByPath.get(pathKey(attempt)) ?? [];
-  const coincide = (connection: Connection, attempt: Connection) =>
+  const attemptsOnPathOf = (attempt: CapturedConnection) => attemptsByPath.get(pathKey(attempt)) ?? [];
+  const coincide = (connection: CapturedConnection, attempt: CapturedConnection) =>
     mayBeAttemptFor(model, connection, attempt) && isClosedOnFailure(connection, attempt, attemptsOnPathOf(attempt));
 
   const trialPairs = pairUp(connections, attempts, coincide);
   const pairedAttemptsByPath = groupBy(trialPairs.values(), pathKey);
-  const isOnProxyPath = (attempt: Connection) => {
+  const isOnProxyPath = (attempt: CapturedConnection) => {
     const pairedCount = pairedAttemptsByPath.get(pathKey(attempt))?.length ?? 0;
     return attemptsOnPathOf(attempt).length <= pairedCount * MAX_TRIES;
   };
@@ -89,12 +89,12 @@ function pairWithProxyAttempts(
 
 /** Gives each connection a later attempt that fits and is still free. Both lists are in order of time. */
 function pairUp(
-  connections: readonly Connection[],
-  attempts: readonly Connection[],
-  fits: (connection: Connection, attempt: Connection) => boolean,
-): Map<Connection, Connection> {
-  const pairs = new Map<Connection, Connection>();
-  const takenAttempts = new Set<Connection | undefined>();
+  connections: readonly CapturedConnection[],
+  attempts: readonly CapturedConnection[],
+  fits: (connection: CapturedConnection, attempt: CapturedConnection) => boolean,
+): Map<CapturedConnection, CapturedConnection> {
+  const pairs = new Map<CapturedConnection, CapturedConnection>();
+  const takenAttempts = new Set<CapturedConnection | undefined>();
   let firstFreeIndex = 0;
 
   for (const connection of connections) {
@@ -114,13 +114,13 @@ function pairUp(
 }
 
 /** Prefers an attempt to the address that the client used, then one to its port. */
-function bestCandidate(candidates: readonly Connection[], { address, port }: Server): Connection | undefined {
+function bestCandidate(candidates: readonly CapturedConnection[], { address, port }: Server): CapturedConnection | undefined {
   return (
     candidates.find(({ server }) => server.address === address) ?? candidates.find(({ server }) => server.port === port) ?? candidates[0]
   );
 }
 
-function mayBeAttemptFor(model: Model, connection: Connection, attempt: Connection): boolean {
+function mayBeAttemptFor(model: Model, connection: CapturedConnection, attempt: CapturedConnection): boolean {
   const { first, server } = connection;
   const followsPromptly = attempt.first.capture === first.capture && elapsed(first, attempt.first) < CONNECT_MILLIS;
   if (!followsPromptly) return false;
@@ -149,7 +149,11 @@ const forwardingTargets = memoized((model) => {
 });
 
 /** Whether the connection was closed when the attempt, or a retry of it, had failed. */
-function isClosedOnFailure({ ended }: Connection, attempt: Connection, attemptsOnPath: readonly Connection[]): boolean {
+function isClosedOnFailure(
+  { ended }: CapturedConnection,
+  attempt: CapturedConnection,
+  attemptsOnPath: readonly CapturedConnection[],
+): boolean {
   if (ended === null || isAfter(attempt.last, ended)) return false;
   // Without a refusal, no packet shows when the proxy gave up.
   if (attempt.outcome !== 'refused') return true;

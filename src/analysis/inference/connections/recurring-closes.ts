@@ -3,7 +3,7 @@
 import { groupByFields, isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed } from '../../../request/instants.ts';
-import { type Connection, carriesKafka, isTls } from '../../entities/connections.ts';
+import { type CapturedConnection, carriesKafka, isTls } from '../../entities/connections.ts';
 import type { Model } from '../../model/model.ts';
 import { lacksOneDirection } from '../coverage.ts';
 import { SHORTEST_TIMEOUT_MILLIS } from './failed-attempts.ts';
@@ -19,15 +19,15 @@ const SHORT_LIFE_MILLIS = 5000;
 const MIN_SHORT_LIVES_OF_CLIENT = 10;
 
 export interface TimedClose {
-  readonly connection: Connection;
-  readonly closer: Connection['endedBy'];
+  readonly connection: CapturedConnection;
+  readonly closer: CapturedConnection['endedBy'];
   /** Where `millis` begins. `idle`: at the server's last data. `unanswered`: at the client's, which got no reply. `age`: at the SYN. */
   readonly measure: 'idle' | 'unanswered' | 'age';
   readonly millis: number;
 }
 
 /** Groups with the same server, closer and measure, the largest first. */
-export function recurringCloses(model: Model, connections: readonly Connection[]): NonEmpty<TimedClose>[] {
+export function recurringCloses(model: Model, connections: readonly CapturedConnection[]): NonEmpty<TimedClose>[] {
   const closedConnections = connections
     .filter((each) => each.endedBy !== null && each.clientBytes > 0)
     .filter((each) => carriesKafka(model, each.server) && !lacksOneDirection(model, each));
@@ -44,13 +44,13 @@ export function recurringCloses(model: Model, connections: readonly Connection[]
     .sort(largestFirst);
 }
 
-function closerOf(model: Model, connection: Connection): TimedClose['closer'] {
+function closerOf(model: Model, connection: CapturedConnection): TimedClose['closer'] {
   const mayBeTls = isTls(connection.clientFirstBytes) || headerOnlyConnections(model).has(connection);
   return mayBeTls ? tlsCloser(connection) : connection.endedBy;
 }
 
 /** The closes that follow a pattern, among connections with one server and closer. Empty if there is no pattern. */
-function patternAmong(model: Model, connections: NonEmpty<Connection>): TimedClose[] {
+function patternAmong(model: Model, connections: NonEmpty<CapturedConnection>): TimedClose[] {
   if (connections.length < MIN_OCCASIONS) return [];
 
   const closer = closerOf(model, connections[0]);
@@ -73,7 +73,11 @@ function largestFirst(one: readonly TimedClose[], other: readonly TimedClose[]):
   return other.length - one.length;
 }
 
-function timedCloses(connections: readonly Connection[], closer: TimedClose['closer'], measure: TimedClose['measure']): TimedClose[] {
+function timedCloses(
+  connections: readonly CapturedConnection[],
+  closer: TimedClose['closer'],
+  measure: TimedClose['measure'],
+): TimedClose[] {
   return connections.flatMap((connection) => {
     const millis = millisOf(connection, measure);
     return millis !== null && millis >= 0 ? { connection, closer, measure, millis } : [];
@@ -81,7 +85,7 @@ function timedCloses(connections: readonly Connection[], closer: TimedClose['clo
 }
 
 /** Null if the measure doesn't apply. */
-function millisOf({ attempts: synCount, first, ended, lastData }: Connection, measure: TimedClose['measure']): number | null {
+function millisOf({ synCount, first, ended, lastData }: CapturedConnection, measure: TimedClose['measure']): number | null {
   switch (measure) {
     case 'age':
       return synCount > 0 ? elapsed(first, ended) : null;

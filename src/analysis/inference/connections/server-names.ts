@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import type { Connection } from '../../entities/connections.ts';
+import type { CapturedConnection } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 /** The addresses that sent a ServerHello only to clients that gave a server name. */
@@ -15,6 +15,6 @@ const servingOnlyNames = memoized(({ connections }) => {
 });
 
 /** Whether a connection's ClientHello had no server name, unlike all those that its address accepted. */
-export function lacksUsualServerName(model: Model, { stream, server }: Pick<Connection, 'stream' | 'server'>): boolean {
+export function lacksUsualServerName(model: Model, { stream, server }: Pick<CapturedConnection, 'stream' | 'server'>): boolean {
   return model.network.withoutServerName.has(stream) && servingOnlyNames(model).has(server.address);
 }

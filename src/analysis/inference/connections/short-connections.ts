@@ -4,7 +4,14 @@ import { MAX_LOGIN_RESPONSES } from '../../../pipeline/tcp/connection-facts.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
-import { type Connection, carriesKafka, isTls, peerHost, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
+import {
+  type CapturedConnection,
+  carriesKafka,
+  isTls,
+  peerHost,
+  speaksPlaintextKafka,
+  tcpConnections,
+} from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { lacksOneDirection, wouldShowClosing } from '../coverage.ts';
 import { isFrequent } from '../episodes.ts';
@@ -37,10 +44,10 @@ const MAX_LOGIN_BYTES = 16 * 1024;
  */
 type Ending = 'rejected' | 'handshake-aborted' | 'login-refused' | 'completed';
 
-type ByEnding = Record<Ending, Connection[]>;
+type ByEnding = Record<Ending, CapturedConnection[]>;
 
 /** The groups of connections, one for each TCP peer and server, that repeatedly ended in this way. */
-export function shortConnections(model: Model, ending: Ending): NonEmpty<Connection>[] {
+export function shortConnections(model: Model, ending: Ending): NonEmpty<CapturedConnection>[] {
   return classifiedPaths(model)
     .filter(({ byEnding, connectionCount }) => isRepeated(byEnding[ending], connectionCount))
     .map(({ byEnding }) => byEnding[ending])
@@ -48,15 +55,15 @@ export function shortConnections(model: Model, ending: Ending): NonEmpty<Connect
 }
 
 /** The connections of {@link shortConnections}, except groups in which a TLS alert could be read. */
-export function unexplainedTls(model: Model, ending: Ending): Connection[] {
-  const hasReadableAlert = ({ stream }: Connection) => model.network.alerted.has(stream);
+export function unexplainedTls(model: Model, ending: Ending): CapturedConnection[] {
+  const hasReadableAlert = ({ stream }: CapturedConnection) => model.network.alerted.has(stream);
   return shortConnections(model, ending)
     .filter((group) => !group.some(hasReadableAlert))
     .flat();
 }
 
 /** A rare ending counts only if all connections of that peer had it, as with an hourly job that can never log in. */
-function isRepeated(group: readonly Connection[], connectionCount: number): boolean {
+function isRepeated(group: readonly CapturedConnection[], connectionCount: number): boolean {
   return group.length >= MIN_REPEATS && (group.length === connectionCount || isFrequent(group, MIN_REPEATS));
 }
 
@@ -69,9 +76,9 @@ const classifiedPaths = memoized((model) => {
 });
 
 /** `connections` are those of one TCP peer and server, in order of time. */
-function classify(model: Model, connections: readonly Connection[]): ByEnding {
+function classify(model: Model, connections: readonly CapturedConnection[]): ByEnding {
   const byEnding: ByEnding = { rejected: [], 'handshake-aborted': [], 'login-refused': [], completed: [] };
-  let longestKept: Connection | null = null;
+  let longestKept: CapturedConnection | null = null;
   for (const connection of connections) {
     const ending = endingOf(model, connection, longestKept);
     if (ending !== null) byEnding[ending].push(connection);
@@ -80,7 +87,7 @@ function classify(model: Model, connections: readonly Connection[]): ByEnding {
   return byEnding;
 }
 
-function outlives(connection: Connection, other: Connection): boolean {
+function outlives(connection: CapturedConnection, other: CapturedConnection): boolean {
   if (other.ended === null) return false;
   return connection.ended === null || isAfter(connection.ended, other.ended);
 }
@@ -94,14 +101,14 @@ function withRefusedLoginsCorrected(byEnding: ByEnding): ByEnding {
   const [example] = closedByServer;
   if (example === undefined || closedByServer.length < MIN_REPEATS) return byEnding;
 
-  const hasSimilarSize = ({ serverBytes }: Connection) => Math.abs(serverBytes - example.serverBytes) <= FINISHED_BYTES;
+  const hasSimilarSize = ({ serverBytes }: CapturedConnection) => Math.abs(serverBytes - example.serverBytes) <= FINISHED_BYTES;
   const refusals = [...closedByServer, ...completed.filter(hasSimilarSize)];
   if (closedByServer.length < MIN_SHARE_CLOSED_BY_SERVER * refusals.length) return { ...byEnding, 'login-refused': [] };
   return { ...byEnding, 'login-refused': refusals, completed: completed.filter((each) => !hasSimilarSize(each)) };
 }
 
 /** `older` is the earlier connection of the same peer that the server kept open longest. */
-function endingOf(model: Model, connection: Connection, older: Connection | null): Ending | null {
+function endingOf(model: Model, connection: CapturedConnection, older: CapturedConnection | null): Ending | null {
   const { stream, outcome, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
   if (!isShort(model, connection) || proxyFailures(model).has(connection) || lacksOneDirection(model, connection)) return null;
 
@@ -113,14 +120,14 @@ function endingOf(model: Model, connection: Connection, older: Connection | null
   return isTls(clientFirstBytes) && isTls(serverFirstBytes) ? encryptedEnding(connection) : null;
 }
 
-function isShort(model: Model, { attempts: synCount, answer, first, last, ended, clientFirstBytes }: Connection): boolean {
+function isShort(model: Model, { synCount, answer, first, last, ended, clientFirstBytes }: CapturedConnection): boolean {
   const isStartCaptured = synCount > 0 || isTls(clientFirstBytes);
   // In an export without FINs, the last packet stands for the end. That is enough to find aborted handshakes.
   const end = wouldShowClosing(model) ? ended : last;
   return isStartCaptured && answer === 'accepted' && elapsed(first, end) < TIMEOUT_MILLIS;
 }
 
-function isRejected(model: Model, connection: Connection, older: Connection): boolean {
+function isRejected(model: Model, connection: CapturedConnection, older: CapturedConnection): boolean {
   const { first, ended, outcome } = connection;
   const isClosedAtOnce = outcome === 'closed-by-server' && elapsed(first, ended) < REJECTION_MILLIS;
 
@@ -131,7 +138,7 @@ function isRejected(model: Model, connection: Connection, older: Connection): bo
 }
 
 /** Whether the client gave the server no reason to close. */
-function beginsValidly(model: Model, connection: Connection, older: Connection): boolean {
+function beginsValidly(model: Model, connection: CapturedConnection, older: CapturedConnection): boolean {
   const { clientFirstBytes, clientBytes, server } = connection;
   if (clientBytes === 0) return true;
   if (!speaksPlaintextKafka(model, server)) return isTls(clientFirstBytes) && !lacksUsualServerName(model, connection);
@@ -139,7 +146,7 @@ function beginsValidly(model: Model, connection: Connection, older: Connection):
   // A broker before Kafka 0.10 closes the connection when it receives ApiVersions. So it must have answered one, unless the capture lacks
   // the start of the older connection, where that would show.
   const hasAnsweredApiVersions = model.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
-  const lacksOlderStart = older.attempts === 0;
+  const lacksOlderStart = older.synCount === 0;
   return isApiVersionsRequest(clientFirstBytes) && (hasAnsweredApiVersions || lacksOlderStart);
 }
 
@@ -148,7 +155,7 @@ function isApiVersionsRequest(bytes: Uint8Array): boolean {
   return uint16(bytes, 0) === 0 && uint16(bytes, 4) === API_VERSIONS;
 }
 
-function encryptedEnding(connection: Connection): Ending | null {
+function encryptedEnding(connection: CapturedConnection): Ending | null {
   if (isHandshakeUnfinished(connection)) return bytesAfterHello(connection) >= ALERT_BYTES ? 'handshake-aborted' : null;
 
   const closedBy = tlsCloser(connection);
@@ -158,12 +165,12 @@ function encryptedEnding(connection: Connection): Ending | null {
 }
 
 /** Whether the client began a TLS handshake, and sent too little to have finished it. */
-export function isHandshakeUnfinished(connection: Connection): boolean {
+export function isHandshakeUnfinished(connection: CapturedConnection): boolean {
   return isTls(connection.clientFirstBytes) && bytesAfterHello(connection) < FINISHED_BYTES;
 }
 
 /** The bytes that the client sent after its first TLS record, the ClientHello. */
-export function bytesAfterHello({ clientBytes, clientFirstBytes }: Connection): number {
+export function bytesAfterHello({ clientBytes, clientFirstBytes }: CapturedConnection): number {
   return clientBytes - TLS_RECORD_HEADER_BYTES - uint16(clientFirstBytes, TLS_RECORD_LENGTH_OFFSET);
 }
 
@@ -171,10 +178,10 @@ export function bytesAfterHello({ clientBytes, clientFirstBytes }: Connection): 
  * Who closed a TLS connection. The server's FIN may only be its answer to the client's close_notify alert (RFC 8446, section 6.1), so the
  * first alert decides.
  */
-export function tlsCloser({ endedBy, firstToAlert }: Connection): Connection['endedBy'] {
+export function tlsCloser({ endedBy, firstToAlert }: CapturedConnection): CapturedConnection['endedBy'] {
   return endedBy === 'server' ? (firstToAlert ?? endedBy) : endedBy;
 }
 
-export function mayBeOnlyLogin({ responses, clientBytes }: Connection): boolean {
+export function mayBeOnlyLogin({ responses, clientBytes }: CapturedConnection): boolean {
   return responses <= MAX_LOGIN_RESPONSES && clientBytes < MAX_LOGIN_BYTES;
 }

@@ -2,11 +2,11 @@ import { groupByFields, sumOf } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { TlsAlert, TlsFacts } from '../../../pipeline/tls/tls-facts.ts';
 import { spanOf } from '../../../request/instants.ts';
-import { type Resolved, resolved } from '../../entities/connections.ts';
+import { type WithServerAndHost, withServerAndHost } from '../../entities/connections.ts';
 import type { Model } from '../../model/model.ts';
 
 /** Handshakes with one server that ended in the same alert. The facts are those of one of them. */
-export interface AlertedHandshakes extends Resolved<TlsFacts> {
+export interface AlertedHandshakes extends WithServerAndHost<TlsFacts> {
   readonly alert: TlsAlert;
   readonly count: number;
   readonly last: PacketPosition;
@@ -19,7 +19,7 @@ export interface AlertedHandshakes extends Resolved<TlsFacts> {
  */
 export function alertedHandshakes(model: Model): AlertedHandshakes[] {
   const handshakes = [...model.connections.tls.values()].flatMap(({ facts, connections: count, last, hasOtherHosts }) =>
-    facts.alert === null ? [] : { ...resolved(model, facts), alert: facts.alert, count, last, hasOtherHosts },
+    facts.alert === null ? [] : { ...withServerAndHost(model, facts), alert: facts.alert, count, last, hasOtherHosts },
   );
   return groupByFields(handshakes, ({ host, server, alert }) => [host, server.address, alert.from, alert.name]).flatMap(withPartialJoined);
 }

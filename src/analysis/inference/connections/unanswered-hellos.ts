@@ -1,6 +1,13 @@
 import type { TlsReason } from '../../../pipeline/tls/tls-facts.ts';
 import type { Server } from '../../../request/server.ts';
-import { type Connection, isForKafka, isTls, serverClosedAfter, speaksPlaintextKafka, tcpConnections } from '../../entities/connections.ts';
+import {
+  type CapturedConnection,
+  isExpectedToBeKafka,
+  isTls,
+  serverClosedAfter,
+  speaksPlaintextKafka,
+  tcpConnections,
+} from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { outageConnections } from '../brokers/outages.ts';
 import { proxyFailures } from './proxy-failures.ts';
@@ -26,12 +33,12 @@ export function usesTls(model: Model, { address }: Server): boolean {
  */
 export const unansweredHellos = memoized((model) => {
   const serversAtConnectionLimit = new Set(shortConnections(model, 'rejected').map(([{ server }]) => server));
-  const atTlsListeners: Connection[] = [];
-  const others: Connection[] = [];
+  const atTlsListeners: CapturedConnection[] = [];
+  const others: CapturedConnection[] = [];
 
   for (const connection of tcpConnections(model)) {
     const { server } = connection;
-    if (!serverClosedAfter(isTls, connection) || !isForKafka(model, server)) continue;
+    if (!serverClosedAfter(isTls, connection) || !isExpectedToBeKafka(model, server)) continue;
     if (outageConnections(model).has(connection) || proxyFailures(model).has(connection)) continue;
 
     // A plaintext listener closes at a ClientHello whether or not it is at its limit.

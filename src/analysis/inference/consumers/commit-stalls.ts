@@ -88,7 +88,7 @@ function stateOfGroup(model: Model, offsets: NonEmpty<CommittedOffset>): Stalled
 }
 
 /** Whether a member got its assignment before the capture, and stayed long enough for a stall. */
-function mayHaveUnknownPartitions({ isNew, assignment, request, lastRequest }: Member): boolean {
+function mayHaveUnknownPartitions({ isNew, assignment, firstRequest: request, lastRequest }: Member): boolean {
   const presentSeconds = secondsOf(lastRequest.answeredAt) - secondsOf(request.sentAt);
   return !isNew && assignment === null && presentSeconds >= MIN_STALL_SECONDS;
 }

@@ -3,7 +3,7 @@ import { assignedPartitions, topicsOfMember } from '../../entities/assignments.t
 import type { Group } from '../../entities/groups.ts';
 import { memberships, membersOf } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
-import type { FetchPosition, Reading } from '../../entities/positions.ts';
+import type { FetchPosition, PartitionRead } from '../../entities/positions.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -19,7 +19,7 @@ export const RESTART_SECONDS = 60;
 export const MAX_UNSEEN_MARKERS = 2;
 
 /** A key for one client in one partition. It is the same on all connections of that client. */
-export function consumerKey({ request, partition }: Reading): string {
+export function consumerKey({ request, partition }: PartitionRead): string {
   return `${request.client.serial} ${partition.index} ${partition.topic.serial}`;
 }
 
@@ -27,7 +27,7 @@ const assigneesByGroup = memoized(() => new Map<Group, Map<Partition, Member>>()
 
 /** The member that is assigned a partition, or was last; null if the capture doesn't show one. */
 export function ownerOf(model: Model, offset: CommittedOffset): Member | null {
-  const { member: committingMember, committer: lastCommit, group, partition } = offset;
+  const { member: committingMember, lastCommit, group, partition } = offset;
   const assignees = getOrCreate(assigneesByGroup(model), group, () => assigneesOf(model, group));
   const assignee = assignees.get(partition);
   const isAssignmentCurrent = assignee !== undefined && assignee.generation >= (committingMember?.generation ?? 0);
@@ -52,12 +52,12 @@ function assigneesOf(model: Model, group: Group): Map<Partition, Member> {
 
 /** Groups offsets by their owner, or else by the endpoint that committed them. The key is undefined for offsets with neither. */
 export function offsetsByConsumer(model: Model, offsets: readonly CommittedOffset[]) {
-  return groupBy(offsets, (offset) => ownerOf(model, offset) ?? offset.committer?.endpoint);
+  return groupBy(offsets, (offset) => ownerOf(model, offset) ?? offset.lastCommit?.endpoint);
 }
 
 /** When a consumer last got records of a partition, in seconds since 1970; 0 if it never did. Each such response updates `behind`. */
-export function lastRecordsTime({ behind }: FetchPosition): number {
-  return secondsAt(behind?.seen);
+export function lastRecordsTime({ fetchLag: behind }: FetchPosition): number {
+  return secondsAt(behind?.lastSeenAt);
 }
 
 /**
@@ -73,9 +73,9 @@ export function hasLogGrownAtBroker({ request, partition }: FetchPosition, span:
 }
 
 /** The members that have the same client id as another member of their group. */
-export const withSharedId = memoized((model) => {
+export const membersWithSharedId = memoized((model) => {
   const membersPerId = [...memberships(model).values()].flatMap(({ members }) =>
-    groupByFields(members, ({ request }) => request.client.id),
+    groupByFields(members, ({ firstRequest: request }) => request.client.id),
   );
   return new Set(membersPerId.filter((members) => members.length > 1).flat());
 });

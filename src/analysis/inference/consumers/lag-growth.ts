@@ -6,9 +6,10 @@ import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import type { Partition } from '../../entities/topics.ts';
 import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { type Point, secondsOf } from '../../model/series.ts';
+import { secondsOf } from '../../model/series.ts';
+import type { Point } from '../../model/thinning.ts';
 import { waitsByCause } from '../brokers/outages.ts';
-import { exceedsError, type Rise, risesIn, summed } from '../trend.ts';
+import { exceedsInterpolationError, type Rise, risesIn, sumOfSeries } from '../trend.ts';
 import { type PartitionLag, recordsWrittenBetween, type TopicLag } from './lag-measurements.ts';
 
 // Decides whether the measured lag in a topic grew by more than normal polling explains. Times are seconds since 1970.
@@ -43,10 +44,10 @@ export interface LagGrowth extends Rise {
 
 export function lagGrowthOf({ partitions }: TopicLag): LagGrowth | null {
   // The sum of each partition's latest measurement shows a trend, without the rise and fall between commits.
-  const trend = summed(partitions.map(({ measurements }) => measurements));
+  const trend = sumOfSeries(partitions.map(({ measurements }) => measurements));
 
   for (const rise of risesIn(trend)) {
-    if (!exceedsError(rise, interpolationErrorOf(partitions, rise))) continue;
+    if (!exceedsInterpolationError(rise, interpolationErrorOf(partitions, rise))) continue;
     if (!exceedsJitter(rise, producedIn(partitions, rise), trend)) continue;
 
     // The consumer may never have had the lag of that sum. So the trend gives only the times, and the actual lag must have grown too.

@@ -5,8 +5,10 @@ import type { Group } from '../../entities/groups.ts';
 import { type CommittedOffset, commitTimes, committedOffsetsOf, knownSince, lagAt } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import type { PartitionLog, Topic } from '../../entities/topics.ts';
+import type { Gauge } from '../../model/gauge.ts';
 import type { Model } from '../../model/model.ts';
-import { byTime, type Gauge, type Point, secondsAt, secondsOf } from '../../model/series.ts';
+import { byTime, secondsAt, secondsOf } from '../../model/series.ts';
+import type { Point } from '../../model/thinning.ts';
 import { replacementsOf } from '../requests/replacements.ts';
 import { MIN_RISE_SECONDS, risesIn } from '../trend.ts';
 import { lastRecordsTime } from './consumers.ts';
@@ -43,7 +45,8 @@ export function* topicLagsOf(model: Model): Generator<TopicLag> {
 /** Measures lag at each commit. The lag of any group rises between two commits, so only the lag that remains after a commit counts. */
 function* lagsFromCommits(model: Model): Generator<TopicLag> {
   // A rise needs two measurements of a partition. Grouping the other topics too would take much memory in a large cluster.
-  const wasSeenTwice = ({ commits, committed }: CommittedOffset) => commits > 1 || committed.first?.time !== secondsAt(committed.seen);
+  const wasSeenTwice = ({ commits, committed }: CommittedOffset) =>
+    commits > 1 || committed.first?.time !== secondsAt(committed.lastSeenAt);
   const topics = new Set(
     committedOffsetsOf(model)
       .filter(wasSeenTwice)
@@ -60,7 +63,7 @@ function* lagsFromCommits(model: Model): Generator<TopicLag> {
   );
   for (const groupOffsets of offsetsPerTopicAndGroup) {
     const [{ group, topic }] = groupOffsets;
-    const requests = groupOffsets.flatMap(({ committer }) => committer ?? []);
+    const requests = groupOffsets.flatMap(({ lastCommit: committer }) => committer ?? []);
     if (isNonEmpty(requests)) yield { requests, group, topic, partitions: groupOffsets.map((offset) => lagOfOffset(model, offset)) };
   }
 }
@@ -82,7 +85,7 @@ function lagOfOffset(model: Model, offset: CommittedOffset): PartitionLag {
  * broker coordinates. A position describes one partition on one connection, and its `behind` is the lag at each response with records.
  */
 function* lagsFromFetches(model: Model): Generator<TopicLag> {
-  const withChangingLag = positionsOf(model).filter(({ behind }) => behind?.first?.time !== behind?.last?.time);
+  const withChangingLag = positionsOf(model).filter(({ fetchLag: behind }) => behind?.first?.time !== behind?.last?.time);
   const positionsPerTopicAndClient = groupByFieldsWithin(
     withChangingLag,
     ({ topic }) => topic,
@@ -111,15 +114,18 @@ function splitByProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosit
 
 /** Whether a connection still got records after the next one had begun to fetch. */
 function overlapInTime(positions: readonly FetchPosition[]): boolean {
-  return positions.some(({ behind }, index) => {
+  return positions.some(({ fetchLag: behind }, index) => {
     const next = positions[index + 1];
-    return next !== undefined && behind !== null && elapsed(next.request.sentAt, behind.seen) > 0;
+    return next !== undefined && behind !== null && elapsed(next.request.sentAt, behind.lastSeenAt) > 0;
   });
 }
 
 /** The time from the first Fetch to the last response with records. */
 function readingMillisOf(positions: readonly FetchPosition[]): number {
-  const spans = positions.map(({ request, behind }) => ({ first: request.sentAt, last: behind?.seen ?? request.answeredAt }));
+  const spans = positions.map(({ request, fetchLag: behind }) => ({
+    first: request.sentAt,
+    last: behind?.lastSeenAt ?? request.answeredAt,
+  }));
   const { first, last } = spanOf(spans);
   return elapsed(first, last);
 }
@@ -142,11 +148,11 @@ function lagOfConsumer(positions: NonEmpty<FetchPosition>): PartitionLag {
     const unreadRecords = Math.max(0, logEndAt(log, time) - maxOf(positions, ({ deliveredTo }) => deliveredTo));
     return Math.min(lastLag, unreadRecords);
   };
-  return { log, measurements, sources: positions.map(({ behind }) => behind), since: 0, at };
+  return { log, measurements, sources: positions.map(({ fetchLag: behind }) => behind), since: 0, at };
 }
 
 /** The lag at each response with records. If the first response was empty, the lag was 0 at that time. */
-function lagAtFetches({ request, behind }: FetchPosition): Point[] {
+function lagAtFetches({ request, fetchLag: behind }: FetchPosition): Point[] {
   const points = behind?.samples() ?? [];
   const firstResponseAt = secondsOf(request.answeredAt);
   const wasFirstResponseEmpty = isNonEmpty(points) && firstResponseAt < points[0].time;

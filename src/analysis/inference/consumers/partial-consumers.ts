@@ -8,9 +8,9 @@ import type { Flow, Partition, Topic } from '../../entities/topics.ts';
 import type { Fetcher } from '../../model/fetchers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
-import { hasDropped } from '../blind-spots.ts';
+import { hasDroppedAtLimit } from '../blind-spots.ts';
 import { isCapturedAtServer, wouldShowAllBrokers } from '../capture-point.ts';
-import { wouldShow } from '../coverage.ts';
+import { wouldShowTraffic } from '../coverage.ts';
 import { groupsOfFlow } from './consumer-groups.ts';
 
 /** A consumer that has just started may not have found the offsets of all its partitions yet. */
@@ -55,7 +55,7 @@ function findPartialConsumers(model: Model, topic: Topic): Map<Client, PartialCo
 function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partition>): Partition[] {
   const { topic, first, request: lastFetch } = flow;
   const activeSeconds = secondsOf(lastFetch.answeredAt) - secondsOf(first);
-  if (fetched.size === 0 || activeSeconds < STARTUP_SECONDS || hasDropped(model, 'positions')) return [];
+  if (fetched.size === 0 || activeSeconds < STARTUP_SECONDS || hasDroppedAtLimit(model, 'positions')) return [];
 
   const fetchers = fetchersByClient(model).get(lastFetch.client) ?? [];
   const fetchersByBroker = groupBy(fetchers, ({ latest }) => brokerAt(model, latest.request.server));
@@ -77,11 +77,11 @@ function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partit
 
 /** Whether a captured message on a connection would name the partition, if the client fetched it there. */
 function wouldNamePartition(model: Model, flow: Flow, { latest, reusesSessions }: Fetcher, partition: Partition): boolean {
-  if (!wouldShow(model, latest.request, flow.first, flow.request.answeredAt)) return false;
+  if (!wouldShowTraffic(model, latest.request, flow.first, flow.request.answeredAt)) return false;
   if (!reusesSessions) return true;
 
   // After the first Fetch of a session, messages name only the partitions that have changed (KIP-227).
-  const hasTcpHandshake = (connectionOf(model, latest.request)?.attempts ?? 0) > 0;
+  const hasTcpHandshake = (connectionOf(model, latest.request)?.synCount ?? 0) > 0;
   return hasTcpHandshake || hasCertainlyGrown(partition, secondsOf(flow.first), secondsOf(flow.request.answeredAt) - STARTUP_SECONDS);
 }
 

@@ -3,11 +3,11 @@ import type { Client } from '../../../request/request-info.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isMemberOf, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
-import { type FetchPosition, positionsOf, type Reading } from '../../entities/positions.ts';
+import { type FetchPosition, type PartitionRead, positionsOf } from '../../entities/positions.ts';
 import type { Partition } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
-import { MOST_LISTED } from '../../model/small-index.ts';
+import { MAX_SCANNED_ITEMS } from '../../model/small-index.ts';
 
 // Finds the consumers of a partition. A consumer is a group member or a connection: groups are known by their commits, and connections by
 // their fetches. A Fetch names no group, so only the client (its id and host) relates the two.
@@ -21,7 +21,7 @@ const positionsOfClientIn = createLookup(positionsByPartition, ({ request }) => 
 const offsetsOfGroupIn = createLookup(offsetsByPartition, ({ group }) => group);
 
 /** The fetch positions in a partition of all connections with the same client id and host. */
-export function positionsOfConsumer(model: Model, { request, partition }: Reading): readonly FetchPosition[] {
+export function positionsOfConsumer(model: Model, { request, partition }: PartitionRead): readonly FetchPosition[] {
   return positionsOfClientIn(model, partition, request.client);
 }
 
@@ -30,7 +30,7 @@ export function positionsOfGroup(model: Model, offset: CommittedOffset): FetchPo
   const { group, partition } = offset;
   let candidates: readonly FetchPosition[] = positionsByPartition(model).get(partition) ?? [];
 
-  if (candidates.length > MOST_LISTED) {
+  if (candidates.length > MAX_SCANNED_ITEMS) {
     const clients = groupClients(model).byGroup.get(group) ?? [];
     if (clients.length < candidates.length) candidates = clients.flatMap(({ client }) => positionsOfClientIn(model, partition, client));
   }
@@ -38,17 +38,17 @@ export function positionsOfGroup(model: Model, offset: CommittedOffset): FetchPo
 }
 
 /** The committed offsets of the groups that a connection may fetch for. There are several if applications on its host share a client id. */
-export function committedOffsetsOfConsumer(model: Model, { request: { client }, partition }: Reading): CommittedOffset[] {
+export function committedOffsetsOfConsumer(model: Model, { request: { client }, partition }: PartitionRead): CommittedOffset[] {
   let candidates: readonly CommittedOffset[] = offsetsByPartition(model).get(partition) ?? [];
 
-  if (candidates.length > MOST_LISTED) {
+  if (candidates.length > MAX_SCANNED_ITEMS) {
     const groups = groupClients(model).byClient.get(client) ?? [];
     if (groups.length < candidates.length) candidates = groups.flatMap(({ group }) => offsetsOfGroupIn(model, partition, group));
   }
   return candidates.filter((offset) => mayFetchFor(model, client, offset));
 }
 
-function mayFetchFor(model: Model, client: Client, { group, committer }: CommittedOffset): boolean {
+function mayFetchFor(model: Model, client: Client, { group, lastCommit: committer }: CommittedOffset): boolean {
   return committer?.client === client || isMemberOf(model, client, group);
 }
 
@@ -58,13 +58,13 @@ const groupClients = memoized((model) => {
   const add = (group: Group, client: Client) => pairs.set(`${client.serial} ${group.serial}`, { group, client });
 
   for (const { group, members } of memberships(model).values()) {
-    for (const { request, lastRequest } of members) {
+    for (const { firstRequest: request, lastRequest } of members) {
       add(group, request.client);
       // A static member may have moved to another host.
       add(group, lastRequest.client);
     }
   }
-  for (const { group, committer } of committedOffsetsOf(model)) {
+  for (const { group, lastCommit: committer } of committedOffsetsOf(model)) {
     if (committer !== null) add(group, committer.client);
   }
 
@@ -94,7 +94,7 @@ function createLookup<Item, Key>(byPartition: (model: Model) => ReadonlyMap<Part
   const indexes = memoized(() => new Map<Partition, Map<Key, readonly Item[]>>());
   return (model: Model, partition: Partition, key: Key): readonly Item[] => {
     const items = byPartition(model).get(partition) ?? [];
-    if (items.length <= MOST_LISTED) return items.filter((item) => keyOf(item) === key);
+    if (items.length <= MAX_SCANNED_ITEMS) return items.filter((item) => keyOf(item) === key);
     return getOrCreate(indexes(model), partition, () => groupBy(items, keyOf)).get(key) ?? [];
   };
 }

@@ -2,7 +2,7 @@ import { type CommittedOffset, firstUncommittedOffset } from '../../entities/off
 import type { Topic } from '../../entities/topics.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
-import { MIN_STALL_SECONDS, type Pause } from '../../model/offsets.ts';
+import { type CommitPause, MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { completeUntil, confirmedUntil, wouldShowRequests } from './commit-coverage.ts';
 import { lengthOf, MIN_INTERVALS, middleOf, movedAt, type SecondsSpan, STALL_FACTOR } from './commit-rhythm.ts';
@@ -29,7 +29,7 @@ export interface PartitionStall extends SecondsSpan {
   /** A member outside the capture may have taken over. */
   readonly isUnconfirmed?: boolean;
   /** Set if the state is `resumed`. */
-  readonly pause?: Pause;
+  readonly pause?: CommitPause;
 }
 
 export interface StalledGroup {
@@ -53,7 +53,7 @@ export interface StalledConsumer {
 
 /** The part of a past pause in which records were waiting and the capture would have shown a commit. */
 interface PastWait extends SecondsSpan {
-  readonly pause: Pause;
+  readonly pause: CommitPause;
   /** Also includes the time in which the capture would not have shown a commit. */
   readonly wholeSpan: SecondsSpan;
 }
@@ -107,7 +107,7 @@ function abandonedSpan(model: Model, offset: CommittedOffset, consumer: StalledC
   const hasRebalanced = !group.isEmpty && group.rebalancedAt > lastRequestTime(offset, owner);
   if (hasRebalanced || !isAbsent(model, offset, owner)) return null;
 
-  const wait = currentWait(offset, { from: idleSince(offset, consumer), to: secondsAt(offset.log?.highWatermark.seen) });
+  const wait = currentWait(offset, { from: idleSince(offset, consumer), to: secondsAt(offset.log?.highWatermark.lastSeenAt) });
   if (wait === null || isGroupFetching(model, offset, wait)) return null;
 
   // A Fetch names no group, so a consumer of an unknown group that started after the last commit may have replaced the member.
@@ -121,7 +121,7 @@ function abandonedSpan(model: Model, offset: CommittedOffset, consumer: StalledC
 
 /** Whether the consumer has left or has stopped sending requests, and the capture would show further ones. */
 function isAbsent(model: Model, offset: CommittedOffset, owner: Member | null): boolean {
-  const silentSeconds = secondsAt(offset.log?.highWatermark.seen) - lastRequestTime(offset, owner);
+  const silentSeconds = secondsAt(offset.log?.highWatermark.lastSeenAt) - lastRequestTime(offset, owner);
   return (hasLeft(owner) || silentSeconds >= MIN_STALL_SECONDS) && wouldShowRequests(model, offset, owner);
 }
 
@@ -129,7 +129,7 @@ function hasLeft(owner: Member | null): boolean {
   return owner?.end?.how === 'left';
 }
 
-function lastRequestTime({ committer }: CommittedOffset, owner: Member | null): number {
+function lastRequestTime({ lastCommit: committer }: CommittedOffset, owner: Member | null): number {
   const lastRequest = owner?.lastRequest ?? committer;
   return secondsAt(lastRequest?.answeredAt);
 }

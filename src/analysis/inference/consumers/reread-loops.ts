@@ -107,7 +107,7 @@ function hasMovedOn(model: Model, loop: ConnectionReread, committedOffset: Commi
 
   return positionsOfConsumer(model, position).some((other) => {
     const isSameOrLaterConnection = other === position || isAfter(other.request.sentAt, last);
-    const lastRecordsAt = other.behind?.seen ?? null;
+    const lastRecordsAt = other.fetchLag?.lastSeenAt ?? null;
     return isSameOrLaterConnection && elapsed(last, lastRecordsAt) > maxRetryGapMillis(loop);
   });
 }
@@ -133,7 +133,7 @@ function* restartLoops(model: Model): Generator<RereadLoop> {
 
 /** Each list has the connections that began at the same offset of one partition, and got records. */
 function repeatedStarts(model: Model): NonEmpty<FetchPosition>[] {
-  const positionsWithRecords = positionsOf(model).filter(({ behind, firstOffset }) => behind !== null && firstOffset >= 0);
+  const positionsWithRecords = positionsOf(model).filter(({ fetchLag: behind, firstOffset }) => behind !== null && firstOffset >= 0);
   const hasEnoughStarts = (positions: readonly FetchPosition[]) => positions.length >= MIN_STARTS;
 
   return [...groupBy(positionsWithRecords, ({ topic }) => topic).values()]
@@ -148,7 +148,7 @@ function restartLoopOf(model: Model, committedOffset: CommittedOffset, starts: N
   if (count < MIN_STARTS) return null;
   if (count < MIN_READS && !advancedOnlyElsewhere(model, committedOffset, span)) return null;
 
-  const { group, committed, committer, log } = committedOffset;
+  const { group, committed, lastCommit: committer, log } = committedOffset;
   const position = starts.at(-1) ?? starts[0];
   const offset = position.firstOffset;
   const isOver = committed.value !== offset;

@@ -10,7 +10,7 @@ import type { Topic } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Participant } from '../../model/participants.ts';
 import { secondsOf } from '../../model/series.ts';
-import { hasDropped } from '../blind-spots.ts';
+import { hasDroppedAtLimit } from '../blind-spots.ts';
 import { isCapturedAtServer } from '../capture-point.ts';
 
 // Decides whether a group has stopped consuming a topic. That needs the subscriptions of all its members, also of those outside the
@@ -41,7 +41,7 @@ export function isUnsubscribed(model: Model, offsets: readonly CommittedOffset[]
   return !offsets.some((offset) => wasCommittedAfter(offset, subscriptions.since));
 }
 
-function wasCommittedAfter({ committed, committer }: CommittedOffset, time: PacketPosition): boolean {
+function wasCommittedAfter({ committed, lastCommit: committer }: CommittedOffset, time: PacketPosition): boolean {
   if (committer !== null && elapsed(time, committer.sentAt) > 0) return true;
 
   // An OffsetFetch may reveal a commit that the capture lacks.
@@ -52,7 +52,7 @@ function wasCommittedAfter({ committed, committer }: CommittedOffset, time: Pack
 /** Whether the capture shows all present members of a group. One taken on a client's host may have only those on that host. */
 export function showsAllMembers(model: Model, group: Group): boolean {
   if (currentDescription(model, group) !== undefined) return true;
-  if (hasDropped(model, 'members')) return false;
+  if (hasDroppedAtLimit(model, 'members')) return false;
 
   // The leader's list also has the members whose own requests were not captured. Their `member` is undefined.
   const listedMembers = membersListedToLeader(model, group);

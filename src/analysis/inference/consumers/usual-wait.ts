@@ -1,7 +1,7 @@
 import { maxOf, sumOf } from '../../../base/collections.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
-import type { Gauge } from '../../model/series.ts';
-import { type Interval, longestUnchangedSeconds, MIN_PAUSE_SECONDS, secondsIn } from '../../model/thinning.ts';
+import type { Gauge } from '../../model/gauge.ts';
+import { type GaugeInterval, longestUnchangedSeconds, MIN_PAUSE_SECONDS, secondsIn } from '../../model/thinning.ts';
 import { MIN_INTERVALS, movedAt, type SecondsSpan, STALL_FACTOR } from './commit-rhythm.ts';
 import { waitingSince } from './waiting-records.ts';
 
@@ -22,13 +22,13 @@ const PROMPT_SHARE = 1 / 3;
 
 /** The longest time that records waited for a commit in one interval of the committed offset. */
 interface CommitWait {
-  readonly interval: Interval;
+  readonly interval: GaugeInterval;
   readonly seconds: number;
 }
 
 /** The bounds of a {@link CommitWait}. They are equal unless points were dropped. */
 interface WaitBounds {
-  readonly interval: Interval;
+  readonly interval: GaugeInterval;
   readonly minSeconds: number;
   readonly maxSeconds: number;
 }
@@ -61,7 +61,7 @@ export function longestUsualWait(offset: CommittedOffset, excludedSpan?: Seconds
   return mayHideUsualWaits ? Math.max(longestSeconds, MIN_PAUSE_SECONDS) : longestSeconds;
 }
 
-function boundsOfWait(interval: Interval, logEnd: Gauge | undefined): WaitBounds {
+function boundsOfWait(interval: GaugeInterval, logEnd: Gauge | undefined): WaitBounds {
   const { from, to, dropped } = interval;
   if (dropped !== null) {
     // The longest time without a commit may have coincided with the longest time without a write.
@@ -83,7 +83,7 @@ function boundsOfWait(interval: Interval, logEnd: Gauge | undefined): WaitBounds
  * wait for as long as the log is idle. Both series keep exact points on a common time grid, so they can be compared despite dropped points.
  */
 function catchesUpPromptly({ committed, log }: CommittedOffset): boolean {
-  const hasPause = (interval: Interval) => longestUnchangedSeconds(interval) >= MIN_PAUSE_SECONDS;
+  const hasPause = (interval: GaugeInterval) => longestUnchangedSeconds(interval) >= MIN_PAUSE_SECONDS;
   const commitPauses = committed.intervals().filter(hasPause);
   if (commitPauses.length < MIN_INTERVALS) return false;
 
@@ -135,12 +135,12 @@ function isRepeated({ seconds }: CommitWait, index: number, waits: readonly Comm
   return sumOf(similarWaits, occurrencesOf) >= MIN_INTERVALS;
 }
 
-function isMostlyPaused(interval: Interval): boolean {
+function isMostlyPaused(interval: GaugeInterval): boolean {
   return interval.dropped === null || interval.dropped.pausedSeconds > secondsIn(interval) / 2;
 }
 
 /** An interval with dropped points is never excluded, because it contains other waits too. */
-function isExcluded({ from, to, dropped }: Interval, excludedSpan: SecondsSpan | undefined): boolean {
+function isExcluded({ from, to, dropped }: GaugeInterval, excludedSpan: SecondsSpan | undefined): boolean {
   if (excludedSpan === undefined || dropped !== null) return false;
   return from.time < excludedSpan.to && to.time > excludedSpan.from;
 }

@@ -1,6 +1,7 @@
 import { type CommittedOffset, knownSince } from '../../entities/offsets.ts';
+import type { Gauge } from '../../model/gauge.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
-import { type Gauge, secondsOf } from '../../model/series.ts';
+import { secondsOf } from '../../model/series.ts';
 import { errorIn } from '../../model/thinning.ts';
 import { lengthOf, type SecondsSpan } from './commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from './consumers.ts';

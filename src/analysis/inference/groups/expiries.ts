@@ -6,7 +6,7 @@ import { membersOf } from '../../entities/memberships.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { wouldShow } from '../coverage.ts';
+import { wouldShowTraffic } from '../coverage.ts';
 import { type Rebalance, rebalancesOf } from './rebalances.ts';
 import { sessionTimeoutOf, shortestSessionMillis } from './timeouts.ts';
 
@@ -107,7 +107,7 @@ function firstRebalanceAfterTimeout(model: Model, member: Member, latestFirst: r
     const earliestPossible = firstAfterSilenceOf(shortestSessionMillis(model, member));
     if (earliestPossible !== undefined && !hasJoinOrLeave(earliestPossible)) return earliestPossible;
   }
-  return firstAfterSilenceOf(member.sessionTimeoutMillis);
+  return firstAfterSilenceOf(member.assumedSessionTimeoutMillis);
 }
 
 function hasJoinOrLeave({ left, participants }: Rebalance): boolean {
@@ -152,6 +152,6 @@ function certainExpiries(model: Model, rebalance: Rebalance, expiries: readonly 
   const remainingIds = new Set(rebalance.participants.map(({ memberId }) => memberId));
   return expiries.filter(({ member: { id, lastRequest, hasLostCoordinator } }) => {
     const hasSameCoordinator = !hasLostCoordinator && brokerAt(model, lastRequest.server) === brokerAt(model, rebalance.server);
-    return hasSameCoordinator && !remainingIds.has(id) && wouldShow(model, lastRequest, lastRequest.answeredAt, rebalance.first);
+    return hasSameCoordinator && !remainingIds.has(id) && wouldShowTraffic(model, lastRequest, lastRequest.answeredAt, rebalance.first);
   });
 }

@@ -18,7 +18,7 @@ export interface PollGap {
 }
 
 /** The times until `end` from when the member last got records, and from when it got its partitions, as far as they are known. */
-export function pollGapsUntil({ fetchedAt, assignment, request: firstRequest, isNew }: Member, end: PacketPosition): PollGap[] {
+export function pollGapsUntil({ fetchedAt, assignment, firstRequest, isNew }: Member, end: PacketPosition): PollGap[] {
   const gaps: PollGap[] = [];
   if (fetchedAt !== null) {
     const belongsToPreviousMembership = isNew && isAfter(firstRequest.sentAt, fetchedAt);
@@ -58,7 +58,7 @@ export function pollIntervalOf(model: Model, member: Member, { gaps, hasStatedRe
   const source = timeoutSourceOf(model, member);
   if (source === undefined) return null;
 
-  const { pollIntervalMillis: rebalanceTimeoutMillis, sessionTimeoutMillis, lastRequest } = source;
+  const { assumedPollIntervalMillis: rebalanceTimeoutMillis, assumedSessionTimeoutMillis: sessionTimeoutMillis, lastRequest } = source;
   const isPollInterval = sendsPollInterval(model, lastRequest.client);
   if (isPollInterval !== null) return isPollInterval ? rebalanceTimeoutMillis : null;
 

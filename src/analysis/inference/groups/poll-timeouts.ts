@@ -138,7 +138,7 @@ function wasGroupIdle(model: Model, offsets: readonly CommittedOffset[], { membe
   if (offsetsWithKnownLag.length === 0 || hasLagAt(secondsOf(request.sentAt))) return false;
 
   // If the consumer was back soon, the records that it then found count too: most of them were written before it left.
-  const rejoinedAt = successorOf(model, member)?.request.answeredAt;
+  const rejoinedAt = successorOf(model, member)?.firstRequest.answeredAt;
   const isBackSoon = rejoinedAt !== undefined && gap?.since === 'fetch' && elapsed(request.sentAt, rejoinedAt) < gap.millis / 2;
   if (!isBackSoon) return true;
   return !hasLagAt(secondsOf(rejoinedAt) + POLL_TOLERANCE_MILLIS / 1000);

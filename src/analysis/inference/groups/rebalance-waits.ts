@@ -10,7 +10,7 @@ import type { Partition } from '../../entities/topics.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { isCapturedAtServer } from '../capture-point.ts';
-import { wouldShow } from '../coverage.ts';
+import { wouldShowTraffic } from '../coverage.ts';
 import { type Expiry, expiriesOf } from './expiries.ts';
 import { type Rebalance, rebalancesOf } from './rebalances.ts';
 
@@ -93,7 +93,7 @@ function waitForJoins(model: Model, rebalance: Rebalance): RebalanceWait | null 
 function waitForCoordinator(model: Model, rebalance: Rebalance): RebalanceWait | null {
   const { server, first, joinedAt, participants } = rebalance;
   const joins = participants.flatMap(({ join }) => join ?? []);
-  const wouldShowResponses = joins.every((join) => wouldShow(model, join, join.sentAt, joinedAt));
+  const wouldShowResponses = joins.every((join) => wouldShowTraffic(model, join, join.sentAt, joinedAt));
   if (joins.length === 0 || !wouldShowResponses) return null;
 
   // Each member that joins an empty group extends the initial delay, so only the time after the last join counts.
@@ -103,7 +103,7 @@ function waitForCoordinator(model: Model, rebalance: Rebalance): RebalanceWait |
   if (!hasOldMember) return { ...wait, reason: 'only-new-members' };
 
   // A capture at the coordinator lacks only the members that fell silent before it began.
-  const sessionMillis = maxOf(participants, ({ member }) => member?.sessionTimeoutMillis ?? 0);
+  const sessionMillis = maxOf(participants, ({ member }) => member?.assumedSessionTimeoutMillis ?? 0);
   const mayLackMember = !isCapturedAtServer(model, server) || elapsed(model.capture.start, first) < sessionMillis;
   return { ...wait, reason: mayLackMember ? 'unseen-member' : 'coordinator' };
 }

@@ -4,7 +4,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { isGone } from '../../entities/memberships.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
-import { wouldShow } from '../coverage.ts';
+import { wouldShowTraffic } from '../coverage.ts';
 
 // A consumer that joins its group again becomes a new member. This file works out which members were the same consumer.
 
@@ -40,10 +40,14 @@ export function rejoinChainsOf(model: Model, members: readonly Member[]): Rejoin
     }
 
     const predecessor = takePredecessor(endedMembers, member);
-    if (predecessor === undefined || elapsed(predecessor.request.sentAt, at) > CYCLE_MILLIS) continue;
+    if (predecessor === undefined || elapsed(predecessor.firstRequest.sentAt, at) > CYCLE_MILLIS) continue;
 
     const chain = chainsByLastMember.get(predecessor) ?? [];
-    chain.push({ before: predecessor, after: member, isSameProcess: finalRequestOf(predecessor).endpoint === member.request.endpoint });
+    chain.push({
+      before: predecessor,
+      after: member,
+      isSameProcess: finalRequestOf(predecessor).endpoint === member.firstRequest.endpoint,
+    });
     chainsByLastMember.delete(predecessor);
     chainsByLastMember.set(member, chain);
   }
@@ -57,7 +61,7 @@ function eventsOf(model: Model, members: readonly Member[]): MemberEvent[] {
   const admittedMembers = members.filter(({ generation, isNew }) => generation > 0 || !isNew);
 
   for (const member of admittedMembers) {
-    if (member.isNew) events.push({ kind: 'join', member, at: member.request.sentAt });
+    if (member.isNew) events.push({ kind: 'join', member, at: member.firstRequest.sentAt });
   }
   for (const member of admittedMembers) {
     if (isCertainlyGone(model, member)) events.push({ kind: 'end', member, at: finalRequestOf(member).sentAt });
@@ -69,7 +73,7 @@ function isCertainlyGone(model: Model, member: Member): boolean {
   if (member.end !== null) return true;
 
   // Silence counts only if the capture would have shown further requests.
-  return isGone(model, member) && wouldShow(model, member.lastRequest, member.lastRequest.answeredAt, model.capture.end);
+  return isGone(model, member) && wouldShowTraffic(model, member.lastRequest, member.lastRequest.answeredAt, model.capture.end);
 }
 
 /**
@@ -77,7 +81,7 @@ function isCertainlyGone(model: Model, member: Member): boolean {
  * for each consumer instead of one long chain.
  */
 function takePredecessor(endedMembers: Member[], newMember: Member): Member | undefined {
-  const index = endedMembers.findLastIndex(({ request }) => request.client === newMember.request.client);
+  const index = endedMembers.findLastIndex(({ firstRequest: request }) => request.client === newMember.firstRequest.client);
   return index === -1 ? endedMembers.pop() : endedMembers.splice(index, 1)[0];
 }
 

@@ -41,7 +41,7 @@ export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => bo
 }
 
 function loopsOf(model: Model, membership: Membership): RejoinLoop[] {
-  const chains = groupByFields(membership.members, ({ request }) => request.client.host)
+  const chains = groupByFields(membership.members, ({ firstRequest: request }) => request.client.host)
     .flatMap((hostMembers) => rejoinChainsOf(model, hostMembers))
     .filter((chain) => countMemberships(chain) >= MIN_MEMBERSHIPS)
     .sort((one, other) => other.length - one.length);
@@ -94,7 +94,9 @@ interface IndexedJoin {
 function indexJoins(members: readonly Member[]): IndexedJoin[] {
   const joins: IndexedJoin[] = [];
   let activeUntil: PacketPosition | null = null;
-  for (const { request, lastRequest } of members.toSorted((one, other) => compareTimes(one.request.sentAt, other.request.sentAt))) {
+  for (const { firstRequest: request, lastRequest } of members.toSorted((one, other) =>
+    compareTimes(one.firstRequest.sentAt, other.firstRequest.sentAt),
+  )) {
     if (activeUntil === null || !isAfter(activeUntil, lastRequest.answeredAt)) activeUntil = lastRequest.answeredAt;
     joins.push({ joinedAt: request.sentAt, activeUntil });
   }
@@ -103,14 +105,14 @@ function indexJoins(members: readonly Member[]): IndexedJoin[] {
 
 /** Whether some member joined earlier than the old member of a rejoin, and was still active when the new one joined. */
 function hasStayingMember(joins: readonly IndexedJoin[], { before, after }: Rejoin): boolean {
-  const previousJoin = lastWhere(joins, ({ joinedAt }) => isAfter(before.request.sentAt, joinedAt));
-  return previousJoin !== undefined && isAfter(previousJoin.activeUntil, after.request.sentAt);
+  const previousJoin = lastWhere(joins, ({ joinedAt }) => isAfter(before.firstRequest.sentAt, joinedAt));
+  return previousJoin !== undefined && isAfter(previousJoin.activeUntil, after.firstRequest.sentAt);
 }
 
 /** Whether the consumers committed all records that existed when they joined. */
 function hasCommittedAllRecords(offsets: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean {
   // The period includes the next member, whose OffsetFetch reveals a commit that the capture missed.
-  const period = spanOf(rejoins.map(({ before, after }) => ({ first: before.request.sentAt, last: after.lastRequest.answeredAt })));
+  const period = spanOf(rejoins.map(({ before, after }) => ({ first: before.firstRequest.sentAt, last: after.lastRequest.answeredAt })));
 
   return offsets.every(({ log, committed }) => {
     const initialLogEnd = log?.highWatermark.at(secondsOf(period.first)) ?? 0;
@@ -124,8 +126,8 @@ function isNextRunOfJob({ before, after, isSameProcess }: Rejoin, commitsAllReco
   if (isSameProcess) return false;
 
   const endedAt = finalRequestOf(before).answeredAt;
-  const presentMillis = elapsed(before.request.sentAt, endedAt);
-  const awayMillis = elapsed(endedAt, after.request.sentAt);
+  const presentMillis = elapsed(before.firstRequest.sentAt, endedAt);
+  const awayMillis = elapsed(endedAt, after.firstRequest.sentAt);
 
   // If the offsets are unknown, a clean leave and a long absence suggest that the work was done.
   const seemsFinished = before.end?.how === 'left' && awayMillis > presentMillis;

@@ -5,7 +5,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { wouldShow } from '../coverage.ts';
+import { wouldShowTraffic } from '../coverage.ts';
 import { sessionTimeoutOf, shortestSessionMillis, successorOf, type Timeout } from './timeouts.ts';
 
 /** What a consumer gets for requests that it sends under a membership that has ended. */
@@ -32,7 +32,7 @@ export function removalOf(model: Model, member: Member): Removal | null {
   const millis = elapsed(first, last);
   const timeout = sessionTimeoutOf(model, member);
   const isExpired = millis >= (timeout?.millis ?? shortestSessionMillis(model, member));
-  if (!isExpired || !wouldShow(model, request, first, last)) return null;
+  if (!isExpired || !wouldShowTraffic(model, request, first, last)) return null;
 
   return { member, ...silence, millis, timeout, wasAlreadyRemoved: isRemovedAt(member, first) };
 }
@@ -50,7 +50,7 @@ function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'request
   if (!isInGroup || hasLostCoordinator) return null;
 
   // librdkafka notices by itself that its session has timed out, and joins as a new member (`rd_kafka_cgrp_session_timeout_check`).
-  const rejoin = successorOf(model, member)?.request;
+  const rejoin = successorOf(model, member)?.firstRequest;
   return rejoin ? { first: lastRequest.answeredAt, last: rejoin.sentAt, request: rejoin } : null;
 }
 

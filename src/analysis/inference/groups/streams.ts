@@ -5,7 +5,7 @@ import { elapsed } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Subtopology } from '../../model/groups.ts';
-import type { Member, Status } from '../../model/members.ts';
+import type { Member, StreamsStatus } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 /** A new application gets some statuses until its internal topics exist, which takes one or two heartbeats of 5 s. */
@@ -13,7 +13,7 @@ const STARTUP_MILLIS = 12_000;
 const startupStatuses = new Set(['MISSING_INTERNAL_TOPICS', 'ASSIGNMENT_DELAYED']);
 
 /** The statuses that a member of a Streams group still had at its last heartbeat, except those of a normal start. */
-export function lastingStatuses({ statuses, lastRequest }: Member): Status[] {
+export function lastingStatuses({ statuses, lastRequest }: Member): StreamsStatus[] {
   return statuses.filter(
     ({ name, since }) => !startupStatuses.has(name) || elapsed(since.answeredAt, lastRequest.answeredAt) > STARTUP_MILLIS,
   );

@@ -34,7 +34,7 @@ export interface Timeout {
 const timeoutSourcesByGroup = memoized((model) => {
   const entries = Array.from(memberships(model).values(), ({ group, members }) => {
     const sources = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
-    return [group, { first: sources[0], byClient: groupBy(sources, ({ request }) => request.client) }] as const;
+    return [group, { first: sources[0], byClient: groupBy(sources, ({ firstRequest: request }) => request.client) }] as const;
   });
   return new Map(entries);
 });
@@ -52,7 +52,7 @@ export function timeoutSourceOf(model: Model, member: Member): Member | undefine
 export function sessionTimeoutOf(model: Model, member: Member): Timeout | null {
   const source = timeoutSourceOf(model, member);
   if (source?.protocol !== 'classic' || !mayBeClassic(member)) return null;
-  return { millis: source.sessionTimeoutMillis, isOwn: source.lastRequest.client === member.lastRequest.client };
+  return { millis: source.assumedSessionTimeoutMillis, isOwn: source.lastRequest.client === member.lastRequest.client };
 }
 
 /** The protocol is unknown if the capture has only the member's commits. */
@@ -129,11 +129,11 @@ const joinsByConnection = memoized((model) => {
 /** The next membership on the same connection, which shows that the process kept running. */
 export function successorOf(model: Model, member: Member): Member | undefined {
   const request = finalRequestOf(member);
-  const latestFirst = joinsByConnection(model).get(connectionKey({ groupId: member.groupId, request })) ?? [];
+  const latestFirst = joinsByConnection(model).get(connectionKey({ groupId: member.groupId, firstRequest: request })) ?? [];
   // This is a binary search. The list is reversed, so its last match is the earliest in time.
-  return lastWhere(latestFirst, (each) => isAfter(each.request.sentAt, request.sentAt));
+  return lastWhere(latestFirst, (each) => isAfter(each.firstRequest.sentAt, request.sentAt));
 }
 
-function connectionKey({ groupId, request }: Pick<Member, 'groupId' | 'request'>): string {
+function connectionKey({ groupId, firstRequest: request }: Pick<Member, 'groupId' | 'firstRequest'>): string {
   return `${request.endpoint} ${request.server} ${groupId}`;
 }

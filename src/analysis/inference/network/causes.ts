@@ -1,6 +1,6 @@
 import { type Episode, FULL_SIZE_BYTES, STALL_MILLIS, type StallEvidence } from '../../../pipeline/tcp/connection-facts.ts';
 import { elapsed } from '../../../request/instants.ts';
-import { bothWays, type Path } from './paths.ts';
+import { bothWays, type NetworkPath } from './paths.ts';
 
 // Decides what caused a TCP stall, or an episode (a series of short delays). pipeline/tcp/ only records observations and names no cause.
 //
@@ -28,7 +28,7 @@ export const CAUSES = [
   'send-buffer',
   'congestion-window',
 ] as const;
-export type Cause = (typeof CAUSES)[number];
+export type NetworkCause = (typeof CAUSES)[number];
 
 /**
  * Simultaneous stalls on one path, with their circumstances. The evidence is that of the longest stall, which had most time to collect it.
@@ -51,10 +51,10 @@ export interface StallCase extends StallEvidence {
 export interface Sign {
   /** The observation in words, which is also the title of its test. */
   readonly shows: string;
-  readonly supports?: readonly Cause[];
-  readonly rulesOut?: readonly Cause[];
+  readonly supports?: readonly NetworkCause[];
+  readonly rulesOut?: readonly NetworkCause[];
   readonly inStalls?: (stalls: StallCase) => boolean;
-  readonly inEpisode?: (episode: Episode, path: Path) => boolean;
+  readonly inEpisode?: (episode: Episode, path: NetworkPath) => boolean;
 }
 
 /** One or two losses in a row happen on any lossy path. */
@@ -227,14 +227,14 @@ function exceedsIcmpMtu({ icmpMtu, lostBytes, isIpv6 }: StallCase): boolean {
 export interface Verdict {
   readonly signs: readonly SignName[];
   /** Empty if no sign supports a cause, or if all supported causes are ruled out. */
-  readonly causes: readonly Cause[];
+  readonly causes: readonly NetworkCause[];
 }
 
 export function judgeStalls(stalls: StallCase): Verdict {
   return verdictOf(signsWhere((sign) => sign.inStalls?.(stalls)));
 }
 
-export function judgeEpisode(episode: Episode, path: Path): Verdict {
+export function judgeEpisode(episode: Episode, path: NetworkPath): Verdict {
   return verdictOf(signsWhere((sign) => sign.inEpisode?.(episode, path)));
 }
 
@@ -245,7 +245,7 @@ function signsWhere(isPresent: (sign: Sign) => boolean | undefined): SignName[] 
 /** The causes that one of the signs supports and none rules out. */
 export function verdictOf(names: readonly SignName[]): Verdict {
   const signs = names.map((name): Sign => SIGNS[name]);
-  const isSupported = (cause: Cause) => signs.some(({ supports }) => supports?.includes(cause));
-  const isRuledOut = (cause: Cause) => signs.some(({ rulesOut }) => rulesOut?.includes(cause));
+  const isSupported = (cause: NetworkCause) => signs.some(({ supports }) => supports?.includes(cause));
+  const isRuledOut = (cause: NetworkCause) => signs.some(({ rulesOut }) => rulesOut?.includes(cause));
   return { signs: names, causes: CAUSES.filter((cause) => isSupported(cause) && !isRuledOut(cause)) };
 }

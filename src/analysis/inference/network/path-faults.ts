@@ -6,11 +6,11 @@ import { type Episode, type EpisodeEvent, STALL_MILLIS } from '../../../pipeline
 import { elapsed, inOrder } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { IDLE_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { type Resolved, resolved, type Stall } from '../../entities/connections.ts';
+import { type TcpStall, type WithServerAndHost, withServerAndHost } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { runsOf, type Timed } from '../episodes.ts';
-import { type Cause, judgeEpisode, judgeStalls, type Verdict, verdictOf } from './causes.ts';
-import { type Path, pathKey, paths } from './paths.ts';
+import { runsBetweenPauses, type Timed } from '../episodes.ts';
+import { judgeEpisode, judgeStalls, type NetworkCause, type Verdict, verdictOf } from './causes.ts';
+import { type NetworkPath, pathKey, paths } from './paths.ts';
 import { extent, groupSimultaneous, isExplainedByLoss, longestOf, stallCaseOf } from './stall-cases.ts';
 
 // Groups the TCP stalls and episodes of each path (a client host and a server) into faults, and asks causes.ts for their causes. A stall is
@@ -45,14 +45,14 @@ const MAX_GAP_MILLIS: Record<PathFaultKind, number> = {
 export const faultKinds = Object.keys(MAX_GAP_MILLIS) as PathFaultKind[];
 
 export interface PathEpisode extends Episode {
-  readonly examples: readonly Resolved<EpisodeEvent & { readonly server: string }>[];
+  readonly examples: readonly WithServerAndHost<EpisodeEvent & { readonly server: string }>[];
 }
 
 /** Stalls or episodes with one cause, on the paths of one server or of the same client hosts. */
 export interface PathFault extends Verdict {
   readonly kind: PathFaultKind;
-  readonly paths: NonEmpty<Path>;
-  readonly stalls: readonly Stall[];
+  readonly paths: NonEmpty<NetworkPath>;
+  readonly stalls: readonly TcpStall[];
   readonly episodes: readonly PathEpisode[];
   readonly first: PacketPosition;
   readonly millis: number;
@@ -76,7 +76,7 @@ export function faultsOf(model: Model, ...kinds: PathFault['kind'][]): PathFault
   return pathFaults(model).filter(({ kind }) => kinds.includes(kind));
 }
 
-function faultsOn(model: Model, path: Path): PathFault[] {
+function faultsOn(model: Model, path: NetworkPath): PathFault[] {
   const episodes = path.episodes
     .map((episode): JudgedEpisode => ({ ...episode, verdict: judgeEpisode(episode, path) }))
     .filter(({ verdict }) => verdict.causes.length > 0);
@@ -101,32 +101,32 @@ function faultsOn(model: Model, path: Path): PathFault[] {
 }
 
 /** These stalls show their cause directly, and need no verdict. */
-function* resetAndWindowFaults(path: Path): Generator<PathFault> {
+function* resetAndWindowFaults(path: NetworkPath): Generator<PathFault> {
   for (const stall of path.stalls) {
     if (stall.kind === 'foreign-reset') yield faultOf(stall.idleMillis >= STALL_MILLIS ? 'idle-reset' : 'reset', path, [stall]);
     if (stall.kind === 'zero-window') yield faultOf(stall.sender === 'server' ? 'client-window' : 'server-window', path, [stall]);
   }
 }
 
-function episodeFault(model: Model, path: Path, episode: JudgedEpisode): PathFault {
+function episodeFault(model: Model, path: NetworkPath, episode: JudgedEpisode): PathFault {
   const { kind, first, last, verdict } = episode;
-  const examples = episode.examples.map((example) => resolved(model, { ...example, server: path.server.address }));
+  const examples = episode.examples.map((example) => withServerAndHost(model, { ...example, server: path.server.address }));
   return { kind, ...verdict, paths: [path], stalls: [], episodes: [{ ...episode, examples }], first, millis: elapsed(first, last) };
 }
 
-function faultOf(kind: PathFaultKind, path: Path, stalls: NonEmpty<Stall>, verdict = verdictOf([])): PathFault {
+function faultOf(kind: PathFaultKind, path: NetworkPath, stalls: NonEmpty<TcpStall>, verdict = verdictOf([])): PathFault {
   return { kind, ...verdict, paths: [path], stalls, episodes: [], ...extent(stalls) };
 }
 
 /** The kind of fault if only one cause remains. A host that is down looks like a cut path, and is treated as one. */
-const KINDS: Partial<Record<Cause, PathFaultKind>> = {
+const KINDS: Partial<Record<NetworkCause, PathFaultKind>> = {
   cut: 'cut',
   mtu: 'mtu',
   'idle-timeout': 'idle-drop',
   'accept-queue': 'accept-queue',
 };
 
-function kindOf(causes: readonly Cause[]): PathFaultKind {
+function kindOf(causes: readonly NetworkCause[]): PathFaultKind {
   const [cause, ...otherCauses] = causes.filter((each) => each !== 'host-down');
   if (cause === undefined || otherCauses.length > 0) return 'unacknowledged';
   return KINDS[cause] ?? 'unacknowledged';
@@ -136,7 +136,7 @@ function kindOf(causes: readonly Cause[]): PathFaultKind {
  * Whether a receiver reported a hole, but the capture has no later packets of the connection. The connection may not have stalled at all,
  * and only have stopped being captured.
  */
-export function isUnconfirmed({ kind, retransmissions, millis }: Stall): boolean {
+export function isUnconfirmed({ kind, retransmissions, millis }: TcpStall): boolean {
   return kind === 'unacknowledged' && retransmissions === 0 && millis < STALL_MILLIS;
 }
 
@@ -147,7 +147,7 @@ function mergeFaults(faults: readonly PathFault[], keyOf: (fault: PathFault) => 
     const causes = fault.kind === 'cut' ? null : fault.causes;
     return [fault.kind, causes, fault.episodes[0]?.sender, keyOf(fault)];
   });
-  return groups.flatMap((group) => runsOf(inOrder(group), MAX_GAP_MILLIS[group[0].kind])).map(asOneFault);
+  return groups.flatMap((group) => runsBetweenPauses(inOrder(group), MAX_GAP_MILLIS[group[0].kind])).map(asOneFault);
 }
 
 function asOneFault(faults: NonEmpty<PathFault>): PathFault {
@@ -155,7 +155,7 @@ function asOneFault(faults: NonEmpty<PathFault>): PathFault {
     kind: faults[0].kind,
     signs: [...new Set(faults.flatMap(({ signs }) => signs))],
     causes: faults[0].causes.filter((cause) => faults.every(({ causes }) => causes.includes(cause))),
-    paths: [...new Set(faults.flatMap((fault) => fault.paths))] as NonEmpty<Path>,
+    paths: [...new Set(faults.flatMap((fault) => fault.paths))] as NonEmpty<NetworkPath>,
     stalls: inOrder(faults.flatMap(({ stalls }) => stalls)),
     episodes: faults.flatMap(({ episodes }) => episodes),
     ...extent(faults),
@@ -206,7 +206,7 @@ const blockedPeriodsByPath = memoized((model) => {
 
   const periodsByPath = new Map<string, (Timed & { readonly fault: PathFault })[]>();
   for (const [key, stalls] of groupBy(blockingStalls, pathKey)) {
-    const periods = runsOf(stalls, 0).map((run) => ({ ...extent(run), fault: run[0].fault }));
+    const periods = runsBetweenPauses(stalls, 0).map((run) => ({ ...extent(run), fault: run[0].fault }));
     periodsByPath.set(key, periods);
   }
   return periodsByPath;

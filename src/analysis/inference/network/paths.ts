@@ -4,10 +4,11 @@ import type { DirectionFacts, PathFacts } from '../../../pipeline/tcp/connection
 import { inOrder } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { AtServer, Server } from '../../../request/server.ts';
-import { carriesKafka, isReversed, otherSide, pathFacts, peerHost, resolved, type Stall } from '../../entities/connections.ts';
+import { carriesKafka, isReversed, otherSide, pathFacts, peerHost, type TcpStall, withServerAndHost } from '../../entities/connections.ts';
+import type { Counter } from '../../model/counter.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { PathMeter } from '../../model/network.ts';
-import { type Counter, secondsOf } from '../../model/series.ts';
+import { secondsOf } from '../../model/series.ts';
 import { lacksPureAcks } from '../coverage.ts';
 
 export interface PathDirection extends Omit<DirectionFacts, 'meter'> {
@@ -16,7 +17,7 @@ export interface PathDirection extends Omit<DirectionFacts, 'meter'> {
 }
 
 /** The network between a client host and a server. */
-export interface Path extends Pick<PathFacts, 'connections' | 'resets' | 'taps' | 'episodes'> {
+export interface NetworkPath extends Pick<PathFacts, 'connections' | 'resets' | 'taps' | 'episodes'> {
   readonly host: string;
   /** The server's address and port. All TLS server names at that address share one path. */
   readonly server: Server;
@@ -27,16 +28,16 @@ export interface Path extends Pick<PathFacts, 'connections' | 'resets' | 'taps' 
   readonly toServer: PathDirection;
   readonly toClient: PathDirection;
   /** In order of time. */
-  readonly stalls: readonly Stall[];
+  readonly stalls: readonly TcpStall[];
 }
 
 /** The key of the path between a client, given with or without its port, and a server. */
-export function pathKey({ client, server }: Pick<Stall, 'client' | 'server'>): string {
+export function pathKey({ client, server }: Pick<TcpStall, 'client' | 'server'>): string {
   return `${peerHost({ client })} ${server.address}`;
 }
 
 /** The stalls of connections that may carry Kafka, sorted by time. */
-export const stalls = memoized((model): Stall[] => {
+export const stalls = memoized((model): TcpStall[] => {
   const orientedStalls = model.connections.watched.stalls().flatMap((stall) => {
     if (!isReversed(model, stall)) return stall;
 
@@ -44,25 +45,25 @@ export const stalls = memoized((model): Stall[] => {
     if (stall.kind === 'unanswered') return [];
     return { ...stall, client: stall.server, server: stall.client, sender: otherSide(stall.sender) };
   });
-  return inOrder(orientedStalls.map((stall) => resolved(model, stall)).filter(({ server }) => carriesKafka(model, server)));
+  return inOrder(orientedStalls.map((stall) => withServerAndHost(model, stall)).filter(({ server }) => carriesKafka(model, server)));
 });
 
 /** The paths to servers that may be Kafka brokers, by {@link pathKey}. */
-export const paths = memoized((model): Map<string, Path> => {
+export const paths = memoized((model): Map<string, NetworkPath> => {
   const kafkaPaths = pathFacts(model)
     .map((facts) => (isReversed(model, facts) ? reversed(facts) : facts))
     .map((facts) => (lacksPureAcks(model) ? withoutAcks(facts) : facts))
-    .map((facts) => resolved(model, facts))
+    .map((facts) => withServerAndHost(model, facts))
     .filter(({ server }) => carriesKafka(model, server));
   const stallsByPath = groupBy(stalls(model), pathKey);
 
-  const pathsByKey = new Map<string, Path>();
+  const pathsByKey = new Map<string, NetworkPath>();
   for (const [key, parts] of groupBy(kafkaPaths, pathKey)) pathsByKey.set(key, combinedPath(model, parts, stallsByPath.get(key) ?? []));
   return pathsByKey;
 });
 
 /** The TCP analysis can have several records of one path, for example if it guessed the sides of some connections wrongly. */
-function combinedPath(model: Model, parts: NonEmpty<AtServer<PathFacts>>, pathStalls: readonly Stall[]): Path {
+function combinedPath(model: Model, parts: NonEmpty<AtServer<PathFacts>>, pathStalls: readonly TcpStall[]): NetworkPath {
   const host = peerHost(parts[0]);
   const server = parts[0].server;
   const toServer = combinedDirection(parts.map((part) => part.toServer));
@@ -87,12 +88,12 @@ function combinedPath(model: Model, parts: NonEmpty<AtServer<PathFacts>>, pathSt
 
 const pathsByServer = memoized((model) => groupBy(paths(model).values(), ({ server }) => server));
 
-export function pathsTo(model: Model, server: Server): readonly Path[] {
+export function pathsTo(model: Model, server: Server): readonly NetworkPath[] {
   return pathsByServer(model).get(server) ?? [];
 }
 
 /** The clients of these connections, as far as their requests could be decoded. */
-export function clientsOf({ network }: Model, connections: readonly Pick<Stall, 'stream'>[]): Client[] {
+export function clientsOf({ network }: Model, connections: readonly Pick<TcpStall, 'stream'>[]): Client[] {
   return [...new Set(connections.flatMap(({ stream }) => network.byStream.get(stream)?.client ?? []))];
 }
 
@@ -136,7 +137,7 @@ function combinedDirection(parts: readonly DirectionFacts[]): PathDirection {
 }
 
 /** The sum of a counter over both directions. */
-export function bothWays({ toServer, toClient }: Path, count: 'bytes' | 'segments' | 'lost' | 'spurious' | 'zeroWindows'): number {
+export function bothWays({ toServer, toClient }: NetworkPath, count: 'bytes' | 'segments' | 'lost' | 'spurious' | 'zeroWindows'): number {
   return toServer[count] + toClient[count];
 }
 

@@ -2,11 +2,11 @@ import { groupBy, lastWhere, maxOf, type NonEmpty } from '../../../base/collecti
 import { type Episode, STALL_MILLIS, type StallEvidence } from '../../../pipeline/tcp/connection-facts.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { IDLE_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { peerHost, type Stall } from '../../entities/connections.ts';
+import { peerHost, type TcpStall } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { runsOf, type Timed } from '../episodes.ts';
+import { runsBetweenPauses, type Timed } from '../episodes.ts';
 import type { StallCase } from './causes.ts';
-import { hasDataWithin, type Path, stalls } from './paths.ts';
+import { hasDataWithin, type NetworkPath, stalls } from './paths.ts';
 
 // Collects the circumstances of stalls with unacknowledged data, from which causes.ts decides what caused them.
 
@@ -16,8 +16,8 @@ const MIN_EXPECTED_STALLS = 0.01;
 /** `simultaneousStalls` are on one path, and sorted by time. */
 export function stallCaseOf(
   model: Model,
-  simultaneousStalls: NonEmpty<Stall>,
-  path: Path,
+  simultaneousStalls: NonEmpty<TcpStall>,
+  path: NetworkPath,
   { isLikelyByLoss }: Pick<StallCase, 'isLikelyByLoss'>,
 ): StallCase {
   const span = extent(simultaneousStalls.map(presumedSpan) as NonEmpty<Timed>);
@@ -46,9 +46,9 @@ const activeFailures = memoized((model) => {
 });
 
 /** For each key, the periods that its stalls cover. Stalls that overlap form one period. */
-function periodsBy(sortedStalls: readonly Stall[], keyOf: (stall: Stall) => string): Map<string, Timed[]> {
+function periodsBy(sortedStalls: readonly TcpStall[], keyOf: (stall: TcpStall) => string): Map<string, Timed[]> {
   const periods = new Map<string, Timed[]>();
-  for (const [key, group] of groupBy(sortedStalls, keyOf)) periods.set(key, runsOf(group.map(presumedSpan), 0).map(extent));
+  for (const [key, group] of groupBy(sortedStalls, keyOf)) periods.set(key, runsBetweenPauses(group.map(presumedSpan), 0).map(extent));
   return periods;
 }
 
@@ -59,7 +59,7 @@ function overlapsAny(span: Timed, periods: readonly Timed[]): boolean {
 }
 
 /** Whether an episode of random packet loss is likely to have produced a stall of this length. */
-export function isExplainedByLoss(stall: Stall, episode: Episode): boolean {
+export function isExplainedByLoss(stall: TcpStall, episode: Episode): boolean {
   const isDuringEpisode = elapsed(stall.first, episode.first) < STALL_MILLIS && elapsed(episode.last, stall.first) < STALL_MILLIS;
   if (episode.kind !== 'loss' || !isDuringEpisode) return false;
 
@@ -72,17 +72,17 @@ export function isExplainedByLoss(stall: Stall, episode: Episode): boolean {
 }
 
 /** Groups the stalls that may have overlapped. `stalls` must be sorted by time. */
-export function groupSimultaneous(stalls: readonly Stall[]): NonEmpty<Stall>[] {
+export function groupSimultaneous(stalls: readonly TcpStall[]): NonEmpty<TcpStall>[] {
   const spans = stalls.map((stall) => ({ ...presumedSpan(stall), stall }));
-  return runsOf(spans, STALL_MILLIS).map((run) => run.map(({ stall }) => stall) as NonEmpty<Stall>);
+  return runsBetweenPauses(spans, STALL_MILLIS).map((run) => run.map(({ stall }) => stall) as NonEmpty<TcpStall>);
 }
 
-export function longestOf(stalls: readonly Stall[]): Stall {
+export function longestOf(stalls: readonly TcpStall[]): TcpStall {
   return stalls.reduce((longest, stall) => (stall.millis > longest.millis ? stall : longest));
 }
 
 /** The longest that a stall can have lasted: until its next retransmission was due. */
-function presumedSpan({ first, presumedMillis }: Stall): Timed {
+function presumedSpan({ first, presumedMillis }: TcpStall): Timed {
   return { first, millis: presumedMillis };
 }
 

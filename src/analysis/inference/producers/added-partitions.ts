@@ -1,6 +1,6 @@
 import { groupBy } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
-import type { Operation } from '../../entities/operations.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
 import { historiesOf } from '../../entities/replicas.ts';
 import { logsOf, type Partition, type Topic } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -16,7 +16,7 @@ export function writtenPartitions(model: Model, topic: Topic, first: number, end
 }
 
 /** The partitions that an operation added, and to which a producer has written. */
-export function addedPartitionsInUse(model: Model, operation: Operation): Partition[] {
+export function addedPartitionsInUse(model: Model, operation: AdminOperation): Partition[] {
   if (operation.kind !== 'partitions-added') return [];
 
   const { topic, count, request } = operation;

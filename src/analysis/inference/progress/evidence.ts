@@ -106,7 +106,7 @@ export function hasStopped(model: Model, { group, members }: GroupEvidence): boo
 }
 
 function isMemberAt(model: Model, member: Member, time: number): boolean {
-  if (secondsOf(member.request.sentAt) > time) return false;
+  if (secondsOf(member.firstRequest.sentAt) > time) return false;
   return !isGone(model, member) || secondsOf(member.lastRequest.sentAt) > time;
 }
 

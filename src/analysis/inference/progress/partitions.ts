@@ -1,10 +1,12 @@
 import { groupBy, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import { type CommittedOffset, firstUncommittedOffset } from '../../entities/offsets.ts';
 import type { Partition, PartitionLog } from '../../entities/topics.ts';
+import type { Gauge } from '../../model/gauge.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
-import { type Gauge, type Point, secondsAt } from '../../model/series.ts';
+import { secondsAt } from '../../model/series.ts';
+import type { Point } from '../../model/thinning.ts';
 import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS, ownerOf } from '../consumers/consumers.ts';
 import { type FetchActivity, fetchActivityOf } from './fetch-activity.ts';
@@ -49,7 +51,7 @@ export interface PartitionProgress {
 export const UNKNOWN_CONSUMER: Consumer = { member: null, fetches: 'unknown', advancedAt: null, intervals: [], usualSeconds: 0 };
 
 export function committedPartitions(model: Model, offsets: readonly CommittedOffset[], span: SecondsSpan): PartitionProgress[] {
-  const byConsumer = groupBy(offsets, (offset) => memberOf(model, offset) ?? offset.committer?.client);
+  const byConsumer = groupBy(offsets, (offset) => memberOf(model, offset) ?? offset.lastCommit?.client);
 
   return [...byConsumer.values()].flatMap((consumerOffsets) => {
     const consumer = consumerOf(model, consumerOffsets, span);
@@ -58,7 +60,7 @@ export function committedPartitions(model: Model, offsets: readonly CommittedOff
 }
 
 function committedPartition(committedOffset: CommittedOffset, consumer: Consumer, end: number): PartitionProgress {
-  const { partition, committed, committer, log } = committedOffset;
+  const { partition, committed, lastCommit: committer, log } = committedOffset;
   const committedAt = committer ? secondsAt(committer.answeredAt) : null;
   const offset = firstUncommittedOffset(committedOffset);
   const logEnd = log?.highWatermark.first ? log.highWatermark : null;
@@ -164,7 +166,7 @@ function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number
   if (recordsOfUnknownAge > FEW_OFFSETS) return 'behind';
   if (recordsOfUnknownAge > MAX_UNSEEN_MARKERS) return 'unknown';
 
-  const isLogEndRecent = secondsAt(logEnd.seen) >= dueAt;
+  const isLogEndRecent = secondsAt(logEnd.lastSeenAt) >= dueAt;
   if (isLogEndRecent) return 'up-to-date';
 
   // In a fetch session, responses omit a partition without new records (KIP-227). So an old log end holds while the consumer fetches.

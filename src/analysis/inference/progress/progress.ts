@@ -15,7 +15,7 @@ import { isInDoubt } from '../../entities/traffic.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
-import { hasDropped, hasUnreadTraffic } from '../blind-spots.ts';
+import { hasDroppedAtLimit, hasUnreadTraffic } from '../blind-spots.ts';
 import { lengthOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { EvidenceIndex, type GroupEvidence, hasStopped, isShareGroup } from './evidence.ts';
 import { fetchActivityOf, isCapturedAtClient, showsAllFetches } from './fetch-activity.ts';
@@ -33,7 +33,7 @@ type Verdict =
   | { readonly state: 'no-progress'; readonly stalled: readonly PartitionProgress[] }
   | { readonly state: 'unknown'; readonly obstacle: Obstacle };
 
-export type Progress = Verdict & {
+export type ProgressResult = Verdict & {
   /** How many offsets were committed and written; null if that was not measured. */
   readonly advance: Advance | null;
   /** The number of partitions in the group's topics, as far as the capture shows them. */
@@ -52,7 +52,7 @@ export class GroupProgress {
   readonly #model: Model;
   readonly #span: SecondsSpan | null;
   readonly #evidence: EvidenceIndex;
-  readonly #results = new Map<Group, Progress>();
+  readonly #results = new Map<Group, ProgressResult>();
 
   /** `stores` are as they were at the end of `window`, which is null if the capture has no timestamps. */
   constructor(model: Model, stores: Pick<Model, 'offsets' | 'traffic'>, window: SecondsSpan | null) {
@@ -61,13 +61,13 @@ export class GroupProgress {
     this.#evidence = new EvidenceIndex(model, stores);
   }
 
-  of(group: Group): Progress {
+  of(group: Group): ProgressResult {
     return getOrCreate(this.#results, group, () => this.#evaluate(group));
   }
 
-  #evaluate(group: Group): Progress {
+  #evaluate(group: Group): ProgressResult {
     const model = this.#model;
-    if (this.#span === null || hasDropped(model, 'commits')) return { state: 'unknown', obstacle: 'incomplete', ...NOT_MEASURED };
+    if (this.#span === null || hasDroppedAtLimit(model, 'commits')) return { state: 'unknown', obstacle: 'incomplete', ...NOT_MEASURED };
     if (isShareGroup(model, group)) return { state: 'unknown', obstacle: 'share-group', ...NOT_MEASURED };
 
     const evidence = this.#evidence.of(group, this.#span);
@@ -78,7 +78,7 @@ export class GroupProgress {
   }
 }
 
-function decide(model: Model, evidence: GroupEvidence): Verdict & Pick<Progress, 'advance'> {
+function decide(model: Model, evidence: GroupEvidence): Verdict & Pick<ProgressResult, 'advance'> {
   const { partitions, offsets, span } = evidence;
   // A group without any offset may store its positions outside Kafka.
   const stalled = offsets.length > 0 ? stalledPartitions(partitions, span.to, hasUnreadTraffic(model)) : [];

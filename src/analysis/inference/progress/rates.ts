@@ -1,6 +1,7 @@
 import { maxOf, sumOf } from '../../../base/collections.ts';
+import type { Gauge } from '../../model/gauge.ts';
 import { AUTO_COMMIT_MILLIS } from '../../model/members.ts';
-import { type Gauge, secondsAt } from '../../model/series.ts';
+import { secondsAt } from '../../model/series.ts';
 import { lengthOf, middleOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { commitTimesFrom, FEW_OFFSETS, type PartitionProgress, rewindsAmong } from './partitions.ts';
 
@@ -103,7 +104,7 @@ function logEndAt({ logEnd, status }: PartitionProgress, time: number): { atLeas
   const [interval] = logEnd.intervals(time, time);
   if (interval === undefined) {
     // There is no later value, and the last one holds only for a short time.
-    const isCurrent = time - secondsAt(logEnd.seen) <= COMMIT_SECONDS;
+    const isCurrent = time - secondsAt(logEnd.lastSeenAt) <= COMMIT_SECONDS;
     return { atLeast, atMost: isCurrent ? atLeast : Number.POSITIVE_INFINITY };
   }
 

@@ -65,7 +65,7 @@ function commitDeadline(consumer: Consumer, end: number, mayLackCommits: boolean
 }
 
 export function pollSecondsOf(member: Member | null): number {
-  return (member?.pollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000;
+  return (member?.assumedPollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000;
 }
 
 /**

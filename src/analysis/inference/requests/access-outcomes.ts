@@ -2,14 +2,14 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Period } from '../../entities/entry-history.ts';
-import type { Operation } from '../../entities/operations.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
 import type { Model } from '../../model/model.ts';
 
 /** The state of an ACL (whether it exists) or of a quota (its value, or null if it isn't set). */
 type State = boolean | number | null;
 
 /** What became of an ACL or a quota after an operation on it. Null for other operations. */
-export function accessOutcome(model: Model, operation: Operation) {
+export function accessOutcome(model: Model, operation: AdminOperation) {
   const { server, sentAt } = operation.request;
   if ('acl' in operation) {
     const history = accessControlAt(model, server).acls.periodsOf(operation.acl);

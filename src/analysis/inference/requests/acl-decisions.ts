@@ -4,16 +4,16 @@ import { CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_TOPIC } from '../../../protocol/s
 import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
 import type { Server } from '../../../request/server.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
-import type { Moment } from '../../entities/entry-history.ts';
+import type { EntryMoment } from '../../entities/entry-history.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
-import type { Operation } from '../../entities/operations.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { hadAccess } from './earlier-use.ts';
 
 /** How an ACL change removed access: a DENY was created, an ALLOW was deleted, or an open resource got its first ACL. */
 export type AclEffect = 'denied' | 'revoked' | 'first-acl';
 
-type AclChange = Extract<Operation, { acl: Acl }>;
+type AclChange = Extract<AdminOperation, { acl: Acl }>;
 
 export interface MissingAcl {
   readonly operation: string;
@@ -146,7 +146,7 @@ function workedBefore(model: Model, change: AclChange, failure: Failure, access:
 }
 
 /** What the authorizer would have decided, given the ACLs that the capture shows for that moment. */
-function authorizationAt(model: Model, server: Server, access: Access, moment: Moment) {
+function authorizationAt(model: Model, server: Server, access: Access, moment: EntryMoment) {
   return authorize(accessControlAt(model, server).aclsOn(access, moment), access).outcome;
 }
 

@@ -9,7 +9,7 @@ import type { Server } from '../../../request/server.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Failure, failuresOf, sameErrorsByName } from '../../entities/failures.ts';
-import type { Operation } from '../../entities/operations.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import { PAUSE_MILLIS, THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -19,14 +19,12 @@ import { flowsBefore } from './earlier-use.ts';
 import { adjacentOperations } from './operations.ts';
 import { loweredQuota, sentFarLessThan } from './quota-decisions.ts';
 
-export { unknownTopicErrors };
-
 /** At most this many of the latest changes are examined for one failure. */
 const MAX_SUSPECTS = 1000;
 
 /** A change that can make requests fail. Until it is blamed for a failure, it is called a suspect. */
 export interface CausingChange {
-  readonly change: ConfigChange | Operation;
+  readonly change: ConfigChange | AdminOperation;
   /** Null where its request isn't in the capture. */
   readonly request: RequestInfo | null;
   /** A server of the cluster that was changed. */
@@ -230,7 +228,7 @@ const suspectsWithUnknownIds = memoized((model) => {
 });
 
 /** Null if the change is not limited to one topic. */
-function topicOfChange(change: ConfigChange | Operation): string | null {
+function topicOfChange(change: ConfigChange | AdminOperation): string | null {
   if (isConfigChange(change)) return change.resource.type === TOPIC ? change.resource.name : null;
   if ('acl' in change) {
     const { typeName, isPrefixed, name } = change.acl;
@@ -239,6 +237,6 @@ function topicOfChange(change: ConfigChange | Operation): string | null {
   return 'topic' in change ? change.topic.name : null;
 }
 
-export function isConfigChange(change: ConfigChange | Operation): change is ConfigChange {
+export function isConfigChange(change: ConfigChange | AdminOperation): change is ConfigChange {
   return 'resource' in change;
 }

@@ -5,7 +5,7 @@ import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../protocol/schema/en
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { Failure } from '../../entities/failures.ts';
-import type { Operation } from '../../entities/operations.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
 import type { Model } from '../../model/model.ts';
 import { aclEffect } from './acl-decisions.ts';
 import { loweredQuota } from './quota-decisions.ts';
@@ -99,7 +99,7 @@ function brokerValueApplies(model: Model, brokerName: string, key: string, failu
 }
 
 /** The same as {@link configCauses}, for a change of an ACL, a password or a quota, or the deletion of a topic. */
-export function operationCauses(model: Model, operation: Operation, failure: Failure): boolean {
+export function operationCauses(model: Model, operation: AdminOperation, failure: Failure): boolean {
   const { code, request, details } = failure;
   if ('acl' in operation) return aclEffect(model, operation, failure) !== null;
   if ('user' in operation)

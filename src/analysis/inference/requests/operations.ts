@@ -3,7 +3,7 @@ import { isAfter } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { isMemberOf, membersOf } from '../../entities/memberships.ts';
-import { type Operation, operationsOf } from '../../entities/operations.ts';
+import { type AdminOperation, operationsOf } from '../../entities/operations.ts';
 import { positionsByClient } from '../../entities/positions.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { NonMemberClient } from '../../model/offsets.ts';
@@ -15,7 +15,7 @@ import { countBefore } from './partition-increases.ts';
  */
 export const adminOperations = memoized((model) => {
   const earlierCommitters = new Set<NonMemberClient>();
-  return operationsOf(model).flatMap((operation): Operation[] => {
+  return operationsOf(model).flatMap((operation): AdminOperation[] => {
     if (operation.kind === 'partitions-added') return [{ ...operation, countBefore: countBefore(model, operation) }];
     if (operation.kind !== 'offsets-set') return [operation];
 
@@ -29,7 +29,7 @@ export const adminOperations = memoized((model) => {
   });
 });
 
-type NonMemberCommit = Extract<Operation, { kind: 'offsets-set' | 'offsets-deleted' }>;
+type NonMemberCommit = Extract<AdminOperation, { kind: 'offsets-set' | 'offsets-deleted' }>;
 
 /**
  * Whether a non-member's commit is an offset reset by an operator. Consumers that assign their own partitions, and MirrorMaker, commit in
@@ -46,18 +46,18 @@ function isReset(model: Model, commit: NonMemberCommit, committer: NonMemberClie
   // Any other commit is a reset only if the group has members, and the committer is none of them.
   const members = membersOf(model, commit.group);
   if (members.length === 0) return false;
-  if (committer.isRegular) return members.every(({ request }) => request.client !== client);
+  if (committer.isRegular) return members.every(({ firstRequest: request }) => request.client !== client);
   return members.every(({ lastRequest }) => lastRequest.endpoint !== endpoint);
 }
 
 function commitsWhatItRead(model: Model, { request, topics }: NonMemberCommit, { moved, isRegular }: NonMemberClient): boolean {
   const earlierReads = (positionsByClient(model).get(request.client) ?? [])
-    .filter((position) => topics.includes(position.topic) && position.furthest >= 0)
+    .filter((position) => topics.includes(position.topic) && position.furthestOffset >= 0)
     .filter((position) => isAfter(request.sentAt, position.request.sentAt));
   if (isRegular || moved === null) return earlierReads.length > 0;
 
   // A script that resets offsets may fetch too. But it commits only once, and not an offset that it has read up to.
-  return earlierReads.some(({ firstOffset, furthest }) => firstOffset < moved.to && moved.to <= furthest);
+  return earlierReads.some(({ firstOffset, furthestOffset: furthest }) => firstOffset < moved.to && moved.to <= furthest);
 }
 
 /** The CreateTopics operations of each topic. */
@@ -78,7 +78,7 @@ export const adjacentOperations = memoized((model) => {
     (each) => [clusterIdOf(model, each.request.server), targetOf(each)],
   );
 
-  const neighbors = new Map<Operation, { readonly previous: Operation | undefined; readonly next: Operation | undefined }>();
+  const neighbors = new Map<AdminOperation, { readonly previous: AdminOperation | undefined; readonly next: AdminOperation | undefined }>();
   for (const history of histories) {
     for (const [index, operation] of history.entries())
       neighbors.set(operation, { previous: history[index - 1], next: history[index + 1] });
@@ -86,7 +86,7 @@ export const adjacentOperations = memoized((model) => {
   return neighbors;
 });
 
-function targetOf(operation: Operation): unknown {
+function targetOf(operation: AdminOperation): unknown {
   if (operation.kind === 'quota') return [operation.entity, operation.key];
   if ('user' in operation) return [operation.user, operation.mechanism];
   if ('acl' in operation) return operation.acl;
@@ -94,7 +94,7 @@ function targetOf(operation: Operation): unknown {
 }
 
 /** The producers and consumers that had used a topic before an operation on it. */
-export function earlierUsers(operation: Operation): Client[] {
+export function earlierUsers(operation: AdminOperation): Client[] {
   const flows = 'topic' in operation ? operation.topic.flows : [];
   return flows
     .filter(({ role, first }) => role !== 'follower' && isAfter(operation.request.answeredAt, first))
@@ -102,7 +102,7 @@ export function earlierUsers(operation: Operation): Client[] {
 }
 
 /** Whether a client deleted a topic that it had created in the capture itself and that no other host had used, as tests do. */
-export function isTemporaryTopic(model: Model, deletion: Operation): boolean {
+export function isTemporaryTopic(model: Model, deletion: AdminOperation): boolean {
   const { client } = deletion.request;
   const previous = adjacentOperations(model).get(deletion)?.previous;
   if (previous?.kind !== 'topic-created' || previous.request.client !== client) return false;

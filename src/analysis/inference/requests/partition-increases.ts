@@ -1,6 +1,6 @@
 import { groupBy } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
-import { type Operation, operationsOf } from '../../entities/operations.ts';
+import { type AdminOperation, operationsOf } from '../../entities/operations.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { CountIncrease } from '../../model/partition-counts.ts';
@@ -35,7 +35,7 @@ export function unrequestedIncreases(model: Model): PartitionIncrease[] {
 }
 
 /** The partition count before a CreatePartitions request, which has only the new total. Null unless responses show both. */
-export function countBefore(model: Model, { topic, count, request }: Extract<Operation, { kind: 'partitions-added' }>): number | null {
+export function countBefore(model: Model, { topic, count, request }: Extract<AdminOperation, { kind: 'partitions-added' }>): number | null {
   const increases = increasesByTopic(model).get(topic) ?? [];
   const increase = increases.find(({ to }) => to.count === count && isAfter(to.request.answeredAt, request.sentAt));
   return increase?.from.count ?? null;

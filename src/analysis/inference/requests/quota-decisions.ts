@@ -6,9 +6,9 @@ import { elapsed } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
-import type { Moment } from '../../entities/entry-history.ts';
+import type { EntryMoment } from '../../entities/entry-history.ts';
 import type { Failure } from '../../entities/failures.ts';
-import type { Operation } from '../../entities/operations.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
 import { flowsOf } from '../../entities/topics.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -62,7 +62,7 @@ export function userOfQuota({ entity }: Pick<Quota, 'entity'>): string | null {
  * Whether the capture proves that no entity with higher precedence than `quota` had a quota of this key. Without `quota`, it checks all
  * entities that match the client. If its user is unknown, the capture must list the quotas of all users.
  */
-export function showsAllQuotasBefore(model: Model, request: RequestInfo, key: string, quota: Quota | undefined): boolean {
+export function showsAllOverridingQuotas(model: Model, request: RequestInfo, key: string, quota: Quota | undefined): boolean {
   const { quotas } = accessControlAt(model, request.server);
   const { user, clientId } = quotaClientOf(model, request);
   const entries = quotaEntitiesOf({ user: user ?? UNNAMED_USER, clientId }).map((entity) =>
@@ -78,7 +78,7 @@ export function showsAllQuotasBefore(model: Model, request: RequestInfo, key: st
  * The quota that applied to a throttled client as a result of a change. Null unless it is lower than the previous one, and still applied
  * when the client was throttled.
  */
-export function loweredQuota(model: Model, change: Extract<Operation, { kind: 'quota' }>, failure: Failure): Quota | null {
+export function loweredQuota(model: Model, change: Extract<AdminOperation, { kind: 'quota' }>, failure: Failure): Quota | null {
   const { key, value, request } = change;
   if (!quotaErrors.has(failure.code) || !quotaKeysOf(failure.request.apiKey).includes(key)) return null;
 
@@ -86,7 +86,7 @@ export function loweredQuota(model: Model, change: Extract<Operation, { kind: 'q
   // A client whose login the capture lacks may be the user that the change names.
   const client = { user: user ?? userOfQuota(change), clientId };
   const { quotas } = accessControlAt(model, request.server);
-  const effectiveQuotaAt = (moment: Moment) => quotasInOrder(client, key, (target) => quotas.entryAt(target, moment))[0];
+  const effectiveQuotaAt = (moment: EntryMoment) => quotasInOrder(client, key, (target) => quotas.entryAt(target, moment))[0];
 
   const newQuota = effectiveQuotaAt({ at: request.sentAt });
   if (newQuota === undefined || effectiveQuotaAt({ at: failure.first }) !== newQuota) return null;

@@ -2,7 +2,7 @@ import { groupBy } from '../../../base/collections.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
-import { brokersOf, type Failure, failuresOf, mayBeCoordinatorError } from '../../entities/failures.ts';
+import { brokersThatReturned, type Failure, failuresOf, mayBeCoordinatorError } from '../../entities/failures.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { hadRejoinedBefore, type OutOfSyncPeriod, outOfSyncPeriods } from '../brokers/isr.ts';
 import { minIsrErrors } from './change-effects.ts';
@@ -35,7 +35,7 @@ function mayCoincide(period: OutOfSyncPeriod, failure: Failure): boolean {
 }
 
 function mayBeTooShort(model: Model, { partition, state }: OutOfSyncPeriod, failure: Failure): boolean {
-  const mayBeFromLeader = brokersOf(model, [failure]).some(({ nodeId }) => nodeId === null || nodeId === state.leader);
+  const mayBeFromLeader = brokersThatReturned(model, [failure]).some(({ nodeId }) => nodeId === null || nodeId === state.leader);
   if (!mayBeFromLeader) return false;
 
   const topic = { type: TOPIC, name: partition.topic.name };

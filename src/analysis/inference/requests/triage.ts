@@ -4,7 +4,7 @@ import { PRODUCE, recordApis, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../..
 import { errorCodesOf, isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, inOrder, isAfter } from '../../../request/instants.ts';
 import { RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { type Failure, failuresOf, seriesOf } from '../../entities/failures.ts';
+import { type Failure, failuresOf, groupEpisodesByError } from '../../entities/failures.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Outage } from '../brokers/outage.ts';
@@ -14,10 +14,8 @@ import { isForAwaitedInternalTopic } from '../groups/streams.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
 import { type CausingChange, causingChanges } from './blame.ts';
 import { unknownTopicErrors } from './change-effects.ts';
-import { dataPathApis, MIN_FAILED_RETRIES, verdictOf } from './error-verdicts.ts';
+import { MIN_FAILED_RETRIES, verdictOf } from './error-verdicts.ts';
 import { creations } from './operations.ts';
-
-export { dataPathApis };
 
 /** The number of findings that the table of `summary` shows. */
 const MAX_GROUPS = 20;
@@ -73,7 +71,7 @@ export const reportedFailures = memoized((model): ReadonlySet<Failure> => new Se
 export const routineFailures = memoized((model): ReadonlySet<Failure> => {
   const unreportedFailures = failuresOf(model).filter((failure) => !reportedFailures(model).has(failure));
   return new Set(
-    seriesOf(unreportedFailures).flatMap((recurrences) => {
+    groupEpisodesByError(unreportedFailures).flatMap((recurrences) => {
       const isRare = !isFrequent(recurrences, MIN_FAILED_RETRIES);
       return recurrences.filter((failure) => isExpected(model, failure) || (isRare && recoveredEasily(failure)));
     }),

@@ -24,11 +24,11 @@ export class ClientBehaviour {
   forAllTopics = 0;
   forAllKeys = 0;
 
-  started(apiKey: number, sentAt: PacketTime): void {
+  recordRequest(apiKey: number, sentAt: PacketTime): void {
     getOrCreate(this.intervals, apiKey, () => new RequestIntervals()).add(sentAt);
   }
 
-  answered({ apiKey, sentAt, answeredAt }: RequestInfo): void {
+  recordResponse({ apiKey, sentAt, answeredAt }: RequestInfo): void {
     getOrCreate(this.waits, apiKey, () => new WaitingTime()).add(secondsOf(sentAt), secondsOf(answeredAt));
   }
 }

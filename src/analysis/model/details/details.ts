@@ -46,7 +46,7 @@ export class Details extends PerClusterStore {
   readonly coordinators = this.perCluster<string, Coordinator>('groups', MAX_GROUP_MEMBERS);
   readonly behaviours = this.map<Client, ClientBehaviour>('details of clients', MAX_CLIENTS)
     .withEntryBytes(BEHAVIOUR_BYTES)
-    .keeping((_, client) => isLongLived(client));
+    .keepWhile((_, client) => isLongLived(client));
   readonly activities = new WeakMap<Member, MemberActivity>();
   /** The latest Fetch or ShareFetch request of each client. */
   readonly lastFetches = new WeakMap<Client, PacketPosition>();

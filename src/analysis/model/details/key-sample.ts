@@ -14,7 +14,7 @@ export class Schedule {
   #nextItemToTake = 0;
 
   /** Counts an item, and returns whether to take it. */
-  takes(): boolean {
+  offerItem(): boolean {
     this.#itemCount++;
     if (this.#itemCount < this.#nextItemToTake) return false;
 
@@ -44,14 +44,14 @@ export class KeySample {
   readonly #unrepresented: number[] = [];
 
   /** Call this for each batch, even if its records can't be read. */
-  written(records: number): void {
+  countWritten(records: number): void {
     const index = sizeClass(records);
     this.#unrepresented[index] = (this.#unrepresented[index] ?? 0) + records;
   }
 
   /** Counts a readable batch, and returns whether it belongs to the sample. */
-  takesBatch(): boolean {
-    return this.#schedule.takes() || this.#sampledRecords < FIRST_RECORDS;
+  offerBatch(): boolean {
+    return this.#schedule.offerItem() || this.#sampledRecords < FIRST_RECORDS;
   }
 
   /** Adds the keys that were sampled from one batch. */

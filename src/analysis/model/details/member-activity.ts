@@ -17,12 +17,12 @@ export class MemberActivity {
     this.fetchBefore = fetchBefore;
   }
 
-  joined(request: RequestInfo): void {
+  recordJoin(request: RequestInfo): void {
     this.#previous = request;
   }
 
   /** The gap before a heartbeat is measured only if the heartbeat lies in the time window of `--since` and `--until`. */
-  sentHeartbeat(request: RequestInfo, isInTimeWindow: boolean): void {
+  recordHeartbeat(request: RequestInfo, isInTimeWindow: boolean): void {
     // A request without a response is reported late, and so may be older than the latest heartbeat.
     if (this.heartbeat !== null && isAfter(this.heartbeat, request.sentAt)) return;
 
@@ -38,7 +38,7 @@ export class MemberActivity {
     this.#previous = request;
   }
 
-  committed({ sentAt: at }: RequestInfo, isRefused: boolean): void {
+  recordCommit({ sentAt: at }: RequestInfo, isRefused: boolean): void {
     if (this.commit === null || !isAfter(this.commit.at, at)) this.commit = { at, isRefused };
   }
 }

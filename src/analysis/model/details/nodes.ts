@@ -43,7 +43,7 @@ export class NodeDetails extends PerClusterStore {
   readonly disks = this.map<string, Disk>('log directories', MAX_BROKER_ADDRESSES, ({ path }) => path.length);
 
   /** `at` is null for a response after the time window. */
-  listed({ nodeId, host, port, rack }: Advertised, server: Server, at: PacketPosition | null): void {
+  recordListener({ nodeId, host, port, rack }: Advertised, server: Server, at: PacketPosition | null): void {
     const listener = this.listeners.ensure(server, `${nodeId} ${host} ${port}`, () => ({
       nodeId,
       host,

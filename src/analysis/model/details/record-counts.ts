@@ -40,13 +40,13 @@ export class RecordTally {
   }
 
   /** Records an accepted batch, and returns whether it is the retry of one that was counted. */
-  isRetry(event: Produced): boolean {
+  trackRetry(event: Produced): boolean {
     const isAccepted = true;
-    return this.#retries.isDuplicate(TOPIC_SERIAL, event, isAccepted);
+    return this.#retries.trackDuplicate(TOPIC_SERIAL, event, isAccepted);
   }
 
   /** Records that a batch was read, and returns whether it is new. */
-  isNewBatch(partition: number, baseOffset: number): boolean {
+  addBatchIfNew(partition: number, baseOffset: number): boolean {
     const key = `${partition} ${baseOffset}`;
     const isNew = !this.#batches.has(key);
     this.#batches.add(key);
@@ -83,12 +83,12 @@ export class RecordCounts extends PerClusterStore {
     return this.#records >= MAX_INSPECTED_RECORDS || this.#bytes >= MAX_INSPECTED_BYTES;
   }
 
-  of(topic: string, server: Server, source: RecordSource): RecordTally {
+  ensureTally(topic: string, server: Server, source: RecordSource): RecordTally {
     return this.tallies.ensure(server, `${source} ${topic}`, () => new RecordTally(topic, server, source));
   }
 
   /** Counts one record against the limits. */
-  inspected(bytes: number): void {
+  countInspected(bytes: number): void {
     this.#records++;
     this.#bytes += bytes;
   }

@@ -55,7 +55,7 @@ class Follower {
     return this.#fetches.at(-1)?.offset ?? null;
   }
 
-  fetched(offset: number, request: RequestInfo): void {
+  recordFetch(offset: number, request: RequestInfo): void {
     const { sentAt: at } = request;
     // A request without a response is reported late, and so may be older than the latest Fetch.
     if (isAfter(this.request.sentAt, at)) return;
@@ -77,7 +77,7 @@ class Follower {
     this.#unconfirmedBatches = this.#unconfirmedBatches.filter((batch) => batch.offset > offset);
   }
 
-  appended(batch: Batch): void {
+  recordAppend(batch: Batch): void {
     this.#hasProducer = true;
     if (batch.offset <= this.#forgottenOffset) return;
 
@@ -90,7 +90,7 @@ class Follower {
   }
 
   /** Call this when a Fetch fails. The follower may then get the unconfirmed batches from another leader, so they can't be timed. */
-  redirected(): void {
+  forgetUnconfirmedBatches(): void {
     this.#unconfirmedBatches = [];
   }
 
@@ -121,22 +121,22 @@ export class LeaderLog {
   }
 
   /** Finds or creates a follower; undefined if there are too many. */
-  follower(nodeId: number, request: RequestInfo): Follower | undefined {
+  ensureFollower(nodeId: number, request: RequestInfo): Follower | undefined {
     if (!this.followers.has(nodeId) && this.followers.size < MAX_FOLLOWERS) this.followers.set(nodeId, new Follower(request));
     return this.followers.get(nodeId);
   }
 
   /** A response showed that the log reaches at least this offset. */
-  reaches(offset: number, { answeredAt: at }: RequestInfo): void {
+  raiseEnd(offset: number, { answeredAt: at }: RequestInfo): void {
     if (offset > (this.end?.offset ?? -1)) this.end = { offset, at };
   }
 
   /** Records a batch that the leader appended. `offset` is the one after the batch. */
-  appended(offset: number, request: RequestInfo, queuedNanos: number): void {
+  recordAppend(offset: number, request: RequestInfo, queuedNanos: number): void {
     // A Produce that was sent after the end was last seen replaces it even with a lower offset, because the log may have been truncated.
     if (this.end !== null && isAfter(request.sentAt, this.end.at)) this.end = null;
-    this.reaches(offset, request);
-    for (const follower of this.followers.values()) follower.appended({ offset, at: request.sentAt, queuedNanos });
+    this.raiseEnd(offset, request);
+    for (const follower of this.followers.values()) follower.recordAppend({ offset, at: request.sentAt, queuedNanos });
   }
 }
 
@@ -156,16 +156,16 @@ export class ReplicaDetails extends PerClusterStore {
   /** The latest exchange that listed all reassignments of a cluster. */
   readonly listings = this.perCluster<'latest', RequestInfo>('clusters', MAX_BROKER_ADDRESSES);
 
-  logOf(event: PartitionEvent): LeaderLog {
+  ensureLog(event: PartitionEvent): LeaderLog {
     return this.logs.ensure(event.request.server, keyOf(event), () => new LeaderLog(event));
   }
 
   /** Records a batch that a leader appended. It is ignored unless a follower has fetched that partition. */
-  appended(event: PartitionEvent, endOffset: number, queuedNanos: number): void {
-    this.logs.get(event.request.server, keyOf(event))?.appended(endOffset, event.request, queuedNanos);
+  recordAppend(event: PartitionEvent, endOffset: number, queuedNanos: number): void {
+    this.logs.get(event.request.server, keyOf(event))?.recordAppend(endOffset, event.request, queuedNanos);
   }
 
-  reassigned(event: Reassignment): void {
+  recordReassignment(event: Reassignment): void {
     this.reassignments.set(event.request.server, `${event.partition} ${event.topic}`, event);
   }
 }

@@ -111,7 +111,7 @@ export class ConnectionLog {
   /** The requests that were in flight when the latest one was sent, oldest first. */
   readonly #inFlight: SentRequest[] = [];
 
-  sent(call: Call, usage: ApiUsage, bytes: number): void {
+  recordRequest(call: Call, usage: ApiUsage, bytes: number): void {
     const { first, last, response, responseState } = call;
     this.updateInFlight(first);
 
@@ -179,7 +179,7 @@ export class RequestLog extends Store {
   readonly #size = new StoreSize(this.limits.heap, MAX_API_USAGES, USAGE_BYTES);
 
   /** Finds or creates the counters for a request's client, API and server. */
-  usageOf(request: RequestInfo): ApiUsage {
+  ensureUsage(request: RequestInfo): ApiUsage {
     const key = `${request.client.serial} ${request.apiKey} ${request.server}`;
     let usage = this.usages.get(key);
     if (usage === undefined) {
@@ -205,11 +205,11 @@ export class RequestLog extends Store {
       this.usages.delete(key);
       this.#size.take(-1);
       this.#usageText -= senderTextLength(request);
-      this.limits.drop('request counts of single clients');
+      this.limits.countDropped('request counts of single clients');
     }
   }
 
-  listed(listing: TopicListing): void {
+  recordListing(listing: TopicListing): void {
     const clientListings = this.listings.get(listing.request.client);
     if (clientListings === undefined) this.listings.set(listing.request.client, { first: listing, latest: listing });
     else if (clientListings.latest.topics !== listing.topics) clientListings.latest = listing;

@@ -20,10 +20,10 @@ const WRITER_BYTES = 1500;
 const TIMED_TOPICS = 64;
 
 /** When each writer last sent a request on one connection. */
-export type LastWrites = Map<Writer, PacketPosition>;
+export type LastWrites = Map<TopicWriter, PacketPosition>;
 
 /** How one client writes to one topic. */
-export class Writer {
+export class TopicWriter {
   /** The latest request. */
   request: RequestInfo;
   /** A name or an id, as the messages have it. */
@@ -46,18 +46,18 @@ export class Writer {
   }
 
   /** How old the first record of a batch was when it was sent. Null if a timestamp was ahead of the capture's clock. */
-  static recordAgesOf(writers: readonly Writer[]): Percentiles | null {
+  static recordAgesOf(writers: readonly TopicWriter[]): Percentiles | null {
     if (writers.some((writer) => writer.#isClockAhead)) return null;
     return SparseTimeHistogram.percentilesOf(writers.map((writer) => writer.#recordAges));
   }
 
   /** The mean time between requests on the same connection. */
-  static millisPerConnection(writers: readonly Writer[]): number {
+  static millisPerConnection(writers: readonly TopicWriter[]): number {
     return sumOf(writers, (each) => each.#connectionMillis) / sumOf(writers, (each) => each.#connectionIntervals);
   }
 
   /** Records one partition of a Produce request. `lastWrites` belongs to the request's connection. */
-  sent({ request, errorCode, batches: { baseTimestamp } }: Produced, lastWrites: LastWrites): void {
+  recordProduce({ request, errorCode, batches: { baseTimestamp } }: Produced, lastWrites: LastWrites): void {
     const previousOnConnection = lastWrites.get(this);
     if (previousOnConnection !== undefined || lastWrites.size < TIMED_TOPICS) lastWrites.set(this, request.sentAt);
 
@@ -92,27 +92,27 @@ export class Writer {
 
 /** The writers by client and topic. Reaching the limit isn't reported to the user, so the budget has no name. */
 export class Writers extends Store {
-  readonly #byClient = new Map<Client, Map<string, Writer>>();
+  readonly #byClient = new Map<Client, Map<string, TopicWriter>>();
   readonly #budget = this.budget('', MAX_WRITER_DETAILS, WRITER_BYTES);
 
-  all(): Writer[] {
+  all(): TopicWriter[] {
     return [...this.#byClient.keys()].flatMap((client) => this.ofClient(client));
   }
 
-  ofClient(client: Client): Writer[] {
+  ofClient(client: Client): TopicWriter[] {
     return [...(this.#byClient.get(client)?.values() ?? [])];
   }
 
   /** Null if the writer is new and the limit has been reached. */
-  of(event: PartitionEvent): Writer | null {
+  ensure(event: PartitionEvent): TopicWriter | null {
     const { client } = event.request;
     const byTopic = this.#byClient.get(client);
     const existingWriter = byTopic?.get(event.topic);
     if (existingWriter !== undefined) return existingWriter;
     if (!this.#budget.take()) return null;
 
-    const writer = new Writer(event);
-    this.#byClient.set(client, (byTopic ?? new Map<string, Writer>()).set(event.topic, writer));
+    const writer = new TopicWriter(event);
+    this.#byClient.set(client, (byTopic ?? new Map<string, TopicWriter>()).set(event.topic, writer));
     return writer;
   }
 }

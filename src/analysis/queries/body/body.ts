@@ -3,7 +3,7 @@
 
 import type { BodyRow } from '../../../contract/block-rows.ts';
 import { SECTION_ROWS } from '../../../wording/description.ts';
-import type { Linked } from '../../findings/link.ts';
+import type { LinkedFinding } from '../../findings/link.ts';
 import type { Details } from '../../model/details/details.ts';
 import { chosenFindings } from '../../scope/chosen-findings.ts';
 import type { ConfigOptions } from '../config-members.ts';
@@ -43,7 +43,7 @@ export function* bodyRows(facts: ScopeFacts, dependsOn: DependsOn): Generator<Bo
   if (apiKeys.size > 0) yield { type: 'finding-apis', apiKeys: [...apiKeys] };
 }
 
-function apiKeysInEvidence({ finding: { evidence } }: Linked): number[] {
+function apiKeysInEvidence({ finding: { evidence } }: LinkedFinding): number[] {
   if (evidence?.view !== 'lines') return [];
   return [...(evidence.apis ?? [])];
 }

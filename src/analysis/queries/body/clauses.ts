@@ -31,7 +31,7 @@ export function statement<Extra extends object>(name: Message, clauses: Clauses,
 
 /** Whether a filter leaves out some of the requests in the time window. If so, a count of 0 doesn't prove that nothing happened. */
 export function hidesRequests({ scope }: ScopeFacts): boolean {
-  return scope.exchanges?.isTimeOnly === false;
+  return scope.exchangeFilter?.isTimeOnly === false;
 }
 
 export function countUnusual({ clauses }: Statement): number {

@@ -10,7 +10,7 @@ import { plainName } from '../../../wording/resources.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import * as say from '../../wording/say.ts';
 import { symptomsOf } from '../shared/config-symptoms.ts';
-import { isIdentity, isOverride, overriddenText, resourceNames, settingText } from '../shared/config-text.ts';
+import { isOverride, overriddenText, resourceNames, restatesBrokerIdentity, settingText } from '../shared/config-text.ts';
 import { describedResources, MAX_LISTED_RESOURCES } from '../shared/described-resources.ts';
 import { type LastValue, lastValuesOf } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -67,7 +67,7 @@ function blocksOfType(facts: ScopeFacts, resources: NonEmpty<Configured>, releva
 }
 
 function valuesOf({ options, scope }: ScopeFacts, configured: Configured): ResourceValues {
-  const values = lastValuesOf(configured, options).filter(({ key, isDeleted }) => !isDeleted && scope.hasKey(key));
+  const values = lastValuesOf(configured, options).filter(({ key, isDeleted }) => !isDeleted && scope.selectsKey(key));
   return {
     configured,
     overrides: values.filter((value) => isSetOn(configured, value)),
@@ -111,7 +111,7 @@ function overrideClauses(facts: ScopeFacts, { configured, overrides }: ResourceV
 
 /** The other values of a broker that differ from Kafka's defaults, except those that only identify it. */
 function brokerValuesClause(facts: ScopeFacts, { configured, inheritedValues }: ResourceValues): Clause | null {
-  const nonDefaults = inheritedValues.filter((value) => !isIdentity(configured.resource, value) && isOverride(BROKER, value));
+  const nonDefaults = inheritedValues.filter((value) => !restatesBrokerIdentity(configured.resource, value) && isOverride(BROKER, value));
   if (nonDefaults.length === 0) return null;
 
   // What topics inherit matters to more readers than a broker's listeners and paths.
@@ -128,7 +128,7 @@ function brokerValuesClause(facts: ScopeFacts, { configured, inheritedValues }: 
 /** The inherited values on which the effect of the overrides depends, and then those that are non-default or in conflict. */
 function inheritsClause(facts: ScopeFacts, values: ResourceValues, dependsOn: DependsOn): Clause | null {
   const { resource } = values.configured;
-  const candidates = values.inheritedValues.filter((value) => !isIdentity(resource, value));
+  const candidates = values.inheritedValues.filter((value) => !restatesBrokerIdentity(resource, value));
 
   const relatedKeys = resource.type === TOPIC ? values.overrides.flatMap(({ key }) => dependsOn(key).slice(0, MAX_RELATED_KEYS)) : [];
   const relatedValues = relatedKeys.flatMap((key) => candidates.filter((value) => value.key === key));

@@ -8,7 +8,7 @@ import { brokerAt } from '../../entities/brokers.ts';
 import { memberships } from '../../entities/memberships.ts';
 import type { FetchPosition } from '../../entities/positions.ts';
 import type { Flow } from '../../entities/topics.ts';
-import { blindSpotOf, hasDropped, type Subject } from '../../inference/blind-spots.ts';
+import { type ActivitySubject, blindSpotOf, hasDroppedAtLimit } from '../../inference/blind-spots.ts';
 import { capturedPartOfCluster, onlyClientHost } from '../../inference/capture-point.ts';
 import { OLD_RECORD_MILLIS } from '../../model/details/record-times.ts';
 import { ageWhenSentMillis } from '../../model/producers.ts';
@@ -63,7 +63,7 @@ function oldRecordClause(facts: ScopeFacts, flows: readonly Flow[]): Clause | nu
  * For a group or a member without reads of a topic; null if the filter or the capture may hide them. The clause says where the capture was
  * taken, because the other clauses of its line hold for the whole cluster.
  */
-export function noFetchClause(facts: ScopeFacts, subject: Subject, isUnusual = false): Clause | null {
+export function noFetchClause(facts: ScopeFacts, subject: ActivitySubject, isUnusual = false): Clause | null {
   const { model } = facts;
   if (hidesRequests(facts) || blindSpotOf(model, 'reads', subject) !== null) return null;
 
@@ -100,7 +100,7 @@ function progressOf(facts: ScopeFacts, position: FetchPosition): FetchProgress {
   if (reachedOffset < logEndOffset) return mayFetchElsewhere(facts, position) ? 'uncertain' : 'behind';
 
   // A response in a fetch session omits only unchanged partitions, so it confirms their high watermarks too (KIP-227).
-  const confirmedAtSeconds = Math.max(secondsAt(highWatermark?.seen), secondsAt(fetchSession?.last));
+  const confirmedAtSeconds = Math.max(secondsAt(highWatermark?.lastSeenAt), secondsAt(fetchSession?.last));
   return endSeconds - confirmedAtSeconds <= CONFIRMED_SECONDS ? 'at-log-end' : 'uncertain';
 }
 
@@ -121,14 +121,16 @@ function mayFetchElsewhere({ model }: ScopeFacts, position: FetchPosition): bool
   // If the leader has moved, a capture at a broker may show the new leader's high watermark, but not its consumers.
   const broker = brokerAt(model, request.server);
   const logsOfOtherBrokers = partition.logsByServer.filter(({ server }) => brokerAt(model, server) !== broker);
-  return logsOfOtherBrokers.some(({ highWatermark }) => highWatermark.seen !== null && isAfter(highWatermark.seen, request.sentAt));
+  return logsOfOtherBrokers.some(
+    ({ highWatermark }) => highWatermark.lastSeenAt !== null && isAfter(highWatermark.lastSeenAt, request.sentAt),
+  );
 }
 
 const positionsByFlow = oncePerCapture(({ positions }) => groupBy([...positions.values()].flat(), flowKey));
 
 /** The latest position of some consumers in each partition that they fetched. Empty if the model dropped positions at its limit. */
 export function latestPositions(facts: ScopeFacts, flows: readonly Flow[]): FetchPosition[] {
-  if (hasDropped(facts.model, 'positions')) return [];
+  if (hasDroppedAtLimit(facts.model, 'positions')) return [];
 
   const positions = flows.flatMap((flow) => positionsByFlow(facts).get(flowKey(flow)) ?? []);
   const positionsByPartition = groupBy(positions, ({ partition }) => partition);
@@ -138,8 +140,8 @@ export function latestPositions(facts: ScopeFacts, flows: readonly Flow[]): Fetc
 }
 
 /** The time of the last response with records, or else that of the first Fetch. */
-function lastActiveSeconds({ behind, request }: FetchPosition): number {
-  return secondsOf(behind?.seen ?? request.sentAt);
+function lastActiveSeconds({ fetchLag: behind, request }: FetchPosition): number {
+  return secondsOf(behind?.lastSeenAt ?? request.sentAt);
 }
 
 /** When a client closed its last connection; null if it is still connected. */

@@ -32,7 +32,7 @@ const idleProfilesByTopic = oncePerCapture((facts) => {
 });
 
 export function topicsOfIdleClients(facts: ScopeFacts): Topic[] {
-  return [...idleProfilesByTopic(facts).keys()].filter(({ name }) => facts.scope.hasResource({ type: TOPIC, name }));
+  return [...idleProfilesByTopic(facts).keys()].filter(({ name }) => facts.scope.selectsResource({ type: TOPIC, name }));
 }
 
 /** The services that asked for a topic's metadata and went no further. */

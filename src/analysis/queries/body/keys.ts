@@ -2,7 +2,7 @@ import { groupBy, sumOf } from '../../../base/collections.ts';
 import type { Clause } from '../../../contract/block-rows.ts';
 import { literal, message } from '../../../wording/message.ts';
 import type { KeyCount } from '../../model/details/key-sample.ts';
-import type { Writer } from '../../model/details/writers.ts';
+import type { TopicWriter } from '../../model/details/writers.ts';
 import * as say from '../../wording/say.ts';
 import { clause } from './clauses.ts';
 
@@ -22,7 +22,7 @@ interface KeyDistribution {
 }
 
 /** `12 distinct keys in 128 sampled records (80 % have the same one)`. No key is ever printed. */
-export function keyClause(writers: readonly Writer[], writtenRecords: number): Clause | null {
+export function keyClause(writers: readonly TopicWriter[], writtenRecords: number): Clause | null {
   const distribution = distributionOf(writers, writtenRecords);
   if (distribution === null) return null;
 
@@ -46,7 +46,7 @@ export function keyClause(writers: readonly Writer[], writtenRecords: number): C
 }
 
 /** Merges the key samples of the writers. Null if no record was sampled. */
-function distributionOf(writers: readonly Writer[], writtenRecords: number): KeyDistribution | null {
+function distributionOf(writers: readonly TopicWriter[], writtenRecords: number): KeyDistribution | null {
   const entries = writers.flatMap(({ keys }) => [...(keys?.counts ?? [])]);
   if (entries.length === 0) return null;
 

@@ -5,16 +5,16 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { assignedPartitions } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
-import { hasDropped } from '../../inference/blind-spots.ts';
+import { hasDroppedAtLimit } from '../../inference/blind-spots.ts';
 import type { Member } from '../../model/members.ts';
 import * as say from '../../wording/say.ts';
-import { byService, type Service, serviceCell } from '../../wording/services.ts';
+import { byService, type ClientService, serviceCell } from '../../wording/services.ts';
+import { clientNames } from '../shared/cells.ts';
 import { partitionsText } from '../shared/figures.ts';
 import { volumeOf } from '../shared/flow-counts.ts';
 import { offsetsAbout, positionsOfClients } from '../shared/lookups.ts';
 import { absenceOf, describedMembersOf, isOutOfSight } from '../shared/member-states.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { clientNames } from '../shared/table.ts';
 import { type Clauses, clause, statement } from './clauses.ts';
 import { latestPositions, noFetchClause } from './fetches.ts';
 
@@ -56,7 +56,7 @@ function splitIntoLines(
   { model }: ScopeFacts,
   group: Group,
   clients: readonly Client[],
-  services: readonly Service<Client>[],
+  services: readonly ClientService<Client>[],
 ): { name: Message; clients: readonly Client[] }[] {
   if (clients.length > 1 && clients.length <= MAX_CLIENT_LINES) {
     const nameOf = clientNames(clients);
@@ -68,15 +68,20 @@ function splitIntoLines(
 }
 
 /** `3 members seen`, `1 member seen (claim-scorer)`. Members on other hosts may be missing from the capture. */
-function countClause(facts: ScopeFacts, group: Group, services: readonly Service<Client>[], lines: readonly Statement[]): Clause | null {
+function countClause(
+  facts: ScopeFacts,
+  group: Group,
+  services: readonly ClientService<Client>[],
+  lines: readonly Statement[],
+): Clause | null {
   const members = facts.membersOf(group);
   const presentCount = presentMembers(facts, members).length + describedMembersOf(facts, group).length;
-  const nameOf = (service: Service<Client>) => serviceCell(facts.model, service, group.id);
+  const nameOf = (service: ClientService<Client>) => serviceCell(facts.model, service, group.id);
   const [firstService] = services;
 
   if (presentCount === 0) {
     if (members.length === 0) return firstService ? clause(message`client ${nameOf(firstService)}`) : null;
-    if (hasDropped(facts.model, 'members')) return null;
+    if (hasDroppedAtLimit(facts.model, 'members')) return null;
   }
 
   const count = presentCount === 0 ? noMemberText(facts, members) : message`${say.pluralize(presentCount, 'member')} seen`;
@@ -96,7 +101,7 @@ function noMemberText(facts: ScopeFacts, members: readonly Member[]): Message {
   return literal(mayHaveMoved ? 'its members may have moved to a coordinator outside the capture' : 'no member seen at the end');
 }
 
-function isNamedLikeGroup({ clients }: Service<Client>, group: Group): boolean {
+function isNamedLikeGroup({ clients }: ClientService<Client>, group: Group): boolean {
   return clients.length === 1 && clients[0].id === group.id;
 }
 

@@ -3,11 +3,11 @@ import type { Clause } from '../../../contract/block-rows.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { type Flow, logsOf, type Partition, type PartitionLog, type Topic } from '../../entities/topics.ts';
-import { range } from '../../findings/wording/range.ts';
+import { rangeMessage } from '../../findings/wording/range.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import * as say from '../../wording/say.ts';
 import { partitionsText } from '../shared/figures.ts';
-import { lookup, offsetsAbout } from '../shared/lookups.ts';
+import { indexedLookup, offsetsAbout } from '../shared/lookups.ts';
 import { growthOf, partitionsOf, writtenCounter } from '../shared/partition-counts.ts';
 import { type Quantity, quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -28,7 +28,7 @@ interface PartitionCount extends Quantity {
 }
 
 /** `logsOfTopics(facts, topics)` returns the counts of writes and reads for each partition of those topics. */
-export const logsOfTopics = lookup(
+export const logsOfTopics = indexedLookup(
   ({ model, scope }) => [...logsOf(model, scope.filteredCounts.volumes.traffic).values()],
   ({ topic }) => [topic],
 );
@@ -48,7 +48,7 @@ function replicaClauses(facts: ScopeFacts, topic: Topic): Clauses {
 }
 
 function replicationOf(facts: ScopeFacts, partition: Partition): Replication | null {
-  const { replicas, isr } = facts.leaders.members(partition);
+  const { replicas, isr } = facts.leaders.stateMembers(partition);
   if (replicas === null) return null;
   return { partition, replicaCount: replicas.length, inSyncCount: isr?.length ?? replicas.length };
 }
@@ -59,7 +59,7 @@ function replicasText(replications: readonly Replication[]): Message | null {
 
   const counts = replications.map(({ replicaCount }) => replicaCount);
   const noun = counts.every((count) => count === 1) ? 'replica' : 'replicas';
-  return message`${range(counts, say.number)} ${noun}`;
+  return message`${rangeMessage(counts, say.number)} ${noun}`;
 }
 
 function underReplicatedClause(facts: ScopeFacts, replications: readonly Replication[]): Clause | null {
@@ -70,7 +70,10 @@ function underReplicatedClause(facts: ScopeFacts, replications: readonly Replica
   const inSyncCounts = underReplicated.map(({ inSyncCount }) => inSyncCount);
   const partitions = partitionsText(underReplicated.map(({ partition }) => partition.index));
   const { first, last } = spanOf(seenTimes);
-  return clause(message`only ${range(inSyncCounts, say.number)} in sync in ${partitions} as of ${facts.when(first, last)}`, true);
+  return clause(
+    message`only ${rangeMessage(inSyncCounts, say.number)} in sync in ${partitions} as of ${facts.timeText(first, last)}`,
+    true,
+  );
 }
 
 function writtenClauses(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Clauses {
@@ -138,7 +141,7 @@ function countsText(facts: ScopeFacts, counts: readonly PartitionCount[], verb: 
   if (counts.length > MAX_LISTED_PARTITIONS) {
     const boundSign = counts.some(({ bound }) => bound) ? '≥ ' : '';
     const values = counts.map(({ value }) => value);
-    return message`${partitions} ${verb} ${boundSign}${range(values, say.number)} records each`;
+    return message`${partitions} ${verb} ${boundSign}${rangeMessage(values, say.number)} records each`;
   }
 
   // `say.list` can't be used here, because it would remove equal counts as duplicates.

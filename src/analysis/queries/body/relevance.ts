@@ -4,7 +4,7 @@ import type { Client } from '../../../request/request-info.ts';
 import type { Group } from '../../entities/groups.ts';
 import { offsetsByGroup } from '../../entities/offsets.ts';
 import { flowsByClient, type Topic } from '../../entities/topics.ts';
-import type { Linked } from '../../findings/link.ts';
+import type { LinkedFinding } from '../../findings/link.ts';
 import { flowsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 
@@ -42,7 +42,7 @@ export class Relevance {
   readonly #clientsByKey: ReadonlyMap<string, Client>;
 
   /** `uses` are the flows and offsets that match the filter, those of the largest topic first. */
-  constructor(facts: ScopeFacts, findings: readonly Linked[], uses: readonly Use[]) {
+  constructor(facts: ScopeFacts, findings: readonly LinkedFinding[], uses: readonly Use[]) {
     const usesByTopic = groupBy(uses, ({ topic }) => topic);
     this.#groupsByTopic = new Map(Array.from(usesByTopic, ([topic, topicUses]) => [topic, new Set(topicUses.map(({ group }) => group))]));
     this.#isFiltered = facts.scope.filter !== null;
@@ -75,7 +75,7 @@ export class Relevance {
     return maxOf(clients, (client) => this.#levels.get(keyOf(client)) ?? 0);
   }
 
-  #addFinding(facts: ScopeFacts, linked: Linked): void {
+  #addFinding(facts: ScopeFacts, linked: LinkedFinding): void {
     const { topics = [], groups = [], clients = [] } = linked.finding.about;
     const clientKeys = clients.map(keyOf);
     const level = rootCauseOf(linked).finding.harm ? Level.ofProblem : Level.ofNotice;
@@ -109,7 +109,7 @@ function topicsOfGroups(facts: ScopeFacts, groups: readonly Group[]): Topic[] {
   return [...flowsAbout(facts, groups), ...offsets].map(({ topic }) => topic);
 }
 
-function rootCauseOf(linked: Linked): Linked {
+function rootCauseOf(linked: LinkedFinding): LinkedFinding {
   return linked.cause === null ? linked : rootCauseOf(linked.cause);
 }
 

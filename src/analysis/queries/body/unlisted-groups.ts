@@ -5,7 +5,7 @@ import { GROUP } from '../../../protocol/schema/enums.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
-import { hasDropped } from '../../inference/blind-spots.ts';
+import { hasDroppedAtLimit } from '../../inference/blind-spots.ts';
 import { showsAllFetches } from '../../inference/progress/fetch-activity.ts';
 import * as say from '../../wording/say.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
@@ -21,7 +21,7 @@ type Activity = 'only-heartbeats' | 'idle' | 'left' | 'other';
 
 export function unlistedGroupRemarks(facts: ScopeFacts): Clause[] {
   const { model } = facts;
-  if (hasDropped(model, 'commits') || hasDropped(model, 'reads')) return [];
+  if (hasDroppedAtLimit(model, 'commits') || hasDroppedAtLimit(model, 'reads')) return [];
 
   const groups = [...memberships(model).keys()].filter((group) => matchesFilter(facts, group) && isUnlisted(facts, group));
   const groupsByActivity = groupBy(groups, (group) => activityOf(facts, group));
@@ -30,8 +30,8 @@ export function unlistedGroupRemarks(facts: ScopeFacts): Clause[] {
 
 function matchesFilter(facts: ScopeFacts, group: Group): boolean {
   const { scope } = facts;
-  if (scope.filter?.choosesConfigs || !scope.hasResource({ type: GROUP, name: group.id })) return false;
-  if (scope.exchanges === null) return true;
+  if (scope.filter?.choosesConfigs || !scope.selectsResource({ type: GROUP, name: group.id })) return false;
+  if (scope.exchangeFilter === null) return true;
 
   return facts.membersOf(group).some(({ lastRequest }) => scope.matches.clients.has(lastRequest.client));
 }

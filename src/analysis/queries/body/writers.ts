@@ -8,11 +8,11 @@ import { literal, message } from '../../../wording/message.ts';
 import { type Flow, topicAt } from '../../entities/topics.ts';
 import { sumOfFlows } from '../../entities/traffic.ts';
 import { RequestIntervals } from '../../model/details/request-intervals.ts';
-import { Writer } from '../../model/details/writers.ts';
+import { TopicWriter } from '../../model/details/writers.ts';
 import { isOffScale } from '../../model/percentiles.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 import * as say from '../../wording/say.ts';
-import { type Service, serviceCell } from '../../wording/services.ts';
+import { type ClientService, serviceCell } from '../../wording/services.ts';
 import { roughly } from '../shared/figures.ts';
 import { volumeOf } from '../shared/flow-counts.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
@@ -39,7 +39,7 @@ const writersByFlow = oncePerCapture(({ model, details }) =>
 );
 
 /** What one service wrote to a topic, and how. */
-export function writerOf(facts: ScopeFacts, service: Service<Flow>): TopicUser {
+export function writerOf(facts: ScopeFacts, service: ClientService<Flow>): TopicUser {
   // Each instance of the service has a flow with its counts. Its writers have the details: keys, intervals and record ages.
   const flows = service.items;
   const writers = flows.flatMap((flow) => writersByFlow(facts).get(flowKey(flow)) ?? []);
@@ -84,7 +84,7 @@ function refusalClause({ recordsRefused, recordsInRefusedAttempts, errors }: Flo
 }
 
 /** The records in each request, and the time between requests: `1 per request, always 100 ms apart`. */
-function batchingClauses(writers: readonly Writer[], total: Flow, instanceCount: number): Clauses {
+function batchingClauses(writers: readonly TopicWriter[], total: Flow, instanceCount: number): Clauses {
   const sentRecords = total.records + total.recordsInRefusedAttempts + total.recordsDeduplicated;
   if (total.requests < 2 || sentRecords === 0 || total.uncounted > 0) return [];
 
@@ -93,7 +93,7 @@ function batchingClauses(writers: readonly Writer[], total: Flow, instanceCount:
   if (intervals === null) return [clause(size)];
 
   if (writers.some(({ hasParallelConnections }) => hasParallelConnections))
-    return [clause(message`${size}, about ${literal(millisText(Writer.millisPerConnection(writers)))} apart on each connection`)];
+    return [clause(message`${size}, about ${literal(millisText(TopicWriter.millisPerConnection(writers)))} apart on each connection`)];
 
   const perInstance = instanceCount > 1 ? ' in each instance' : '';
   const isSteady = areEven(intervals) && total.requests >= MIN_REQUESTS_FOR_STEADY * instanceCount;
@@ -127,12 +127,12 @@ function acksClause({ acks, latency }: Flow): Clause | null {
 }
 
 /** How old records are when they are sent. Age alone proves no backlog, since an application may set timestamps, so pipelining is added. */
-function ageClauses({ model }: ScopeFacts, writers: readonly Writer[]): Clauses {
-  const ageMillis = Writer.recordAgesOf(writers)?.p50 ?? 0;
+function ageClauses({ model }: ScopeFacts, writers: readonly TopicWriter[]): Clauses {
+  const ageMillis = TopicWriter.recordAgesOf(writers)?.p50 ?? 0;
   if (ageMillis < NOTABLE_AGE_MILLIS) return [];
 
   const isUnusual = ageMillis >= UNUSUAL_AGE_MILLIS;
-  const isPipelining = ({ request }: Writer) => model.profiles.of(request.client)?.timeBreakdowns.get(PRODUCE)?.isMostlyPipelined;
+  const isPipelining = ({ request }: TopicWriter) => model.profiles.of(request.client)?.timeBreakdowns.get(PRODUCE)?.isMostlyPipelined;
   return [
     clause(message`records are ${say.atLeastIf(isOffScale(ageMillis), say.duration(ageMillis))} old when sent`, isUnusual),
     isUnusual && writers.every(isPipelining) && clause(literal('most requests are sent before the previous response')),

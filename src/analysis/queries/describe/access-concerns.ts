@@ -4,7 +4,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { principalOf } from '../../entities/access.ts';
 import { namedResource } from '../../entities/resources.ts';
 import { quotaClientOf, userOfQuota } from '../../inference/requests/quota-decisions.ts';
-import type { NamedResource } from '../../model/errors.ts';
+import type { ErrorResource } from '../../model/errors.ts';
 import { failuresOfClients } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';
@@ -16,7 +16,7 @@ export class AccessConcerns {
   readonly #requests: readonly RequestInfo[];
   readonly #principals: ReadonlySet<string | null>;
   /** The subjects, and the resources that they were refused. */
-  readonly #resources: readonly NamedResource[];
+  readonly #resources: readonly ErrorResource[];
 
   constructor(facts: ScopeFacts, { clients, topics, groups }: Subjects) {
     const { model } = facts;

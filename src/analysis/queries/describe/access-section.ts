@@ -36,12 +36,12 @@ export function accessSection(facts: ScopeFacts, subjects: Subjects, server: Ser
 
   const { acls, quotas } = accessControlAt(facts.model, server);
   const concerns = new AccessConcerns(facts, subjects);
-  const quotaRows = facts.visit(quotas.entriesAt({ at })).flatMap((quota) => {
+  const quotaRows = facts.countAsVisited(quotas.entriesAt({ at })).flatMap((quota) => {
     const request = concerns.limitedBy(quota);
     return request ? [quotaRow(facts.model, quota, request, at)] : [];
   });
   const aclRows = facts
-    .visit(acls.entriesAt({ at }))
+    .countAsVisited(acls.entriesAt({ at }))
     .filter((acl) => concerns.hasAcl(acl))
     .map(aclRow);
 

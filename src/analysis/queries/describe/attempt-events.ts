@@ -4,15 +4,15 @@ import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../reques
 import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
-import { connectionCount, hasDroppedPeers } from '../../entities/connection-counts.ts';
-import { brokersOnHost, type Connection, isForKafka } from '../../entities/connections.ts';
+import { connectionCount, wereSimilarConnectionsDropped } from '../../entities/connection-counts.ts';
+import { brokersOnHost, type CapturedConnection, isExpectedToBeKafka } from '../../entities/connections.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import { attemptsSentence, beginningOf, brokerHostSentence, wasIdle } from '../../findings/wording/attempts.ts';
-import { range } from '../../findings/wording/range.ts';
+import { attemptsSentence, brokerHostSentence, closingStageText, wasIdle } from '../../findings/wording/attempts.ts';
+import { rangeMessage } from '../../findings/wording/range.ts';
 import { failedConnections, isHelloGivenUp } from '../../inference/connections/failed-attempts.ts';
 import { lacksOneDirection } from '../../inference/coverage.ts';
 import * as say from '../../wording/say.ts';
-import { connectionsAbout, lookup, oncePerCapture } from '../shared/lookups.ts';
+import { connectionsAbout, indexedLookup, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { lookupKeysOf, type Subjects, soleClient } from '../shared/subjects.ts';
 import { hasOtherClients } from './connection-section.ts';
@@ -24,14 +24,14 @@ const WEIGHT_PER_ATTEMPT = 0.5;
 /** One event for each set of connections that failed in the same way before they carried a Kafka request. */
 export function failedAttempts(facts: ScopeFacts, subjects: Subjects): PageEvent[] {
   const attempts = attemptsAbout(facts, lookupKeysOf(subjects))
-    .map((attempt): Connection => (isIgnoredSyn(facts, attempt) ? { ...attempt, outcome: 'unanswered' } : attempt))
+    .map((attempt): CapturedConnection => (isIgnoredSyn(facts, attempt) ? { ...attempt, outcome: 'unanswered' } : attempt))
     .filter((attempt) => hasFailed(attempt) && isWorthListing(facts, subjects, attempt));
 
   const isBrokerPage = subjects.brokers.length > 0;
-  const kindOf = (attempt: Connection) => [
+  const kindOf = (attempt: CapturedConnection) => [
     `${attempt.server}`,
     attempt.outcome,
-    beginningOf(attempt),
+    closingStageText(attempt),
     isBrokerPage ? 'any host' : attempt.host,
   ];
   return groupByFields(attempts, kindOf).map((similarAttempts) => ({
@@ -42,11 +42,11 @@ export function failedAttempts(facts: ScopeFacts, subjects: Subjects): PageEvent
 }
 
 /** Connections without a Kafka request have no client id, so only their host relates them to a client. */
-const attemptsAbout = lookup(
+const attemptsAbout = indexedLookup(
   (facts) => facts.connections.filter((each) => facts.clientOf(each) === null),
   (each, { model }) => {
     if (failedConnections(model).has(each)) return [each.host, each.broker, ...brokersOnHost(model, each.host)];
-    return isForKafka(model, each.server) ? [each.host, each.broker] : [];
+    return isExpectedToBeKafka(model, each.server) ? [each.host, each.broker] : [];
   },
 );
 
@@ -55,17 +55,17 @@ const silentServers = oncePerCapture(
 );
 
 /** A single SYN without an answer proves little, unless the same server has also ignored retransmitted ones. */
-function isIgnoredSyn(facts: ScopeFacts, { server, attempts: synCount, answer, clientBytes, serverBytes }: Connection): boolean {
+function isIgnoredSyn(facts: ScopeFacts, { server, synCount, answer, clientBytes, serverBytes }: CapturedConnection): boolean {
   const hasOnlySyns = synCount > 0 && answer === null && clientBytes + serverBytes === 0;
   return hasOnlySyns && silentServers(facts).has(server);
 }
 
-function hasFailed(attempt: Connection): boolean {
+function hasFailed(attempt: CapturedConnection): boolean {
   if (attempt.outcome === 'open') return false;
   return attempt.serverBytes === 0 || attempt.outcome === 'closed-by-server' || isHelloGivenUp(attempt);
 }
 
-function isWorthListing(facts: ScopeFacts, subjects: Subjects, attempt: Connection): boolean {
+function isWorthListing(facts: ScopeFacts, subjects: Subjects, attempt: CapturedConnection): boolean {
   const isBrokerPage = subjects.brokers.length > 0;
   if (attempt.outcome === 'closed-by-client') {
     // A client that closes an idle connection has not failed.
@@ -79,16 +79,16 @@ function isWorthListing(facts: ScopeFacts, subjects: Subjects, attempt: Connecti
   return !lacksOneDirection(facts.model, attempt);
 }
 
-const healthChecksAt = lookup(
+const healthChecksAt = indexedLookup(
   ({ findings }) => findings.filter(({ row, wording }) => row.code === 'health-checks' && wording.routine !== null),
   ({ linked }) => linked.finding.about.servers ?? [],
 );
 
-function isHealthCheck(facts: ScopeFacts, { host, server, clientBytes }: Connection): boolean {
+function isHealthCheck(facts: ScopeFacts, { host, server, clientBytes }: CapturedConnection): boolean {
   return clientBytes === 0 && healthChecksAt(facts, [server]).some(({ linked }) => linked.finding.about.hosts?.includes(host));
 }
 
-function attemptSentences(facts: ScopeFacts, subjects: Subjects, attempts: NonEmpty<Connection>): Sentences {
+function attemptSentences(facts: ScopeFacts, subjects: Subjects, attempts: NonEmpty<CapturedConnection>): Sentences {
   const pageClients = new Set(subjects.clients);
   const hosts = unique(attempts, ({ host }) => host);
   const isHostShared = pageClients.size > 0 && hosts.some((host) => hasOtherClients(facts, host, pageClients));
@@ -101,7 +101,7 @@ function attemptSentences(facts: ScopeFacts, subjects: Subjects, attempts: NonEm
   ];
 }
 
-function unlistedAddressSentence({ brokers }: ScopeFacts, { broker }: Connection): Message | null {
+function unlistedAddressSentence({ brokers }: ScopeFacts, { broker }: CapturedConnection): Message | null {
   if (broker.nodeId !== null) return null;
 
   // An advertised host name may stand for any address, so the addresses of all listed brokers must be known.
@@ -113,9 +113,9 @@ function unlistedAddressSentence({ brokers }: ScopeFacts, { broker }: Connection
 }
 
 /** How long a client stayed without any connection while its host retransmitted a SYN. */
-function nextConnectionSentence(facts: ScopeFacts, client: Client | undefined, attempts: readonly Connection[]): Message | null {
+function nextConnectionSentence(facts: ScopeFacts, client: Client | undefined, attempts: readonly CapturedConnection[]): Message | null {
   if (client === undefined) return null;
-  const wereConnectionsDropped = attempts.some(hasDroppedPeers) || facts.model.network.withDroppedConnections.has(client);
+  const wereConnectionsDropped = attempts.some(wereSimilarConnectionsDropped) || facts.model.network.withDroppedConnections.has(client);
   if (wereConnectionsDropped) return null;
 
   const connections = inOrder(connectionsAbout(facts, [client]));
@@ -123,16 +123,16 @@ function nextConnectionSentence(facts: ScopeFacts, client: Client | undefined, a
   const delays = attempts.flatMap((attempt) => millisUntilConnected(attempt, connections, closeTimes) ?? []);
   if (delays.length === 0) return null;
 
-  return message`during ${say.number(delays.length)} of these attempts the client had no connection; it reached a broker only ${range(delays, say.duration)} after the attempt began`;
+  return message`during ${say.number(delays.length)} of these attempts the client had no connection; it reached a broker only ${rangeMessage(delays, say.duration)} after the attempt began`;
 }
 
 /** From a failed attempt to the client's next connection; null if it had a connection meanwhile. Both lists are sorted by time. */
 function millisUntilConnected(
-  failed: Connection,
-  connections: readonly Connection[],
+  failed: CapturedConnection,
+  connections: readonly CapturedConnection[],
   closeTimes: readonly PacketPosition[],
 ): number | null {
-  const hasRetransmittedSyn = failed.attempts > 1;
+  const hasRetransmittedSyn = failed.synCount > 1;
   if (!hasRetransmittedSyn) return null;
 
   const openedBefore = countWhile(connections, ({ first }) => isAfter(failed.first, first));
@@ -140,6 +140,6 @@ function millisUntilConnected(
   if (openedBefore !== closedBefore) return null;
 
   const next = connections[openedBefore];
-  const hasSynAfterFailure = next !== undefined && next.attempts > 0 && isAfter(next.first, failed.last);
+  const hasSynAfterFailure = next !== undefined && next.synCount > 0 && isAfter(next.first, failed.last);
   return hasSynAfterFailure ? elapsed(failed.first, next.first) : null;
 }

@@ -6,7 +6,7 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import { type ClientBehaviour, RIGHT_AFTER_MILLIS } from '../../model/details/client-behaviour.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
-import { Writer } from '../../model/details/writers.ts';
+import { TopicWriter } from '../../model/details/writers.ts';
 import { isOffScale } from '../../model/percentiles.ts';
 import * as say from '../../wording/say.ts';
 import { millisCell } from '../shared/cells.ts';
@@ -17,7 +17,7 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 export function behaviourSentences(facts: ScopeFacts, usages: readonly ApiUsage[]): Sentences {
   const clients = unique(usages, ({ request }) => request.client);
   const behaviours = clients.flatMap((client) => facts.details.behaviours.get(client) ?? []);
-  const recordAges = Writer.recordAgesOf(clients.flatMap((client) => facts.details.writers.ofClient(client)));
+  const recordAges = TopicWriter.recordAgesOf(clients.flatMap((client) => facts.details.writers.ofClient(client)));
 
   return [
     waitingSentence(facts, usages, behaviours),
@@ -82,7 +82,7 @@ function metadataSentence(facts: ScopeFacts, usages: readonly ApiUsage[], behavi
   const refreshTimes = usagesOfApi(usages, METADATA).map(({ lastSent }) => lastSent);
   if (refreshTimes.length === 0) return literal('the capture has no Metadata request from it');
 
-  const lastRefresh = message`it last asked for Metadata at ${facts.when(spanOf(refreshTimes).last)}`;
+  const lastRefresh = message`it last asked for Metadata at ${facts.timeText(spanOf(refreshTimes).last)}`;
   const requestsForAllTopics = sumOf(behaviours, (each) => each.forAllTopics);
   if (requestsForAllTopics === 0) return lastRefresh;
   return message`${lastRefresh}; ${shareOfRequests(requestsForAllTopics, usages, METADATA)} were for all topics`;

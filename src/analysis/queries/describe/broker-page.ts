@@ -9,7 +9,7 @@ import { chosenHeaderOnly } from '../header-facts.ts';
 import { closeSection } from '../shared/close-section.ts';
 import { headerSection } from '../shared/header-section.ts';
 import { configsOf } from '../shared/last-values.ts';
-import { connectionsAbout, lookup, usagesAbout } from '../shared/lookups.ts';
+import { connectionsAbout, indexedLookup, usagesAbout } from '../shared/lookups.ts';
 import { openConnectionsSection } from '../shared/open-connections-section.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clientOption, NO_SUBJECTS } from '../shared/subjects.ts';
@@ -25,7 +25,7 @@ import { openingSections } from './opening-sections.ts';
 import { brokerFollowerSection } from './replica-sections.ts';
 import { requestSection } from './request-sections.ts';
 
-const serverUsagesAt = lookup(
+const serverUsagesAt = indexedLookup(
   ({ serverUsages }) => serverUsages,
   ({ request }, { model }) => [brokerAt(model, request.server)],
 );

@@ -5,7 +5,8 @@ import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message, messageText } from '../../../wording/message.ts';
 import { type Broker, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { outOfSyncPeriods } from '../../inference/brokers/isr.ts';
-import { brokerOf, newAddressOf, type Outage, outages } from '../../inference/brokers/outages.ts';
+import { brokerOf, type Outage } from '../../inference/brokers/outage.ts';
+import { newAddressOf, outages } from '../../inference/brokers/outages.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { name } from '../shared/cells.ts';
@@ -24,8 +25,8 @@ export function brokerIntroduction(facts: ScopeFacts, broker: Broker): Message {
   return say.joined(
     ', ',
     rack !== null && message`rack ${name('text', rack)}`,
-    isListed === false && message`not in the latest list of brokers (${facts.when(latestListAt)})`,
-    hasPeers && lastListedAt && message`${listing} at ${facts.when(lastListedAt)}`,
+    isListed === false && message`not in the latest list of brokers (${facts.timeText(latestListAt)})`,
+    hasPeers && lastListedAt && message`${listing} at ${facts.timeText(lastListedAt)}`,
   );
 }
 
@@ -33,7 +34,7 @@ export function brokerIntroduction(facts: ScopeFacts, broker: Broker): Message {
 export function availabilitySection(facts: ScopeFacts, broker: Broker): Section {
   const { model, scope } = facts;
   const events = outages(model)
-    .filter((outage) => brokerOf(model, outage) === broker && scope.overlaps(outage.first, outage.back))
+    .filter((outage) => brokerOf(model, outage) === broker && scope.overlapsWindow(outage.first, outage.back))
     .map((outage) => outageEvent(model, broker, outage));
 
   const isrEvent = outOfSyncEvent(facts, broker);
@@ -62,7 +63,7 @@ function outageEvent(model: Model, broker: Broker, outage: Outage): PageEvent {
 /** One event for all periods in which a broker was out of an ISR. */
 function outOfSyncEvent(facts: ScopeFacts, broker: Broker): PageEvent | null {
   const { model, scope } = facts;
-  const periods = outOfSyncPeriods(model).filter((each) => each.broker === broker && scope.overlaps(each.state.since, each.back));
+  const periods = outOfSyncPeriods(model).filter((each) => each.broker === broker && scope.overlapsWindow(each.state.since, each.back));
   if (periods.length === 0) return null;
 
   const partitions = say.pluralize(unique(periods, ({ partition }) => partition).length, 'partition');

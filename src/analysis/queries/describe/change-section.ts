@@ -4,7 +4,7 @@ import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { spanOf } from '../../../request/instants.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, message } from '../../../wording/message.ts';
-import type { Operation } from '../../entities/operations.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
 import { topicAt } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import { operationMessage } from '../../findings/wording/operations.ts';
@@ -12,7 +12,7 @@ import { increaseMessage, increaseSourceSentences } from '../../findings/wording
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import * as say from '../../wording/say.ts';
-import { ANY_SUBJECT, failuresOfClients, lookup } from '../shared/lookups.ts';
+import { ANY_SUBJECT, failuresOfClients, indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { concerning, lookupKeysOf, type Mentioned, type Subjects, soleClient } from '../shared/subjects.ts';
 import { AccessConcerns } from './access-concerns.ts';
@@ -37,8 +37,9 @@ export function changeSection(facts: ScopeFacts, subjects: Subjects): Section {
 }
 
 /** By sender, topic or group. Operations on ACLs, quotas and users name none of these, so every lookup returns them. */
-const operationsNaming = lookup(
-  ({ model, scope }) => adminOperations(model).filter(({ kind, request }) => kind !== 'topic-created' && scope.overlaps(request.sentAt)),
+const operationsNaming = indexedLookup(
+  ({ model, scope }) =>
+    adminOperations(model).filter(({ kind, request }) => kind !== 'topic-created' && scope.overlapsWindow(request.sentAt)),
   (operation) => {
     const targets = targetsOf(operation);
     return targets ? lookupKeysOf({ ...targets, clients: [operation.request.client] }) : [ANY_SUBJECT];
@@ -46,13 +47,13 @@ const operationsNaming = lookup(
 );
 
 /** What an operation on a topic or a group is about; null for one on ACLs, quotas or users. */
-function targetsOf(operation: Operation): Mentioned | null {
+function targetsOf(operation: AdminOperation): Mentioned | null {
   if ('topic' in operation) return { topics: [operation.topic] };
   if ('group' in operation) return { groups: [operation.group], topics: 'topics' in operation ? operation.topics : [] };
   return null;
 }
 
-function operationsAbout(facts: ScopeFacts, subjects: Subjects): Operation[] {
+function operationsAbout(facts: ScopeFacts, subjects: Subjects): AdminOperation[] {
   const isConcerned = concerning(subjects);
   const access = new AccessConcerns(facts, subjects);
   const refusedUsers = new Set(failuresOfClients(facts, subjects.clients).map(({ details }) => details.login?.user));
@@ -69,8 +70,8 @@ function operationsAbout(facts: ScopeFacts, subjects: Subjects): Operation[] {
 }
 
 /** One event for each operation, however often its client repeated it. */
-function operationEvents(facts: ScopeFacts, operations: readonly Operation[], actor: Actor): PageEvent[] {
-  const identityOf = (operation: Operation) => [operation.request.client.serial, { ...operation, request: null, target: null }];
+function operationEvents(facts: ScopeFacts, operations: readonly AdminOperation[], actor: Actor): PageEvent[] {
+  const identityOf = (operation: AdminOperation) => [operation.request.client.serial, { ...operation, request: null, target: null }];
   return groupByFields(operations, identityOf).map((repeats) => ({
     ...spanOf(repeats.map(({ request }) => request.sentAt)),
     weight: CHANGE_WEIGHTS.major,
@@ -78,14 +79,14 @@ function operationEvents(facts: ScopeFacts, operations: readonly Operation[], ac
   }));
 }
 
-function operationSentences(facts: ScopeFacts, repeats: NonEmpty<Operation>, actor: Actor): Sentences {
+function operationSentences(facts: ScopeFacts, repeats: NonEmpty<AdminOperation>, actor: Actor): Sentences {
   const [operation] = repeats;
   const action = message`${actor(operation.request)} ${operationMessage(operation)}${repeatsText(repeats.length, 1)}`;
   if (operation.kind !== 'partitions-added') return [action];
   return [action, ...movedKeySentences(facts, operation.topic, operation.request.sentAt)];
 }
 
-const increasesOfTopics = lookup(
+const increasesOfTopics = indexedLookup(
   ({ model }) => unrequestedIncreases(model),
   ({ topic }) => [topic],
 );
@@ -96,7 +97,7 @@ const increasesOfTopics = lookup(
  */
 function increaseEvents(facts: ScopeFacts, { topics }: Subjects): PageEvent[] {
   return increasesOfTopics(facts, topics)
-    .filter(({ from, to }) => facts.scope.overlaps(from.request.answeredAt, to.request.answeredAt))
+    .filter(({ from, to }) => facts.scope.overlapsWindow(from.request.answeredAt, to.request.answeredAt))
     .map((increase) => ({
       first: increase.from.request.answeredAt,
       last: increase.to.request.answeredAt,
@@ -109,7 +110,7 @@ function increaseEvents(facts: ScopeFacts, { topics }: Subjects): PageEvent[] {
     }));
 }
 
-const configsOfTopics = lookup(
+const configsOfTopics = indexedLookup(
   ({ model }) => [...model.configs.inEachCluster(TOPIC)],
   ({ resource, server }, { model }) => [topicAt(model, resource.name, server)],
 );
@@ -121,7 +122,7 @@ function loggedTopicEvents(facts: ScopeFacts, { topics }: Subjects): PageEvent[]
     topicEventsOf(resource).flatMap((event) => {
       const at = timeOf(event);
       const topic = topicAt(model, resource.name, server);
-      if (event.write !== null || !scope.overlaps(at)) return [];
+      if (event.write !== null || !scope.overlapsWindow(at)) return [];
 
       const verb = event.kind === 'deletion' ? 'deleted' : 'created again';
       return {

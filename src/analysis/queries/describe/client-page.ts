@@ -13,9 +13,9 @@ import { blindSpotOf } from '../../inference/blind-spots.ts';
 import { capturedBroker } from '../../inference/capture-point.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
 import * as say from '../../wording/say.ts';
-import { byService, isWorthFolding, knownIds, type Service } from '../../wording/services.ts';
+import { byService, type ClientService, knownIds, shouldGroupByService } from '../../wording/services.ts';
 import { profileRow } from '../profiles/profiles.ts';
-import { failuresOfClients, flowsAbout, lookup, offsetsAbout, usagesAbout } from '../shared/lookups.ts';
+import { failuresOfClients, flowsAbout, indexedLookup, offsetsAbout, usagesAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { groupOption, type Subjects, topicOption } from '../shared/subjects.ts';
 import { punctuated } from '../shared/table.ts';
@@ -86,9 +86,9 @@ export function clientPage(facts: ScopeFacts, subjects: Subjects): DescribePage 
   };
 }
 
-const membersOfClients = lookup(
+const membersOfClients = indexedLookup(
   ({ model }) => [...model.groups.members()],
-  ({ request, lastRequest }) => [request.client, lastRequest.client],
+  ({ firstRequest: request, lastRequest }) => [request.client, lastRequest.client],
 );
 
 function activityOf(facts: ScopeFacts, clients: readonly Client[]): ClientActivity {
@@ -104,12 +104,12 @@ function activityOf(facts: ScopeFacts, clients: readonly Client[]): ClientActivi
 }
 
 /** The applications behind a client id that many clients share, such as a library's default. Null if the page is not divided. */
-function dividedByService({ model }: ScopeFacts, clients: readonly Client[]): Service<Client>[] | null {
+function dividedByService({ model }: ScopeFacts, clients: readonly Client[]): ClientService<Client>[] | null {
   const haveOneName = unique(clients, (client) => serviceKey(client.id)).length === 1;
   if (!haveOneName) return null;
 
   const services = byService(model, clients, (client) => client);
-  return services.length > 1 && isWorthFolding(model, clients.length, MAX_UNDIVIDED_CLIENTS) ? services : null;
+  return services.length > 1 && shouldGroupByService(model, clients.length, MAX_UNDIVIDED_CLIENTS) ? services : null;
 }
 
 function profilesOf({ model, options }: ScopeFacts, clients: readonly Client[]): Profiled[] {
@@ -129,7 +129,7 @@ function clientTitle({ model }: ScopeFacts, { clients, hosts }: Subjects): Messa
 
 function activeTime(facts: ScopeFacts, usages: readonly ApiUsage[]): Message {
   const { first, last } = activeSpanOf(usages);
-  return message`active ${facts.when(first, last)}`;
+  return message`active ${facts.timeText(first, last)}`;
 }
 
 /** A capture at a broker has all requests of the clients on that broker's own host, so they need no caveat. */

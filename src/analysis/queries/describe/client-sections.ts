@@ -3,7 +3,7 @@ import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Section } from '../../../wording/description.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { Connection } from '../../entities/connections.ts';
+import type { CapturedConnection } from '../../entities/connections.ts';
 import type { Flow } from '../../entities/topics.ts';
 import { apiOutweighingRecords } from '../../inference/requests/main-api.ts';
 import { isLongLived } from '../../model/clients.ts';
@@ -44,7 +44,7 @@ export function clientSection(facts: ScopeFacts, clients: readonly Client[]): Se
 }
 
 /** The busiest clients of a broker. `usages` and `connections` are those at that broker. */
-export function brokerClientSection(facts: ScopeFacts, usages: readonly ApiUsage[], connections: readonly Connection[]): Section {
+export function brokerClientSection(facts: ScopeFacts, usages: readonly ApiUsage[], connections: readonly CapturedConnection[]): Section {
   const clients = unique(usages, ({ request }) => request.client);
   if (clients.length === 0) return { title: 'Clients', absent: 'clients' };
 

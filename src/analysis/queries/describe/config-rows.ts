@@ -11,12 +11,12 @@ import { sourceText } from '../../../wording/config-source.ts';
 import { literal, type Message } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
 import { type NotedValue, withCaveats } from '../config-notes.ts';
-import { doubtOf, isIdentity, isOverride, valueText } from '../shared/config-text.ts';
+import { doubtOf, isOverride, restatesBrokerIdentity, valueText } from '../shared/config-text.ts';
 import { type LastValue, lastValuesOf } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { type Column, prefixedWith } from '../shared/table.ts';
 
-export interface ConfigRow {
+export interface PageConfigRow {
   /** The last value that the capture shows of one key. */
   readonly last: NotedValue;
 }
@@ -37,7 +37,7 @@ export function listedValues(
   return values.filter((last) => {
     if (isListedAnyway(last)) return true;
     if (!isOverride(resource.type, last) || isSetElsewhere(resource, last)) return false;
-    return isFull || !isIdentity(resource, last);
+    return isFull || !restatesBrokerIdentity(resource, last);
   });
 }
 
@@ -51,7 +51,7 @@ function isSetElsewhere(resource: Resource, { key, source, isDescribed }: LastVa
 }
 
 /** `timeOf` gives the time of a value, if the section's note doesn't. */
-export function valueColumns<Item extends ConfigRow>(
+export function valueColumns<Item extends PageConfigRow>(
   facts: ScopeFacts,
   timeOf: (last: LastValue) => Message | null = () => null,
 ): Column<Item>[] {

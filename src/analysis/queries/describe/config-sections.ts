@@ -13,7 +13,7 @@ import { isBuiltIn, isOverride, overriddenText } from '../shared/config-text.ts'
 import type { LastValue } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
-import { type ConfigRow, listedValues, remarksBelow, valueColumns, valuesOf } from './config-rows.ts';
+import { listedValues, type PageConfigRow, remarksBelow, valueColumns, valuesOf } from './config-rows.ts';
 import { textSection } from './empty-sections.ts';
 
 /** The order of a resource's configs on its page, the highest first. */
@@ -33,7 +33,7 @@ const Rank = {
 /** Fewer static configs of a broker stay in one table with its other configs. */
 const MIN_STATIC_ROWS = 8;
 
-interface RankedRow extends ConfigRow {
+interface RankedRow extends PageConfigRow {
   readonly rank: number;
 }
 
@@ -104,14 +104,14 @@ function rankOf(resource: Resource, last: LastValue, { explaining, pinned }: Not
 
 function lastDescriptionTime(facts: ScopeFacts, values: readonly LastValue[]): Message | null {
   const times = values.filter(({ isDescribed }) => isDescribed).map(({ at }) => at);
-  return times.length > 0 ? facts.when(spanOf(times).last) : null;
+  return times.length > 0 ? facts.timeText(spanOf(times).last) : null;
 }
 
 /** `as of 12:03:10`, for a value that was described at another time than the one in the section's note. */
 function olderTimeText(facts: ScopeFacts, { isDescribed, at }: LastValue, timeInNote: Message | null): Message | null {
   if (timeInNote === null || !isDescribed) return null;
 
-  const time = facts.when(at);
+  const time = facts.timeText(at);
   return messageText(time) === messageText(timeInNote) ? null : message`as of ${time}`;
 }
 
@@ -124,7 +124,7 @@ function remarkOf({ style }: ScopeFacts, { type }: Resource, { last, rank }: Ran
   return isCustomized ? style.explain(type, last.key) : null;
 }
 
-function noteOf({ options }: ScopeFacts, rows: readonly ConfigRow[], describedAt: Message | null, omittedDefaults: number): Message {
+function noteOf({ options }: ScopeFacts, rows: readonly PageConfigRow[], describedAt: Message | null, omittedDefaults: number): Message {
   return say.joined(
     '; ',
     describedAt && message`described at ${describedAt}`,

@@ -152,6 +152,6 @@ function* trafficRows(facts: ScopeFacts, { topics, groups, clients }: Subjects):
 function* replicaRows({ replicas }: ScopeFacts, { topics, brokers }: Subjects): Generator<DescribeRow> {
   const chosenTopics = new Set(topics);
   for (const partition of replicas.partitions(({ topic }) => chosenTopics.has(topic) || brokers.length > 0))
-    for (const replica of replicas.of(partition))
+    for (const replica of replicas.followersOf(partition))
       if (chosenTopics.has(partition.topic) || brokers.some((broker) => involves(replica, broker))) yield replica.row;
 }

@@ -8,7 +8,7 @@ import { onlyCapturedSide } from '../../inference/coverage.ts';
 import { reportedErrors, routineFailures } from '../../inference/requests/triage.ts';
 import * as say from '../../wording/say.ts';
 import { leaderChangeCoverage, otherFailures } from '../other-failures.ts';
-import { lookup, oncePerCapture } from '../shared/lookups.ts';
+import { indexedLookup, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { lookupKeysOf, type Subjects } from '../shared/subjects.ts';
 import { failedAttempts } from './attempt-events.ts';
@@ -60,8 +60,8 @@ export function otherFailureSection(facts: ScopeFacts): Section {
 
 const keysOfFailure = ({ topic, group, broker, request }: FailurePart) =>
   lookupKeysOf({ topics: [topic], groups: [group], brokers: [broker], clients: [request.client] });
-const failuresAbout = lookup(({ failures }) => failures, keysOfFailure);
-const serverFailuresAbout = lookup(({ failuresByServer }) => failuresByServer, keysOfFailure);
+const failuresAbout = indexedLookup(({ failures }) => failures, keysOfFailure);
+const serverFailuresAbout = indexedLookup(({ failuresByServer }) => failuresByServer, keysOfFailure);
 
 /** A broker's page counts only the responses of that broker. */
 function failuresOf(facts: ScopeFacts, subjects: Subjects): FailurePart[] {
@@ -109,7 +109,7 @@ function shrunkListingEvent(facts: ScopeFacts, client: Client): PageEvent | null
   const hasHalved = first !== latest && latest.topics * 2 <= first.topics;
   if (!hasHalved) return null;
 
-  const before = message`it had listed ${say.number(first.topics)} at ${facts.when(first.request.answeredAt)}`;
+  const before = message`it had listed ${say.number(first.topics)} at ${facts.timeText(first.request.answeredAt)}`;
   const text = () => [message`Metadata for all topics listed ${say.pluralize(latest.topics, 'topic')} to ${say.client(client)}; ${before}`];
   return { first: latest.request.answeredAt, last: latest.request.answeredAt, weight: 1, text };
 }

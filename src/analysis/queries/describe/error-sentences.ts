@@ -1,7 +1,7 @@
 import { isNonEmpty, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message, typed } from '../../../wording/message.ts';
-import { brokersOf, countResponses, type Failure } from '../../entities/failures.ts';
+import { brokersThatReturned, countResponses, type Failure } from '../../entities/failures.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import { aclMessage, explainRefusal, furtherAclSentence, refusalOf } from '../../findings/wording/acl-sentences.ts';
 import { batchSizeSentence } from '../../findings/wording/batch-sizes.ts';
@@ -64,7 +64,7 @@ function errorHeadline(model: Model, subjects: Subjects, failures: NonEmpty<Fail
   );
 
   const responses = say.pluralize(countResponses(failures), 'response');
-  const senders = subjects.brokers.length > 0 ? [] : message` from ${say.brokers(brokersOf(model, failures))}`;
+  const senders = subjects.brokers.length > 0 ? [] : message` from ${say.brokers(brokersThatReturned(model, failures))}`;
   return message`${say.error(code)} for ${requestText}: ${responses}${senders}${recipients(subjects, failures)}`;
 }
 

@@ -26,7 +26,7 @@ export function eventSection(facts: ScopeFacts, title: string, events: PageEvent
     title,
     inOrder(events),
     [
-      { heading: '', of: ({ first, last }) => facts.when(first, last) },
+      { heading: '', of: ({ first, last }) => facts.timeText(first, last) },
       { heading: '', of: (event) => say.joined(' ', ...punctuated(event.text())) },
     ],
     {

@@ -2,10 +2,10 @@ import { isCaveat, isSecurityRisk } from '../../../contract/findings.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { routineLine } from '../../../wording/routine.ts';
-import type { Linked } from '../../findings/link.ts';
+import type { LinkedFinding } from '../../findings/link.ts';
 import * as say from '../../wording/say.ts';
-import { type Found, foldedFindings } from '../findings.ts';
-import { ANY_SUBJECT, lookup } from '../shared/lookups.ts';
+import { foldedFindings, type RenderedFinding } from '../findings.ts';
+import { ANY_SUBJECT, indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { lookupKeysOf, type Mentioned, NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
 import { table } from '../shared/table.ts';
@@ -44,7 +44,7 @@ export function findingSection(facts: ScopeFacts, subjects: Subjects | null, dep
   );
 }
 
-function listedFindings(facts: ScopeFacts, subjects: Subjects | null, dependencies?: Subjects): readonly Found[] {
+function listedFindings(facts: ScopeFacts, subjects: Subjects | null, dependencies?: Subjects): readonly RenderedFinding[] {
   const relevantFindings = subjects === null ? facts.findings : findingsAbout(facts, subjects, dependencies);
   const findings = facts.style.listsAllFindings ? relevantFindings : foldedFindings(relevantFindings, facts.scope, facts.options.packets);
   if (subjects === null) return findings;
@@ -54,7 +54,7 @@ function listedFindings(facts: ScopeFacts, subjects: Subjects | null, dependenci
 }
 
 /** A line for each finding. Routine events share the last line, unless all findings are to be listed. */
-function linesOf(facts: ScopeFacts, findings: readonly Found[]): FindingLine[] {
+function linesOf(facts: ScopeFacts, findings: readonly RenderedFinding[]): FindingLine[] {
   if (facts.style.listsAllFindings) return findings.map((each) => findingLine(facts, each));
 
   const lines = findings.filter(({ wording }) => wording.routine === null).map((each) => findingLine(facts, each));
@@ -63,19 +63,19 @@ function linesOf(facts: ScopeFacts, findings: readonly Found[]): FindingLine[] {
   return lines;
 }
 
-function findingLine(facts: ScopeFacts, { row, wording, linked: { finding } }: Found): FindingLine {
-  const time = finding.first && message`(${facts.when(finding.first, finding.last ?? finding.first)})`;
+function findingLine(facts: ScopeFacts, { row, wording, linked: { finding } }: RenderedFinding): FindingLine {
+  const time = finding.first && message`(${facts.timeText(finding.first, finding.last ?? finding.first)})`;
   return { mark: markOf(row), words: say.joined(' ', wording.title, time) };
 }
 
-function markOf(row: Found['row']): Mark {
+function markOf(row: RenderedFinding['row']): Mark {
   if (row.causedBy) return '└';
   if (isSecurityRisk(row)) return '!';
   return row.severity === 'problem' ? '✖' : '•';
 }
 
 /** The findings that name some subjects or affect what they depend on, and the causes of those findings. */
-export function findingsAbout(facts: ScopeFacts, subjects: Subjects, dependencies = NO_SUBJECTS): readonly Found[] {
+export function findingsAbout(facts: ScopeFacts, subjects: Subjects, dependencies = NO_SUBJECTS): readonly RenderedFinding[] {
   const keys = [
     ...lookupKeysOf(subjects),
     ...subjects.brokers.flatMap(({ servers }) => servers),
@@ -83,9 +83,9 @@ export function findingsAbout(facts: ScopeFacts, subjects: Subjects, dependencie
   ];
   const directFindings = [...findingsNaming(facts, keys), ...findingsAffecting(facts, lookupKeysOf(dependencies))];
 
-  const withCauses = new Set<Linked>();
+  const withCauses = new Set<LinkedFinding>();
   for (const { linked } of directFindings) {
-    for (let link: Linked | null = linked; link !== null; link = link.cause) withCauses.add(link);
+    for (let link: LinkedFinding | null = linked; link !== null; link = link.cause) withCauses.add(link);
   }
   // The lookup returns them in the order of all findings.
   return findingsByLink(facts, [...withCauses]);
@@ -94,7 +94,7 @@ export function findingsAbout(facts: ScopeFacts, subjects: Subjects, dependencie
 /** A client id without a host, as a quota names it. */
 const idKey = (id: string | null) => `id ${JSON.stringify(id)}`;
 
-const findingsNaming = lookup(
+const findingsNaming = indexedLookup(
   ({ findings }) => findings,
   ({ linked: { rule, finding } }) => {
     if (isCaveat(rule)) return [ANY_SUBJECT];
@@ -105,18 +105,18 @@ const findingsNaming = lookup(
   },
 );
 
-const findingsAffecting = lookup(
+const findingsAffecting = indexedLookup(
   ({ findings }) => findings,
   ({ linked }) => lookupKeysOf(affectedIn(linked)),
 );
 
-const findingsByLink = lookup(
+const findingsByLink = indexedLookup(
   ({ findings }) => findings,
   ({ linked }) => [linked],
 );
 
 /** The topics or brokers whose users are all affected by a finding, whether it names them or not. */
-function affectedIn({ rule: { code }, finding: { about } }: Linked): Mentioned {
+function affectedIn({ rule: { code }, finding: { about } }: LinkedFinding): Mentioned {
   if (code === 'records-lost' || code === 'topic-replaced') return { topics: about.topics };
   return code === 'broker-stopped' || code === 'broker-unresponsive' ? { brokers: about.brokers } : {};
 }

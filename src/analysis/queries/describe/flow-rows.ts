@@ -3,9 +3,9 @@ import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Flow } from '../../entities/topics.ts';
 import { codecsText, sumOfFlows } from '../../entities/traffic.ts';
-import { blindSpotOf, type Subject } from '../../inference/blind-spots.ts';
+import { type ActivitySubject, blindSpotOf } from '../../inference/blind-spots.ts';
 import * as say from '../../wording/say.ts';
-import { type Service, serviceCell } from '../../wording/services.ts';
+import { type ClientService, serviceCell } from '../../wording/services.ts';
 import { flowsByService } from '../service-flows.ts';
 import { clientIdCell, clientNames, hostsCell, namesOnOwnPage } from '../shared/cells.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
@@ -21,20 +21,20 @@ export interface FlowView {
   /** What the page is about, which its tables needn't name. `services` are many clients of several applications that share an id. */
   readonly about: 'topic' | 'group' | 'client' | 'clients' | 'services';
   /** If there are no flows, the section says whether the capture may hide those of this subject. */
-  readonly subject?: Subject;
+  readonly subject?: ActivitySubject;
 }
 
 /** More instances than this get one row for their service, except with `--full`. */
 const MAX_INSTANCE_ROWS = 3;
 
 /** A row of a table: the flow of one client, or the sum of the flows of a service's `instances`. */
-export interface FlowRow extends Flow {
+export interface FlowTableRow extends Flow {
   readonly instances: NonEmpty<Flow>;
   /** The name of the service, in a row that is a sum. */
   readonly service?: Message;
 }
 
-export function flowRows(facts: ScopeFacts, flows: readonly Flow[], view: FlowView): FlowRow[] {
+export function flowRows(facts: ScopeFacts, flows: readonly Flow[], view: FlowView): FlowTableRow[] {
   if (!sumsByService(facts, view, flows.length)) return flows.map(singleFlowRow);
 
   return [...groupBy(flows, ({ topic }) => topic).values()].flatMap((topicFlows) => {
@@ -51,18 +51,18 @@ function sumsByService({ isFull, style }: ScopeFacts, { about }: FlowView, flowC
   return false;
 }
 
-function singleFlowRow(flow: Flow): FlowRow {
+function singleFlowRow(flow: Flow): FlowTableRow {
   return { ...flow, instances: [flow] };
 }
 
-function serviceRow({ model }: ScopeFacts, { about }: FlowView, service: Service<Flow>): FlowRow {
+function serviceRow({ model }: ScopeFacts, { about }: FlowView, service: ClientService<Flow>): FlowTableRow {
   const sum = sumOfFlows(service.items);
   // The title of a client's page has the id, so the hosts are enough there.
   const label = about === 'topic' ? serviceCell(model, service, sum.topic.name, sum.group?.id) : hostsCell(service.clients);
   return { ...sum, instances: service.items, service: label };
 }
 
-type NameColumn = Column<Flow & Pick<FlowRow, 'service'>>;
+type NameColumn = Column<Flow & Pick<FlowTableRow, 'service'>>;
 
 /** The columns for the client and the topic, without the one that the page is about. */
 export function nameColumns({ flows, about }: FlowView): NameColumn[] {
@@ -90,7 +90,7 @@ export function nameColumns({ flows, about }: FlowView): NameColumn[] {
 }
 
 /** Like {@link nameColumns}, but a topic's page has each client's host beside it, unless all have the same host. */
-export function nameAndHostColumns(view: FlowView, rows: readonly FlowRow[]): Column<FlowRow>[] {
+export function nameAndHostColumns(view: FlowView, rows: readonly FlowTableRow[]): Column<FlowTableRow>[] {
   const needsHosts = view.about === 'topic' && !hasServiceRows(rows) && commonHostNote(view, rows) === undefined;
   if (!needsHosts) return nameColumns(view);
 
@@ -100,7 +100,7 @@ export function nameAndHostColumns(view: FlowView, rows: readonly FlowRow[]): Co
   ];
 }
 
-export function commonHostNote({ about }: FlowView, rows: readonly FlowRow[]): Message | undefined {
+export function commonHostNote({ about }: FlowView, rows: readonly FlowTableRow[]): Message | undefined {
   if (about !== 'topic') return undefined;
 
   const flows = rows.flatMap(({ instances }) => instances);
@@ -108,11 +108,11 @@ export function commonHostNote({ about }: FlowView, rows: readonly FlowRow[]): M
   return hosts.length === 1 ? message`on ${say.hosts(hosts)}` : undefined;
 }
 
-export function hostsHint({ about }: FlowView, rows: readonly FlowRow[]): Message | null {
+export function hostsHint({ about }: FlowView, rows: readonly FlowTableRow[]): Message | null {
   return about === 'topic' && hasServiceRows(rows) ? literal('To see the host of each client, run describe with --full') : null;
 }
 
-function hasServiceRows(rows: readonly FlowRow[]): boolean {
+function hasServiceRows(rows: readonly FlowTableRow[]): boolean {
   return rows.some(({ service }) => service !== undefined);
 }
 

@@ -13,7 +13,7 @@ import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { name } from '../shared/cells.ts';
 import { configsOf } from '../shared/last-values.ts';
-import { flowsAbout, lookup, offsetsAbout } from '../shared/lookups.ts';
+import { flowsAbout, indexedLookup, offsetsAbout } from '../shared/lookups.ts';
 import { progressText, ratesText } from '../shared/progress-text.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clientOption, NO_SUBJECTS, topicOption } from '../shared/subjects.ts';
@@ -31,7 +31,7 @@ import { writeSection } from './write-section.ts';
 
 export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
   const members = facts.membersOf(group);
-  const clients = [...new Set(members.flatMap(({ request, lastRequest }) => [request.client, lastRequest.client]))];
+  const clients = [...new Set(members.flatMap(({ firstRequest: request, lastRequest }) => [request.client, lastRequest.client]))];
   const flows = flowsAbout(facts, [group]);
   const offsets = offsetsAbout(facts, [group]);
   const topics = topicsOfGroup(facts, group, flows, offsets);
@@ -68,7 +68,7 @@ export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
 }
 
 /** The coordinators that FindCoordinator responses named, by group. */
-const namedCoordinators = lookup(
+const namedCoordinators = indexedLookup(
   ({ details }) => [...details.coordinators.values()],
   ({ group, server }, { model }) => [groupAt(model, group, server)],
 );
@@ -96,7 +96,7 @@ function onlyConfigsNote(facts: ScopeFacts, { id }: Group): Message {
     ...Array.from(model.configs.resources(GROUP), (resource) => resource.name),
     ...Array.from(model.groups.members(), ({ groupId }) => groupId),
   ];
-  const otherIds = facts.visit(groupIds).filter((other) => other !== id);
+  const otherIds = facts.countAsVisited(groupIds).filter((other) => other !== id);
   const similarId = nearest(id, otherIds);
 
   const note = literal('No member or offset was seen. Brokers describe the configs of any group id, even if there is no such group.');

@@ -5,12 +5,12 @@ import type { Topic } from '../../entities/topics.ts';
 import { leaderMoves } from '../../inference/brokers/leader-moves.ts';
 import * as say from '../../wording/say.ts';
 import { numberList, offsetCell } from '../shared/cells.ts';
-import { lookup } from '../shared/lookups.ts';
+import { indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
 
-export const leaderMovesOfTopics = lookup(
-  ({ model, scope }) => leaderMoves(model).filter(({ first }) => scope.overlaps(first)),
+export const leaderMovesOfTopics = indexedLookup(
+  ({ model, scope }) => leaderMoves(model).filter(({ first }) => scope.overlapsWindow(first)),
   ({ partition }) => [partition.topic],
 );
 
@@ -20,9 +20,9 @@ export function leaderChangeSection(facts: ScopeFacts, topic: Topic): Section {
   return table(
     facts,
     'Leader changes',
-    groupByFields(moves, ({ first, from, to }) => [facts.when(first), from.leader, to.leader, to.leaderEpoch]),
+    groupByFields(moves, ({ first, from, to }) => [facts.timeText(first), from.leader, to.leader, to.leaderEpoch]),
     [
-      { heading: 'first seen', of: ([{ first }]) => facts.when(first) },
+      { heading: 'first seen', of: ([{ first }]) => facts.timeText(first) },
       { heading: 'partition', of: (equalMoves) => numberList(equalMoves.map(({ partition }) => partition.index)) },
       { heading: 'from', of: ([{ oldLeader }]) => say.broker(oldLeader) },
       { heading: 'to', of: ([{ newLeader }]) => (newLeader ? say.broker(newLeader) : literal('no leader')) },

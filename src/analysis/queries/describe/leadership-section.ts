@@ -32,8 +32,8 @@ export function leadershipSection(facts: ScopeFacts, brokers: readonly Broker[],
   if (rows.length < 2 || !hasAnythingToCompare) return omittedSection(TITLE);
 
   // Traffic shows a partition's leader, but only Metadata shows its replicas, and so its preferred leader.
-  const knownLeaders = countInClusters(facts.brokers.led, brokers);
-  const lacksPreferredLeaders = countInClusters(facts.brokers.preferred, brokers) < knownLeaders;
+  const knownLeaders = countInClusters(facts.brokers.ledPartitions, brokers);
+  const lacksPreferredLeaders = countInClusters(facts.brokers.preferredPartitions, brokers) < knownLeaders;
 
   const logsOf = ({ logs }: Row) => logs;
   const columns: (Column<Row> | false)[] = [
@@ -94,10 +94,10 @@ function weightOf({ broker, state }: Row, pageBroker: Broker | undefined): numbe
 /** `broker 1 holds a replica of 4 of the 6 known partitions`. Null if the capture lists no replicas in the broker's cluster. */
 function replicaSentence({ brokers, leaders }: ScopeFacts, broker: Broker): Message | null {
   const { nodeId } = broker;
-  const knownCount = countInClusters(brokers.preferred, [broker]);
+  const knownCount = countInClusters(brokers.preferredPartitions, [broker]);
   if (nodeId === null || knownCount === 0) return null;
 
-  const partitions = brokers.held.get(broker) ?? [];
+  const partitions = brokers.hostedPartitions.get(broker) ?? [];
   const offlineCount = partitions.filter((partition) => leaders.stateOf(partition)?.offlineReplicas?.includes(nodeId)).length;
   return say.joined(
     '; ',
@@ -116,11 +116,11 @@ function heldReplicasText(heldCount: number, knownCount: number): Message {
 /** The partitions that a broker should lead but doesn't, and the reverse. A partition's preferred leader is its first replica. */
 function preferredLeaderSentences(facts: ScopeFacts, broker: Broker, clusterBrokers: readonly Broker[]): Sentences {
   const { brokers, leaders } = facts;
-  const ledByOthers = (brokers.preferred.get(broker) ?? []).filter((partition) => {
+  const ledByOthers = (brokers.preferredPartitions.get(broker) ?? []).filter((partition) => {
     const leader = leaders.leadingBroker(partition);
     return leader && leader !== broker;
   });
-  const ledForOthers = (brokers.led.get(broker) ?? []).filter((partition) => {
+  const ledForOthers = (brokers.ledPartitions.get(broker) ?? []).filter((partition) => {
     const preferredId = leaders.stateOf(partition)?.replicas[0];
     return preferredId !== undefined && preferredId !== broker.nodeId;
   });

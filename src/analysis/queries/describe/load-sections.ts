@@ -6,7 +6,7 @@ import type { Partition, PartitionLog, Topic } from '../../entities/topics.ts';
 import * as say from '../../wording/say.ts';
 import { type Volume, volumeAt } from '../brokers.ts';
 import { name, numberList, type ShortenableList, sizeCell, topicName } from '../shared/cells.ts';
-import { lookup } from '../shared/lookups.ts';
+import { indexedLookup } from '../shared/lookups.ts';
 import { countOrLowerBound, quantityColumn, quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL_WEIGHT, type Column, prefixedWith, table, topRowsOf } from '../shared/table.ts';
@@ -20,7 +20,7 @@ export function brokerTopicSection(facts: ScopeFacts, broker: Broker): Section {
   const hasPeers = facts.brokers.members.length > 1 || facts.brokers.logs.size > 1 || volumeAt(logs, 'bytesReplicated') !== null;
   if (!hasPeers && !facts.isFull) return omittedSection('Topics');
 
-  const ledByTopic = groupBy(facts.brokers.led.get(broker) ?? [], ({ topic }) => topic);
+  const ledByTopic = groupBy(facts.brokers.ledPartitions.get(broker) ?? [], ({ topic }) => topic);
   const logsByTopic = groupBy(logs, ({ topic }) => topic);
   const logsOf = (topic: Topic) => logsByTopic.get(topic) ?? [];
   const bytesOf = (topic: Topic) => sumOf(logsOf(topic), totalBytesOf);
@@ -60,7 +60,7 @@ function ledList(partitions: readonly Partition[]): ShortenableList | null {
   return (maxItems) => message`${say.plural(partitions.length, 'partition')} ${list(maxItems)}`;
 }
 
-const undercountedFlows = lookup(
+const undercountedFlows = indexedLookup(
   (facts) => facts.flows.filter((flow) => facts.isUndercounted(flow)),
   ({ role }) => [role],
 );
@@ -103,7 +103,7 @@ export function diskSection(facts: ScopeFacts, broker: Broker): Section {
       { heading: 'free', of: ({ usableBytes }) => sizeCell(usableBytes), isNumber: true },
       {
         heading: 'described at',
-        of: ({ request }) => facts.when(request.answeredAt),
+        of: ({ request }) => facts.timeText(request.answeredAt),
         isExtra: true,
         noteIfSame: prefixedWith('described at'),
       },

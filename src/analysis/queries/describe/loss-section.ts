@@ -1,19 +1,19 @@
 import { groupByFields, sumOf } from '../../../base/collections.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, message } from '../../../wording/message.ts';
-import type { Loss } from '../../entities/losses.ts';
-import { range } from '../../findings/wording/range.ts';
+import type { RecordLoss } from '../../entities/losses.ts';
+import { rangeMessage } from '../../findings/wording/range.ts';
 import * as say from '../../wording/say.ts';
 import { lossesIn } from '../losses.ts';
 import { clientNames } from '../shared/cells.ts';
-import { lookup } from '../shared/lookups.ts';
+import { indexedLookup } from '../shared/lookups.ts';
 import { countOrLowerBound, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { prefixedWith, table, topicColumn } from '../shared/table.ts';
 import { flowKey } from '../traffic.ts';
 import type { FlowView } from './flow-rows.ts';
 
-const lossesInFlows = lookup(
+const lossesInFlows = indexedLookup(
   ({ scope }) => lossesIn(scope),
   ({ request, partition: { topic } }) => [flowKey({ request, topic })],
 );
@@ -28,8 +28,8 @@ export function lossSection(facts: ScopeFacts, { flows, about }: FlowView): Sect
     say.broker(missingAt),
   ]);
   const nameOf = clientNames(losses.map(({ request }) => request.client));
-  const offsetsOf = (run: readonly Loss[]) => run.flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]);
-  const recordsOf = (run: readonly Loss[]) => sumOf(run, ({ records }) => records);
+  const offsetsOf = (run: readonly RecordLoss[]) => run.flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]);
+  const recordsOf = (run: readonly RecordLoss[]) => sumOf(run, ({ records }) => records);
 
   return table(
     facts,
@@ -39,8 +39,8 @@ export function lossSection(facts: ScopeFacts, { flows, about }: FlowView): Sect
       about !== 'client' && { heading: 'client', of: ([{ request }]) => nameOf(request.client), noteIfSame: prefixedWith('client') },
       about !== 'topic' && topicColumn(([{ partition }]) => partition.topic),
       { heading: 'partition', of: ([{ partition }]) => message`${partition.index}` },
-      quantityColumn(facts, 'lost', (run: readonly Loss[]) => countOrLowerBound(recordsOf(run), true)),
-      { heading: 'within offsets', of: (run) => range(offsetsOf(run), (offset) => message`${offset}`) },
+      quantityColumn(facts, 'lost', (run: readonly RecordLoss[]) => countOrLowerBound(recordsOf(run), true)),
+      { heading: 'within offsets', of: (run) => rangeMessage(offsetsOf(run), (offset) => message`${offset}`) },
       { heading: 'acknowledged by', of: ([{ acknowledgedBy }]) => say.broker(acknowledgedBy) },
       { heading: 'missing on', of: ([{ missingAt }]) => say.broker(missingAt) },
     ],

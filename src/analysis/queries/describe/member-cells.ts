@@ -4,7 +4,7 @@ import { groupBy, unique } from '../../../base/collections.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { assignedPartitions, type MemberTopics, subscribedTopics } from '../../entities/assignments.ts';
-import { withSharedId } from '../../inference/consumers/consumers.ts';
+import { membersWithSharedId } from '../../inference/consumers/consumers.ts';
 import type { Member } from '../../model/members.ts';
 import * as say from '../../wording/say.ts';
 import { clientNames, listOf, name, numberRanges, type ShortenableList, topicName } from '../shared/cells.ts';
@@ -15,21 +15,24 @@ export function memberNames(facts: ScopeFacts, members: readonly Member[]): (mem
   const byId = groupBy(members, ({ lastRequest }) => lastRequest.client.id);
   const hasOneEndpoint = (namesakes: readonly Member[]) => unique(namesakes, ({ lastRequest }) => lastRequest.endpoint).length === 1;
   const idsWithOneEndpoint = new Set([...byId].filter(([, namesakes]) => hasOneEndpoint(namesakes)).map(([id]) => id));
-  const nameOf = clientNames(members.flatMap(({ request, lastRequest }) => [request.client, lastRequest.client]));
+  const nameOf = clientNames(members.flatMap(({ firstRequest: request, lastRequest }) => [request.client, lastRequest.client]));
 
   return (member) => {
     const { client, endpoint } = facts.requestOf(member);
-    const needsEndpoint = withSharedId(facts.model).has(member) && !idsWithOneEndpoint.has(client.id);
+    const needsEndpoint = membersWithSharedId(facts.model).has(member) && !idsWithOneEndpoint.has(client.id);
     return needsEndpoint ? message`${name('client', client.id ?? '')} at ${say.endpoint(endpoint)}` : nameOf(client);
   };
 }
 
-export function joinedText(facts: ScopeFacts, { isNew, generation, request, sessionTimeoutMillis }: Member): Message {
-  if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.when(request.sentAt)}`;
+export function joinedText(
+  facts: ScopeFacts,
+  { isNew, generation, firstRequest: request, assumedSessionTimeoutMillis: sessionTimeoutMillis }: Member,
+): Message {
+  if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.timeText(request.sentAt)}`;
 
   // A member that is first seen late, and without a join, may have joined at a coordinator outside the capture.
   const isEarly = elapsed(facts.model.capture.start, request.sentAt) <= sessionTimeoutMillis;
-  return isEarly ? literal('before the capture') : message`before ${facts.when(request.sentAt)}`;
+  return isEarly ? literal('before the capture') : message`before ${facts.timeText(request.sentAt)}`;
 }
 
 /** Whether a member's assignment names all the topics of its subscription, if that is known. */

@@ -5,14 +5,14 @@ import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isMemberOf } from '../../entities/memberships.ts';
-import { hasDropped } from '../../inference/blind-spots.ts';
+import { hasDroppedAtLimit } from '../../inference/blind-spots.ts';
 import { commitsWithoutJoining } from '../../inference/consumers/consumer-groups.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import type { GroupDescription } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
 import * as say from '../../wording/say.ts';
 import { type Cell, clientIdCell, name } from '../shared/cells.ts';
-import { lookup, usagesAbout } from '../shared/lookups.ts';
+import { indexedLookup, usagesAbout } from '../shared/lookups.ts';
 import { absenceOf, describedMembersOf } from '../shared/member-states.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { type Column, prefixedWith, table } from '../shared/table.ts';
@@ -33,7 +33,8 @@ export function groupMemberSections(facts: ScopeFacts, group: Group): Section[] 
 export function memberSection(facts: ScopeFacts, title: string, groups: readonly Group[]): Section {
   const members = groups.flatMap((group) => facts.membersOf(group));
   const committers = committersOutside(facts, groups);
-  if (members.length + committers.length === 0) return emptySection(title, 'members', hasDropped(facts.model, 'members') ? 'limit' : null);
+  if (members.length + committers.length === 0)
+    return emptySection(title, 'members', hasDroppedAtLimit(facts.model, 'members') ? 'limit' : null);
 
   return table(facts, title, members, memberColumns(facts, groups, members), {
     note: members.length === 0 ? literal('none seen') : undefined,
@@ -47,7 +48,7 @@ export function memberSection(facts: ScopeFacts, title: string, groups: readonly
   });
 }
 
-const outsideCommitsToGroups = lookup(
+const outsideCommitsToGroups = indexedLookup(
   ({ model }) => commitsWithoutJoining(model),
   ({ group }) => [group],
 );
@@ -102,7 +103,7 @@ function weightOf({ end, fencedAt }: Member): number {
   return end === null ? 1 : 0;
 }
 
-function takeoverSentence(facts: ScopeFacts, { request, lastRequest, instanceId }: Member): Message | null {
+function takeoverSentence(facts: ScopeFacts, { firstRequest: request, lastRequest, instanceId }: Member): Message | null {
   if (instanceId === null || request.client === lastRequest.client || !facts.hasHappened(lastRequest.sentAt)) return null;
   return message`${say.clientOnHost(lastRequest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(request.client)}`;
 }
@@ -154,8 +155,8 @@ function describedMemberSection(facts: ScopeFacts, title: string, group: Group):
   );
 }
 
-function descriptionText(facts: ScopeFacts, { request, confirmed, state }: GroupDescription): Message {
-  const at = facts.when(facts.hasHappened(confirmed) ? confirmed : request.answeredAt);
+function descriptionText(facts: ScopeFacts, { request, confirmedAt: confirmed, state }: GroupDescription): Message {
+  const at = facts.timeText(facts.hasHappened(confirmed) ? confirmed : request.answeredAt);
   // Kafka's states are single words, which need neither quotes nor a pseudonym.
   const stateName = /^[A-Za-z]+$/.test(state) ? literal(state) : name('text', state);
   return message`${say.api(request.apiKey)} at ${at}, when the group's state was ${stateName}`;

@@ -10,7 +10,7 @@ import type { Sentences } from '../../findings/rule.ts';
 import { isUnsubscribed } from '../../inference/consumers/subscribers.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
-import { lookup, oncePerCapture } from '../shared/lookups.ts';
+import { indexedLookup, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { PartitionRead } from './partition-reads.ts';
 
@@ -35,7 +35,7 @@ export function unsubscribedSentences(facts: ScopeFacts, offsets: readonly Commi
     const [{ group, topic }] = topicOffsets;
     if (!isUnsubscribed(facts.model, topicOffsets, facts.end)) return [];
 
-    const lag = facts.lag.members(topicOffsets).measuredLag?.latest;
+    const lag = facts.lag.rowMembers(topicOffsets).measuredLag?.latest;
     const effect = lag ? message`, so its lag of ${say.number(lag)} there grows with each record that is written` : [];
     return [message`no member of ${say.group(group)} subscribes to ${say.topic(topic)}, but the group still has offsets in it${effect}`];
   });
@@ -76,18 +76,20 @@ function wasReset(facts: ScopeFacts, client: Client, partition: Partition): bool
 /** The offset that was fetched most often. */
 function rereadSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
   const rereads = eventsIn(positions, ({ reread, longestReread }) => [reread, longestReread]).filter(
-    ({ count, first, last }) => count >= MIN_REREADS && facts.scope.overlaps(first, last),
+    ({ count, first, last }) => count >= MIN_REREADS && facts.scope.overlapsWindow(first, last),
   );
   const reread = largest(rereads, ({ count }) => count);
   if (reread === undefined) return null;
 
   const { client, partition, offset, count, first, last } = reread;
-  return message`${say.client(client)} fetched offset ${offset} of ${say.partitions([partition])} ${say.times(count)} (${facts.when(first, last)})`;
+  return message`${say.client(client)} fetched offset ${offset} of ${say.partitions([partition])} ${say.times(count)} (${facts.timeText(first, last)})`;
 }
 
 /** The longest jump after an offset was out of range. Negative offsets are those that the capture doesn't show. */
 function resetSentence({ scope }: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
-  const resets = eventsIn(positions, ({ reset }) => [reset]).filter(({ from, to, last }) => from >= 0 && to >= 0 && scope.overlaps(last));
+  const resets = eventsIn(positions, ({ reset }) => [reset]).filter(
+    ({ from, to, last }) => from >= 0 && to >= 0 && scope.overlapsWindow(last),
+  );
   const reset = largest(resets, ({ from, to }) => Math.abs(to - from));
   if (reset === undefined) return null;
 
@@ -140,13 +142,13 @@ function furtherTimesText({ length }: readonly unknown[]): Message {
 }
 
 function rewindSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | null {
-  const rewinds = offsets.flatMap(rewindsOf).filter(({ at }) => facts.scope.overlaps(at));
+  const rewinds = offsets.flatMap(rewindsOf).filter(({ at }) => facts.scope.overlapsWindow(at));
 
   const [first] = rewinds;
   if (first === undefined) return null;
 
   const which = message`the committed offset of ${say.partitions([first.partition])}`;
-  return message`at ${facts.when(first.at)} ${which} went back from ${first.from} to ${first.to}${furtherTimesText(rewinds)}`;
+  return message`at ${facts.timeText(first.at)} ${which} went back from ${first.from} to ${first.to}${furtherTimesText(rewinds)}`;
 }
 
 function rewindsOf({ partition, committed }: CommittedOffset) {
@@ -158,7 +160,7 @@ function rewindsOf({ partition, committed }: CommittedOffset) {
   });
 }
 
-const uncommittedInGroups = lookup(
+const uncommittedInGroups = indexedLookup(
   ({ details }) => [...details.partitions.uncommitted.values()],
   ({ group, request }, { model }) => [groupAt(model, group, request.server)],
 );
@@ -173,12 +175,12 @@ function lossSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): M
     const { partition, request, at } = inPartition(model, event);
     const groupOffset = byPartition.get(partition)?.find(({ group }) => group === groupAt(model, event.group, request.server));
     const lastCommit = groupOffset?.committed.points().findLast(({ time }) => time < secondsOf(at));
-    return lastCommit && facts.scope.overlaps(at) ? { partition, at, value: lastCommit.value } : [];
+    return lastCommit && facts.scope.overlapsWindow(at) ? { partition, at, value: lastCommit.value } : [];
   });
 
   const [first] = losses;
   if (first === undefined) return null;
 
   const which = message`the committed offset of ${say.partitions([first.partition])}`;
-  return message`at ${facts.when(first.at)} ${which} was gone; it had been ${first.value}${furtherTimesText(losses)}`;
+  return message`at ${facts.timeText(first.at)} ${which} was gone; it had been ${first.value}${furtherTimesText(losses)}`;
 }

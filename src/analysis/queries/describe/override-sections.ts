@@ -16,7 +16,7 @@ import { describedResources, MAX_LISTED_RESOURCES } from '../shared/described-re
 import type { LastValue } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { type Column, type TableOptions, table } from '../shared/table.ts';
-import { type ConfigRow, listedValues, remarksBelow, sourceOf, valueColumns, valuesOf } from './config-rows.ts';
+import { listedValues, type PageConfigRow, remarksBelow, sourceOf, valueColumns, valuesOf } from './config-rows.ts';
 import { loggerSection } from './logger-section.ts';
 
 /** Without `--full`, these tables have this many times the rows of other sections. */
@@ -63,7 +63,7 @@ export function reportOverrideSection(facts: ScopeFacts): Section | null {
 
   const overrides = resources
     .map((configured) => entryOf(facts, configured))
-    .map((entry) => filterValues(entry, (last) => !isInherited(entry, last) && facts.scope.hasKey(last.key)));
+    .map((entry) => filterValues(entry, (last) => !isInherited(entry, last) && facts.scope.selectsKey(last.key)));
   return sectionByValue(facts, 'Overrides', overrides);
 }
 
@@ -107,7 +107,7 @@ function groupByValues({ model }: ScopeFacts, entries: readonly ResourceValues[]
   ]);
 }
 
-function configTable<Item extends ConfigRow>(
+function configTable<Item extends PageConfigRow>(
   facts: ScopeFacts,
   title: string,
   rows: readonly Item[],
@@ -139,7 +139,7 @@ function sectionByResource(facts: ScopeFacts, title: string, entries: readonly R
 }
 
 /** One value of a key, and the resources that have it. */
-interface ValueRow extends ConfigRow {
+interface ValueRow extends PageConfigRow {
   readonly resources: NonEmpty<ResourceValues>;
   /** 0 for the most common value of its key. */
   readonly rank: number;

@@ -11,7 +11,7 @@ import { capturePoint } from '../../inference/capture-point.ts';
 import * as say from '../../wording/say.ts';
 import { openConnectionsSection } from '../shared/open-connections-section.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { shareSection } from '../shared/share-section.ts';
+import { loadShareSection } from '../shared/share-section.ts';
 import type { Subjects } from '../shared/subjects.ts';
 import { punctuated } from '../shared/table.ts';
 import { unconfirmedWriteRows } from '../unseen.ts';
@@ -37,7 +37,7 @@ export function overviewPage(facts: ScopeFacts, subjects: Subjects, resources: r
   return pageWithTraffic(facts, heading, [
     findingSection(facts, null),
     otherFailureSection(facts),
-    shareSection(facts.scope),
+    loadShareSection(facts.scope),
     openConnectionsSection(facts.scope),
     ...overrides,
     ...subjectSections(facts, subjects),

@@ -4,7 +4,7 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { ShareDelivery } from '../../entities/shares.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
-import { range } from '../../findings/wording/range.ts';
+import { rangeMessage } from '../../findings/wording/range.ts';
 import type { OffsetKind, SeenOffset } from '../../model/details/partitions.ts';
 import * as say from '../../wording/say.ts';
 import { deliveriesByFlow, offsetsByFlow } from '../shared/lookups.ts';
@@ -62,7 +62,7 @@ function reasonForStart({ model }: ScopeFacts, start: SeenOffset, entries: reado
   }
 
   // A connection without a SYN was opened before the capture began.
-  const isOldConnection = connectionOf(model, start.request)?.attempts === 0;
+  const isOldConnection = connectionOf(model, start.request)?.synCount === 0;
   return isOldConnection || entries.some(({ hasFetchedBefore }) => hasFetchedBefore) ? 'already reading' : null;
 }
 
@@ -98,7 +98,7 @@ export function beginningText(starts: readonly ReadStart[]): Message | null {
 
   const offsets = unique(capturedStarts, ({ offset }) => offset);
   const noun = say.plural(offsets.length, 'offset');
-  const values = range(offsets, (value) => message`${value}`);
+  const values = rangeMessage(offsets, (value) => message`${value}`);
   const kinds = unique(capturedStarts, kindWordOf).filter((kind) => kind !== null);
   const where = kinds.length > 0 ? message`the ${literal(kinds.join(' or '))} ${noun} (${values})` : message`${noun} ${values}`;
   return message`${capturedStarts.length < starts.length ? 'partly ' : ''}at ${where}`;

@@ -8,7 +8,7 @@ import { operationsOnTopic } from '../../entities/operations.ts';
 import { type Flow, inPartition, logsOf, type Partition, type Topic } from '../../entities/topics.ts';
 import * as say from '../../wording/say.ts';
 import { type Cell, nodeIdsCell, numberList, numberRanges, offsetCell } from '../shared/cells.ts';
-import { lookup, sentToTopics } from '../shared/lookups.ts';
+import { indexedLookup, sentToTopics } from '../shared/lookups.ts';
 import { partitionsOf, writtenCounter } from '../shared/partition-counts.ts';
 import { firstValueOf, logEndOf, offsetMove } from '../shared/partition-offsets.ts';
 import { type Quantity, quantityText } from '../shared/quantity.ts';
@@ -40,12 +40,12 @@ interface Row extends PartitionValues {
 type ReplicaSize = { readonly bytes: number };
 type ReplicaSizes = ReadonlyMap<Partition, readonly ReplicaSize[]>;
 
-const diskSizesOfTopics = lookup(
+const diskSizesOfTopics = indexedLookup(
   ({ model, details }) => Array.from(details.partitions.diskSizes.values(), (each) => inPartition(model, each)),
   ({ topic }) => [topic],
 );
 
-const partitionsWithTraffic = lookup(
+const partitionsWithTraffic = indexedLookup(
   ({ model, scope }) => [...logsOf(model, scope.filteredCounts.volumes.traffic).keys()],
   ({ topic }) => [topic],
 );
@@ -88,7 +88,7 @@ function valueReader(
   const sentByPartition = groupBy(sentToTopics(facts, [topic]), ({ partition }) => partition);
 
   return (partition) => {
-    const { leader, isr, replicas, offlineReplicas } = leaders.members(partition);
+    const { leader, isr, replicas, offlineReplicas } = leaders.stateMembers(partition);
     const firstLogEnd = firstLogEndOf(facts, partition, sentByPartition.get(partition) ?? []);
     const sizes = replicaSizes.get(partition);
     return {
@@ -194,19 +194,19 @@ function diskTotalSentence(replicaSizes: ReplicaSizes): Message | null {
 /** How old the states in the table are. That doesn't matter for a partition with a single replica. */
 function stateTimeSentence(facts: ScopeFacts, partitions: readonly Partition[]): Message | null {
   const times = partitions.flatMap((partition) => {
-    const { replicas, stateTime } = facts.leaders.members(partition);
+    const { replicas, stateTime } = facts.leaders.stateMembers(partition);
     if (replicas?.length === 1 || stateTime === null) return [];
     return facts.leaders.stateSeenAt(partition) ?? [];
   });
   if (times.length === 0) return null;
 
   const { first, last } = spanOf(times);
-  return message`the replicas and ISRs are as of ${facts.when(first, last)}`;
+  return message`the replicas and ISRs are as of ${facts.timeText(first, last)}`;
 }
 
 function preferredLeaderSentence({ leaders }: ScopeFacts, partitions: readonly Partition[]): Message | null {
   const hasOtherLeader = (partition: Partition) => {
-    const { leader, replicas } = leaders.members(partition);
+    const { leader, replicas } = leaders.stateMembers(partition);
     const hasLeader = leader !== null && leader >= 0;
     return hasLeader && replicas !== null && replicas[0] !== leader;
   };
@@ -219,5 +219,5 @@ function preferredLeaderSentence({ leaders }: ScopeFacts, partitions: readonly P
 function deletionSentence(facts: ScopeFacts, topic: Topic): Message | null {
   const deletion = operationsOnTopic(facts.model, topic, 'topic-deleted').findLast(({ request }) => facts.hasHappened(request.sentAt));
   if (deletion === undefined) return null;
-  return message`the topic was deleted at ${facts.when(deletion.request.sentAt)}; offsets that were seen before that are of the deleted topic`;
+  return message`the topic was deleted at ${facts.timeText(deletion.request.sentAt)}; offsets that were seen before that are of the deleted topic`;
 }

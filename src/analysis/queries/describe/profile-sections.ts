@@ -115,7 +115,7 @@ function describedConfigsSentence(facts: ScopeFacts, clients: readonly Client[])
   // The model has only the ids of the clients that described a resource, not their hosts.
   const isByPageClient = ({ clientId, otherClients }: ResourceDescription) =>
     clients.some(({ id }) => id === clientId || otherClients?.has(id));
-  const resources = facts.visit([...model.configs.resources()]).filter(({ descriptions }) => descriptions.some(isByPageClient));
+  const resources = facts.countAsVisited([...model.configs.resources()]).filter(({ descriptions }) => descriptions.some(isByPageClient));
   if (resources.length === 0) return null;
   return message`described the configs of ${resourcesMessage(resources.map((resource) => ({ resource })))}`;
 }

@@ -15,7 +15,7 @@ import { flowKey } from '../traffic.ts';
 import {
   commonHostNote,
   compressionColumn,
-  type FlowRow,
+  type FlowTableRow,
   type FlowView,
   flowRows,
   hostsHint,
@@ -31,10 +31,10 @@ export function readSection(facts: ScopeFacts, title: string, view: FlowView): S
 
   const rows = flowRows(facts, flows, view);
   const isOfGroup = view.about === 'group';
-  const volume = (row: FlowRow, unit: 'records' | 'bytes') => volumeOf(facts, row.instances, 'consumer', unit, isOfGroup);
+  const volume = (row: FlowTableRow, unit: 'records' | 'bytes') => volumeOf(facts, row.instances, 'consumer', unit, isOfGroup);
   const hasAborts = flows.some(({ recordsAborted }) => recordsAborted);
 
-  const columns: (Column<FlowRow> | false)[] = [
+  const columns: (Column<FlowTableRow> | false)[] = [
     ...nameAndHostColumns(view, rows),
     !isOfGroup && { heading: 'group', of: (row) => groupsCell(facts, row), noteIfSame: prefixedWith('group') },
     view.about === 'topic' && {
@@ -50,7 +50,7 @@ export function readSection(facts: ScopeFacts, title: string, view: FlowView): S
     { heading: 'accepted', of: (row) => shareTotalsOf(facts, row)?.accepted ?? null },
     { heading: 'released', of: (row) => shareTotalsOf(facts, row)?.released ?? null },
     { heading: 'rejected', of: (row) => shareTotalsOf(facts, row)?.rejected ?? null },
-    { ...quantityColumn(facts, 'bytes', (row: FlowRow) => volume(row, 'bytes'), sizeCell), isExtra: true },
+    { ...quantityColumn(facts, 'bytes', (row: FlowTableRow) => volume(row, 'bytes'), sizeCell), isExtra: true },
     compressionColumn,
   ];
 
@@ -67,26 +67,26 @@ export function readSection(facts: ScopeFacts, title: string, view: FlowView): S
   });
 }
 
-function groupsCell(facts: ScopeFacts, { instances }: FlowRow): ShortenableList | null {
+function groupsCell(facts: ScopeFacts, { instances }: FlowTableRow): ShortenableList | null {
   const groups = instances.flatMap((flow) => facts.groupsOf(flow));
   return listOf(groups.map(({ id }) => name('group', id)));
 }
 
-function readsOf(facts: ScopeFacts, { instances }: FlowRow): PartitionRead[] {
+function readsOf(facts: ScopeFacts, { instances }: FlowTableRow): PartitionRead[] {
   return instances.flatMap((flow) => partitionReadsOf(facts, flow));
 }
 
-function discardedRecords(facts: ScopeFacts, row: FlowRow): number {
+function discardedRecords(facts: ScopeFacts, row: FlowTableRow): number {
   return sumOf(readsOf(facts, row), ({ discarded }) => discarded);
 }
 
-function rereadRecords(facts: ScopeFacts, row: FlowRow): number {
+function rereadRecords(facts: ScopeFacts, row: FlowTableRow): number {
   const rereadsIn = rereadCounter(facts);
   return shareTotalsOf(facts, row)?.deliveredAgain ?? sumOf(row.instances, (flow) => rereadsIn(flow) ?? 0);
 }
 
 /** What share consumers (KIP-932) did with the records that they acquired; null for other consumers. */
-function shareTotalsOf(facts: ScopeFacts, { instances }: FlowRow) {
+function shareTotalsOf(facts: ScopeFacts, { instances }: FlowTableRow) {
   const deliveries = instances.flatMap((flow) => deliveriesByFlow(facts).get(flowKey(flow)) ?? []);
   return deliveries.length > 0 ? totalDeliveries(deliveries) : null;
 }

@@ -28,7 +28,7 @@ export function reassignmentSection(facts: ScopeFacts, topic: Topic): Section {
       { heading: 'partition', of: ({ partition }) => message`${partition}`, isName: true },
       { heading: 'to replicas', of: ({ target }) => nodeIdsCell(target) },
       { heading: 'adding', of: ({ adding }) => nodeIdsCell(adding) },
-      { heading: 'running at', of: ({ request }) => facts.when(request.answeredAt), noteIfSame: prefixedWith('running at') },
+      { heading: 'running at', of: ({ request }) => facts.timeText(request.answeredAt), noteIfSame: prefixedWith('running at') },
       {
         heading: 'leader throttle',
         of: ({ partition }) => leaderThrottleOf(partition),

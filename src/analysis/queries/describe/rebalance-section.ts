@@ -6,19 +6,19 @@ import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.
 import type { Member } from '../../model/members.ts';
 import * as say from '../../wording/say.ts';
 import { listOf } from '../shared/cells.ts';
-import { lookup } from '../shared/lookups.ts';
+import { indexedLookup } from '../shared/lookups.ts';
 import { type Quantity, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { prefixedWith, table } from '../shared/table.ts';
 import { memberNames } from './member-cells.ts';
 
-const rebalancesOfGroups = lookup(
+const rebalancesOfGroups = indexedLookup(
   ({ model }) => rebalancesOf(model),
   ({ group }) => [group],
 );
 
 export function rebalanceSection(facts: ScopeFacts, group: Group): Section {
-  const rebalances = rebalancesOfGroups(facts, [group]).filter(({ first, last }) => facts.scope.overlaps(first, last));
+  const rebalances = rebalancesOfGroups(facts, [group]).filter(({ first, last }) => facts.scope.overlapsWindow(first, last));
   const nameOf = memberNames(facts, facts.membersOf(group));
   const names = (members: readonly Member[]) => listOf(members.map(nameOf));
 
@@ -27,7 +27,7 @@ export function rebalanceSection(facts: ScopeFacts, group: Group): Section {
     'Rebalances',
     rebalances,
     [
-      { heading: 'began', of: ({ first }) => facts.when(first) },
+      { heading: 'began', of: ({ first }) => facts.timeText(first) },
       { heading: 'generation', of: ({ generation }) => generation ?? literal('unfinished'), isNumber: true },
       quantityColumn(facts, 'took', durationOf, say.duration),
       { heading: 'members seen', of: ({ participants }) => participants.length },
@@ -35,7 +35,7 @@ export function rebalanceSection(facts: ScopeFacts, group: Group): Section {
       { heading: 'did not rejoin', of: ({ absent }) => names(absent) },
       {
         heading: 'session timeout',
-        of: ({ absent: [member] }) => (member ? say.duration(member.sessionTimeoutMillis) : null),
+        of: ({ absent: [member] }) => (member ? say.duration(member.assumedSessionTimeoutMillis) : null),
         isNumber: true,
         noteIfSame: prefixedWith('session timeout'),
       },

@@ -10,7 +10,7 @@ import type { Server } from '../../../request/server.ts';
 import { type Broker, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { groupAt } from '../../entities/groups.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
-import { ANY_SUBJECT, lookup } from '../shared/lookups.ts';
+import { ANY_SUBJECT, indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { concerning, lookupKeysOf, type Mentioned, NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
 
@@ -45,12 +45,12 @@ function targetOfWrite({ resource, edits, server, client }: ConfigWrite): Target
   return { resource, configKeys: edits.map(({ key }) => key), server, clients: [client] };
 }
 
-const candidateChanges = lookup(
-  ({ model, scope }) => model.configs.changes().filter(({ at, op }) => op !== 'CREATE' && scope.overlaps(at)),
+const candidateChanges = indexedLookup(
+  ({ model, scope }) => model.configs.changes().filter(({ at, op }) => op !== 'CREATE' && scope.overlapsWindow(at)),
   (change, facts) => indexKeysOf(facts, targetOfChange(change)),
 );
 
-const candidateWrites = lookup(otherWrites, (write, facts) => indexKeysOf(facts, targetOfWrite(write)));
+const candidateWrites = indexedLookup(otherWrites, (write, facts) => indexKeysOf(facts, targetOfWrite(write)));
 
 function otherWrites({ model: { configs }, scope }: ScopeFacts): ConfigWrite[] {
   const appliedWrites = new Set(configs.changes().map(({ by }) => by));
@@ -59,7 +59,7 @@ function otherWrites({ model: { configs }, scope }: ScopeFacts): ConfigWrite[] {
     const isUnanswered = write.errorCode === null;
     return isAccepted(write) || (isUnanswered && appliedWrites.has(write));
   };
-  return configs.writes().filter((write) => !isListedAsChange(write) && scope.overlaps(write.sentAt));
+  return configs.writes().filter((write) => !isListedAsChange(write) && scope.overlapsWindow(write.sentAt));
 }
 
 /** A broker's config may concern all topics and brokers of its cluster, so it is a candidate for every page. */

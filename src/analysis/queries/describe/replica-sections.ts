@@ -9,7 +9,7 @@ import { SLOW_FOLLOWER_MILLIS } from '../../model/confirmations.ts';
 import * as say from '../../wording/say.ts';
 import { delayOf, involves, type Replica } from '../replicas.ts';
 import { millisCell, offsetCell } from '../shared/cells.ts';
-import { lookup } from '../shared/lookups.ts';
+import { indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/table.ts';
 
@@ -20,14 +20,14 @@ const BEYOND_LOG_END = literal(`the ${LOG_END} is the high watermark, and follow
 /** The replicas in a row of a table. They have the same follower and the same leader. */
 type Row = NonEmpty<Replica>;
 
-export const replicatedPartitions = lookup(
+export const replicatedPartitions = indexedLookup(
   ({ replicas }) => replicas.partitions(() => true),
   ({ topic }) => [topic],
 );
 
 /** The followers whose requests are in the capture. */
 export function topicFollowerSection(facts: ScopeFacts, topic: Topic): Section {
-  const replicas = replicatedPartitions(facts, [topic]).flatMap((partition) => facts.replicas.of(partition));
+  const replicas = replicatedPartitions(facts, [topic]).flatMap((partition) => facts.replicas.followersOf(partition));
   const rows = replicas.filter(({ row }) => row.fetchOffset !== null || row.delayMs !== null).map((replica): Row => [replica]);
 
   return table(
@@ -95,11 +95,11 @@ export function brokerFollowerSection(facts: ScopeFacts, broker: Broker): Sectio
 
 function replicasInvolving(facts: ScopeFacts, broker: Broker): Replica[] {
   const partitions = facts.replicas.partitions(({ topic }) => topic.clusterId === broker.clusterId);
-  const replicasOf = (partition: Partition) => facts.replicas.of(partition).filter((replica) => involves(replica, broker));
+  const replicasOf = (partition: Partition) => facts.replicas.followersOf(partition).filter((replica) => involves(replica, broker));
 
   // Listing the replicas of a large cluster is slow, and a capture without replication traffic usually gives no row.
   const mayHaveRows = partitions.some((partition) => facts.replicas.mayShowReplication(partition) && replicasOf(partition).length > 0);
-  return mayHaveRows ? facts.visit(partitions).flatMap(replicasOf) : [];
+  return mayHaveRows ? facts.countAsVisited(partitions).flatMap(replicasOf) : [];
 }
 
 function groupByLeaderAndFollower(replicas: readonly Replica[]): Row[] {

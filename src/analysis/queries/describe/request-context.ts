@@ -2,7 +2,7 @@ import { maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.t
 import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import { range } from '../../findings/wording/range.ts';
+import { rangeMessage } from '../../findings/wording/range.ts';
 import type { ApiUsage, SentRequest } from '../../model/details/request-log.ts';
 import type { Model } from '../../model/model.ts';
 import { SparseTimeHistogram } from '../../model/percentiles.ts';
@@ -44,7 +44,7 @@ function sizeSentence(requests: NonEmpty<SentRequest>, consequence: Consequence)
   if (largestBytes < MIN_LARGE_BYTES || largestBytes < otherMeanBytes * UNUSUAL_FACTOR) return null;
 
   const sizes = requests.map(({ bytes }) => bytes);
-  const sizeText = message`${whichRequests(requests.length, affected.count)} had ${range(sizes, messageSize)}`;
+  const sizeText = message`${whichRequests(requests.length, affected.count)} had ${rangeMessage(sizes, messageSize)}`;
   if (otherCount <= 0) return sizeText;
 
   const otherRequests = message`${say.number(otherCount)} ${say.api(requests[0].call.apiKey)} ${say.plural(otherCount, 'request')}`;
@@ -74,7 +74,7 @@ function silenceSentence(requests: NonEmpty<SentRequest>): Message | null {
   const thresholdMillis = usualMillis === null ? LONG_SILENCE_MILLIS : usualMillis * UNUSUAL_FACTOR;
   if (!silences.every((millis) => millis >= thresholdMillis)) return null;
 
-  const silenceText = message`the connection had been silent for ${range(silences, say.duration)} before`;
+  const silenceText = message`the connection had been silent for ${rangeMessage(silences, say.duration)} before`;
   return usualMillis === null ? silenceText : message`${silenceText}; that request usually comes every ${say.duration(usualMillis)}`;
 }
 

@@ -4,7 +4,7 @@ import type { Section } from '../../../wording/description.ts';
 import { literal, type Message } from '../../../wording/message.ts';
 import type { Flow } from '../../entities/topics.ts';
 import * as say from '../../wording/say.ts';
-import type { Service } from '../../wording/services.ts';
+import type { ClientService } from '../../wording/services.ts';
 import { listOf, name, type ShortenableList, topicName, unshortened } from '../shared/cells.ts';
 import { flowsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -18,7 +18,7 @@ interface ServiceSummary {
 }
 
 /** The applications that share a generic client id, each with its groups, main topics and hosts. */
-export function serviceSection(facts: ScopeFacts, services: readonly Service<Client>[]): Section {
+export function serviceSection(facts: ScopeFacts, services: readonly ClientService<Client>[]): Section {
   const summaries = services.map((service) => summaryOf(facts, service));
   // Services may differ only in what this table doesn't show, such as the group of another client on their hosts. They then share a row.
   const rows = groupByFields(summaries, ({ groups, writtenTopic, readTopic }) => [unshortened(groups), writtenTopic, readTopic]).map(
@@ -43,7 +43,7 @@ export function serviceSection(facts: ScopeFacts, services: readonly Service<Cli
   );
 }
 
-function summaryOf(facts: ScopeFacts, { clients }: Service<Client>): ServiceSummary {
+function summaryOf(facts: ScopeFacts, { clients }: ClientService<Client>): ServiceSummary {
   const flows = clients.flatMap((client) => flowsAbout(facts, [client]));
   const groups = flows.flatMap((flow) => facts.groupsOf(flow));
   return {

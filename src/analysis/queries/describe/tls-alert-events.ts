@@ -1,18 +1,18 @@
 import { literal, message } from '../../../wording/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
-import { resolved } from '../../entities/connections.ts';
+import { withServerAndHost } from '../../entities/connections.ts';
 import * as say from '../../wording/say.ts';
-import { lookup } from '../shared/lookups.ts';
+import { indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { lookupKeysOf, type Subjects } from '../shared/subjects.ts';
 import type { PageEvent } from './events.ts';
 
 /** The TLS alerts in the time window, by client host or broker. */
-const alertsAbout = lookup(
+const alertsAbout = indexedLookup(
   ({ model, scope }) =>
     [...model.connections.tls.values()].flatMap(({ facts, connections, last }) => {
-      const { alert, first, host, server } = resolved(model, facts);
-      return alert && scope.overlaps(first, last) ? { alert, first, last, host, server, connections } : [];
+      const { alert, first, host, server } = withServerAndHost(model, facts);
+      return alert && scope.overlapsWindow(first, last) ? { alert, first, last, host, server, connections } : [];
     }),
   ({ host, server }, { model }) => [host, brokerAt(model, server)],
 );

@@ -3,7 +3,7 @@ import { TOPIC } from '../../../protocol/schema/enums.ts';
 import type { DescribePage, Section } from '../../../wording/description.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
-import { range } from '../../findings/wording/range.ts';
+import { rangeMessage } from '../../findings/wording/range.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import * as say from '../../wording/say.ts';
 import { name } from '../shared/cells.ts';
@@ -72,7 +72,7 @@ function introductionOf(facts: ScopeFacts, topic: Topic): Message {
   return say.joined(
     ', ',
     quantityText(facts, facts.partitionCountOf(topic), (count) => say.pluralize(count, 'partition')),
-    replicaCounts.length > 0 && message`${range(replicaCounts, say.number)} ${noun}`,
+    replicaCounts.length > 0 && message`${rangeMessage(replicaCounts, say.number)} ${noun}`,
     id !== null && !isUnnamed && message`topic id ${name('topic', id)}`,
   );
 }

@@ -8,7 +8,7 @@ import { isOverdue } from '../../inference/brokers/waits.ts';
 import { lacksResponses, type UnconfirmedRecords } from '../../model/details/partitions.ts';
 import * as say from '../../wording/say.ts';
 import { sizeCell } from '../shared/cells.ts';
-import { lookup, sentByFlow } from '../shared/lookups.ts';
+import { indexedLookup, sentByFlow } from '../shared/lookups.ts';
 import { countOrLowerBound, type Quantity, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/table.ts';
@@ -16,7 +16,7 @@ import { flowKey } from '../traffic.ts';
 import {
   commonHostNote,
   compressionColumn,
-  type FlowRow,
+  type FlowTableRow,
   type FlowView,
   flowRows,
   hostsHint,
@@ -30,7 +30,7 @@ export function writeSection(facts: ScopeFacts, title: string, view: FlowView): 
   if (flows.length === 0) return sectionWithoutFlows(facts, title, 'writes', view);
 
   const rows = flowRows(facts, flows, view);
-  const columns: (Column<FlowRow> | false)[] = [
+  const columns: (Column<FlowTableRow> | false)[] = [
     ...nameAndHostColumns(view, rows),
     { heading: 'acks', of: acksCell, noteIfSame: (acks) => message`acks=${acks}` },
     quantityColumn(facts, 'sent', (row) => totalSent(facts, row, 'records')),
@@ -46,7 +46,7 @@ export function writeSection(facts: ScopeFacts, title: string, view: FlowView): 
     compressionColumn,
   ];
 
-  const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => facts.scope.overlaps(retry.request.sentAt));
+  const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => facts.scope.overlapsWindow(retry.request.sentAt));
   // A client's own page has its transactions in its profile.
   const showsTransactions = view.about === 'topic' || view.about === 'group';
 
@@ -66,16 +66,16 @@ function sentInFlow(facts: ScopeFacts, flow: Flow): ScopeFacts['sent'] {
   return sentByFlow(facts).get(flowKey(flow)) ?? [];
 }
 
-function sentInRow(facts: ScopeFacts, { instances }: FlowRow): ScopeFacts['sent'] {
+function sentInRow(facts: ScopeFacts, { instances }: FlowTableRow): ScopeFacts['sent'] {
   return instances.flatMap((flow) => sentInFlow(facts, flow));
 }
 
-function acksCell({ acks }: FlowRow): Message | null {
+function acksCell({ acks }: FlowTableRow): Message | null {
   if (acks === null) return null;
   return message`${acks === -1 ? 'all' : acks}`;
 }
 
-function totalSent(facts: ScopeFacts, row: FlowRow, counter: 'records' | 'acknowledged' | 'bytes'): Quantity | null {
+function totalSent(facts: ScopeFacts, row: FlowTableRow, counter: 'records' | 'acknowledged' | 'bytes'): Quantity | null {
   const partitionCounters = sentInRow(facts, row);
   const total = sumOf(partitionCounters, (each) => each[counter]);
 
@@ -84,8 +84,8 @@ function totalSent(facts: ScopeFacts, row: FlowRow, counter: 'records' | 'acknow
   return countOrLowerBound(total, isUndercounted || lacksAcknowledgements);
 }
 
-function outcomeColumns(facts: ScopeFacts): Column<FlowRow>[] {
-  const unconfirmedOf = (row: FlowRow) => sentInRow(facts, row).flatMap(({ unconfirmed }) => unconfirmed ?? []);
+function outcomeColumns(facts: ScopeFacts): Column<FlowTableRow>[] {
+  const unconfirmedOf = (row: FlowTableRow) => sentInRow(facts, row).flatMap(({ unconfirmed }) => unconfirmed ?? []);
   // Later requests are queued behind an overdue one, so all records in flight are overdue if the oldest request is.
   const overdueRecords = ({ oldestInFlight, inFlight }: UnconfirmedRecords) =>
     oldestInFlight && isOverdue(facts.model, oldestInFlight) ? inFlight : 0;
@@ -111,18 +111,18 @@ function outcomeColumns(facts: ScopeFacts): Column<FlowRow>[] {
 }
 
 /** In binary units, like max.message.bytes and the findings about it. */
-function largestBatchCell(facts: ScopeFacts, row: FlowRow): Message | null {
+function largestBatchCell(facts: ScopeFacts, row: FlowTableRow): Message | null {
   const bytes = maxOf(sentInRow(facts, row), (sent) => sent.largestBatchBytes);
   return bytes > 0 ? say.bytes(bytes) : null;
 }
 
-function idempotenceCell({ model }: ScopeFacts, { instances }: FlowRow): Message | null {
+function idempotenceCell({ model }: ScopeFacts, { instances }: FlowTableRow): Message | null {
   const values = instances.flatMap(({ request }) => model.profiles.of(request.client)?.settings.get('enable.idempotence') ?? []);
   if (values.length === 0) return null;
   return literal(unique(values, (value) => (value === 'true' ? 'yes' : 'no')).join(' or '));
 }
 
-const duplicatesInFlows = lookup(
+const duplicatesInFlows = indexedLookup(
   ({ model }) => duplicatesOf(model),
   ({ retry }) => [flowKey(retry)],
 );
@@ -153,7 +153,7 @@ function transactionSentence(
   { model, scope }: ScopeFacts,
   { request, topic, transactionsCommitted, transactionsAborted }: Flow,
 ): Message | null {
-  const openTransactions = model.transactions.openOf(request.client).filter((each) => scope.overlaps(each.request.sentAt, null));
+  const openTransactions = model.transactions.openOf(request.client).filter((each) => scope.overlapsWindow(each.request.sentAt, null));
   const hasOpen = openTransactions.some((each) => topicsWrittenBy(model, each).includes(topic));
   if (transactionsCommitted + transactionsAborted === 0 && !hasOpen) return null;
 

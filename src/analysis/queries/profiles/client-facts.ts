@@ -8,7 +8,7 @@ import { type FetchPosition, positionsByClient } from '../../entities/positions.
 import { abortedRecordsRead } from '../../entities/producers.ts';
 import { shareDeliveriesIn, totalDeliveries } from '../../entities/shares.ts';
 import { type Flow, flowsByClient, type Topic } from '../../entities/topics.ts';
-import { hasDropped, wouldShowCommitsOf } from '../../inference/blind-spots.ts';
+import { hasDroppedAtLimit, wouldShowCommitsOf } from '../../inference/blind-spots.ts';
 import { type Departure, departuresWithoutLeaving } from '../../inference/connections/departures.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import type { Member } from '../../model/members.ts';
@@ -62,7 +62,7 @@ const deliveriesByClient = memoized((model) => groupBy(shareDeliveriesIn(model),
 /** A {@link commitKey} for each commit. */
 const commitKeys = memoized((model) => {
   const keys = new Set<string>();
-  for (const { committer, group, topic } of committedOffsetsOf(model)) {
+  for (const { lastCommit: committer, group, topic } of committedOffsetsOf(model)) {
     if (committer) keys.add(commitKey(committer.client.host, topic, group.id));
   }
   return keys;
@@ -138,7 +138,7 @@ function countAbortedRecords(model: Model, flow: Flow, positions: readonly Fetch
 /** Whether the capture would show a commit by this client, so that the lack of one proves that there was none. */
 function wouldShowCommit(model: Model, profile: Profile, members: readonly Member[], flow: Flow, group: string | null): boolean {
   const groupMembers = members.filter(({ groupId }) => groupId === group);
-  if (groupMembers.length === 0 || profile.isPartial || hasDropped(model, 'commits')) return false;
+  if (groupMembers.length === 0 || profile.isPartial || hasDroppedAtLimit(model, 'commits')) return false;
 
   // A member of a share group acknowledges records instead of committing (KIP-932).
   if (flow.shareGroup !== null) return false;
@@ -157,14 +157,14 @@ function wouldShowCommit(model: Model, profile: Profile, members: readonly Membe
 function countRereadRecords({ records }: Flow, positions: readonly FetchPosition[]): number {
   // Each position is the range of offsets that one connection received from one partition. `offsetsAgain` counts the repeats within it.
   const ranges = positions.filter(({ deliveredFrom }) => deliveredFrom >= 0);
-  let repeatedOffsets = sumOf(ranges, ({ offsetsAgain }) => offsetsAgain);
+  let repeatedOffsets = sumOf(ranges, ({ redeliveredOffsets: offsetsAgain }) => offsetsAgain);
   let distinctOffsets = 0;
 
   // Ranges may also overlap each other: [0, 10) and [6, 15) have 4 repeated offsets, and 15 distinct ones.
   for (const partitionRanges of groupBy(ranges, ({ partition }) => partition).values()) {
     partitionRanges.sort((one, other) => one.deliveredFrom - other.deliveredFrom);
     let coveredUpTo = 0;
-    for (const { deliveredFrom: start, furthest: end } of partitionRanges) {
+    for (const { deliveredFrom: start, furthestOffset: end } of partitionRanges) {
       repeatedOffsets += Math.max(0, Math.min(coveredUpTo, end) - start);
       distinctOffsets += Math.max(0, end - Math.max(coveredUpTo, start));
       coveredUpTo = Math.max(coveredUpTo, end);

@@ -3,9 +3,9 @@ import { elapsed, isAfter } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { connectionsOf } from '../../entities/connections.ts';
-import { onlyBrokerOf, wouldShowAllBrokers } from '../../inference/capture-point.ts';
+import { onlyCapturedBrokerFor, wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import { proxyFailures } from '../../inference/connections/proxy-failures.ts';
-import { capturedUntil, wouldShow, wouldShowClosing } from '../../inference/coverage.ts';
+import { capturedUntil, wouldShowClosing, wouldShowTraffic } from '../../inference/coverage.ts';
 import type { LifeCycle } from '../../model/life-cycle.ts';
 import type { Model } from '../../model/model.ts';
 import type { Profile } from '../../model/profiles.ts';
@@ -78,7 +78,7 @@ function silenceClause(model: Model, facts: ClientFacts): ProfileLine | null {
   const isLongSilence = silenceMillis > SILENCE_MILLIS;
   if (!isLongSilence) return null;
 
-  const wouldShowCloseOrRequest = wouldShowClosing(model) && wouldShow(model, lastRequest, lastRequest.answeredAt, captureEnd);
+  const wouldShowCloseOrRequest = wouldShowClosing(model) && wouldShowTraffic(model, lastRequest, lastRequest.answeredAt, captureEnd);
   if (!wouldShowCloseOrRequest) return null;
 
   const duration = say.duration(silenceMillis);
@@ -94,7 +94,7 @@ function silenceClause(model: Model, facts: ClientFacts): ProfileLine | null {
  * group member, which always needs its coordinator.
  */
 function dispensableBroker(model: Model, { profile, members }: ClientFacts): Broker | null {
-  return members.length === 0 ? onlyBrokerOf(model, profile.client) : null;
+  return members.length === 0 ? onlyCapturedBrokerFor(model, profile.client) : null;
 }
 
 /** Who closed the client's last connection, and when. */

@@ -2,8 +2,8 @@ import { MAX_SECONDS } from '../../../contract/time.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { TimeSpan } from '../../../wording/report.ts';
 import { AXIS_INTERVALS } from '../../model/activity.ts';
+import type { Bucket, Counter } from '../../model/counter.ts';
 import type { CaptureState } from '../../model/model.ts';
-import type { Bucket, Counter } from '../../model/series.ts';
 
 /** Rates over less than a second are noisy, so only a capture of at most this many seconds gets finer intervals. */
 const SHORT_SECONDS = 16;

@@ -1,5 +1,5 @@
 import type { Band } from '../../../wording/report.ts';
-import { Intervals } from '../../inference/intervals.ts';
+import { IntervalIndex } from '../../inference/intervals.ts';
 
 // A band is a coloured period with a text, in one row of the report's timeline.
 
@@ -12,7 +12,7 @@ export function band(tone: Band['tone'], text: string, start: number, end: numbe
 
 /** Flattens overlapping bands into one sequence. `background` gives the start and the end, and fills the gaps. */
 export function flattened(layers: readonly Band[], background: Band): Band[] {
-  const layersByTime = new Intervals(layers, ({ start, end }) => [start, end]);
+  const layersByTime = new IntervalIndex(layers, ({ start, end }) => [start, end]);
   const boundaries = layers
     .flatMap(({ start, end }) => [start, end])
     .filter((time) => time > background.start && time < background.end)
@@ -28,7 +28,7 @@ export function flattened(layers: readonly Band[], background: Band): Band[] {
 }
 
 /** The last outage (`down`) covers any other band. Without an outage, the first band is on top. */
-function topLayerAt(layers: Intervals<Band>, time: number): Band | undefined {
+function topLayerAt(layers: IntervalIndex<Band>, time: number): Band | undefined {
   const activeLayers = layers.overlapping([time, time]).filter(({ end }) => time < end);
   return activeLayers.findLast(({ tone }) => tone === 'down') ?? activeLayers[0];
 }

@@ -2,8 +2,9 @@ import { groupByFields, maxOf } from '../../../base/collections.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Band, Chart, Lane, TimeSpan, Values } from '../../../wording/report.ts';
 import { offlineLogDirsOf } from '../../entities/brokers.ts';
-import { type Outage, outages } from '../../inference/brokers/outages.ts';
-import { type Activity, OTHERS } from '../../model/activity.ts';
+import type { Outage } from '../../inference/brokers/outage.ts';
+import { outages } from '../../inference/brokers/outages.ts';
+import { type ChartActivity, OTHERS } from '../../model/activity.ts';
 import type { CoarseLatency } from '../../model/coarse-latency.ts';
 import { type Axis, millisOf } from './axis.ts';
 import { band, flattened } from './bands.ts';
@@ -24,7 +25,7 @@ interface BrokerBands extends SubjectLabel {
  * A broker's lane, its row of the timeline, shows its outages and offline log directories. It is up around its responses, and otherwise
  * unknown. Brokers with identical bands share a lane, unless a problem names them.
  */
-export function brokerLanes(context: ReportContext, activity: Activity): Lane[] {
+export function brokerLanes(context: ReportContext, activity: ChartActivity): Lane[] {
   const { span } = context.axis;
   if (span === null) return [];
 
@@ -37,12 +38,12 @@ export function brokerLanes(context: ReportContext, activity: Activity): Lane[] 
   });
 
   const identicalLanes = groupByFields(lanes, ({ subject, bands }) => (context.isFeatured(subject) ? subject : bands));
-  return context.take(identicalLanes, BROKER_LANES, 'broker lane').map(sharedLane);
+  return context.takeAndCountOmitted(identicalLanes, BROKER_LANES, 'broker lane').map(sharedLane);
 }
 
 function outageBands(context: ReportContext, { start, end }: TimeSpan): BrokerBands[] {
   return outages(context.model).map((outage) => ({
-    ...context.broker(outage.seenAt, outage.nodeId),
+    ...context.broker(outage.observedServer, outage.nodeId),
     bands: [band('down', outageTexts[outage.kind], millisOf(outage.first) ?? start, millisOf(outage.back) ?? end)],
   }));
 }
@@ -55,7 +56,7 @@ function offlineLogDirBands(context: ReportContext, { start, end }: TimeSpan): B
 }
 
 /** A band around each interval of the axis in which a broker responded. */
-function upBands(context: ReportContext, activity: Activity): BrokerBands[] {
+function upBands(context: ReportContext, activity: ChartActivity): BrokerBands[] {
   const edges = context.axis.millis;
   const bandAround = (index: number) => band('up', 'up', (edges[index] as number) - UP_MILLIS, (edges[index + 1] as number) + UP_MILLIS);
 
@@ -75,7 +76,7 @@ function sharedLane(lanes: readonly [Lane, ...Lane[]]): Lane {
 }
 
 /** The 95th percentile of each broker's latency. If not all brokers fit, those with the highest peaks are preferred. */
-export function latencyChart(context: ReportContext, activity: Activity, isWanted = (_broker: SubjectLabel) => true): Chart[] {
+export function latencyChart(context: ReportContext, activity: ChartActivity, isWanted = (_broker: SubjectLabel) => true): Chart[] {
   const brokers = brokersOf(context, activity).filter(({ label }) => isWanted(label));
   const candidates = brokers.flatMap(({ label, listeners }) => {
     const buckets = listeners.flatMap(({ latency }) => [...latency.buckets]);
@@ -96,13 +97,13 @@ function p95PerInterval(axis: Axis, buckets: readonly [time: number, latency: Co
 }
 
 /** Each broker with the time series of its listeners. A controller is included only if a problem names it, or if there are no brokers. */
-function brokersOf(context: ReportContext, { servers }: Activity) {
+function brokersOf(context: ReportContext, { servers }: ChartActivity) {
   // Listeners that failed together count as one broker, even if no message shows that they have the same node id.
   const outageByServer = new Map(outages(context.model).flatMap((outage) => outage.servers.map((server) => [server, outage])));
   const labelOf = (server: Server | typeof OTHERS) => {
     if (server === OTHERS) return OTHERS_LABEL;
     const outage = outageByServer.get(server);
-    return outage ? context.broker(outage.seenAt, outage.nodeId) : context.broker(server);
+    return outage ? context.broker(outage.observedServer, outage.nodeId) : context.broker(server);
   };
 
   const allListeners = Array.from(servers, ([server, series]) => ({ ...series, label: labelOf(server) }));

@@ -17,7 +17,7 @@ import { resourcesMessage } from '../../findings/wording/config-changes.ts';
 import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import { isHarmful } from '../../inference/configs/config-harm.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
-import type { Found } from '../findings.ts';
+import type { RenderedFinding } from '../findings.ts';
 import { millisOf } from './axis.ts';
 import type { ReportContext } from './context.ts';
 
@@ -54,14 +54,18 @@ export function configLanes(context: ReportContext): ConfigLanes {
 
   const similarHistories = groupByFields(notableHistories(context), (history) => laneIdentity(context, history));
   const candidates = similarHistories.map((histories) => candidateOf(context, histories));
-  const drawnCandidates = context.take(context.ranked(candidates), CONFIG_LANES, 'config lane');
+  const drawnCandidates = context.takeAndCountOmitted(context.ranked(candidates), CONFIG_LANES, 'config lane');
 
   const drawnChanges = drawnCandidates.flatMap(({ histories }) => histories).flatMap((history) => history.slice(0, LANE_BANDS));
   return { lanes: drawnCandidates.map((candidate) => laneOf(context, candidate)), drawn: new Set(drawnChanges) };
 }
 
 /** The ids of the findings that only report config changes which the lanes show. */
-export function findingsInLanes({ scope }: ReportContext, found: readonly Found[], drawnChanges: ReadonlySet<ConfigChange>): string[] {
+export function findingsInLanes(
+  { scope }: ReportContext,
+  found: readonly RenderedFinding[],
+  drawnChanges: ReadonlySet<ConfigChange>,
+): string[] {
   const changes = chosenChanges(scope).filter((change) => isShownSeparately(change) && mayHaveEffect(change));
   const isInLanes = ({ first, last, about }: Finding) => {
     const reportedChanges = changes.filter(

@@ -1,6 +1,6 @@
 import type { Chart, ReportFinding, SubjectKey, Values } from '../../../wording/report.ts';
+import type { Counter } from '../../model/counter.ts';
 import type { Model } from '../../model/model.ts';
-import type { Counter } from '../../model/series.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { TrafficQuery } from '../traffic.ts';
 import type { Axis } from './axis.ts';
@@ -32,7 +32,7 @@ export class ReportContext extends Labels {
   readonly axis: Axis;
   /** For each interval of the axis, why the capture may lack its traffic; null if it was captured. */
   readonly unseen: readonly (string | null)[];
-  /** How many items {@link take} has left out, by their noun. */
+  /** How many items {@link takeAndCountOmitted} has left out, by their noun. */
   readonly omitted: Record<string, number> = {};
   /** The subjects of problems, each with a rank that follows the order of the first problem that names it. */
   readonly #featuredRanks = new Map<SubjectKey, number>();
@@ -56,7 +56,7 @@ export class ReportContext extends Labels {
   }
 
   /** Prefers the subjects of problems and symptoms from now on. */
-  feature(findings: readonly ReportFinding[]): void {
+  featureSubjectsOf(findings: readonly ReportFinding[]): void {
     for (const { severity, causedBy, subjects } of findings) {
       const isProblemOrSymptom = severity === 'problem' || causedBy !== null;
       if (!isProblemOrSymptom) continue;
@@ -80,7 +80,7 @@ export class ReportContext extends Labels {
   }
 
   /** The first `count` items. The number of the others is added to `omitted` under `noun`, which is singular. */
-  take<Item>(items: readonly Item[], count: number, noun: string): Item[] {
+  takeAndCountOmitted<Item>(items: readonly Item[], count: number, noun: string): Item[] {
     if (items.length > count) this.omitted[noun] = (this.omitted[noun] ?? 0) + items.length - count;
     return items.slice(0, count);
   }

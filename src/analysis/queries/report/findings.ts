@@ -6,27 +6,27 @@ import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { linesInForm } from '../../../wording/finding-lines.ts';
 import { withSubjectWords } from '../../../wording/page-command.ts';
 import type { ReportFinding, SubjectKey } from '../../../wording/report.ts';
-import type { Linked } from '../../findings/link.ts';
+import type { LinkedFinding } from '../../findings/link.ts';
 import type { About, Finding } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
-import type { Found } from '../findings.ts';
+import type { RenderedFinding } from '../findings.ts';
 import { millisOf } from './axis.ts';
 import type { ReportContext } from './context.ts';
 
 /** The findings of `summary`, in the same order. If there are too many, symptoms are dropped before causes. */
-export function findingsOf(context: ReportContext, findings: readonly Found[]): ReportFinding[] {
+export function findingsOf(context: ReportContext, findings: readonly RenderedFinding[]): ReportFinding[] {
   const rankedFindings = findings.toSorted((one, other) => rank(one.linked) - rank(other.linked));
-  const keptFindings = new Set(context.take(rankedFindings, MAX_REPORT_ROWS, 'finding'));
+  const keptFindings = new Set(context.takeAndCountOmitted(rankedFindings, MAX_REPORT_ROWS, 'finding'));
   return findings.filter((each) => keptFindings.has(each)).map((each) => findingOf(context, each));
 }
 
 /** Caveats about the capture come first, then root causes, and then symptoms. */
-function rank({ rule, cause }: Linked): number {
+function rank({ rule, cause }: LinkedFinding): number {
   if (isCaveat(rule)) return 0;
   return cause ? 2 : 1;
 }
 
-function findingOf(context: ReportContext, { linked: { finding }, wording, row }: Found): ReportFinding {
+function findingOf(context: ReportContext, { linked: { finding }, wording, row }: RenderedFinding): ReportFinding {
   const { id = '', causedBy = null, code, severity, see } = row;
   return {
     id,

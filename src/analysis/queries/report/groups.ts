@@ -25,7 +25,7 @@ export function groupLanes(context: ReportContext): Lane[] {
     const lane = laneOf(label, axisSpan, rebalancesByGroup.get(group) ?? [], members);
     return lane === null ? [] : { lane, subject: label.subject, weight: lane.bands.length };
   });
-  return context.take(context.ranked(candidates), GROUP_LANES, 'group lane').map(({ lane }) => lane);
+  return context.takeAndCountOmitted(context.ranked(candidates), GROUP_LANES, 'group lane').map(({ lane }) => lane);
 }
 
 function laneOf(label: SubjectLabel, axisSpan: TimeSpan, rebalances: readonly Rebalance[], members: readonly Member[]): Lane | null {

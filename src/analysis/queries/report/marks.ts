@@ -10,7 +10,7 @@ import type { LinkedText, Mark, ReportFinding } from '../../../wording/report.ts
 import { brokerWithId } from '../../entities/brokers.ts';
 import { configsMessage, conflictSuffix, keysMessage, repeatsAction, resourcesMessage } from '../../findings/wording/config-changes.ts';
 import { operationMessage } from '../../findings/wording/operations.ts';
-import { alikeIncreases, increaseMessage } from '../../findings/wording/partition-increases.ts';
+import { groupIncreasesByCounts, increaseMessage } from '../../findings/wording/partition-increases.ts';
 import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import { isHarmful } from '../../inference/configs/config-harm.ts';
 import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
@@ -39,7 +39,7 @@ interface AdminEvent {
 export function marksOf(context: ReportContext, findings: readonly ReportFinding[], drawnChanges: ReadonlySet<ConfigChange>): Mark[] {
   const events = [...configEvents(context, drawnChanges), ...operationEvents(context, findings), ...partitionIncreaseEvents(context)];
   return context
-    .take(mostImportantFirst(events, findings), MAX_REPORT_ROWS, 'change')
+    .takeAndCountOmitted(mostImportantFirst(events, findings), MAX_REPORT_ROWS, 'change')
     .sort((one, other) => compareTimes(one.at, other.at))
     .map((event) => markOf(context, event));
 }
@@ -90,7 +90,7 @@ function effectSuffix(changes: Changes): Message {
 /** One event for each request and kind of operation. It is harmful if a problem cites its packet. */
 function operationEvents({ scope, model }: ReportContext, findings: readonly ReportFinding[]): AdminEvent[] {
   const problemPackets = new Set(findings.filter(({ severity }) => severity === 'problem').map(({ at }) => at?.number));
-  const operations = adminOperations(model).filter(({ request }) => scope.hasRequest(request));
+  const operations = adminOperations(model).filter(({ request }) => scope.selectsRequest(request));
   const operationsPerEvent = groupByFields(operations, ({ request, kind }) => [request.sentAt.capture, request.sentAt.number, kind]);
 
   return operationsPerEvent.map(([first, ...others]) => ({
@@ -103,8 +103,8 @@ function operationEvents({ scope, model }: ReportContext, findings: readonly Rep
 
 /** The topics that gained partitions without a request for that in the capture. */
 function partitionIncreaseEvents({ scope, model }: ReportContext): AdminEvent[] {
-  const matchingIncreases = unrequestedIncreases(model).filter(({ to }) => scope.hasPacket(to.request.sentAt));
-  return alikeIncreases(matchingIncreases).map((increases) => ({
+  const matchingIncreases = unrequestedIncreases(model).filter(({ to }) => scope.selectsPacket(to.request.sentAt));
+  return groupIncreasesByCounts(matchingIncreases).map((increases) => ({
     at: increases[0].to.request.answeredAt,
     by: null,
     isHarmful: false,

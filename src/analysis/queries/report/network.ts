@@ -3,11 +3,11 @@ import { durationText, pluralize } from '../../../base/text/quantities.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { faultNames } from '../../../wording/path-faults.ts';
 import type { Band, Chart, Lane, TimeSpan } from '../../../wording/report.ts';
-import type { Subject } from '../../findings/rule.ts';
+import type { LinkSubject } from '../../findings/rule.ts';
 import { serverSilences } from '../../inference/brokers/silent-servers.ts';
 import { hasSlowNetwork, type SlowFollower, slowFollowers } from '../../inference/brokers/slow-followers.ts';
 import { faultKinds, type PathFault, pathFaults } from '../../inference/network/path-faults.ts';
-import { bothWays, type Path, pathKey, paths } from '../../inference/network/paths.ts';
+import { bothWays, type NetworkPath, pathKey, paths } from '../../inference/network/paths.ts';
 import type { Model } from '../../model/model.ts';
 import { chosenPaths } from '../paths.ts';
 import { millisOf } from './axis.ts';
@@ -20,7 +20,7 @@ const LONG_ROUND_TRIP_MILLIS = 100;
 
 /** A time of trouble on the path between one client host and one server. */
 interface Incident {
-  readonly path: Path | undefined;
+  readonly path: NetworkPath | undefined;
   /** Null for the start of the time axis. */
   readonly first: PacketTime | null;
   /** NaN if the duration is unknown. */
@@ -33,7 +33,7 @@ interface Incident {
  * A row of the timeline for each client host with a network fault and each follower with a slow network, the most severe first. Without
  * faults, there is one row for all hosts. Only silent servers and the subjects of harmful findings are drawn red.
  */
-export function networkLanes(context: ReportContext, harmfulSubjects: ReadonlySet<Subject>): Lane[] {
+export function networkLanes(context: ReportContext, harmfulSubjects: ReadonlySet<LinkSubject>): Lane[] {
   const { model, scope } = context;
   const { span } = context.axis;
   if (span === null) return [];
@@ -54,7 +54,7 @@ export function networkLanes(context: ReportContext, harmfulSubjects: ReadonlySe
   if (layers.length === 0) return faultlessLanes([...matchingPaths], background);
 
   const layersPerHost = groupByFields(layers, ({ path }) => path.host);
-  return context.take(layersPerHost, NETWORK_LANES, 'network lane').map((hostLayers) => {
+  return context.takeAndCountOmitted(layersPerHost, NETWORK_LANES, 'network lane').map((hostLayers) => {
     const serverNames = unique(hostLayers, ({ path }) => context.broker(path.server).name);
     // Where red bands overlap, `flattened` shows the last one.
     const mostSevereLast = hostLayers.map(({ layer }) => layer).reverse();
@@ -67,7 +67,7 @@ export function networkLanes(context: ReportContext, harmfulSubjects: ReadonlySe
 }
 
 /** The most severe kind of fault comes first. */
-function faultIncidents(model: Model, harmfulSubjects: ReadonlySet<Subject>): Incident[] {
+function faultIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubject>): Incident[] {
   return pathFaults(model)
     .toSorted((one, other) => faultKinds.indexOf(one.kind) - faultKinds.indexOf(other.kind))
     .flatMap((fault) => occurrencesOf(fault).map((each) => ({ ...each, text: faultText(fault), isHarmful: harmfulSubjects.has(fault) })));
@@ -79,7 +79,7 @@ function silenceIncidents(model: Model): Incident[] {
 }
 
 /** These span the whole axis. Only the shortest round trip of a path is recorded, so if that is long, all of them were. */
-function followerIncidents(model: Model, harmfulSubjects: ReadonlySet<Subject>, { start, end }: TimeSpan): Incident[] {
+function followerIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubject>, { start, end }: TimeSpan): Incident[] {
   return slowFollowers(model)
     .filter(hasSlowNetwork)
     .map((follower) => ({
@@ -101,7 +101,7 @@ function visibleBand({ first, millis, text, isHarmful }: Incident, axisSpan: Tim
 }
 
 /** One lane that says that no fault was seen, or none if the capture has only one direction and could not show a fault. */
-function faultlessLanes(matchingPaths: readonly Path[], background: Band): Lane[] {
+function faultlessLanes(matchingPaths: readonly NetworkPath[], background: Band): Lane[] {
   if (!matchingPaths.some(({ toServer, toClient }) => toServer.isSeen && toClient.isSeen)) return [];
 
   const maxRttMillis = maxOf(matchingPaths, ({ rttMillis }) => rttMillis ?? 0);

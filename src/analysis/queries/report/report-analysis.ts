@@ -15,16 +15,16 @@ import { sharedTraitTexts, unusualFirst } from '../../../wording/profiles.ts';
 import type { Chart, ClientTraits, ReportAnalysis, ReportFailure } from '../../../wording/report.ts';
 import { capturePoint } from '../../inference/capture-point.ts';
 import { pathFaults } from '../../inference/network/path-faults.ts';
-import { type Activity, OTHERS } from '../../model/activity.ts';
+import { type ChartActivity, OTHERS } from '../../model/activity.ts';
+import type { Counter } from '../../model/counter.ts';
 import type { Model } from '../../model/model.ts';
-import type { Counter } from '../../model/series.ts';
 import { findingsIn, foldedFindings } from '../findings.ts';
 import { failureText, type OtherFailure, otherFailures } from '../other-failures.ts';
 import { profileRows } from '../profiles/profiles.ts';
 import { closeSection } from '../shared/close-section.ts';
 import { headerSection } from '../shared/header-section.ts';
 import { openConnectionsSection } from '../shared/open-connections-section.ts';
-import { shareSection } from '../shared/share-section.ts';
+import { loadShareSection } from '../shared/share-section.ts';
 import { Axis, millisOf } from './axis.ts';
 import { brokerLanes, latencyChart } from './brokers.ts';
 import { configLanes, findingsInLanes } from './config-lanes.ts';
@@ -39,7 +39,7 @@ import { lagChart, throughputChart, topicNames, topicTraffic } from './traffic.t
 import { measuredAt, unseenBands } from './unseen.ts';
 
 /** What the HTML report shows. */
-export function reportAnalysis(model: Model, activity: Activity, options: ReportOptions): ReportAnalysis {
+export function reportAnalysis(model: Model, activity: ChartActivity, options: ReportOptions): ReportAnalysis {
   const { scope, clock } = options;
   // The axis covers only the selected time window. Outside it, the charts would wrongly suggest that there was no traffic.
   const context = new ReportContext(model, new Axis(scope.span), options);
@@ -49,7 +49,7 @@ export function reportAnalysis(model: Model, activity: Activity, options: Report
   const singleFindings = findingsIn(scope, packets);
   const mergedFindings = foldedFindings(singleFindings, scope, packets);
   const findings = findingsOf(context, mergedFindings);
-  context.feature(findings);
+  context.featureSubjectsOf(findings);
 
   const harmfulFindings = singleFindings.map(({ linked }) => linked.finding).filter(({ harm }) => harm);
   const harmfulSubjects = new Set(harmfulFindings.flatMap(({ subjects }) => subjects ?? []));
@@ -68,7 +68,9 @@ export function reportAnalysis(model: Model, activity: Activity, options: Report
     edges: context.axis.millis,
     clockShiftsMs: model.capture.shiftsNanos.map((nanos) => nanos / 1e6),
     findings: findings.map((finding) => (idsInLanes.includes(finding.id) ? { ...finding, isInLane: true } : finding)),
-    failures: context.take(otherFailures(scope, singleFindings), MAX_REPORT_ROWS, 'failure').map((each) => failureOf(context, each)),
+    failures: context
+      .takeAndCountOmitted(otherFailures(scope, singleFindings), MAX_REPORT_ROWS, 'failure')
+      .map((each) => failureOf(context, each)),
     marks: marksOf(context, findings, configs.drawn),
     configs: configs.lanes,
     brokers: brokerLanes(context, activity),
@@ -85,7 +87,7 @@ export function reportAnalysis(model: Model, activity: Activity, options: Report
       // If there is Produce or Fetch traffic, a chart of occasional DescribeConfigs requests would only distract.
       ...describeCharts.filter((chart) => throughputCharts.length === 0 || isBusy(chart)),
     ],
-    load: linkedSection(shareSection(scope), context),
+    load: linkedSection(loadShareSection(scope), context),
     openConnections: linkedSection(openConnectionsSection(scope), context),
     connections: [
       linkedSection(headerSection(scope, { maxRows: SECTION_ROWS, clock }), context),

@@ -1,5 +1,5 @@
 import type { Chart } from '../../../wording/report.ts';
-import type { Activity } from '../../model/activity.ts';
+import type { ChartActivity } from '../../model/activity.ts';
 import { isCommitted } from '../lag.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -15,7 +15,7 @@ import { lagChart, perTopic, perUser, recordsChart } from './traffic.ts';
  */
 export function subjectCharts(
   context: ReportContext,
-  activity: Activity,
+  activity: ChartActivity,
   facts: ScopeFacts,
   label: SubjectLabel,
   subjects: Subjects,

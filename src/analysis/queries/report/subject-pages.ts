@@ -6,7 +6,7 @@ import type { DescribePage } from '../../../wording/description.ts';
 import type { Message } from '../../../wording/message.ts';
 import { withSubjectWords } from '../../../wording/page-command.ts';
 import type { PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../../../wording/report.ts';
-import type { Activity } from '../../model/activity.ts';
+import type { ChartActivity } from '../../model/activity.ts';
 import { pageOf } from '../describe/pages.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
@@ -40,7 +40,7 @@ interface RankedCandidate {
 export function subjectPages(
   facts: ScopeFacts,
   context: ReportContext,
-  activity: Activity,
+  activity: ChartActivity,
   analysis: ReportAnalysis,
   isFiltered: boolean,
 ): SubjectPage[] {

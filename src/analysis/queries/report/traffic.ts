@@ -6,7 +6,7 @@ import { isGenericId } from '../../../wording/service-name.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/offsets.ts';
 import type { Flow } from '../../entities/topics.ts';
 import { knownLagSums } from '../../inference/consumers/lag-coverage.ts';
-import { byServiceInTopic, type Service, serviceCell } from '../../wording/services.ts';
+import { byServiceInTopic, type ClientService, serviceCell } from '../../wording/services.ts';
 import type { Candidate, ReportContext } from './context.ts';
 import type { SubjectLabel } from './labels.ts';
 
@@ -63,11 +63,11 @@ export function lagChart(context: ReportContext, offsets = context.traffic.lags,
 export function topicTraffic(context: ReportContext): TopicTraffic[] {
   const { flows, lags } = context.traffic;
   const clientFlows = flows.filter(({ role }) => role !== 'follower');
-  const topicLines = context.take(context.ranked(perTopic(context, [...clientFlows, ...lags])), MAX_REPORT_ROWS, 'topic');
+  const topicLines = context.takeAndCountOmitted(context.ranked(perTopic(context, [...clientFlows, ...lags])), MAX_REPORT_ROWS, 'topic');
 
   const linesPerCell = Math.min(MAX_LINES_PER_CELL, Math.floor(CLIENT_LINES / topicLines.length / CELLS_PER_TOPIC));
   const topUsers = (items: readonly TrafficItem[], noun: string) =>
-    context.take(context.ranked(perUser(context, items)), linesPerCell, noun);
+    context.takeAndCountOmitted(context.ranked(perUser(context, items)), linesPerCell, noun);
 
   return topicLines.map((topicLine) => {
     const { items } = topicLine;
@@ -119,7 +119,7 @@ function lineOf({ name, subject }: SubjectLabel, items: TrafficLine['items']): T
 }
 
 /** A service links to the page of its largest client. It also takes that client's id as its name, if that describes it unambiguously. */
-function serviceLabel(context: ReportContext, service: Service<Flow>, services: readonly Service<Flow>[]): SubjectLabel {
+function serviceLabel(context: ReportContext, service: ClientService<Flow>, services: readonly ClientService<Flow>[]): SubjectLabel {
   const { id } = service.clients[0];
   const label = context.label('client', id);
   const isIdAmbiguous = isGenericId(id) && services.some((other) => other !== service && other.clients[0].id === id);

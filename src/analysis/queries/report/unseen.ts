@@ -4,11 +4,12 @@ import { unique } from '../../../base/collections.ts';
 import type { Band, MeasuredAt } from '../../../wording/report.ts';
 import { brokerCount } from '../../entities/brokers.ts';
 import { flowsOf } from '../../entities/topics.ts';
-import { brokerOf, outages } from '../../inference/brokers/outages.ts';
+import { brokerOf } from '../../inference/brokers/outage.ts';
+import { outages } from '../../inference/brokers/outages.ts';
 import { capturedPartOfCluster, onlyClientHost } from '../../inference/capture-point.ts';
 import { capturedSince, capturedUntil, uncapturedPeriods } from '../../inference/coverage.ts';
 import { interruptionsOfCapture } from '../../inference/interruptions.ts';
-import { type Interval, Intervals, interval, middleOf } from '../../inference/intervals.ts';
+import { type EpochInterval, IntervalIndex, interval, middleOf } from '../../inference/intervals.ts';
 import type { Axis } from './axis.ts';
 import { band } from './bands.ts';
 import type { Labels } from './labels.ts';
@@ -16,7 +17,7 @@ import type { Labels } from './labels.ts';
 const NOT_CAPTURED = 'not captured';
 
 interface UnseenPeriod {
-  readonly period: Interval;
+  readonly period: EpochInterval;
   readonly reason: string;
 }
 
@@ -36,11 +37,11 @@ export function measuredAt(labels: Labels): MeasuredAt | null {
 /** For each interval of the axis, why the capture may lack its traffic; null if at least half of the interval was captured. */
 export function unseenReasons(labels: Labels, axis: Axis): (string | null)[] {
   const periods = [...interruptionPeriods(labels), ...uncapturedServerPeriods(labels), ...failoverPeriods(labels)];
-  const periodsByTime = new Intervals(periods, ({ period }) => period);
+  const periodsByTime = new IntervalIndex(periods, ({ period }) => period);
 
   return axis.map((start, end) => {
     // A period that covers half of the interval must include its middle.
-    const coversHalf = ([from, to]: Interval) => Math.min(to, end) - Math.max(from, start) >= (end - start) / 2;
+    const coversHalf = ([from, to]: EpochInterval) => Math.min(to, end) - Math.max(from, start) >= (end - start) / 2;
     const coveringPeriods = periodsByTime.overlapping(middleOf([start, end])).filter(({ period }) => coversHalf(period));
 
     const reasons = unique(coveringPeriods, ({ reason }) => reason);

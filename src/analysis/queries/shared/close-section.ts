@@ -1,10 +1,10 @@
 import { groupBy, type NonEmpty } from '../../../base/collections.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { hasDroppedPeers } from '../../entities/connection-counts.ts';
-import { type Connection, tcpConnections } from '../../entities/connections.ts';
+import { wereSimilarConnectionsDropped } from '../../entities/connection-counts.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
 import type { About, Rule } from '../../findings/rule.ts';
-import { range } from '../../findings/wording/range.ts';
+import { rangeMessage } from '../../findings/wording/range.ts';
 import { outageConnections } from '../../inference/brokers/outages.ts';
 import { failedConnections } from '../../inference/connections/failed-attempts.ts';
 import { recurringCloses, type TimedClose } from '../../inference/connections/recurring-closes.ts';
@@ -40,7 +40,11 @@ const CODES_ABOUT_CLOSES: ReadonlySet<Rule['code']> = new Set([
  * Who keeps closing connections, and after how long. It leaves out the closes that are reported elsewhere: as failed attempts, as part of
  * an outage, or in a finding.
  */
-export function closeSection(scope: Scope, maxRows: number, connections: readonly Connection[] = tcpConnections(scope.model)): Section {
+export function closeSection(
+  scope: Scope,
+  maxRows: number,
+  connections: readonly CapturedConnection[] = tcpConnections(scope.model),
+): Section {
   const { model } = scope;
   const candidates = connections.filter(
     (each) => closeMatchesFilter(scope, each) && !failedConnections(model).has(each) && !outageConnections(model).has(each),
@@ -62,8 +66,8 @@ export function closeSection(scope: Scope, maxRows: number, connections: readonl
   );
 }
 
-function closeMatchesFilter(scope: Scope, { client, server, ended, stream }: Connection): boolean {
-  if (ended === null || !scope.hasOccurrence({ client, server: server.address, first: ended })) return false;
+function closeMatchesFilter(scope: Scope, { client, server, ended, stream }: CapturedConnection): boolean {
+  if (ended === null || !scope.selectsNetworkEvent({ client, server: server.address, first: ended })) return false;
   if (scope.filter === null || scope.filter.isNetworkOnly) return true;
 
   // A filter on Kafka fields selects the connections of the clients whose requests match it.
@@ -82,7 +86,7 @@ function hostsOf({ hosts = [], clients = [] }: About): string[] {
   return [...new Set([...hosts, ...clients.map(({ host }) => host)])];
 }
 
-function isInFinding(model: Model, connection: Connection): boolean {
+function isInFinding(model: Model, connection: CapturedConnection): boolean {
   const { host, server, stream } = connection;
   const hasTlsAlert = model.network.alerted.has(stream);
   if (hasTlsAlert) return true;
@@ -93,12 +97,12 @@ function isInFinding(model: Model, connection: Connection): boolean {
 }
 
 function countCell(closes: readonly TimedClose[]): Message {
-  const isLowerBound = closes.some(({ connection }) => hasDroppedPeers(connection));
+  const isLowerBound = closes.some(({ connection }) => wereSimilarConnectionsDropped(connection));
   return say.atLeastIf(isLowerBound, message`${say.number(closes.length)} ×`);
 }
 
 function whenClosed(closes: NonEmpty<TimedClose>): Message {
-  const time = range(
+  const time = rangeMessage(
     closes.map(({ millis }) => millis),
     say.duration,
   );

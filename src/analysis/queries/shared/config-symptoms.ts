@@ -64,7 +64,7 @@ function oldestExpiredRecord({ model }: ScopeFacts, { resource, server }: Config
 
 /** A broker leaves a key of another resource type out of its response, without an error (`ConfigHelper.createResponseConfig`). */
 function misplacedKeys({ scope }: ScopeFacts, { resource }: Configured): ConfigSymptom[] {
-  const descriptions = resource.descriptions.filter(({ first, last }) => scope.overlaps(first, last));
+  const descriptions = resource.descriptions.filter(({ first, last }) => scope.overlapsWindow(first, last));
   const absentKeys = new Set(descriptions.flatMap((description) => description.absentKeys));
   const keysByReason = groupBy(absentKeys, (key) => misplacedText(resource.type, key));
 

@@ -33,7 +33,7 @@ export function isBuiltIn(type: number, key: string, value: string | null): bool
 }
 
 /** Whether a config only repeats that the resource is a broker, and which one. */
-export function isIdentity({ type, name }: Resource, { key, value }: LastValue): boolean {
+export function restatesBrokerIdentity({ type, name }: Resource, { key, value }: LastValue): boolean {
   if (type !== BROKER) return false;
   if (key === 'process.roles') return value === 'broker';
   return (key === 'node.id' || key === 'broker.id') && value === name;
@@ -86,7 +86,7 @@ function fallbackOf({ model, scope }: ScopeFacts, { resource, server }: Configur
   const levels = model.configs.history.levelsAt(server);
   const describingBrokers = last.broker === null ? [] : [last.broker];
   const brokers = new Set([...describingBrokers, ...levels.brokersLike(resource, null)]);
-  const hasHappened = (at: PacketTime) => scope.overlaps(at, null);
+  const hasHappened = (at: PacketTime) => scope.overlapsWindow(at, null);
   const fallbacks = [...brokers].flatMap((broker) => levels.synonyms(resource, last.key, broker, hasHappened).slice(0, 1));
 
   const [first] = fallbacks;

@@ -11,7 +11,7 @@ export function describedResources({ model, scope }: ScopeFacts): Configured[] {
   return configuredResources(model).filter(
     ({ resource }) =>
       resource.type !== BROKER_LOGGER &&
-      scope.hasResource(resource) &&
-      resource.descriptions.some(({ first, last }) => scope.hasPacket(first) || scope.hasPacket(last)),
+      scope.selectsResource(resource) &&
+      resource.descriptions.some(({ first, last }) => scope.selectsPacket(first) || scope.selectsPacket(last)),
   );
 }

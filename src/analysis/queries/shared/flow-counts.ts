@@ -3,7 +3,7 @@ import type { Client } from '../../../request/request-info.ts';
 import type { Flow } from '../../entities/topics.ts';
 import type { Model } from '../../model/model.ts';
 import { factsOf } from '../profiles/client-facts.ts';
-import { total } from '../traffic.ts';
+import { totalOfRole } from '../traffic.ts';
 import { oncePerCapture } from './lookups.ts';
 import { countOrLowerBound, type Quantity } from './quantity.ts';
 import type { ScopeFacts } from './scope-facts.ts';
@@ -18,7 +18,7 @@ export function volumeOf(
 ): Quantity | null {
   const flowsInRole = flows.filter((flow) => flow.role === role);
   const isUndercounted = flowsInRole.some((flow) => facts.isUndercounted(flow));
-  const sum = countOrLowerBound(total(flowsInRole, role, unit), isUndercounted);
+  const sum = countOrLowerBound(totalOfRole(flowsInRole, role, unit), isUndercounted);
 
   // A Fetch names no group, so the sum for a group is too high if one of its clients also reads in another group.
   const mayBeOvercounted = isOfGroup && flowsInRole.some((flow) => facts.groupsOf(flow).length !== 1);

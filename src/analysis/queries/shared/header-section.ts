@@ -3,8 +3,8 @@ import { millisText } from '../../../base/text/quantities.ts';
 import type { HeaderMembers, ReplyTime } from '../../../contract/path-row.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { hasDroppedPeers } from '../../entities/connection-counts.ts';
-import { type Connection, tcpConnections } from '../../entities/connections.ts';
+import { wereSimilarConnectionsDropped } from '../../entities/connection-counts.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import { bytesOf } from '../../inference/connections/header-only.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -26,7 +26,7 @@ const SILENT_LEGEND = literal(
 export function headerSection(
   scope: Scope,
   style: Pick<SectionStyle, 'maxRows' | 'clock'>,
-  candidates: readonly Connection[] = tcpConnections(scope.model),
+  candidates: readonly CapturedConnection[] = tcpConnections(scope.model),
 ): Section {
   const unreadable = chosenHeaderOnly(scope, candidates);
   const byServer = groupBy(unreadable, ({ server }) => server.address);
@@ -66,12 +66,12 @@ export function headerSection(
 }
 
 /** What the numbers of the table include, and what they leave out. */
-function coverageNotes({ model, filter }: Scope, connections: readonly Connection[]): Sentences {
+function coverageNotes({ model, filter }: Scope, connections: readonly CapturedConnection[]): Sentences {
   const hasReadableConnections = Boolean(model.capture.record?.connections.kafka);
   return [
     hasReadableConnections && literal('only the connections without a readable request'),
     filter?.isNetworkOnly === false && literal('filtered only by address and time'),
-    connections.some(hasDroppedPeers) && literal('bytes and times leave out the connections that were dropped at a limit'),
+    connections.some(wereSimilarConnectionsDropped) && literal('bytes and times leave out the connections that were dropped at a limit'),
     filter?.window && literal('connections are new if they opened in the capture, and bytes cover all of it'),
   ];
 }

@@ -10,7 +10,7 @@ import { isAfter } from '../../../request/instants.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
-import { type ConfigOptions, resourceMembers, sourced } from '../config-members.ts';
+import { type ConfigOptions, resourceMembers, sourcedValue } from '../config-members.ts';
 
 export interface LastValue extends LastConfig {
   readonly origin: ConfigOrigin;
@@ -46,19 +46,19 @@ function lastDeletionOf(scope: Scope, { resource }: Configured): Deletion | null
   // Only a request or a record of the metadata log can show a deletion.
   if (resource.deletions.length === 0 && resource.records.length === 0) return null;
 
-  const updates = updatesOf(resource).filter((update) => scope.overlaps(timeOf(update), null));
+  const updates = updatesOf(resource).filter((update) => scope.overlapsWindow(timeOf(update), null));
   const deletion = updates.findLast(({ kind }) => kind === 'deletion');
   if (deletion === undefined) return null;
 
   const completedAt = deletion.write?.answeredAt ?? deletion.at;
-  const isDescribedLater = resource.descriptions.some(({ last }) => isAfter(last, completedAt) && scope.overlaps(last, null));
+  const isDescribedLater = resource.descriptions.some(({ last }) => isAfter(last, completedAt) && scope.overlapsWindow(last, null));
   const isWrittenLater = deletion !== updates.at(-1);
   return { at: timeOf(deletion), isCreatedAgain: isWrittenLater || isDescribedLater };
 }
 
 function lastConfigsOf(scope: Scope, configured: Configured, deletion: Deletion | null): LastConfig[] {
   const { history } = scope.model.configs;
-  const hasHappened = (at: PacketTime) => scope.overlaps(at, null);
+  const hasHappened = (at: PacketTime) => scope.overlapsWindow(at, null);
   if (deletion === null) return history.lastConfigs(configured, hasHappened);
 
   // A deleted topic is shown with the values from before its deletion.
@@ -81,7 +81,7 @@ export function lastValueRow({ resource, server }: Configured, last: LastValue, 
     ...resourceMembers(resource),
     key: last.key,
     ...(clusterId !== null && { clusterId }),
-    ...sourced(resource.type, last, last.isSecret && !showSecrets),
+    ...sourcedValue(resource.type, last, last.isSecret && !showSecrets),
     isDefault: last.origin === 'default',
     isSensitive: last.isSecret,
     lastSeen: isoTime(last.at),

@@ -23,7 +23,7 @@ export const ANY_SUBJECT = Symbol('any subject');
  * Indexes the items of `itemsOf` under each of their `keysOf`, and returns a function that finds them by key. Keys are compared by
  * identity, so one index can have topics, groups and clients as its keys. Null and undefined keys are ignored.
  */
-export function lookup<Item>(
+export function indexedLookup<Item>(
   itemsOf: (facts: ScopeFacts) => readonly Item[],
   keysOf: (item: Item, facts: ScopeFacts) => readonly unknown[],
 ): Lookup<Item> {
@@ -36,7 +36,7 @@ export function lookup<Item>(
     const { items, positions } = indexOf(facts);
     const matches = new Set([ANY_SUBJECT, ...keys].flatMap((key) => positions.get(key) ?? []));
     const sortedMatches = [...matches].sort((one, other) => one - other);
-    return facts.visit(sortedMatches.map((position) => items[position] as Item));
+    return facts.countAsVisited(sortedMatches.map((position) => items[position] as Item));
   };
 }
 
@@ -59,47 +59,47 @@ function positionsByKey<Item>(items: readonly Item[], keysOf: (item: Item) => re
 // The lookups that several sections use.
 
 /** By topic, group or client. */
-export const flowsAbout = lookup(
+export const flowsAbout = indexedLookup(
   ({ flows }) => flows,
   (flow, facts) => [flow.topic, flow.request.client, ...facts.groupsOf(flow)],
 );
 
 /** By topic, group, or the client that committed them. */
-export const offsetsAbout = lookup(
+export const offsetsAbout = indexedLookup(
   ({ offsets }) => offsets,
-  (offset) => [offset.topic, offset.group, isCommitted(offset) ? offset.committer?.client : null],
+  (offset) => [offset.topic, offset.group, isCommitted(offset) ? offset.lastCommit?.client : null],
 );
 
-export const sentToTopics = lookup(
+export const sentToTopics = indexedLookup(
   ({ sent }) => sent,
   ({ topic }) => [topic],
 );
 
 export const sentByFlow = oncePerCapture(({ sent }) => groupBy(sent, flowKey));
 
-export const clientOffsetsInTopics = lookup(
+export const clientOffsetsInTopics = indexedLookup(
   ({ clientOffsets }) => [...clientOffsets.values()].flat(),
   ({ topic }) => [topic],
 );
 
 /** By client or broker. */
-export const usagesAbout = lookup(
+export const usagesAbout = indexedLookup(
   ({ usages }) => usages,
   ({ request }, { model }) => [request.client, brokerAt(model, request.server)],
 );
 
 /** By broker or client. A connection that carried no request has no client, and is found by its host instead. */
-export const connectionsAbout = lookup(
+export const connectionsAbout = indexedLookup(
   ({ connections }) => connections,
   (connection, facts) => [facts.clientOf(connection) ?? connection.host, brokerAt(facts.model, connection.server)],
 );
 
-export const positionsOfClients = lookup(
+export const positionsOfClients = indexedLookup(
   ({ positions }) => [...positions.values()].flat(),
   ({ request }) => [request.client],
 );
 
-export const failuresOfClients = lookup(
+export const failuresOfClients = indexedLookup(
   ({ failures }) => failures,
   ({ request }) => [request.client],
 );

@@ -36,24 +36,25 @@ const disconnectTimes = memoized((model) => new Map(departuresWithoutLeaving(mod
 
 /** What had become of a member by the end of the time window; null if it was still there. */
 export function absenceOf(facts: ScopeFacts, member: Member): Message | null {
-  const { end, fencedAt, lastRequest, sessionTimeoutMillis } = member;
-  if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.when(fencedAt)}`;
+  const { end, fencedAt, lastRequest, assumedSessionTimeoutMillis: sessionTimeoutMillis } = member;
+  if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.timeText(fencedAt)}`;
 
   if (end && facts.hasHappened(end.request.sentAt)) {
-    const time = facts.when(end.request.sentAt);
+    const time = facts.timeText(end.request.sentAt);
     // The capture shows only when a member learned of its removal.
     return end.how === 'removed' ? message`removed before ${time}` : message`${literal(end.how)} at ${time}`;
   }
 
   const disconnectedAt = disconnectTimes(facts.model).get(member);
-  if (disconnectedAt && facts.hasHappened(disconnectedAt)) return message`disconnected at ${facts.when(disconnectedAt)} without leaving`;
+  if (disconnectedAt && facts.hasHappened(disconnectedAt))
+    return message`disconnected at ${facts.timeText(disconnectedAt)} without leaving`;
 
   const lastSeenAt = lastRequest.answeredAt;
   const removal = removalsOf(facts.model).get(member);
-  if (removal && facts.hasHappened(removal.first)) return message`gone, last seen at ${facts.when(lastSeenAt)}`;
-  if (isOutOfSight(facts, member)) return message`last group request at ${facts.when(lastSeenAt)}`;
+  if (removal && facts.hasHappened(removal.first)) return message`gone, last seen at ${facts.timeText(lastSeenAt)}`;
+  if (isOutOfSight(facts, member)) return message`last group request at ${facts.timeText(lastSeenAt)}`;
 
   // Without a rebalance, nothing proves that a silent member is gone, so the text says only when it was last seen.
   const sessionMillis = sessionTimeoutOf(facts.model, member)?.millis ?? sessionTimeoutMillis;
-  return elapsed(lastSeenAt, facts.end) > sessionMillis ? message`last seen at ${facts.when(lastSeenAt)}` : null;
+  return elapsed(lastSeenAt, facts.end) > sessionMillis ? message`last seen at ${facts.timeText(lastSeenAt)}` : null;
 }

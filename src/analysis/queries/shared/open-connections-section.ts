@@ -1,14 +1,14 @@
 import type { Section } from '../../../wording/description.ts';
 import { literal, message, messageOf } from '../../../wording/message.ts';
 import { notableConnectionRows, OPEN_CONNECTIONS_TITLE, openConnectionsNote } from '../../../wording/open-connections.ts';
-import type { Connection } from '../../entities/connections.ts';
+import type { CapturedConnection } from '../../entities/connections.ts';
 import type { Scope } from '../../scope/scope.ts';
 import * as say from '../../wording/say.ts';
 import { openConnectionRows } from '../open-connections.ts';
 import { table } from './table.ts';
 
 /** The services that hold the most open connections, optionally only among `connections`. It has no rows if each holds only a few. */
-export function openConnectionsSection(scope: Scope, connections?: readonly Connection[]): Section {
+export function openConnectionsSection(scope: Scope, connections?: readonly CapturedConnection[]): Section {
   const rows = notableConnectionRows(openConnectionRows(scope, connections));
   return table(
     { style: { maxRows: rows.length } },

@@ -5,7 +5,8 @@ import { LAG_AT_COMMITS, TIME_LAG, timeLagText } from '../../../wording/lag.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Partition, Topic } from '../../entities/topics.ts';
 import { isLogEndOld } from '../../inference/consumers/lag-coverage.ts';
-import { type Gauge, secondsAt } from '../../model/series.ts';
+import type { Gauge } from '../../model/gauge.ts';
+import { secondsAt } from '../../model/series.ts';
 import { hasLag, type Offset } from '../lag.ts';
 import { offsetCell } from './cells.ts';
 import { countOrLowerBound, type Quantity, quantityColumn, quantityText } from './quantity.ts';
@@ -19,11 +20,11 @@ export function logEndOf(facts: ScopeFacts, partition: Partition, committed?: Ga
   const log = facts.logOf(partition);
   if (log === undefined) return null;
 
-  const { value, seen } = log.highWatermark;
+  const { value, lastSeenAt: seen } = log.highWatermark;
   if (value === null || seen === null) return null;
 
   const isOld = isLogEndOld(facts.model, log, secondsAt(facts.end));
-  const isOvertaken = committed?.seen && (committed.value ?? 0) > value && isAfter(committed.seen, seen);
+  const isOvertaken = committed?.lastSeenAt && (committed.value ?? 0) > value && isAfter(committed.lastSeenAt, seen);
   return { value, asOf: isOld || isOvertaken ? isoTime(seen) : null };
 }
 
@@ -63,7 +64,7 @@ const UNKNOWN_LAG: Lag = { lag: null, firstLag: null, isAtCommits: false, writte
 
 /** The total lag of some offsets of one group, as in `traffic`. With `topics`, it also says how many of their partitions it covers. */
 export function lagOver(facts: ScopeFacts, offsets: readonly Offset[], topics: readonly Topic[] = []): Lag {
-  const { lag: lagToLogEnd, measuredLag, lastKnown, lagSeconds, lagSecondsAtLeast, markers } = facts.lag.members(offsets);
+  const { lag: lagToLogEnd, measuredLag, lastKnown, lagSeconds, lagSecondsAtLeast, markers } = facts.lag.rowMembers(offsets);
   if (lagToLogEnd === null || measuredLag === null) return UNKNOWN_LAG;
 
   const writtenSince = lagToLogEnd - measuredLag.latest;

@@ -4,7 +4,7 @@ import { stateText } from '../../../wording/progress.ts';
 import { lengthOf } from '../../inference/consumers/commit-rhythm.ts';
 import type { Obstacle } from '../../inference/progress/obstacles.ts';
 import type { PartitionProgress } from '../../inference/progress/partitions.ts';
-import type { Progress } from '../../inference/progress/progress.ts';
+import type { ProgressResult } from '../../inference/progress/progress.ts';
 import { type Advance, showsWrites } from '../../inference/progress/rates.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
@@ -32,7 +32,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
 };
 
 /** `keeps up`, `makes no progress at offset 7 of partition 1`, `progress unknown (needs a longer capture)` */
-export function progressText(progress: Progress): Message {
+export function progressText(progress: ProgressResult): Message {
   const { isPartial, judgedCount, partitionCount } = progress;
   const state = literal(stateText(progress.state));
   if (progress.state === 'unknown') return message`${state} (${literal(OBSTACLE_TEXTS[progress.obstacle])})`;
@@ -57,7 +57,7 @@ function stallText(stalled: readonly PartitionProgress[], namesTopics: boolean):
 }
 
 /** `offsets: 8/s committed, 12/s written`. Offsets are not records: transaction markers have offsets too. */
-export function ratesText(facts: ScopeFacts, progress: Progress): Message | null {
+export function ratesText(facts: ScopeFacts, progress: ProgressResult): Message | null {
   const { advance } = progress;
   if (advance === null) return null;
 
@@ -69,7 +69,7 @@ function rateText(offsets: number, advance: Advance): Message {
   return offsets === 0 ? literal('nothing') : message`${roughly(offsets / lengthOf(advance))}/s`;
 }
 
-function writesText({ state }: Progress, advance: Advance): Message | null {
+function writesText({ state }: ProgressResult, advance: Advance): Message | null {
   const { writtenAtLeast, writtenAtMost } = advance;
   if (showsWrites(advance)) return message`${rateText((writtenAtLeast + writtenAtMost) / 2, advance)} written`;
   if (state === 'falls-behind') return message`at least ${rateText(writtenAtLeast, advance)} written`;
@@ -78,7 +78,7 @@ function writesText({ state }: Progress, advance: Advance): Message | null {
 }
 
 /** Which partitions the rates cover. Null if that goes without saying: there is one topic, and its progress was judged by the same ones. */
-function placeText(progress: Progress, { partitions }: Advance): Message | null {
+function placeText(progress: ProgressResult, { partitions }: Advance): Message | null {
   const judgedCount = progress.isPartial ? progress.judgedCount : progress.partitionCount;
   const coversAllJudged = partitions.length === judgedCount;
   if (progress.topicCount === 1)
@@ -96,7 +96,7 @@ function timeText(facts: ScopeFacts, { from, to }: Advance): Message | null {
   const beginsLate = from - start > Math.max(MIN_STALL_SECONDS, (end - start) / 3);
   const endsEarly = end - to > MIN_STALL_SECONDS;
 
-  if (beginsLate && endsEarly) return message`from ${facts.when(instantAt(from), instantAt(to))}`;
-  if (beginsLate) return message`since ${facts.when(instantAt(from))}`;
-  return endsEarly ? message`until ${facts.when(instantAt(to))}` : null;
+  if (beginsLate && endsEarly) return message`from ${facts.timeText(instantAt(from), instantAt(to))}`;
+  if (beginsLate) return message`since ${facts.timeText(instantAt(from))}`;
+  return endsEarly ? message`until ${facts.timeText(instantAt(to))}` : null;
 }

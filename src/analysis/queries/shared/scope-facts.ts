@@ -5,9 +5,9 @@ import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.t
 import { elapsed } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { literal, type Message } from '../../../wording/message.ts';
-import { currentDescription, describedTopicsOf, filledIn, type MemberTopics } from '../../entities/assignments.ts';
+import { completedByDescription, currentDescription, describedTopicsOf, type MemberTopics } from '../../entities/assignments.ts';
 import type { Broker } from '../../entities/brokers.ts';
-import { type Connection, tcpConnections } from '../../entities/connections.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
 import { type FailurePart, failurePartsOf } from '../../entities/failures.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isGone, membersOf } from '../../entities/memberships.ts';
@@ -25,7 +25,7 @@ import {
   type Topic,
   topicAt,
 } from '../../entities/topics.ts';
-import { hasDropped } from '../../inference/blind-spots.ts';
+import { hasDroppedAtLimit } from '../../inference/blind-spots.ts';
 import { groupsOfFlow } from '../../inference/consumers/consumer-groups.ts';
 import type { Details, ListedTopic } from '../../model/details/details.ts';
 import type { ClientOffsets, Sent } from '../../model/details/partitions.ts';
@@ -37,7 +37,7 @@ import type { Participant } from '../../model/participants.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { BrokerQuery } from '../brokers.ts';
 import type { ConfigOptions } from '../config-members.ts';
-import { type Found, findingsIn } from '../findings.ts';
+import { findingsIn, type RenderedFinding } from '../findings.ts';
 import { LagQuery, type Offset } from '../lag.ts';
 import { LeaderQuery } from '../leaders.ts';
 import { ReplicaQuery } from '../replicas.ts';
@@ -86,7 +86,7 @@ export class ScopeFacts {
   readonly failures: readonly FailurePart[];
   /** For the pages of brokers: the same errors, counted apart for each server. */
   readonly failuresByServer: readonly FailurePart[];
-  readonly connections: readonly Connection[];
+  readonly connections: readonly CapturedConnection[];
   /** The client of each connection that carried a request. */
   readonly clientsByBroker: ReadonlyMap<Broker, readonly Client[]>;
   /** The request counters of each client, server and API. */
@@ -105,7 +105,7 @@ export class ScopeFacts {
   /** Each member's joins up to `--until`; null without that option, since the model has the latest ones. */
   readonly #participantsInWindow: ReadonlyMap<Member | undefined, readonly Participant[]> | null;
   readonly #damagedUsagesByClient: ReadonlyMap<Client, readonly ApiUsage[]>;
-  #findings: readonly Found[] | null = null;
+  #findings: readonly RenderedFinding[] | null = null;
 
   constructor(options: DescribeOptions, style: SectionStyle) {
     const { scope, details } = options;
@@ -127,7 +127,7 @@ export class ScopeFacts {
     this.failures = failurePartsOf(model, counts.requests.errors);
     this.failuresByServer = details.errorsByServer ? failurePartsOf(model, details.errorsByServer) : this.failures;
 
-    this.connections = tcpConnections(model).filter(({ first, ended }) => scope.overlaps(first, ended));
+    this.connections = tcpConnections(model).filter(({ first, ended }) => scope.overlapsWindow(first, ended));
     this.clientsByBroker = this.#groupClientsByBroker();
 
     this.usages = [...details.requests.usages.values()];
@@ -168,7 +168,7 @@ export class ScopeFacts {
   }
 
   /** The rules run only when this is first read, since the search for a subject's name needs no findings. */
-  get findings(): readonly Found[] {
+  get findings(): readonly RenderedFinding[] {
     this.#findings ??= findingsIn(this.scope, this.options.packets);
     return this.#findings;
   }
@@ -184,14 +184,14 @@ export class ScopeFacts {
   }
 
   /** Counts items towards {@link visitedItems}, and returns them. */
-  visit<Items extends readonly unknown[]>(items: Items): Items {
+  countAsVisited<Items extends readonly unknown[]>(items: Items): Items {
     this.visitedItems += items.length;
     return items;
   }
 
   /** Whether something had happened by the end of the time window. */
   hasHappened(at: PacketTime): boolean {
-    return this.scope.overlaps(at, null);
+    return this.scope.overlapsWindow(at, null);
   }
 
   /** A partition's watermarks. */
@@ -212,7 +212,7 @@ export class ScopeFacts {
 
   /** Whether a flow's counts may be too low: a limit was reached, batch headers are missing, or its client has damaged exchanges. */
   isUndercounted({ uncounted, role, request: { client } }: Flow): boolean {
-    if (hasDropped(this.model, role === 'producer' ? 'writes' : 'reads')) return true;
+    if (hasDroppedAtLimit(this.model, role === 'producer' ? 'writes' : 'reads')) return true;
 
     const apiKeys = role === 'producer' ? [PRODUCE] : [FETCH, SHARE_FETCH];
     return uncounted > 0 || (this.#damagedUsagesByClient.get(client) ?? []).some(({ request }) => apiKeys.includes(request.apiKey));
@@ -227,7 +227,7 @@ export class ScopeFacts {
     // A description of the group fills in what the member's own requests don't show.
     const description = describedTopicsOf(this.model, member);
     const isDescribedInTime = description && this.hasHappened(description.request.sentAt);
-    return filledIn(participant, isDescribedInTime ? description : undefined);
+    return completedByDescription(participant, isDescribedInTime ? description : undefined);
   }
 
   /** How its coordinator last described a group; undefined if that is out of date, or later than the time window. */
@@ -239,27 +239,27 @@ export class ScopeFacts {
   /** Whether a member had left its group, or been removed from it. */
   isGone(member: Member): boolean {
     if (member.end !== null) return this.hasHappened(member.end.request.sentAt);
-    return isGone(this.model, member) && elapsed(member.lastRequest.answeredAt, this.end) > member.sessionTimeoutMillis;
+    return isGone(this.model, member) && elapsed(member.lastRequest.answeredAt, this.end) > member.assumedSessionTimeoutMillis;
   }
 
   /** The members that a group had during the time window. */
   membersOf(group: Group): Member[] {
-    const members = this.visit(membersOf(this.model, group));
-    return members.filter(({ request, end }) => this.scope.overlaps(request.sentAt, end?.request.answeredAt ?? null));
+    const members = this.countAsVisited(membersOf(this.model, group));
+    return members.filter(({ firstRequest: request, end }) => this.scope.overlapsWindow(request.sentAt, end?.request.answeredAt ?? null));
   }
 
   /** A request that shows a member's client and coordinator in the time window. Both may change later. */
-  requestOf({ request, lastRequest }: Member): RequestInfo {
+  requestOf({ firstRequest: request, lastRequest }: Member): RequestInfo {
     return this.hasHappened(lastRequest.sentAt) ? lastRequest : request;
   }
 
   /** The client that sent the first request on a connection; null if it carried none. */
-  clientOf({ stream }: Connection): Client | null {
+  clientOf({ stream }: CapturedConnection): Client | null {
     return this.model.network.byStream.get(stream)?.client ?? null;
   }
 
   /** `15:24:18`, `15:24:18 to 15:24:42` */
-  when(first: Instant | null, last = first): Message {
+  timeText(first: Instant | null, last = first): Message {
     const times = [first, last].map((at) => this.style.clock(at && isoTime(at)));
     return literal([...new Set(times)].join(' to '));
   }

@@ -6,7 +6,7 @@ import { loadRows } from '../load.ts';
 import { table } from './table.ts';
 
 /** The table of `summary` with the largest shares of the load. It has no rows if there are only a few clients. */
-export function shareSection(scope: Scope): Section {
+export function loadShareSection(scope: Scope): Section {
   const rows = leadingShares(loadRows(scope));
   return table(
     { style: { maxRows: rows.length } },

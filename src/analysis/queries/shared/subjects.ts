@@ -5,7 +5,7 @@ import { exactPattern } from '../../../wording/exact-pattern.ts';
 import { serviceKey } from '../../../wording/service-name.ts';
 import { descriptions } from '../../entities/assignments.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
-import { isForKafka } from '../../entities/connections.ts';
+import { isExpectedToBeKafka } from '../../entities/connections.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { operationsOf } from '../../entities/operations.ts';
@@ -133,7 +133,7 @@ export function unidentifiedBrokers(facts: ScopeFacts): Broker[] {
 }
 
 function allBrokers({ model, brokers, serverUsages, connections }: ScopeFacts): Broker[] {
-  const contactedServers = unique(connections, ({ server }) => server).filter((server) => isForKafka(model, server));
+  const contactedServers = unique(connections, ({ server }) => server).filter((server) => isExpectedToBeKafka(model, server));
   const brokerConfigs = [...model.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
   const namedBrokers = [
     ...[...unique(serverUsages, ({ request }) => request.server), ...contactedServers].map((server) => brokerAt(model, server)),

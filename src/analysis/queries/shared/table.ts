@@ -10,8 +10,6 @@ import { type Cell, cellText, listOf, topicName, unshortened } from './cells.ts'
 import { fitColumns, MIN_LIST_WIDTH, shortened } from './column-widths.ts';
 import type { SectionStyle } from './scope-facts.ts';
 
-export { clientNames, name, topicName } from './cells.ts';
-
 /** A column, and how to get its cell from an item. A column without any value is left out. */
 export interface Column<Item> {
   readonly heading: string;

@@ -6,7 +6,7 @@ import { errorNames } from '../../../protocol/schema/error-codes.ts';
 import type { PacketNames } from '../../../request/instants.ts';
 import { countResponses, type FailurePart, failurePartsOf } from '../../entities/failures.ts';
 import { requestsOverdue } from '../../inference/brokers/waits.ts';
-import { bothWays, type Path } from '../../inference/network/paths.ts';
+import { bothWays, type NetworkPath } from '../../inference/network/paths.ts';
 import { pathsWithUnknownTransit } from '../../inference/network/transit.ts';
 import { routineFailures } from '../../inference/requests/triage.ts';
 import { THROTTLED } from '../../model/errors.ts';
@@ -19,7 +19,7 @@ const MINOR_SHARE = 0.1;
 
 /** The counts and latencies of each API, in the order of the API keys. */
 export function apiRows(scope: Scope): ApiRow[] {
-  const overdueRequests = requestsOverdue(scope.model).filter((request) => scope.hasRequest(request));
+  const overdueRequests = requestsOverdue(scope.model).filter((request) => scope.selectsRequest(request));
   const overdueByApi = groupBy(overdueRequests, ({ apiKey }) => apiKey);
   const retriedByApi = groupBy(routinelyRetriedFailures(scope), ({ request }) => request.apiKey);
   const isTransitUnknown = !isTransitMostlyKnown(scope);
@@ -69,7 +69,7 @@ function isTransitMostlyKnown(scope: Scope): boolean {
   const unmeasuredPaths = pathsWithUnknownTransit(scope.model);
   if (unmeasuredPaths.size === 0) return true;
 
-  const countSegments = (paths: readonly Path[]) => sumOf(paths, (path) => bothWays(path, 'segments'));
+  const countSegments = (paths: readonly NetworkPath[]) => sumOf(paths, (path) => bothWays(path, 'segments'));
   const matchingPaths = chosenPaths(scope);
   const unmeasuredSegments = countSegments(matchingPaths.filter((path) => unmeasuredPaths.has(path)));
   return unmeasuredSegments <= MINOR_SHARE * countSegments(matchingPaths);
@@ -78,7 +78,7 @@ function isTransitMostlyKnown(scope: Scope): boolean {
 /** The requests with an unsupported version, and then those with a version that Kafka 4 has removed. */
 export function* versionRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
   for (const { request, apiVersion, outcome } of scope.model.requests.unsupported.values()) {
-    if (!scope.hasExchange(request.sentAt)) continue;
+    if (!scope.selectsExchange(request.sentAt)) continue;
     const { client, endpoint, apiKey, sentAt } = request;
     yield {
       type: 'unsupported',

@@ -7,7 +7,7 @@ import type { ServiceClientRow } from '../../../wording/service-rows.ts';
 import type { Model } from '../../model/model.ts';
 import type { ConfigClient, RequestCounts } from '../../model/requests.ts';
 import type { Scope } from '../../scope/scope.ts';
-import { isWorthFolding, knownIds } from '../../wording/services.ts';
+import { knownIds, shouldGroupByService } from '../../wording/services.ts';
 import { ratio } from './ratio.ts';
 
 /** A table of this many client ids is short enough without folding them into services. */
@@ -31,7 +31,7 @@ export function clientRows({ model, filteredCounts }: Scope, options: ClientRowO
   const entriesById = groupBy(filteredCounts.requests.requests.configClients, ([clientId]) => clientId);
   const usages = Array.from(entriesById, ([id, entries]) => ({ id, countsPerCluster: entries.map(([, counts]) => counts) }));
 
-  const foldsServices = options.isFolded && isWorthFolding(model, usages.length, MAX_UNFOLDED_CLIENTS);
+  const foldsServices = options.isFolded && shouldGroupByService(model, usages.length, MAX_UNFOLDED_CLIENTS);
   const rows = foldsServices ? serviceRows(model, usages, options) : usages.map((usage) => clientRow(usage, options));
   return rows.sort((one, other) => other.requests - one.requests);
 }

@@ -3,7 +3,7 @@ import type { SummaryRow, TlsRow } from '../../../contract/rows.ts';
 import type { TlsFacts } from '../../../pipeline/tls/tls-facts.ts';
 import type { PacketNames } from '../../../request/instants.ts';
 import { literal, withMessages } from '../../../wording/message.ts';
-import { oriented, resolved } from '../../entities/connections.ts';
+import { withCorrectSides, withServerAndHost } from '../../entities/connections.ts';
 import { exposuresOf } from '../../inference/connections/exposures.ts';
 import type { Exposure } from '../../model/connections.ts';
 import { tlsKey } from '../../model/connections.ts';
@@ -29,22 +29,22 @@ export function* connectionRows(scope: Scope, packets: PacketNames): Generator<S
 function* notKafkaRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
   for (const connection of scope.model.connections.foreign.all()) {
     // `oriented` swaps the client and the server if they were mistaken for each other.
-    const { at, ...members } = connection.protocol === 'TLS' ? oriented(scope.model, connection) : connection;
-    if (scope.hasOccurrence({ ...members, first: at })) yield { type: 'notKafka', ...members, ...packets.ref(at) };
+    const { at, ...members } = connection.protocol === 'TLS' ? withCorrectSides(scope.model, connection) : connection;
+    if (scope.selectsNetworkEvent({ ...members, first: at })) yield { type: 'notKafka', ...members, ...packets.ref(at) };
   }
 }
 
 /** The connections that could not be read come first. Only they have a `reason`. */
 function* tlsRows(scope: Scope, packets: PacketNames): Generator<TlsRow> {
-  const groups = tlsGroups(scope.model).filter(({ facts: { server, first } }) => scope.hasOccurrence({ server, first, last: null }));
+  const groups = tlsGroups(scope.model).filter(({ facts: { server, first } }) => scope.selectsNetworkEvent({ server, first, last: null }));
   const unreadGroups = groups.filter(({ facts }) => facts.reason !== null);
   const readGroups = groups.filter(({ facts }) => facts.reason === null);
   for (const group of [...unreadGroups, ...readGroups]) yield tlsRow(scope.model, group, packets);
 }
 
 function tlsGroups(model: Model): TlsGroup[] {
-  return groupByFields(model.connections.tls.values(), ({ facts }) => tlsKey(oriented(model, facts))).map((entries) => ({
-    facts: oriented(model, entries[0].facts),
+  return groupByFields(model.connections.tls.values(), ({ facts }) => tlsKey(withCorrectSides(model, facts))).map((entries) => ({
+    facts: withCorrectSides(model, entries[0].facts),
     connections: sumOf(entries, ({ connections }) => connections),
     decrypted: sumOf(entries, ({ decrypted }) => decrypted),
     hasOtherHosts: entries.some(({ hasOtherHosts }) => hasOtherHosts),
@@ -70,7 +70,7 @@ function tlsRow(model: Model, { facts, connections, decrypted, hasOtherHosts }: 
 
   return {
     ...row,
-    clientHost: resolved(model, facts).host,
+    clientHost: withServerAndHost(model, facts).host,
     ...(hasOtherHosts && { hasOtherHosts }),
     ...(clientCertificate && { clientCertificate }),
   };
@@ -99,7 +99,7 @@ function* exposureRows(scope: Scope, packets: PacketNames): Generator<SummaryRow
 
 /** A SASL login exposes its password regardless of the later requests on its connection, so only the filters on its sender apply to it. */
 function isExposureChosen({ apiName, first, client, sender }: Exposure, scope: Scope): boolean {
-  if (!/^sasl/i.test(apiName)) return scope.hasExchange(first);
+  if (!/^sasl/i.test(apiName)) return scope.selectsExchange(first);
 
   const tests = scope.filter?.head;
   const matchesClientId = tests?.clientId?.(client.id) ?? true;

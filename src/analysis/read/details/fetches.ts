@@ -18,23 +18,23 @@ export function fetchDetails({ partitions: details }: Details, choice: SubjectCh
         const { request, topic, isId, offset } = event;
         if (!choice.mayNeed(request.client, topic, isId) || isAfterWindow(scope, request.sentAt)) return;
 
-        const offsets = details.offsetsOf(event);
-        const isBeforeWindow = !scope.overlaps(request.sentAt);
+        const offsets = details.ensureOffsets(event);
+        const isBeforeWindow = !scope.overlapsWindow(request.sentAt);
         if (isBeforeWindow) offsets.hasFetchedBefore = true;
-        else if (offset >= 0) offsets.fetchedAt(offset, request);
+        else if (offset >= 0) offsets.recordFetchOffset(offset, request);
       },
 
       fetched(event, { decoded: { response, exchange }, requestOutline }) {
         const { request, topic, isId, errorCode, batches } = event;
         const isConsumer = followerIdOf(requestOutline) === null;
         if (errorCode !== 0 || response === null || !isConsumer) return;
-        if (!choice.mayNeed(request.client, topic, isId) || !scope.overlaps(request.sentAt)) return;
+        if (!choice.mayNeed(request.client, topic, isId) || !scope.overlapsWindow(request.sentAt)) return;
 
-        const offsets = details.offsetsOf(event);
+        const offsets = details.ensureOffsets(event);
         // A request in a fetch session repeats an offset only if that has changed (KIP-227), which may have been before the capture.
         const requestedOffset = event.position?.offset ?? -1;
         const fetchOffset = requestedOffset >= 0 ? requestedOffset : batches.firstOffset;
-        if (fetchOffset >= 0) offsets.fetchedAt(fetchOffset, request);
+        if (fetchOffset >= 0) offsets.recordFetchOffset(fetchOffset, request);
 
         const hasOnlyBatchHeaders = Boolean(exchange.response?.omittedBytes);
         if (batches.records > 0) readBatches(offsets, fetchOffset, headersAt(response, event.recordsEntry, hasOnlyBatchHeaders));

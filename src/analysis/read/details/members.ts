@@ -28,11 +28,11 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
   }
 
   function readHeartbeat(exchange: ReadExchange<HeartbeatApi>): void {
-    activityOf(exchange)?.sentHeartbeat(exchange.request, scope.overlaps(exchange.request.sentAt));
+    activityOf(exchange)?.recordHeartbeat(exchange.request, scope.overlapsWindow(exchange.request.sentAt));
   }
 
   function readJoin(exchange: ReadExchange<JoinApi>): void {
-    activityOf(exchange)?.joined(exchange.request);
+    activityOf(exchange)?.recordJoin(exchange.request);
   }
 
   function readCommit(exchange: ReadExchange<CommitApi>): void {
@@ -40,7 +40,7 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
     if (activity === undefined) return;
 
     const isRefused = exchange.responseBody?.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode !== 0)) ?? false;
-    activity.committed(exchange.request, isRefused);
+    activity.recordCommit(exchange.request, isRefused);
   }
 
   function readFetch({ request: { client, sentAt } }: ReadExchange): void {
@@ -78,6 +78,6 @@ function senderOf(
   if (assignedId) return groups.member(groupId, assignedId, request.server);
 
   // librdkafka may send a last Heartbeat without its member id.
-  if ('generationId' in requestBody) return groups.memberOn(request, groupId, requestBody.generationId);
+  if ('generationId' in requestBody) return groups.memberOnConnection(request, groupId, requestBody.generationId);
   return undefined;
 }

@@ -25,13 +25,13 @@ export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: S
     readsMalformed: true,
 
     Metadata({ request, responseBody }) {
-      for (const broker of responseBody?.brokers ?? []) nodes.listed(broker, request.server, listedAt(request));
+      for (const broker of responseBody?.brokers ?? []) nodes.recordListener(broker, request.server, listedAt(request));
     },
 
     DescribeCluster({ request, responseBody }) {
       if (responseBody === null || responseBody.endpointType === CONTROLLERS) return;
       for (const { brokerId: nodeId, host, port, rack, isFenced } of responseBody.brokers)
-        nodes.listed({ nodeId, host, port, rack }, request.server, isFenced ? null : listedAt(request));
+        nodes.recordListener({ nodeId, host, port, rack }, request.server, isFenced ? null : listedAt(request));
     },
 
     DescribeLogDirs({ request, requestBody, responseBody }) {
@@ -57,7 +57,7 @@ export function serverErrors(details: Details, _choice: SubjectChoice, scope: Sc
   details.errorsByServer = counts.errors;
   return {
     anyApi(exchange, model) {
-      if (scope.overlaps(exchange.request.sentAt)) errors.anyApi?.(exchange, model, counts);
+      if (scope.overlapsWindow(exchange.request.sentAt)) errors.anyApi?.(exchange, model, counts);
     },
   };
 }

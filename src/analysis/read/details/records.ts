@@ -28,14 +28,14 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
   ): void {
     for (const batch of decoded.context?.records(message, recordsEntry)?.batches() ?? []) {
       if (batch.isControl || !batch.holdsRecords || counts.isFull) continue;
-      const wasReadBefore = tally.source === 'read' && !tally.isNewBatch(partition, batch.baseOffset);
+      const wasReadBefore = tally.source === 'read' && !tally.addBatchIfNew(partition, batch.baseOffset);
       if (wasReadBefore) continue;
 
       for (const { decoded: record } of batch.records()) {
         if (counts.isFull) return;
         const keyBytes = sizeOfField(record, 'key');
         const valueBytes = sizeOfField(record, 'value');
-        counts.inspected((keyBytes ?? 0) + (valueBytes ?? 0));
+        counts.countInspected((keyBytes ?? 0) + (valueBytes ?? 0));
         tally.add(partition, keyDigestOf(record), valueBytes, request.sentAt);
       }
     }
@@ -43,7 +43,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
 
   function readFetch(exchange: ReadExchange): void {
     const { request, decoded, requestOutline, responseOutline } = exchange;
-    if (hasWrites || counts.isFull || !scope.overlaps(request.sentAt)) return;
+    if (hasWrites || counts.isFull || !scope.overlapsWindow(request.sentAt)) return;
     if (decoded.response === null || responseOutline === null) return;
 
     const isConsumer = followerIdOf(requestOutline) === null;
@@ -55,7 +55,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
 
       for (const result of partitions) {
         if (batchesOf(decoded, 'response', result).records === 0) continue;
-        const tally = counts.of(scope.model.topics.name(topic), request.server, 'read');
+        const tally = counts.ensureTally(scope.model.topics.name(topic), request.server, 'read');
         tallyRecords(exchange, decoded.response, result.partition, result.records, tally);
       }
     }
@@ -65,11 +65,11 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
     const { request, decoded } = exchange;
     if (counts.isFull || !isWritten(event)) return;
     if (decoded.request === null || !hasKeptRecords(exchange)) return;
-    if (!scope.overlaps(request.sentAt) || !choice.hasTopic(event.topic)) return;
+    if (!scope.overlapsWindow(request.sentAt) || !choice.hasTopic(event.topic)) return;
 
     hasWrites = true;
-    const tally = counts.of(scope.model.topics.name(event.topic), request.server, 'written');
-    const isRetry = tally.isRetry(event);
+    const tally = counts.ensureTally(scope.model.topics.name(event.topic), request.server, 'written');
+    const isRetry = tally.trackRetry(event);
     if (!isRetry) tallyRecords(exchange, decoded.request, event.partition, event.recordsEntry, tally);
   }
 

@@ -23,20 +23,20 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
       produced(event, { decoded }) {
         const { request, topic, errorCode, baseOffset, batches } = event;
         const isAppended = errorCode === 0 && baseOffset >= 0 && batches.records > 0;
-        if (!isAppended || !isChosen(topic) || !scope.overlaps(request.sentAt)) return;
+        if (!isAppended || !isChosen(topic) || !scope.overlapsWindow(request.sentAt)) return;
 
         const queuedNanos = decoded.exchange.waited?.nanos ?? 0;
-        replicas.appended(withTopicName(event), baseOffset + batches.records, queuedNanos);
+        replicas.recordAppend(withTopicName(event), baseOffset + batches.records, queuedNanos);
       },
 
       fetched(event, { request, requestOutline }) {
         const nodeId = followerIdOf(requestOutline);
         if (nodeId === null || isAfterWindow(scope, request.sentAt) || !isChosen(event.topic)) return;
 
-        const log = replicas.logOf(withTopicName(event));
-        const follower = log.follower(nodeId, event.request);
-        if (event.errorCode) follower?.redirected();
-        else log.reaches(Math.max(event.highWatermark, event.batches.nextOffset), event.request);
+        const log = replicas.ensureLog(withTopicName(event));
+        const follower = log.ensureFollower(nodeId, event.request);
+        if (event.errorCode) follower?.forgetUnconfirmedBatches();
+        else log.raiseEnd(Math.max(event.highWatermark, event.batches.nextOffset), event.request);
       },
     },
 
@@ -51,8 +51,8 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
 
         for (const { partition, offset } of partitions) {
           if (offset < 0) continue;
-          const log = replicas.logOf(withTopicName({ request, topic, partition }));
-          log.follower(nodeId, request)?.fetched(offset, request);
+          const log = replicas.ensureLog(withTopicName({ request, topic, partition }));
+          log.ensureFollower(nodeId, request)?.recordFetch(offset, request);
         }
       }
     },
@@ -82,14 +82,14 @@ function readAlteredReassignments(exchange: ReadExchange<'AlterPartitionReassign
 
       const isCancellation = target === null;
       if (isCancellation) {
-        details.reassigned(noReassignment(request, topic, partition));
+        details.recordReassignment(noReassignment(request, topic, partition));
         continue;
       }
 
       const currentReplicas = topics.partition(topic, partition, request.server)?.replicas ?? [];
       const adding = currentReplicas.length > 0 ? target.filter((nodeId) => !currentReplicas.includes(nodeId)) : null;
       const isRemoving = currentReplicas.some((nodeId) => !target.includes(nodeId));
-      details.reassigned({ request, topic, partition, target: [...target], adding, isRemoving });
+      details.recordReassignment({ request, topic, partition, target: [...target], adding, isRemoving });
     }
   }
 }
@@ -103,14 +103,14 @@ function readListedReassignments(exchange: ReadExchange<'ListPartitionReassignme
 
   // The response leaves out the partitions that aren't being reassigned (KIP-455), so all requested ones are reset first.
   for (const { name: topic, partitionIndexes } of requestBody.topics ?? []) {
-    for (const partition of partitionIndexes) details.reassigned(noReassignment(request, topic, partition));
+    for (const partition of partitionIndexes) details.recordReassignment(noReassignment(request, topic, partition));
   }
 
   for (const { name: topic, partitions } of responseBody.topics) {
     for (const { partitionIndex: partition, replicas, addingReplicas, removingReplicas } of partitions) {
       const removing = new Set(removingReplicas);
       const target = replicas.filter((nodeId) => !removing.has(nodeId));
-      details.reassigned({ request, topic, partition, target, adding: [...addingReplicas], isRemoving: removing.size > 0 });
+      details.recordReassignment({ request, topic, partition, target, adding: [...addingReplicas], isRemoving: removing.size > 0 });
     }
   }
 }

@@ -6,5 +6,5 @@ import type { Scope } from '../../scope/scope.ts';
  * because what happened before the window still applies in it.
  */
 export function isAfterWindow(scope: Scope, at: PacketTime): boolean {
-  return !scope.overlaps(at, null);
+  return !scope.overlapsWindow(at, null);
 }

@@ -24,9 +24,9 @@ export function writerDetails({ writers }: Details, choice: SubjectChoice, scope
 
     partitions: {
       produced(event, { connectionState }) {
-        if (!choice.hasClient(event.request.client) || !scope.overlaps(event.request.sentAt)) return;
+        if (!choice.hasClient(event.request.client) || !scope.overlapsWindow(event.request.sentAt)) return;
         const onConnection = getOrCreate(lastWrites, connectionState, () => new Map());
-        writers.of(event)?.sent(event, onConnection);
+        writers.ensure(event)?.recordProduce(event, onConnection);
       },
     },
   };
@@ -42,21 +42,21 @@ export function keySamples({ writers }: Details, _choice: SubjectChoice, scope: 
   return {
     readsRecords(apiKey, connection) {
       if (apiKey !== PRODUCE || budget.isUsedUp) return false;
-      return getOrCreate(schedules, connection, () => new Schedule()).takes();
+      return getOrCreate(schedules, connection, () => new Schedule()).offerItem();
     },
 
     partitions: {
       produced(event, exchange) {
         const { records } = event.batches;
         if (budget.isUsedUp || records === 0 || !isWritten(event)) return;
-        if (!scope.overlaps(event.request.sentAt)) return;
+        if (!scope.overlapsWindow(event.request.sentAt)) return;
 
-        const writer = writers.of(event);
+        const writer = writers.ensure(event);
         if (writer === null) return;
         writer.keys ??= new KeySample();
-        writer.keys.written(records);
+        writer.keys.countWritten(records);
 
-        const isSampledBatch = hasKeptRecords(exchange) && writer.keys.takesBatch();
+        const isSampledBatch = hasKeptRecords(exchange) && writer.keys.offerBatch();
         if (isSampledBatch) sampleFirstBatch(event, exchange, writer.keys, budget);
       },
     },

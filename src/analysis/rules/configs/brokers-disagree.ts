@@ -12,11 +12,11 @@ import { type Message, message } from '../../../wording/message.ts';
 import { type Broker, isOneCluster } from '../../entities/brokers.ts';
 import { descriptionsByBroker, topicOfConfig } from '../../entities/resources.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
+import { type Finding, type Rule, resourceFields } from '../../findings/rule.ts';
 import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
 import { resourcesInShort } from '../../findings/wording/config-changes.ts';
-import { sourcedMessage } from '../../findings/wording/config-values.ts';
-import { inSentences } from '../../findings/wording/sentences.ts';
+import { valueWithSourceMessage } from '../../findings/wording/config-values.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
@@ -162,7 +162,7 @@ function describe(disagreements: NonEmpty<Disagreement>): Finding {
 
   const forExampleTopic = disagreements.length > 1 ? message`for ${say.topic(topic)}, ` : '';
   const reportOf = ({ broker, entry, isLastValue }: BrokerRun) =>
-    message`${say.broker(broker)} ${isLastValue ? 'reports' : 'reported'} ${sourcedMessage(resource, key, entry)}`;
+    message`${say.broker(broker)} ${isLastValue ? 'reports' : 'reported'} ${valueWithSourceMessage(resource, key, entry)}`;
 
   return {
     title: message`brokers report different values for ${say.configKey(key)} of ${resourcesInShort(disagreements)}`,
@@ -175,7 +175,7 @@ function describe(disagreements: NonEmpty<Disagreement>): Finding {
     about: { topics, brokers: sides.map(({ broker }) => broker), configKeys: [key] },
     count: disagreements.length,
     ...spanOf(sides.map(({ first }) => first)),
-    ...aboutResource(topic),
+    ...resourceFields(topic),
     evidence: { view: 'timeline', resource: topic, configKey: key },
   };
 }
@@ -185,5 +185,5 @@ function adviceFor({ key, sides }: Disagreement): Message {
   const advice = hasTopicOverride
     ? message`check whether ${say.brokers(sides.map(({ broker }) => broker))} both still receive metadata from the controller`
     : message`decide which value is right, and set it on the topic or as the default of all brokers`;
-  return inSentences(advice, mayDeleteRecords(key) && message`a shorter retention or another cleanup.policy deletes records`);
+  return joinSentences(advice, mayDeleteRecords(key) && message`a shorter retention or another cleanup.policy deletes records`);
 }

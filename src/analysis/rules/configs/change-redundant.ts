@@ -2,7 +2,7 @@ import { isReload, readBackMessage } from '../../../configs/wording.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { authorMessage, configsInShort, repeatsAction } from '../../findings/wording/config-changes.ts';
-import { sourcedMessage } from '../../findings/wording/config-values.ts';
+import { valueWithSourceMessage } from '../../findings/wording/config-values.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
 import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
 import { changeFinding } from './shared/change-finding.ts';
@@ -60,5 +60,5 @@ function nothingToDeleteSentence(changes: Changes): Message {
   const [{ resource, key, to, isSecret }] = changes;
   const isOneValue = changes.every((change) => change.key === key && change.to.value === to.value);
   if (!isOneValue || to.value === null || isSecret) return message`there was no override to delete`;
-  return message`there was no override to delete, so the value is still ${sourcedMessage(resource, key, to)}`;
+  return message`there was no override to delete, so the value is still ${valueWithSourceMessage(resource, key, to)}`;
 }

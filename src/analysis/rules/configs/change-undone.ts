@@ -4,8 +4,8 @@ import { valuesMessage } from '../../../configs/wording.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import { authorMessage, configsInShort, configsMessage, unconfirmedSentence, verbOf } from '../../findings/wording/config-changes.ts';
-import { endSentences } from '../../findings/wording/config-outcomes.ts';
+import { authorMessage, changedOrSet, configsInShort, configsMessage, unconfirmedSentence } from '../../findings/wording/config-changes.ts';
+import { finalValueSentences } from '../../findings/wording/config-outcomes.ts';
 import { type Changes, senderKeyOf } from '../../inference/configs/batches.ts';
 import { conflictingWrites } from '../../inference/configs/conflicting-writes.ts';
 import type { Model } from '../../model/model.ts';
@@ -49,11 +49,11 @@ function describe(model: Model, conflicts: NonEmpty<Changes>): Finding {
     ...changeFinding(model, changes),
     title: message`two clients keep overwriting ${configsInShort(changes)}`,
     text: [
-      message`${authorMessage(original)} ${verbOf([original])} ${configsMessage(changes)}${values}`,
+      message`${authorMessage(original)} ${changedOrSet([original])} ${configsMessage(changes)}${values}`,
       message`${authorMessage(overwrite)} ${overwrote} that client's changes ${say.times(overwriteCount)}, the first time after ${delay}`,
       unconfirmedSentence(original) ?? unconfirmedSentence(overwrite),
       soleLastAuthor && message`the last of these changes was by ${say.client(soleLastAuthor)}`,
-      ...endSentences(model, lastChanges),
+      ...finalValueSentences(model, lastChanges),
     ],
     count: overwriteCount,
     harm: { kind: 'failed', count: overwriteCount },

@@ -8,7 +8,7 @@ import { BROKER, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/en
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import type { Finding, OwnFields, Rule } from '../../findings/rule.ts';
+import type { Finding, PartialFinding, Rule } from '../../findings/rule.ts';
 import {
   authorMessage,
   configsInShort,
@@ -19,8 +19,8 @@ import {
   resourcesMessage,
   unconfirmedSentence,
 } from '../../findings/wording/config-changes.ts';
-import { sourcedMessage } from '../../findings/wording/config-values.ts';
-import { inSentences } from '../../findings/wording/sentences.ts';
+import { valueWithSourceMessage } from '../../findings/wording/config-values.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
 import { type Changes, senderKeyOf } from '../../inference/configs/batches.ts';
 import { isMissing } from '../../inference/configs/outcomes.ts';
 import { interruptionAfter } from '../../inference/interruptions.ts';
@@ -121,11 +121,11 @@ function* ignoredValuesOf(resource: ConfigResource) {
 }
 
 /** Brokers ignore a key that belongs to topics or clients. */
-function describeIgnored(changes: Changes): OwnFields {
+function describeIgnored(changes: Changes): PartialFinding {
   return {
     title: message`setting ${keysInShort(changes)} on ${resourcesInShort(changes)} had no effect`,
     cause: misplacedSentence(changes[0]),
-    seen: [inSentences(writeSentence(changes), unconfirmedSentence(changes[0]))],
+    seen: [joinSentences(writeSentence(changes), unconfirmedSentence(changes[0]))],
     action: keyAdvice(changes[0]),
   };
 }
@@ -136,14 +136,14 @@ function mayBeUndoneUnseen(model: Model, { server, notAfter, contradictedAt }: C
 }
 
 /** Describes changes after which a broker kept reporting the old value. */
-function describeContradicted(changes: Changes, model: Model): OwnFields {
+function describeContradicted(changes: Changes, model: Model): PartialFinding {
   const [{ resource, key, from, isSecret, server }] = changes;
   const isDoubtful = mayBeUndoneUnseen(model, changes[0]);
-  const description: OwnFields = {
+  const description: PartialFinding = {
     title: message`config ${configsInShort(changes)} still had its old value after a change`,
     seen: [
       writeSentenceWithValue(changes),
-      inSentences(
+      joinSentences(
         oldValueSentence(changes),
         isDoubtful && literal('the capture lacks part of that time, in which another request may have undone the change'),
       ),
@@ -180,11 +180,11 @@ function oldValueSentence(changes: Changes): Message {
   const [{ resource, key, from, isSecret, notAfter: changedAt, contradictedAt }] = changes;
   const times = changes.length > 1 ? message` ${say.times(changes.length)}` : '';
   const delay = say.duration(elapsed(changedAt, contradictedAt));
-  const oldValue = from.value === null || isSecret ? literal('as before') : sourcedMessage(resource, key, from);
+  const oldValue = from.value === null || isSecret ? literal('as before') : valueWithSourceMessage(resource, key, from);
   return message`the change was accepted${times}, but ${delay} later the value was still ${oldValue}`;
 }
 
-function describeMissing(changes: Changes): OwnFields {
+function describeMissing(changes: Changes): PartialFinding {
   const isOneKey = changes.every(({ key }) => key === changes[0].key);
   if (changes[0].op === 'CREATE')
     return {

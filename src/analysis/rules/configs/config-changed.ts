@@ -4,8 +4,8 @@ import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import { batchSentences, caveatSentences, configsInShort, keysInShort, verbOf } from '../../findings/wording/config-changes.ts';
-import { inSentences } from '../../findings/wording/sentences.ts';
+import { batchSentences, caveatSentences, changedOrSet, configsInShort, keysInShort } from '../../findings/wording/config-changes.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { type Batch, batches, type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import { cutsRetention, isHarmful, riskOf } from '../../inference/configs/config-harm.ts';
@@ -40,7 +40,7 @@ function dynamicFindings(model: Model): Finding[] {
   return batches(model, harmless).map((batch) =>
     findingWithOutcome(model, batch.changes, {
       title: titleOf(batch),
-      seen: [inSentences(...batchSentences(batch)), remarksOn(batch.changes, model)],
+      seen: [joinSentences(...batchSentences(batch)), remarksOn(batch.changes, model)],
     }),
   );
 }
@@ -61,16 +61,16 @@ function titleOf(batch: Batch): Message {
   const isOneKey = changes.every(({ key }) => key === changes[0].key);
   if (isOneKey) return message`config ${configsInShort(changes)} was ${whatHappenedToKey(batch)}`;
 
-  const verb = changes.every(isBlindDelete) ? 'deleted' : verbOf(changes);
+  const verb = changes.every(isBlindDelete) ? 'deleted' : changedOrSet(changes);
   return message`${configsInShort(changes)} were ${verb}`;
 }
 
 /** Completes "config … was", for a batch with a single key. */
-function whatHappenedToKey({ changes, parts }: Batch): Message {
+function whatHappenedToKey({ changes, changesOfOneRequest: parts }: Batch): Message {
   if (changes.every(isBlindDelete)) return message`deleted`;
   if (changes.every(isReload)) return message`set again, which reloads the file if it changed`;
 
-  const verb = message`${verbOf(changes)}`;
+  const verb = message`${changedOrSet(changes)}`;
   const hasVaryingValues = parts === null;
   if (hasVaryingValues) return verb;
 
@@ -87,7 +87,7 @@ function whatHappenedToKey({ changes, parts }: Batch): Message {
 function remarksOn(changes: Changes, model: Model): Message | null {
   const spellingDifference = changes.map(readBackMessage).find(Boolean);
   const reload = changes.find(isReload);
-  return inSentences(
+  return joinSentences(
     replicaCountSentence(changes, model) ?? earlierStateSentence(changes),
     spellingDifference,
     reload && effectMessage(reload),

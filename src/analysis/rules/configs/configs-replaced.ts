@@ -3,7 +3,7 @@ import type { ConfigWrite } from '../../../configs/facts.ts';
 import { isAccepted } from '../../../configs/writes.ts';
 import { ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { literal, message } from '../../../wording/message.ts';
-import { requestsLike } from '../../findings/evidence.ts';
+import { evidenceOfRequests } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { replacementAction, resourcesInShort } from '../../findings/wording/config-changes.ts';
 import { senderKeyOf } from '../../inference/configs/batches.ts';
@@ -37,7 +37,7 @@ export const configsReplaced: Rule = {
           literal('that API replaces all configs, so any other override went back to the default'),
           literal('the capture does not show which overrides existed'),
         ],
-        evidence: requestsLike(first),
+        evidence: evidenceOfRequests(first),
       };
     }
   },

@@ -11,7 +11,7 @@ import {
   replacementAction,
   unconfirmedSentence,
 } from '../../findings/wording/config-changes.ts';
-import { inSentences } from '../../findings/wording/sentences.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
@@ -33,7 +33,7 @@ export const configsReset: Rule = {
   },
 };
 
-function describe(model: Model, { changes, parts }: Batch): Finding {
+function describe(model: Model, { changes, changesOfOneRequest: parts }: Batch): Finding {
   const [first] = changes;
   const edits = requestedEdits(changes);
   const isDeliberate = changes.every((change) => isDeliberateUndo(change, edits));
@@ -44,7 +44,7 @@ function describe(model: Model, { changes, parts }: Batch): Finding {
   const fallback = changes.length === 1 ? fallbackMessage(first.resource, first.to) : literal('the default');
   const finding = findingWithOutcome(model, changes, {
     title: message`AlterConfigs reset ${configsInShort(changes)} to ${fallback}`,
-    cause: inSentences(
+    cause: joinSentences(
       message`${authorMessage(first)} ${replacementAction(changes, edits)}`,
       message`that API replaces all configs, so this reset ${lostOverrides} to ${fallback}`,
       unconfirmedSentence(first),

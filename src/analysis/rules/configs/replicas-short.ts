@@ -9,9 +9,9 @@ import type { Server } from '../../../request/server.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import { logsOf, type Topic } from '../../entities/topics.ts';
-import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
+import { type Finding, type Rule, resourceFields } from '../../findings/rule.ts';
 import { configsMessage, conflictSentence, resourcesInShort } from '../../findings/wording/config-changes.ts';
-import { sourcedMessage } from '../../findings/wording/config-values.ts';
+import { valueWithSourceMessage } from '../../findings/wording/config-values.ts';
 import type { Model } from '../../model/model.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 import * as say from '../../wording/say.ts';
@@ -61,7 +61,7 @@ function describe(model: Model, shortfalls: NonEmpty<Shortfall>): Finding {
   const wasWriteAccepted = shortfalls.some((each) => acceptedAcksAll(model, each.topic, each.minIsr.at));
 
   const isOneSource = shortfalls.every((each) => each.minIsr.source === minIsr.source);
-  const value = isOneSource ? sourcedMessage(resource, KEY, minIsr) : valueMessage(KEY, minIsr.value);
+  const value = isOneSource ? valueWithSourceMessage(resource, KEY, minIsr) : valueMessage(KEY, minIsr.value);
   return {
     title: message`config ${say.configKey(KEY)} of ${resourcesInShort(shortfalls)} exceeds the replication factor`,
     text: [
@@ -75,7 +75,7 @@ function describe(model: Model, shortfalls: NonEmpty<Shortfall>): Finding {
     count: shortfalls.length,
     ...spanOf(shortfalls.map((each) => each.minIsr.at)),
     server,
-    ...aboutResource(topic),
+    ...resourceFields(topic),
     evidence: { view: 'timeline', resource: topic, configKey: KEY },
   };
 }

@@ -6,7 +6,7 @@ import { literal, type Message, message, messageText, typed } from '../../../wor
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { undoMessage } from '../../findings/wording/config-advice.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
-import { inSentences } from '../../findings/wording/sentences.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { cutsRetention, DELETION_MILLIS } from '../../inference/configs/config-harm.ts';
@@ -44,7 +44,7 @@ function* dynamicCuts(model: Model): Generator<Finding> {
     yield {
       ...findingWithOutcome(model, changes, {
         title: titleOf(batch),
-        cause: inSentences(...batchSentences(batch, 'cut')),
+        cause: joinSentences(...batchSentences(batch, 'cut')),
         impact: consequenceOf(changes),
         action: adviceTo(undoMessage(changes)),
         afterUndo: AFTER_UNDO,
@@ -91,7 +91,7 @@ function harmOf(changes: Changes): Pick<Finding, 'until' | 'harm'> {
   return { until: instantAt(secondsOf(changes[0].at) + DELETION_MILLIS / 1000), harm: { kind: 'records-lost', count: changes.length } };
 }
 
-function titleOf({ changes, parts }: Batch): Message {
+function titleOf({ changes, changesOfOneRequest: parts }: Batch): Message {
   const [{ resource }] = changes;
   const cut = message`${resource.type === TOPIC ? '' : 'default '}retention of ${resourcesInShort(changes)} was cut`;
   const isOneLimit = parts?.length === 1;

@@ -5,7 +5,7 @@ import { type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { mayDeleteRecords, undoMessage } from '../../findings/wording/config-advice.ts';
 import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
-import { inSentences } from '../../findings/wording/sentences.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { batches } from '../../inference/configs/batches.ts';
 import { riskOf } from '../../inference/configs/config-harm.ts';
@@ -50,7 +50,7 @@ function* dynamicFindings(model: Model): Generator<Finding> {
       yield {
         ...findingWithOutcome(model, changes, {
           title: message`${risk.title} for ${resourcesInShort(changes)}`,
-          cause: inSentences(...batchSentences(batch)),
+          cause: joinSentences(...batchSentences(batch)),
           impact: risk.consequence,
           action: adviceTo(undoMessage(changes), changes[0]),
           afterUndo: AFTER_UNDO,

@@ -6,11 +6,11 @@ import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { inOrder } from '../../../request/instants.ts';
 import { literal, type Message, message, messageText } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import { requestsLike } from '../../findings/evidence.ts';
+import { evidenceOfRequests } from '../../findings/evidence.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
 import { resourcesInShort, resourcesMessage } from '../../findings/wording/config-changes.ts';
-import { inSentences } from '../../findings/wording/sentences.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { writeFinding } from './shared/change-finding.ts';
@@ -91,7 +91,7 @@ function describe(model: Model, mismatches: NonEmpty<Mismatch>): Finding {
     action: adviceFor(topics, differences),
     harm: losesRecords ? { kind: 'data-at-risk', count: unique(writes, ({ resource }) => resource.name).length } : null,
     // The usual evidence is the timeline of the configs, which is of no use if only partitions or replicas differ.
-    ...(keys.length === 0 && { evidence: requestsLike(first) }),
+    ...(keys.length === 0 && { evidence: evidenceOfRequests(first) }),
   };
 }
 
@@ -116,7 +116,7 @@ function adviceFor(topics: Message, differences: readonly TopicDifference[]): Me
 
   const mayAlteringDeleteRecords = differences.some(({ key }) => key !== null && mayDeleteRecords(key));
   const hasOtherPartitionCount = differences.some(({ setting }) => messageText(setting) === 'partition count');
-  return inSentences(
+  return joinSentences(
     message`if the requested values are right, alter ${topics}; otherwise correct the client`,
     mayAlteringDeleteRecords && message`a shorter retention or another cleanup.policy deletes records`,
     hasOtherPartitionCount && message`more partitions move keys, and cannot be removed`,

@@ -12,7 +12,7 @@ import { spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { isJavaClientSince } from '../../../wording/client-libraries.ts';
 import { literal, message } from '../../../wording/message.ts';
-import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { aboutServers, type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import type { Model } from '../../model/model.ts';
 import type { Profile } from '../../model/profiles.ts';
@@ -64,7 +64,7 @@ function* missingApiFindings(model: Model): Generator<Finding> {
         message`${say.listener(model, server)} does not offer ${say.list(missingApis.map(say.api))}`,
         message`its ApiVersions response lists ${say.pluralize(offer.versions.size, 'other API')}`,
       ],
-      about: atServers(model, [server]),
+      about: aboutServers(model, [server]),
       count: 1,
       first: offer.at,
       last: offer.at,
@@ -112,7 +112,7 @@ function describeMissingVersion(model: Model, group: NonEmpty<MissingVersion>): 
   const api = say.api(need.apiKey);
   const offered = offer.versions.get(need.apiKey);
   const lack = offered ? message`offers ${api} only up to version ${offered.max}` : message`does not offer ${api}`;
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: message`${say.listener(model, server, 'short')} ${lack}`,
     text: [
       message`${say.clients(clients)} asked only for the list of brokers, and disconnected`,
@@ -120,7 +120,7 @@ function describeMissingVersion(model: Model, group: NonEmpty<MissingVersion>): 
       message`without it, such a call fails with UnsupportedVersionException, and no request is sent`,
       message`so the capture cannot show whether the client made that call`,
     ],
-    about: atServers(model, [server]),
+    about: aboutServers(model, [server]),
     ...spanOf([offer.at, ...requests]),
     evidence: { view: 'lines', apis: [API_VERSIONS], server },
   });

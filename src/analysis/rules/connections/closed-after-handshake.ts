@@ -1,5 +1,5 @@
 import { type Message, message } from '../../../wording/message.ts';
-import { type Connection, hasForeignPort } from '../../entities/connections.ts';
+import { type CapturedConnection, hasSshOrHttpPort } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
@@ -22,7 +22,7 @@ export const closedAfterHandshake: Rule = {
     action: 'Look for "Failed authentication" in the broker\'s log. Check the client\'s credentials, sasl.mechanism and certificate.',
   },
   find(model) {
-    const refusals = unexplainedTls(model, 'login-refused').filter(({ server }) => !hasForeignPort(server.address));
+    const refusals = unexplainedTls(model, 'login-refused').filter(({ server }) => !hasSshOrHttpPort(server.address));
     return perServer(model, refusals, ({ server, briefHosts, clients, connections }, group) => {
       const { when, probableCause, action } = diagnose(group, briefHosts);
       return {
@@ -39,7 +39,7 @@ export const closedAfterHandshake: Rule = {
   },
 };
 
-function diagnose(connections: readonly Connection[], hosts: Message) {
+function diagnose(connections: readonly CapturedConnection[], hosts: Message) {
   const mayHaveReachedSasl = connections.some(({ responses }) => responses > HANDSHAKE_RESPONSES);
   if (mayHaveReachedSasl) {
     return {

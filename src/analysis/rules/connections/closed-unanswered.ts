@@ -19,7 +19,7 @@ import { usesTls } from '../../inference/connections/unanswered-hellos.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { closedFor, type Explanation } from './shared/closing-findings.ts';
-import type { Closing } from './shared/closings.ts';
+import type { UnansweredClose } from './shared/closings.ts';
 import { closedByProxies } from './shared/proxy-closings.ts';
 
 /** A request is worth calling large from this size on, which is more than a default batch (`batch.size`). */
@@ -120,7 +120,7 @@ function closedForUnknownReason(model: Model): Finding[] {
   });
 }
 
-function diagnoseSilentServer(model: Model, group: NonEmpty<Closing>, clients: readonly Client[]): Diagnosis {
+function diagnoseSilentServer(model: Model, group: NonEmpty<UnansweredClose>, clients: readonly Client[]): Diagnosis {
   const { server } = group[0].request;
   const cause = [message`the capture has no Kafka response from that address`];
   const checkAddress = message`check that ${say.server(server)} is a broker's listener, or a proxy that can reach one`;
@@ -146,7 +146,7 @@ function diagnoseSilentServer(model: Model, group: NonEmpty<Closing>, clients: r
   };
 }
 
-function smallerRequestsAdvice(clients: readonly Client[], requests: readonly Pick<Closing, 'bytes'>[]): Message {
+function smallerRequestsAdvice(clients: readonly Client[], requests: readonly Pick<UnansweredClose, 'bytes'>[]): Message {
   const largestBytes = maxOf(requests, ({ bytes }) => bytes);
   return message`make ${theClient(clients)} send smaller requests. Or raise socket.request.max.bytes to at least ${largestBytes}, which takes more of the heap, and ${ROLLING_RESTART}`;
 }
@@ -166,7 +166,7 @@ function isUnidentified(model: Model, server: Server): boolean {
   return !sendingServers(model).has(server) && !rejectedProxyHosts(model).has(server.host);
 }
 
-function sizeOf(group: readonly Closing[]): Message {
+function sizeOf(group: readonly UnansweredClose[]): Message {
   return say.atLeast(
     group.map(({ bytes }) => bytes),
     say.bytes,
@@ -174,16 +174,16 @@ function sizeOf(group: readonly Closing[]): Message {
 }
 
 /** Whether a connection was opened after the first of these requests. Otherwise a single event may have closed them all. */
-function recursAfterReconnect(model: Model, closings: readonly Closing[]): boolean {
+function recursAfterReconnect(model: Model, closings: readonly UnansweredClose[]): boolean {
   const firstSentAt = spanOf(closings.map(({ request }) => request)).first;
   return closings.some((each) => elapsed(firstSentAt, openedAt(model, each)) > 0);
 }
 
-function openedAt(model: Model, { request }: Closing) {
+function openedAt(model: Model, { request }: UnansweredClose) {
   return connectionOf(model, request)?.first ?? null;
 }
 
-function diagnoseLargeRequests(model: Model, closings: readonly Closing[], clients: readonly Client[]): Diagnosis | null {
+function diagnoseLargeRequests(model: Model, closings: readonly UnansweredClose[], clients: readonly Client[]): Diagnosis | null {
   if (closings.length === 0 || closings.some(({ bytes }) => bytes < NOTABLE_BYTES)) return null;
 
   const cause = [message`the request had ${sizeOf(closings)}`];
@@ -197,7 +197,7 @@ function diagnoseLargeRequests(model: Model, closings: readonly Closing[], clien
 }
 
 /** A broker closes the connection at the first request after the SASL session has expired, even if it couldn't tell the client (KIP-368). */
-function diagnoseExpiredSessions(model: Model, closings: readonly Closing[], clients: readonly Client[]): Diagnosis | null {
+function diagnoseExpiredSessions(model: Model, closings: readonly UnansweredClose[], clients: readonly Client[]): Diagnosis | null {
   if (!recursAfterReconnect(model, closings) || closings.some(({ login }) => login !== 'lifetime-unknown')) return null;
 
   // All sessions have the same lifetime, so no connection can have been closed at a younger age than another was still served at.
@@ -220,7 +220,7 @@ function diagnoseExpiredSessions(model: Model, closings: readonly Closing[], cli
  * A broker closes the connection at once on a version that it doesn't know (`RequestContext.parseRequest`). If its ApiVersions response
  * is in the capture, version-refused reports that instead.
  */
-function diagnoseVersion(model: Model, closings: readonly Closing[]): Diagnosis {
+function diagnoseVersion(model: Model, closings: readonly UnansweredClose[]): Diagnosis {
   const [first] = closings;
   if (first === undefined) return NO_DIAGNOSIS;
 

@@ -1,6 +1,6 @@
 import { groupByFields, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
-import { requestsLike } from '../../findings/evidence.ts';
+import { evidenceOfRequests } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { versionKey } from '../../model/requests.ts';
 import * as say from '../../wording/say.ts';
@@ -38,7 +38,7 @@ export const kafka4Refuses: Rule = {
         first: request.sentAt,
         last: null,
         clientId: request.client.id,
-        evidence: requestsLike(request),
+        evidence: evidenceOfRequests(request),
       };
     }
   },

@@ -9,7 +9,7 @@ import { type Message, message } from '../../../wording/message.ts';
 import { isAdvertised, isAdvertisedPort } from '../../entities/brokers.ts';
 import { beginsWith, connectionOf, tcpConnections } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { theClient } from '../../findings/wording/connection-advice.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -83,7 +83,7 @@ function controllers(model: Model): Finding[] {
 
   return [...groupBy(abandoned, ({ server }) => server)].map(([server, requests]) => {
     const clients = requests.map(({ client }) => client);
-    return findingFrom(requests, {
+    return findingFromRequests(requests, {
       title: message`${clientsInBrief(clients)} tried to bootstrap from a KRaft controller`,
       text: [message`${say.clients(clients)} connected to ${say.server(server)}, which is a KRaft controller and offers no Metadata API`],
       probableCause: message`the client has that address in its bootstrap.servers`,

@@ -1,8 +1,8 @@
 import { groupByFields } from '../../../base/collections.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
-import { resolved, speaksPlaintextKafka } from '../../entities/connections.ts';
-import { atServers, type Rule } from '../../findings/rule.ts';
+import { speaksPlaintextKafka, withServerAndHost } from '../../entities/connections.ts';
+import { aboutServers, type Rule } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 
 export const notAKafkaClient: Rule = {
@@ -16,7 +16,7 @@ export const notAKafkaClient: Rule = {
   *find(model) {
     const foreignConnections = model.connections.foreign
       .all()
-      .map((each) => resolved(model, each))
+      .map((each) => withServerAndHost(model, each))
       .filter(({ protocol, server }) => protocol !== 'TLS' && protocol !== 'unknown' && speaksPlaintextKafka(model, server));
 
     for (const group of groupByFields(foreignConnections, ({ host, server, protocol }) => [host, server, protocol])) {
@@ -28,7 +28,7 @@ export const notAKafkaClient: Rule = {
           message`host ${say.host(host)} sent ${protocol} to ${say.listener(model, server)} on ${connections}`,
           message`that listener speaks only the Kafka protocol`,
         ],
-        about: { ...atServers(model, [server]), hosts: [host] },
+        about: { ...aboutServers(model, [server]), hosts: [host] },
         count: group.length,
         ...spanOf(group.map(({ at }) => at)),
         client,

@@ -6,7 +6,7 @@ import type { LibraryName } from '../../../wording/client-libraries.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { connectionOf, mayLackCloses } from '../../entities/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { commonLibrary } from '../../findings/wording/client-settings.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -89,7 +89,7 @@ function describe(model: Model, responses: NonEmpty<LargeResponse>): Finding {
   const exceededLimit = exceededLimitOf(responses[0]);
   const times = say.atLeastIf(mayLackCloses(model, requests), say.times(responses.length));
 
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: message`${clientsInBrief([client])} disconnected ${times} on receiving a response of ${say.bytes(bytes)}`,
     text: [
       message`${say.client(client)} closed its connection ${times} when a ${say.api(request.apiKey)} response of ${say.bytes(bytes)} arrived`,

@@ -1,7 +1,7 @@
 import { groupByFields } from '../../../base/collections.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { aboutServers, type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
@@ -25,14 +25,14 @@ function reorderedResponses(model: Model): Finding[] {
     const { server } = first.request;
     const requests = exchanges.map(({ request }) => request);
 
-    return findingFrom(requests, {
+    return findingFromRequests(requests, {
       title: message`${say.listener(model, server, 'short')} sent ${say.pluralize(requests.length, 'response')} out of order`,
       text: [
         message`${say.listener(model, server)} responded out of order ${say.times(requests.length)}`,
         affectedSentence(requests),
         message`the response with correlation id ${first.correlationId} came after the response to a later request`,
       ],
-      about: atServers(model, [server]),
+      about: aboutServers(model, [server]),
       harm: { kind: 'failed', count: requests.length },
     });
   });
@@ -46,13 +46,13 @@ function skippedResponses(model: Model): Finding[] {
 
   return groupByFields(skippedRequests, ({ server }) => server).map((requests) => {
     const [{ server }] = requests;
-    return findingFrom(requests, {
+    return findingFromRequests(requests, {
       title: message`${say.listener(model, server, 'short')} skipped ${say.pluralize(requests.length, 'response')}`,
       text: [
         message`${say.listener(model, server)} responded to later requests on a connection, but the capture has no response to ${say.pluralize(requests.length, 'earlier request')}`,
         affectedSentence(requests),
       ],
-      about: atServers(model, [server]),
+      about: aboutServers(model, [server]),
       harm: { kind: 'failed', count: requests.length },
     });
   });

@@ -5,7 +5,7 @@ import { BROKER } from '../../../protocol/schema/enums.ts';
 import { spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { message } from '../../../wording/message.ts';
-import type { Finding, OwnFields, Rule } from '../../findings/rule.ts';
+import type { Finding, PartialFinding, Rule } from '../../findings/rule.ts';
 import { theClient } from '../../findings/wording/connection-advice.ts';
 import { exposuresOf } from '../../inference/connections/exposures.ts';
 import type { Exposure } from '../../model/connections.ts';
@@ -15,7 +15,7 @@ import { clientsInBrief } from './shared/per-server.ts';
 const SECRET_WORDS = /pwd|pass|secret|credential/i;
 const APIS_THAT_SET_CONFIGS = /AlterConfigs|Envelope/;
 
-type Description = OwnFields & Pick<Finding, 'about'>;
+type Description = PartialFinding & Pick<Finding, 'about'>;
 
 export const secretsReadable: Rule = {
   code: 'secrets-readable',

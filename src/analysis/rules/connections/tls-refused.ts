@@ -1,7 +1,14 @@
 import { literal, message } from '../../../wording/message.ts';
 import { connectionCount } from '../../entities/connection-counts.ts';
-import { type Connection, carriesKafka, hasForeignPort, isTls, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
-import { atServers, type Finding, type Rule } from '../../findings/rule.ts';
+import {
+  type CapturedConnection,
+  carriesKafka,
+  hasSshOrHttpPort,
+  isTls,
+  serverClosedAfter,
+  tcpConnections,
+} from '../../entities/connections.ts';
+import { aboutServers, type Finding, type Rule } from '../../findings/rule.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import { type AlertedHandshakes, alertedHandshakes } from '../../inference/connections/tls-alerts.ts';
 import type { Model } from '../../model/model.ts';
@@ -29,7 +36,7 @@ export const tlsRefused: Rule = {
 };
 
 /** A proxy that routes by server name may answer a ClientHello without one with a certificate of its own. */
-function mayGetDefaultCertificate({ network }: Model, { stream, server }: Pick<Connection, 'stream' | 'server'>): boolean {
+function mayGetDefaultCertificate({ network }: Model, { stream, server }: Pick<CapturedConnection, 'stream' | 'server'>): boolean {
   return network.withoutServerName.has(stream) && (server.isShared || server.name !== null);
 }
 
@@ -41,7 +48,7 @@ function* readableAlerts(model: Model): Generator<Finding> {
     const { server, alert } = handshakes;
     // A client also sends an alert when a server closes the connection at its ClientHello.
     const isReactionToClose = lacksServerHello(handshakes) && alert.from === 'client' && serversClosingAtHello.has(server);
-    const isOtherService = hasForeignPort(server.address) && !carriesKafka(model, server);
+    const isOtherService = hasSshOrHttpPort(server.address) && !carriesKafka(model, server);
     if (!isReactionToClose && !isOtherService) yield describeAlert(model, handshakes);
   }
 }
@@ -74,7 +81,7 @@ function describeAlert(model: Model, handshakes: AlertedHandshakes): Finding {
     ],
     ...causeAndAdvice,
     variant: `${alert.from} ${alert.name}`,
-    about: { ...atServers(model, [server]), hosts: hasOtherHosts ? [] : [host] },
+    about: { ...aboutServers(model, [server]), hosts: hasOtherHosts ? [] : [host] },
     count,
     first,
     last,

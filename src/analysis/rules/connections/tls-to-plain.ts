@@ -1,7 +1,7 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { connectionCount } from '../../entities/connection-counts.ts';
-import { type Connection, speaksPlaintextKafka } from '../../entities/connections.ts';
+import { type CapturedConnection, speaksPlaintextKafka } from '../../entities/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
 import type { Model } from '../../model/model.ts';
@@ -38,7 +38,7 @@ export const tlsToPlain: Rule = {
     }),
 };
 
-function causeAndAdvice(model: Model, connections: NonEmpty<Connection>): Pick<Finding, 'probableCause' | 'action'> {
+function causeAndAdvice(model: Model, connections: NonEmpty<CapturedConnection>): Pick<Finding, 'probableCause' | 'action'> {
   const [{ server }] = connections;
   const port = Number(server.port);
   if (speaksPlaintextKafka(model, server)) {

@@ -2,13 +2,13 @@ import { groupByFields, type NonEmpty, unique } from '../../../base/collections.
 import { DESCRIBE_CONFIGS, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { atServers, type Finding, findingFrom, type Rule, type Sentences } from '../../findings/rule.ts';
+import { aboutServers, type Finding, findingFromRequests, type Rule, type Sentences } from '../../findings/rule.ts';
 import { olderVersionAdvice, theClient } from '../../findings/wording/connection-advice.ts';
 import type { Model } from '../../model/model.ts';
 import { versionKey } from '../../model/requests.ts';
 import type { ServerState } from '../../model/servers.ts';
 import * as say from '../../wording/say.ts';
-import { type CloseReason, type Closing, closings } from './shared/closings.ts';
+import { type CloseReason, closings, type UnansweredClose } from './shared/closings.ts';
 import { comparedUnanswered } from './shared/connection-peers.ts';
 import { clientsAndHosts } from './shared/per-server.ts';
 
@@ -40,7 +40,7 @@ export const versionRefused: Rule = {
   },
 };
 
-function describe(model: Model, group: NonEmpty<Closing>): Finding {
+function describe(model: Model, group: NonEmpty<UnansweredClose>): Finding {
   const [{ request, apiVersion, why }] = group;
   const { client, server, apiKey } = request;
   const requests = group.map((each) => each.request);
@@ -52,7 +52,7 @@ function describe(model: Model, group: NonEmpty<Closing>): Finding {
   const isTooOld = why === 'old-version' || apiVersion < oldestOfferedVersion;
 
   const requestText = message`${say.api(apiKey)} version ${apiVersion}`;
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: message`${say.listener(model, server, 'short')} closed the connection on receiving ${requestText}`,
     text: [
       message`${clientsAndHosts(clients, hosts)} sent ${say.pluralize(group.length, 'request')} with ${requestText}`,
@@ -64,14 +64,14 @@ function describe(model: Model, group: NonEmpty<Closing>): Finding {
     action: isTooOld
       ? message`upgrade the Kafka library of ${theClient(clients)}, or raise the Kafka version that it is configured for`
       : olderVersionAdvice(clients),
-    about: { ...atServers(model, [server]), hosts },
+    about: { ...aboutServers(model, [server]), hosts },
     evidence: { view: 'trace', server, clients: [client], host: client.host },
     // A client can produce and consume without DescribeConfigs.
     harm: apiKey === DESCRIBE_CONFIGS ? { kind: 'failed', count: group.length } : blockedDuring(requests),
   });
 }
 
-function negotiationSentences({ why, request }: Closing, offer: Offer): Sentences {
+function negotiationSentences({ why, request }: UnansweredClose, offer: Offer): Sentences {
   if (why === 'unnegotiated')
     return [message`the broker had refused the client's ApiVersions request, and the client went on without negotiating`];
   if (why !== 'version' || offer === null) return [];

@@ -3,7 +3,7 @@ import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { isAfter, spanOf } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import { type FetchPosition, type GroupStart, groupStartsOf } from '../../entities/positions.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { positionsOfConsumer } from '../../inference/consumers/partition-consumers.ts';
 import type { Model } from '../../model/model.ts';
@@ -49,7 +49,7 @@ function skipsRecords(model: Model, start: GroupStart): boolean {
   return beganAtLogEnd && !laterPositions.some((position) => hasReadBelow(position, logEnd));
 }
 
-function hasReadBelow({ firstOffset, offset, furthest, reread, longestReread }: FetchPosition, logEnd: number): boolean {
+function hasReadBelow({ firstOffset, offset, furthestOffset: furthest, reread, longestReread }: FetchPosition, logEnd: number): boolean {
   const lastDeliveredOffset = furthest - 1;
   const readOffsets = [firstOffset, offset, lastDeliveredOffset, reread?.offset, longestReread?.offset];
   // Offsets that the capture doesn't show are negative.
@@ -64,7 +64,7 @@ function describe(model: Model, starts: NonEmpty<GroupStart>): Finding {
   const clients = requests.map(({ client }) => client);
   const about = { ...aboutConsumers(starts), topics: [topic] };
 
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: message`${shortName(start)} skipped the existing records of ${say.topic(topic)}`,
     text: [
       message`${fullNames(starts)} had no committed offset in ${say.partitions(partitions)}`,

@@ -1,9 +1,9 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { type CommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { positionsOfGroup } from '../../inference/consumers/partition-consumers.ts';
-import { wouldShow } from '../../inference/coverage.ts';
+import { wouldShowTraffic } from '../../inference/coverage.ts';
 import type { Model } from '../../model/model.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
@@ -28,7 +28,7 @@ export const commitTooLow: Rule = {
   },
   *find(model) {
     for (const groupOffsets of offsetsByGroup(model).values()) {
-      const candidates = groupOffsets.filter(({ commits, log }) => commits > 1 && log?.highWatermark.seen);
+      const candidates = groupOffsets.filter(({ commits, log }) => commits > 1 && log?.highWatermark.lastSeenAt);
       for (const topicOffsets of groupBy(candidates, ({ topic }) => topic).values()) {
         const finding = lowCommitsAmong(model, topicOffsets);
         if (finding !== null) yield finding;
@@ -50,11 +50,11 @@ function lowCommitsAmong(model: Model, offsets: readonly CommittedOffset[]): Fin
   const rereads = sumOf(lowOffsets, (each) => countRereads(model, each));
   const occurrences = rereads + sumOf(lowOffsets, (each) => countUncorrectedCommits(model, each));
   const [example, ...others] = lowOffsets;
-  if (!example?.committer || occurrences < MIN_OCCURRENCES) return null;
+  if (!example?.lastCommit || occurrences < MIN_OCCURRENCES) return null;
 
-  const { group, topic, partition, committed, committer } = example;
+  const { group, topic, partition, committed, lastCommit: committer } = example;
   const offset = committed.value ?? 0;
-  return findingFrom([committer], {
+  return findingFromRequests([committer], {
     title: message`${say.group(group)} commits the last read offset of ${say.topic(topic)}, not the next`,
     text: [
       message`${fullNames([{ request: committer, group }])} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
@@ -91,7 +91,7 @@ function exactLogEnd({ log }: CommittedOffset, time: number): number | null {
 
 /** Whether the latest commit is the offset of the log's last record at that time, rather than the next offset. */
 function endsOneShort(offset: CommittedOffset): boolean {
-  return exactLogEnd(offset, secondsAt(offset.committer?.answeredAt)) === (offset.committed.value ?? 0) + 1;
+  return exactLogEnd(offset, secondsAt(offset.lastCommit?.answeredAt)) === (offset.committed.value ?? 0) + 1;
 }
 
 /** Whether the consumer fetched the record at the committed offset, and did not seek back to it. */
@@ -101,8 +101,8 @@ function hasFetchedLastRecord(model: Model, offset: CommittedOffset): boolean {
   return positions.some(({ deliveredTo }) => deliveredTo >= nextOffset) && positions.every(({ reread }) => reread === null);
 }
 
-function wouldShowAllCommits(model: Model, { committed, committer }: CommittedOffset): boolean {
-  return committer !== null && wouldShow(model, committer, instantAt(committed.first?.time ?? 0), model.capture.end);
+function wouldShowAllCommits(model: Model, { committed, lastCommit: committer }: CommittedOffset): boolean {
+  return committer !== null && wouldShowTraffic(model, committer, instantAt(committed.first?.time ?? 0), model.capture.end);
 }
 
 /**
@@ -124,7 +124,7 @@ function countUncorrectedCommits(model: Model, offset: CommittedOffset): number 
 
 /** Counts the connections that began fetching at the committed offset, after which the same offset was committed again. */
 function countRereads(model: Model, offset: CommittedOffset): number {
-  const { committed, committer } = offset;
+  const { committed, lastCommit: committer } = offset;
   return positionsOfGroup(model, offset).filter(
     ({ firstOffset, request }) => firstOffset === committed.value && secondsAt(request.answeredAt) < secondsAt(committer?.sentAt),
   ).length;

@@ -5,14 +5,14 @@ import { type Message, message } from '../../../wording/message.ts';
 import { membersOf } from '../../entities/memberships.ts';
 import { offsetsByGroup } from '../../entities/offsets.ts';
 import type { Harm } from '../../findings/harm.ts';
-import { aboutResource, type Finding, lastRequestAt, type Rule } from '../../findings/rule.ts';
+import { type Finding, lastRequestAt, type Rule, resourceFields } from '../../findings/rule.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
-import { hasDropped } from '../../inference/blind-spots.ts';
+import { hasDroppedAtLimit } from '../../inference/blind-spots.ts';
 import { lengthOf, movedAt } from '../../inference/consumers/commit-rhythm.ts';
 import { type CommitStall, stallsOf } from '../../inference/consumers/commit-stalls.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { positionsOfGroup } from '../../inference/consumers/partition-consumers.ts';
-import { wouldShow } from '../../inference/coverage.ts';
+import { wouldShowTraffic } from '../../inference/coverage.ts';
 import type { StableOffsetWait } from '../../model/fetch-position.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
@@ -87,8 +87,8 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
   const effect = stallSentence(stalls);
 
   // The best proof is the commit that ended the stall, then the consumers' last request, and then the last sight of the offset.
-  const requests = stalls.flatMap((each) => each.committedOffset.committer ?? each.owner?.lastRequest ?? []);
-  const proof = stall.pause?.endedBy.sentAt ?? lastRequestAt(requests) ?? committedOffset.committed.seen;
+  const requests = stalls.flatMap((each) => each.committedOffset.lastCommit ?? each.owner?.lastRequest ?? []);
+  const proof = stall.pause?.endedBy.sentAt ?? lastRequestAt(requests) ?? committedOffset.committed.lastSeenAt;
 
   return {
     title: stallTitle(model, stalls),
@@ -113,7 +113,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
     beganBy: instantAt(from + MIN_STALL_SECONDS / 2),
     last: instantAt(to),
     proof,
-    ...aboutResource(group),
+    ...resourceFields(group),
     evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },
     stalled: partitions,
     harm: harmOf(model, stalls, effect),
@@ -167,14 +167,15 @@ function evidenceStart({ pause, committedOffset, from }: CommitStall, proof: Ins
 function membersConcerned(model: Model, stalls: NonEmpty<CommitStall>): Member[] {
   const [{ owner, committedOffset, group, state }] = stalls;
   if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);
-  if (committedOffset.committer !== null || state === 'overtaken' || hasDropped(model, 'commits')) return [];
+  if (committedOffset.lastCommit !== null || state === 'overtaken' || hasDroppedAtLimit(model, 'commits')) return [];
 
   const committers = new Set(
     offsetsByGroup(model)
       .get(group)
       ?.map(({ member }) => member),
   );
-  const wouldShowCommit = (member: Member) => wouldShow(model, member.lastRequest, member.request.answeredAt, model.capture.end);
+  const wouldShowCommit = (member: Member) =>
+    wouldShowTraffic(model, member.lastRequest, member.firstRequest.answeredAt, model.capture.end);
   return membersOf(model, group).filter((member) => member.assignment === null && !committers.has(member) && wouldShowCommit(member));
 }
 

@@ -3,7 +3,7 @@ import { sizeOf } from '../../../protocol/decode/shares.ts';
 import { compareTimes } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { type SharePartition, shareDeliveriesIn, sharePartitionsOf } from '../../entities/shares.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { type Acquisition, hasExpired, MIN_DELIVERY_LIMIT } from '../../model/share-partitions.ts';
@@ -110,7 +110,7 @@ function describe(discards: NonEmpty<Discarded>): Finding {
   const haveAllLocksExpired = discards.every(({ outcome }) => outcome === 'expired');
   const requests = discards.flatMap(({ acquisition }) => [acquisition.request, acquisition.lastRequest]);
 
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: message`${say.pluralize(records, 'record')} of ${say.topic(topic)} reached the ${isCertain ? '' : 'default '}delivery limit of share ${say.group(group)}`,
     text: [
       deliverySentence(discards, records),

@@ -4,7 +4,7 @@ import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound } from '../../model/fetchers.ts';
 import type { Model } from '../../model/model.ts';
@@ -58,7 +58,7 @@ function describe(model: Model, loops: NonEmpty<Loop>): Finding {
   const { first, last } = spanOf(loops);
   const setting = faultySetting(loops[0]);
 
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: message`${say.clientOrCount(clients)} sent ${say.pluralize(count, 'Fetch request')} in a busy loop`,
     text: [
       message`${say.clients(clients)} fetched in a busy loop and got ${say.pluralize(count, 'empty response')} in ${say.duration(elapsed(first, last))}`,

@@ -6,7 +6,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { fetchersByBroker } from '../../entities/positions.ts';
-import { type Finding, findingFrom, type OwnFields, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type PartialFinding, type Rule } from '../../findings/rule.ts';
 import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH } from '../../model/fetchers.ts';
 import type { Model } from '../../model/model.ts';
 import type { OccurrenceCount } from '../../model/occurrences.ts';
@@ -55,7 +55,7 @@ function frequentLosses(fetchers: readonly Fetcher[], lossesOf: (fetcher: Fetche
 
 function describeEvictions(model: Model, broker: Broker, losses: NonEmpty<SessionLosses>, leakingFetchers: readonly Fetcher[]): Finding {
   const fields = commonFields(model, broker, losses, FETCH_SESSION_ID_NOT_FOUND);
-  return findingFrom(requestsOf(losses), {
+  return findingFromRequests(requestsOf(losses), {
     ...fields,
     probableCause: evictionCause(leakingFetchers),
     action: evictionAdvice(leakingFetchers),
@@ -66,7 +66,7 @@ function describeEvictions(model: Model, broker: Broker, losses: NonEmpty<Sessio
 
 function describeEpochErrors(model: Model, broker: Broker, losses: NonEmpty<SessionLosses>): Finding {
   const fields = commonFields(model, broker, losses, INVALID_FETCH_SESSION_EPOCH);
-  return findingFrom(requestsOf(losses), {
+  return findingFromRequests(requestsOf(losses), {
     ...fields,
     text: [...fields.text, message`the requests did not have the session epoch that the broker expected`],
     action: message`look for Fetch timeouts in the log of ${say.clientsInBrief(fields.about.clients)}, and upgrade its library if there are none`,
@@ -87,7 +87,7 @@ function commonFields(model: Model, broker: Broker, losses: NonEmpty<SessionLoss
     count,
     ...spanOf(losses),
     evidence: { view: 'lines', apis: [FETCH], errors: [errorCode] },
-  } satisfies OwnFields;
+  } satisfies PartialFinding;
 }
 
 const requestsOf = (losses: readonly SessionLosses[]) => losses.map(({ request }) => request);

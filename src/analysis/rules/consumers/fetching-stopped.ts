@@ -6,19 +6,20 @@ import { connectionOf } from '../../entities/connections.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import { flowsByClient } from '../../entities/topics.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { MIN_INTERVALS, type SecondsSpan, STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { MIN_RECORDS } from '../../inference/consumers/commit-stalls.ts';
 import { hasLogGrownAtBroker, lastRecordsTime, RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { committedOffsetsOfConsumer, startsIn } from '../../inference/consumers/partition-consumers.ts';
 import { waitingSince } from '../../inference/consumers/waiting-records.ts';
-import { wouldShow } from '../../inference/coverage.ts';
+import { wouldShowTraffic } from '../../inference/coverage.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import { usualSilenceSeconds } from '../../inference/rare-pauses.ts';
+import type { Gauge } from '../../model/gauge.ts';
 import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
-import { type Gauge, instantAt, secondsAt } from '../../model/series.ts';
+import { instantAt, secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { aboutConsumers, countedPartitions, fullNames } from './shared/wording.ts';
 
@@ -56,7 +57,7 @@ export const fetchingStopped: Rule = {
 
 function stopOf(model: Model, position: FetchPosition): Stop | null {
   const { request, partition, deliveredTo } = position;
-  const lastRecordsAt = position.behind?.seen;
+  const lastRecordsAt = position.fetchLag?.lastSeenAt;
   const logEnd = partition.log?.highWatermark;
   if (!lastRecordsAt || logEnd === undefined) return null;
 
@@ -67,7 +68,7 @@ function stopOf(model: Model, position: FetchPosition): Stop | null {
   if (span === null) return null;
 
   // The consumer may have gone on in packets that the capture lacks, or at another broker.
-  const wouldShowFetches = wouldShow(model, request, lastRecordsAt, connectionOf(model, request)?.ended ?? model.capture.end);
+  const wouldShowFetches = wouldShowTraffic(model, request, lastRecordsAt, connectionOf(model, request)?.ended ?? model.capture.end);
   if (!wouldShowFetches || !hasLogGrownAtBroker(position, span)) return null;
   if (awaitsResponse(model, position, (span.from + span.to) / 2)) return null;
 
@@ -82,7 +83,7 @@ function stopOf(model: Model, position: FetchPosition): Stop | null {
 function longUnreadSpan(model: Model, position: FetchPosition, logEnd: Gauge): SecondsSpan | null {
   const lastReadAt = lastRecordsTime(position);
   const minSeconds = minStopSeconds(position);
-  const logEndSeenAt = secondsAt(logEnd.seen);
+  const logEndSeenAt = secondsAt(logEnd.lastSeenAt);
   // This cheap check rules out most consumers.
   if (Math.min(secondsAt(model.capture.end), logEndSeenAt) - lastReadAt < minSeconds) return null;
 
@@ -165,7 +166,7 @@ function describe(stops: NonEmpty<Stop>): Finding {
   // In a long capture, the log end may be interpolated.
   const isEstimate = stops.some((stop) => stop.position.partition.log?.highWatermark.error(stop.to));
 
-  return findingFrom([position.request], {
+  return findingFromRequests([position.request], {
     title: message`${say.client(client)} stopped fetching ${countedPartitions(partitions)}`,
     text: [
       message`${fullNames([position])} stayed connected, but stopped fetching ${say.partitions(partitions)}`,
@@ -177,7 +178,7 @@ function describe(stops: NonEmpty<Stop>): Finding {
     actionInDoubt: message`check in the log of ${say.client(client)} whether it still processes records, or capture at its host for more than ${say.duration(POLL_INTERVAL_MILLIS)}`,
     about: { ...aboutConsumers([position]), topics: [topic] },
     count: records,
-    first: position.behind?.seen ?? null,
+    first: position.fetchLag?.lastSeenAt ?? null,
     last: instantAt(to),
     resource: topic,
     subjects: [client, topic],

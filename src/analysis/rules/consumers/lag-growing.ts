@@ -4,8 +4,8 @@ import { type Message, message } from '../../../wording/message.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Evidence } from '../../findings/evidence.ts';
 import { countClients } from '../../findings/harm.ts';
-import { aboutResource, type Finding, lastRequestAt, type Rule, sentBy } from '../../findings/rule.ts';
-import { inSentences } from '../../findings/wording/sentences.ts';
+import { type Finding, lastRequestAt, type Rule, resourceFields, senderFields } from '../../findings/rule.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
 import { delayMillisExplaining, dominantPartition, type LagGrowth, lagGrowthOf } from '../../inference/consumers/lag-growth.ts';
 import { type TopicLag, topicLagsOf } from '../../inference/consumers/lag-measurements.ts';
 import type { Model } from '../../model/model.ts';
@@ -63,7 +63,7 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
       isBrokerSlow &&
         message`responses to the consumer were delayed by up to ${say.duration(delayMillis)}, which can account for this much lag`,
     ],
-    outcome: inSentences(...outcomeSentences(topicLag, growth)),
+    outcome: joinSentences(...outcomeSentences(topicLag, growth)),
     action: isBrokerSlow
       ? "Find out why the broker's responses were late before you change the consumer."
       : capacityAdvice(topicLag, growth, hotPartition),
@@ -94,7 +94,7 @@ function growthSentences({ group, topic }: TopicLag, growth: LagGrowth): Message
   const duration = say.duration(riseMillisOf(growth));
   const method = group === null ? '' : ", measured at the group's commits";
 
-  return inSentences(
+  return joinSentences(
     message`the lag grew from ${say.number(from.value)} to ${say.pluralize(peak.value, 'record')} in ${duration}${method}`,
     message`in that time, producers wrote ${hasOffsetsWithoutRecords ? 'up to ' : ''}${say.pluralize(produced, 'record')}`,
     partitions.length < partitionCount && message`these figures cover ${partitions.length} of the topic's ${partitionCount} partitions`,
@@ -137,10 +137,10 @@ function capacityAdvice({ requests, group, topic, partitions }: TopicLag, growth
 function resourceAndEvidence({ requests, group, topic }: TopicLag, growth: LagGrowth) {
   if (group === null) {
     const evidence: Evidence = { view: 'lines', apis: [FETCH], clients: requests.map(({ client }) => client) };
-    return { ...sentBy(requests[0]), ...aboutResource(topic), evidence };
+    return { ...senderFields(requests[0]), ...resourceFields(topic), evidence };
   }
 
   const asOf = isRecovering(growth) ? instantAt(growth.peak.time) : null;
   const evidence: Evidence = { view: 'traffic', rows: 'lag', resource: group, asOf };
-  return { ...aboutResource(group), evidence };
+  return { ...resourceFields(group), evidence };
 }

@@ -4,7 +4,7 @@ import { type Message, message } from '../../../wording/message.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import type { Group } from '../../entities/groups.ts';
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
 import { type ExpiredLocks, INVALID_RECORD_STATE } from '../../model/share-partitions.ts';
 import * as say from '../../wording/say.ts';
@@ -69,7 +69,7 @@ function describe(
   const hasRefusals = refusedCount > 0 || wasRenewalRefused;
   const relatedErrors = hasRefusals ? errors.filter(({ request }) => clients.includes(request.client)) : [];
 
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: message`locks of share ${say.group(group)} on ${say.topic(topic)} expired`,
     text: [
       message`${say.clients(clients)} of share ${say.group(group)} did not acknowledge ${upTo}${say.pluralize(records, 'record')} of ${say.topic(topic)} before the lock expired`,

@@ -3,15 +3,15 @@ import { apiKeysOf, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
-import { type Writer, writersOf } from '../../entities/producers.ts';
+import { type PartitionWriter, writersOf } from '../../entities/producers.ts';
 import { guessByTopic } from '../../entities/topics.ts';
 import { countClients, type Harm } from '../../findings/harm.ts';
-import { aboutResource, type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
+import { type Finding, type Rule, resourceFields, type Sentences, senderFields } from '../../findings/rule.ts';
 import { tooShortToTell } from '../../findings/wording/doubts.ts';
 import { STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../inference/consumers/consumers.ts';
 import { RARE_SHARE } from '../../inference/consumers/usual-wait.ts';
-import { wouldShow } from '../../inference/coverage.ts';
+import { wouldShowTraffic } from '../../inference/coverage.ts';
 import { type StableOffsetWait, waitMillis } from '../../model/fetch-position.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -37,7 +37,7 @@ interface BlockedConsumer {
   readonly position: FetchPosition;
   readonly wait: StableOffsetWait;
   /** The producer that began a transaction at the last stable offset. */
-  readonly owner: Writer | undefined;
+  readonly owner: PartitionWriter | undefined;
   /** True if every producer that may own the transaction has stopped writing. Null if the capture would not show their requests. */
   readonly isAbandoned: boolean | null;
 }
@@ -98,8 +98,8 @@ function longWaitsOf({ wait, longestWait }: FetchPosition): StableOffsetWait[] {
 }
 
 /** The producer that began a transaction at an offset of a consumer's partition. */
-function writerAt(model: Model, { partition, request }: FetchPosition, offset: number): Writer | undefined {
-  const beganThere = ({ starts, longestStart }: Writer) => longestStart === offset || starts.includes(offset);
+function writerAt(model: Model, { partition, request }: FetchPosition, offset: number): PartitionWriter | undefined {
+  const beganThere = ({ starts, longestStart }: PartitionWriter) => longestStart === offset || starts.includes(offset);
   const writer = writersByPartition(model).get(partition)?.find(beganThere);
   if (writer !== undefined) return writer;
 
@@ -109,13 +109,13 @@ function writerAt(model: Model, { partition, request }: FetchPosition, offset: n
 }
 
 /** Null if no writer is known, or if they seem to have stopped but the capture would not show their requests. */
-function haveStoppedWriting(model: Model, writers: readonly Writer[], { until }: StableOffsetWait): boolean | null {
+function haveStoppedWriting(model: Model, writers: readonly PartitionWriter[], { until }: StableOffsetWait): boolean | null {
   if (writers.length === 0) return null;
 
   const areAllSilent = writers.every(({ request }) => elapsed(request.answeredAt, until.last) >= MIN_MILLIS);
   if (!areAllSilent) return false;
 
-  const wouldShowWrites = writers.every(({ request }) => wouldShow(model, request, request.answeredAt, until.last));
+  const wouldShowWrites = writers.every(({ request }) => wouldShowTraffic(model, request, request.answeredAt, until.last));
   return wouldShowWrites ? true : null;
 }
 
@@ -148,18 +148,18 @@ function describe(model: Model, consumers: NonEmpty<BlockedConsumer>): Finding {
     first: wait.first,
     last: wait.until.last,
     ...senderAndEvidence(longest),
-    ...aboutResource(topic),
+    ...resourceFields(topic),
     harm: harmOf(consumers),
     subjects: [...clients, ...groups],
   };
 }
 
 /** Null if the owner is unknown, or if {@link writerAt} only guessed it. */
-function certainOwnerOf({ owner, position }: BlockedConsumer): Writer | null {
+function certainOwnerOf({ owner, position }: BlockedConsumer): PartitionWriter | null {
   return owner?.topic === position.topic ? owner : null;
 }
 
-function transactionName({ transactionalId, request }: Writer): Message {
+function transactionName({ transactionalId, request }: PartitionWriter): Message {
   return message`transaction ${say.quoted(transactionalId)} of ${say.client(request.client)}`;
 }
 
@@ -190,13 +190,13 @@ function countWithheldOffsets(consumers: readonly BlockedConsumer[]): number {
 function repetitionSentence(consumer: BlockedConsumer): Message | null {
   if (!isRepeated(consumer.wait)) return null;
 
-  const otherTransaction = message`another transaction there was open for at least ${say.duration(consumer.wait.otherMillis)}`;
+  const otherTransaction = message`another transaction there was open for at least ${say.duration(consumer.wait.longestOtherMillis)}`;
   return isRegular(consumer) ? message`this may be normal, because ${otherTransaction}` : otherTransaction;
 }
 
 /** Whether another transaction in the partition took about as long. */
 function isRepeated(wait: StableOffsetWait): boolean {
-  return waitMillis(wait) <= STALL_FACTOR * wait.otherMillis;
+  return waitMillis(wait) <= STALL_FACTOR * wait.longestOtherMillis;
 }
 
 /** Whether such waits are normal. They are a recurring fault if the consumer nearly always got its records much sooner. */
@@ -215,7 +215,7 @@ function senderAndEvidence({ position, wait, owner }: BlockedConsumer): Pick<Fin
 
   const { request } = owner;
   const proof = isAfter(request.sentAt, wait.first) ? null : request.sentAt;
-  return { ...sentBy(request), proof, evidence: { view: 'lines', apis: apiKeysOf('Produce', 'EndTxn'), clients: [request.client] } };
+  return { ...senderFields(request), proof, evidence: { view: 'lines', apis: apiKeysOf('Produce', 'EndTxn'), clients: [request.client] } };
 }
 
 function harmOf(consumers: NonEmpty<BlockedConsumer>): Harm | null {
@@ -231,7 +231,7 @@ function isProblem(consumer: BlockedConsumer): boolean {
   if (isAbandoned !== null) return isAbandoned;
 
   // The capture doesn't show the producer. Then the wait must still last, and there must be another one to compare it with.
-  return !wait.isOver && wait.otherMillis > 0 && waitMillis(wait) >= RESTART_SECONDS * 1000;
+  return !wait.isOver && wait.longestOtherMillis > 0 && waitMillis(wait) >= RESTART_SECONDS * 1000;
 }
 
 function adviceFor(consumer: BlockedConsumer): Message {

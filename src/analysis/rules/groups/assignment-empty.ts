@@ -7,11 +7,11 @@ import { topicsByGroup } from '../../entities/assignments.ts';
 import { failuresOf } from '../../entities/failures.ts';
 import { isGone, type Membership, memberships } from '../../entities/memberships.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { type Finding, type Rule, sentBy } from '../../findings/rule.ts';
+import { type Finding, type Rule, senderFields } from '../../findings/rule.ts';
 import { memberName } from '../../findings/wording/member-name.ts';
-import { wouldShow } from '../../inference/coverage.ts';
+import { wouldShowTraffic } from '../../inference/coverage.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
-import type { Member, Status } from '../../model/members.ts';
+import type { Member, StreamsStatus } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { groupFields } from './shared/group-findings.ts';
@@ -80,7 +80,7 @@ export const assignmentEmpty: Rule = {
   },
 };
 
-function blockingStatus(member: Member): Status | undefined {
+function blockingStatus(member: Member): StreamsStatus | undefined {
   if (member.assignment !== null && member.assignment.partitions > 0) return undefined;
   return lastingStatuses(member).find(({ name }) => blockingStatuses.has(name));
 }
@@ -115,7 +115,7 @@ function blockedByStatus(model: Model, membership: Membership): Finding | null {
     count: blockedMembers.length,
     first,
     last,
-    ...sentBy(since),
+    ...senderFields(since),
     ...groupFields(membership, since.sentAt),
     harm: hasRecovered || millis < LASTING_MILLIS ? null : { kind: 'blocked', clients: blockedMembers.length, millis },
     subjects: [group, ...unknownTopicErrors],
@@ -155,13 +155,14 @@ function idleMembersOf(model: Model, { group, members }: Membership): IdleMember
 
 /** Whether the member's last assignment was empty, and the capture would show a later one. */
 function hasEmptyAssignment(model: Model, { assignment, lastRequest }: Member): boolean {
-  return assignment?.partitions === 0 && wouldShow(model, lastRequest, assignment.since, lastRequest.answeredAt);
+  return assignment?.partitions === 0 && wouldShowTraffic(model, lastRequest, assignment.since, lastRequest.answeredAt);
 }
 
 function surplusAt(time: PacketPosition, members: readonly Member[], topics: readonly Topic[]): IdleMembers['surplus'] {
   if (topics.some((topic) => topic.partitionCount === null)) return null;
 
-  const isPresent = ({ request, lastRequest }: Member) => !isAfter(request.sentAt, time) && isAfter(lastRequest.answeredAt, time);
+  const isPresent = ({ firstRequest: request, lastRequest }: Member) =>
+    !isAfter(request.sentAt, time) && isAfter(lastRequest.answeredAt, time);
   const memberCount = members.filter(isPresent).length;
   const partitionCount = sumOf(topics, (topic) => topic.partitionCount ?? 0);
   return memberCount > partitionCount ? { memberCount, partitionCount } : null;
@@ -191,7 +192,7 @@ function idleMembersFinding(model: Model, membership: Membership): Finding | nul
     count: members.length,
     first: member.assignment?.since ?? null,
     last: member.lastRequest.answeredAt,
-    ...sentBy(member.request),
+    ...senderFields(member.firstRequest),
     ...groupFields(membership),
     // The JoinGroup has the subscription that led to the assignment.
     evidence: { view: 'trace', resource: group, since: model.groups.participants.of(member)?.join?.sentAt, page: group },

@@ -41,7 +41,7 @@ export const groupStartedOver: Rule = {
 
 function describe(model: Model, membership: Membership, rebalances: CountedSpan): Finding {
   const { group, members } = membership;
-  const clients = members.map(({ request }) => request.client);
+  const clients = members.map(({ firstRequest: request }) => request.client);
   const changes = changesDuring(model, members, rebalances);
   const { events, ...diagnosis } = isRollingDeployment(changes, rebalances) ? deploymentWording(group, changes) : otherWording(changes);
   const title = rebalanced(group, rebalances);
@@ -76,8 +76,10 @@ function changesDuring(model: Model, members: readonly Member[], { first, last }
   };
 
   // A JoinGroup waits for the other members for at most the rebalance timeout, which is their `max.poll.interval.ms`.
-  const joined = members.filter(({ isNew, generation, request }) => isNew && generation > 0 && mayBeCause(request, POLL_INTERVAL_MILLIS));
-  const gone = members.filter((member) => isGone(model, member) && mayBeCause(finalRequestOf(member), member.sessionTimeoutMillis));
+  const joined = members.filter(
+    ({ isNew, generation, firstRequest: request }) => isNew && generation > 0 && mayBeCause(request, POLL_INTERVAL_MILLIS),
+  );
+  const gone = members.filter((member) => isGone(model, member) && mayBeCause(finalRequestOf(member), member.assumedSessionTimeoutMillis));
 
   const goneSet = new Set(gone);
   return { joined, gone, added: joined.filter((member) => !goneSet.has(member)) };
@@ -91,15 +93,15 @@ function isRollingDeployment({ joined, gone, added }: MemberChanges, rebalances:
   if (Math.abs(gone.length - added.length) > 1) return false;
   if (rebalances.count > REBALANCES_PER_CHANGE * (joined.length + gone.length)) return false;
 
-  const joins = spanOf(added.map(({ request }) => request.sentAt));
+  const joins = spanOf(added.map(({ firstRequest: request }) => request.sentAt));
   const leaves = spanOf(gone.map((member) => finalRequestOf(member).sentAt));
   const areInterleaved = isAfter(leaves.last, joins.first) && isAfter(joins.last, leaves.first);
-  const hasReplacementLeft = gone.some(({ isNew, request }) => isNew && isAfter(request.sentAt, leaves.first));
+  const hasReplacementLeft = gone.some(({ isNew, firstRequest: request }) => isNew && isAfter(request.sentAt, leaves.first));
   if (!areInterleaved || hasReplacementLeft) return false;
 
   // A new process has a new connection. A consumer that polls too late leaves and joins again on the one that it already has.
   const oldEndpoints = new Set(gone.map((member) => finalRequestOf(member).endpoint));
-  return added.every(({ request }) => !oldEndpoints.has(request.endpoint));
+  return added.every(({ firstRequest: request }) => !oldEndpoints.has(request.endpoint));
 }
 
 function hasLeft({ end }: Member): boolean {

@@ -1,6 +1,6 @@
 import type { ClockOffset, OffsetChange } from '../../../pipeline/tcp/connection-facts.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { OwnFields, Rule } from '../../findings/rule.ts';
+import type { PartialFinding, Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
@@ -10,7 +10,7 @@ const MIN_OFFSET_MILLIS = 100;
 const NOT_CORRECTED = message`the times are used as they are, so events in different captures may be in the wrong order`;
 const CORRECTED = message`durations and the order of events are corrected for it, but printed times are not`;
 
-const CLOCKS_NOT_COMPARED: OwnFields = {
+const CLOCKS_NOT_COMPARED: PartialFinding = {
   title: message`the captures' clocks could not be compared, so events may be out of order`,
   text: [message`some captures overlap in time, but have too few packets in common to show whether their clocks agree`, NOT_CORRECTED],
 };
@@ -51,7 +51,7 @@ function hasChanged({ capture }: Model, { ahead, behind }: ClockOffset): boolean
   return capture.offsetChanges.some(({ captures }) => captures.every(hasEitherCapture));
 }
 
-function describeOffset({ capture }: Model, { ahead, behind, millis, errorMillis }: ClockOffset): OwnFields {
+function describeOffset({ capture }: Model, { ahead, behind, millis, errorMillis }: ClockOffset): PartialFinding {
   const isCorrected = (capture.shiftsNanos[ahead] ?? 0) > (capture.shiftsNanos[behind] ?? 0);
   const consequence = isCorrected ? CORRECTED : NOT_CORRECTED;
   const offset = say.duration(millis);
@@ -78,7 +78,7 @@ function describeOffset({ capture }: Model, { ahead, behind, millis, errorMillis
   };
 }
 
-function describeChange({ captures, lowMillis, highMillis }: OffsetChange): OwnFields {
+function describeChange({ captures, lowMillis, highMillis }: OffsetChange): PartialFinding {
   // A capture point is named by its first capture.
   const referenceIndex = captures[0][0] ?? 0;
   const otherIndex = captures[1][0] ?? 0;

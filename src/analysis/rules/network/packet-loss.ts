@@ -1,10 +1,10 @@
 import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { MIN_RTO_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { OwnFields, Rule } from '../../findings/rule.ts';
-import { inSentences } from '../../findings/wording/sentences.ts';
+import type { PartialFinding, Rule } from '../../findings/rule.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
-import { bothWays, type Path } from '../../inference/network/paths.ts';
+import { bothWays, type NetworkPath } from '../../inference/network/paths.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { otherHosts, type Parties, perFault, servedMeanwhile, slowestProduce } from './shared/fault-finding.ts';
@@ -27,7 +27,7 @@ export const packetLoss: Rule = {
   find: (model) => perFault(model, ['loss'], (fault, parties) => describe(model, fault, parties)),
 };
 
-function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
+function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const { names, clientCount } = parties;
   const lostSegments = sumOf(fault.episodes, ({ amount }) => amount);
   const capturedSegments = sumOf(fault.episodes, ({ chances }) => chances);
@@ -49,7 +49,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
       message`at least ${say.number(lostSegments)} of ${say.pluralize(sentSegments, 'segment')} had to be retransmitted in ${say.duration(fault.millis)}`,
       losslessPaths.length > 0 && message`meanwhile ${otherHosts(losslessPaths)} had no packet loss`,
     ],
-    impact: inSentences(
+    impact: joinSentences(
       message`the loss delayed the data of ${names.client.full} by up to ${say.duration(longestDelayMillis)}`,
       produceSentence,
     ),
@@ -63,7 +63,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
 }
 
 /** The paths of the other client hosts that the same servers served during the fault without losing a segment. */
-function pathsOfHostsWithoutLoss(model: Model, fault: PathFault): Path[] {
+function pathsOfHostsWithoutLoss(model: Model, fault: PathFault): NetworkPath[] {
   const pathsByHost = groupBy(servedMeanwhile(model, fault, fault.millis), ({ host }) => host);
   return [...pathsByHost.values()].filter((paths) => paths.every((path) => bothWays(path, 'lost') === 0)).flat();
 }

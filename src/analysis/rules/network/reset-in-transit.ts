@@ -1,6 +1,6 @@
 import { message } from '../../../wording/message.ts';
 import { otherSide } from '../../entities/connections.ts';
-import type { OwnFields, Rule } from '../../findings/rule.ts';
+import type { PartialFinding, Rule } from '../../findings/rule.ts';
 import { idleTimeoutAdvice } from '../../findings/wording/connection-advice.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
@@ -23,7 +23,7 @@ export const resetInTransit: Rule = {
 };
 
 /** Each reset is recorded as a stall. Its `sender` is the side that got the reset, and `millis` is how long data had been in flight. */
-function describe(model: Model, { stalls: resets, kind }: PathFault, { names, clients, clientCount }: Parties): OwnFields {
+function describe(model: Model, { stalls: resets, kind }: PathFault, { names, clients, clientCount }: Parties): PartialFinding {
   const [resetTtl, usualTtl] = resets[0]?.ttls ?? [0, 0];
   const allegedSender = otherSide(resets[0]?.sender ?? 'client');
   const interruptedCount = resets.filter(({ millis }) => millis > 0).length;

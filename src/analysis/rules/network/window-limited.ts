@@ -4,9 +4,9 @@ import type { Side } from '../../../pipeline/tcp/connection-facts.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { otherSide } from '../../entities/connections.ts';
-import type { OwnFields, Rule } from '../../findings/rule.ts';
+import type { PartialFinding, Rule } from '../../findings/rule.ts';
 import { commonLibrary } from '../../findings/wording/client-settings.ts';
-import { inSentences } from '../../findings/wording/sentences.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -41,7 +41,7 @@ export const windowLimited: Rule = {
   find: (model) => perFault(model, ['window'], (fault, parties) => describe(model, fault, parties)),
 };
 
-function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
+function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const sender = fault.episodes[0]?.sender ?? 'client';
   const bottleneck = bottleneckOf(fault);
   const sentBytes = sumOf(fault.episodes, ({ amount }) => amount);
@@ -99,7 +99,7 @@ function bufferAdvice(model: Model, clients: readonly Client[], suspects: readon
   const buffers = suspects.map((side) => bufferOf(model, clients, side, side === sender ? 'send' : 'receive'));
   const mayBeTuned = suspects.includes('client') && commonLibrary(model, clients) === 'librdkafka';
   const kernelLimit = sender === 'client' ? 'net.ipv4.tcp_wmem' : 'net.ipv4.tcp_rmem';
-  return inSentences(
+  return joinSentences(
     message`raise ${say.list(buffers)} to the bandwidth times the round trip`,
     message`Linux caps buffers at net.core.rmem_max and net.core.wmem_max`,
     mayBeTuned &&

@@ -1,8 +1,8 @@
 import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { Stall } from '../../entities/connections.ts';
-import type { OwnFields, Rule } from '../../findings/rule.ts';
-import { runsOf } from '../../inference/episodes.ts';
+import type { TcpStall } from '../../entities/connections.ts';
+import type { PartialFinding, Rule } from '../../findings/rule.ts';
+import { runsBetweenPauses } from '../../inference/episodes.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import { longestOf } from '../../inference/network/stall-cases.ts';
 import type { Model } from '../../model/model.ts';
@@ -48,10 +48,10 @@ export const zeroWindow: Rule = {
     }),
 };
 
-function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
+function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const longestStall = longestOf(fault.stalls);
   // `runsOf` joins stalls up to a maximum gap. A negative gap requires them to overlap.
-  const pauseCount = runsOf(fault.stalls, -OVERLAP_MILLIS).length;
+  const pauseCount = runsBetweenPauses(fault.stalls, -OVERLAP_MILLIS).length;
   const harmfulMillis = pauseCount >= REGULAR_PAUSES ? REQUEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
   const isHarmful = longestStall.presumedMillis >= harmfulMillis;
 
@@ -68,7 +68,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): OwnFields {
   };
 }
 
-function durationPhrase(longestStall: Stall, pauseCount: number): Message {
+function durationPhrase(longestStall: TcpStall, pauseCount: number): Message {
   const duration = say.duration(longestStall.millis);
   if (pauseCount > 1) return message`${say.times(pauseCount)}, for up to ${duration}`;
   return longestStall.outcome === 'open' ? message`for at least ${duration}` : message`for ${duration}`;

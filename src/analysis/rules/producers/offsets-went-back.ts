@@ -1,6 +1,6 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
-import { type Loss, possibleLossesOf } from '../../entities/losses.ts';
+import { possibleLossesOf, type RecordLoss } from '../../entities/losses.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 import { factsOf, lossEvents, lossFinding, recordsAtOffsets, sentencesByPartition } from './shared/loss-events.ts';
@@ -25,7 +25,7 @@ export const offsetsWentBack: Rule = {
     lossEvents(possibleLossesOf(model)).map((losses) => (losses[0].doubt === 'retry' ? mayBeRetried(losses) : mayBeNewTopic(losses))),
 };
 
-function mayBeNewTopic(losses: NonEmpty<Loss>): Finding {
+function mayBeNewTopic(losses: NonEmpty<RecordLoss>): Finding {
   const { topicNames, acknowledgmentSentence, continuationSentence } = factsOf(losses);
   return lossFinding(losses, {
     title: message`the offsets of ${topicNames} went back`,
@@ -42,7 +42,7 @@ function mayBeNewTopic(losses: NonEmpty<Loss>): Finding {
   });
 }
 
-function mayBeRetried(losses: NonEmpty<Loss>): Finding {
+function mayBeRetried(losses: NonEmpty<RecordLoss>): Finding {
   const { topicNames, count, acksSetting, acknowledgmentSentence, continuationSentence } = factsOf(losses);
   return lossFinding(losses, {
     title: message`${topicNames} may have lost ${say.pluralize(count, 'record')} written with ${acksSetting}`,

@@ -4,7 +4,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { type Flow, logsOf, type PartitionLog, type Topic } from '../../entities/topics.ts';
-import { atServers, type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { aboutServers, type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 
 /** A partition that never gets this many records within a minute is no load for a broker or a consumer. */
@@ -38,7 +38,7 @@ export const partitionHot: Rule = {
     if (busyTopics.size === 0) return;
 
     const servers = unique(logs, ({ server }) => server);
-    const capturedBrokers = new Set(atServers(model, servers).brokers);
+    const capturedBrokers = new Set(aboutServers(model, servers).brokers);
     const candidates = logs.filter(({ topic }) => busyTopics.has(topic));
     for (const logsOfTopic of groupBy(candidates, ({ topic }) => topic).values()) {
       const hotPartition = hotPartitionAmong(logsOfTopic, capturedBrokers);
@@ -97,7 +97,7 @@ function describe(hotPartition: HotPartition): Finding {
       ? message`the topic's ${visiblePartitions} partitions`
       : message`the ${visiblePartitions} partitions in the capture`;
 
-  return findingFrom([exampleRequest], {
+  return findingFromRequests([exampleRequest], {
     title: message`${name} received ${Math.floor((100 * records) / topicRecords)} % of the records`,
     text: [
       message`${name} took ${say.number(records)} of the ${say.pluralize(topicRecords, 'record')} written to ${allPartitions}`,

@@ -4,13 +4,14 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
-import { type Finding, findingFrom, type OwnFields, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type PartialFinding, type Rule } from '../../findings/rule.ts';
 import { isStreamsClient } from '../../inference/groups/streams.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
-import { exceedsError, heightOf, MIN_RISE_SECONDS, type Rise, riseOf, risesIn } from '../../inference/trend.ts';
+import { exceedsInterpolationError, heightOf, MIN_RISE_SECONDS, type Rise, riseOf, risesIn } from '../../inference/trend.ts';
 import type { Model } from '../../model/model.ts';
-import type { Sender } from '../../model/producers.ts';
-import { instantAt, type Point, secondsAt } from '../../model/series.ts';
+import type { ProducingConnection } from '../../model/producers.ts';
+import { instantAt, secondsAt } from '../../model/series.ts';
+import type { Point } from '../../model/thinning.ts';
 import * as say from '../../wording/say.ts';
 import { byService } from '../../wording/services.ts';
 
@@ -67,7 +68,7 @@ function describe(backlogs: NonEmpty<Backlog>): Finding {
   const isHarmless = end !== null || growthMillis < TIMEOUT_MILLIS;
 
   const effect = message`${say.clients(clients)} built up a backlog`;
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: titleFor(say.client(request.client)),
     text: [
       effect,
@@ -91,8 +92,8 @@ function timeBetween(from: Point, to: Point): Message {
 }
 
 /** One entry for the findings of several producers. */
-function describeTogether(findings: readonly Finding[], model: Model): OwnFields {
-  const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => model.clients.of(id, host));
+function describeTogether(findings: readonly Finding[], model: Model): PartialFinding {
+  const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => model.clients.ensure(id, host));
   const services = byService(model, clients, (client) => client);
   const soleService = services.length === 1 ? services[0] : undefined;
 
@@ -115,7 +116,7 @@ function hasCleared({ from, peak, end, latest }: Rise): boolean {
 }
 
 /** Detects that records are older and older when they are sent. Only growth counts, because clocks differ. */
-function backlogOf(sender: Sender): Backlog | null {
+function backlogOf(sender: ProducingConnection): Backlog | null {
   const { request, age } = sender;
   // Kafka Streams gives its output the timestamps of its input, so their age is not the time in the producer's queue.
   if (isStreamsClient(request.client)) return null;
@@ -129,19 +130,19 @@ function backlogOf(sender: Sender): Backlog | null {
   return { ...rise, request, growthMillis: heightOf(rise), onset };
 }
 
-function showsQueue(sender: Sender, rise: Rise): boolean {
+function showsQueue(sender: ProducingConnection, rise: Rise): boolean {
   const isPlausible = heightOf(rise) >= MIN_GROWTH_MILLIS && Math.abs(rise.from.value) <= MAX_QUEUED_MILLIS;
   if (!isPlausible) return false;
 
   const samplingError = sender.age.error(rise.from.time, rise.peak.time);
-  return exceedsError(rise, samplingError) && waitedForBroker(sender, rise);
+  return exceedsInterpolationError(rise, samplingError) && waitedForBroker(sender, rise);
 }
 
 /**
  * Whether the producer waited for the broker for at least half as long as the rise took. One that hardly waits has no queue; the age of its
  * records grows because it copies timestamps from its input.
  */
-function waitedForBroker(sender: Sender, rise: Rise): boolean {
+function waitedForBroker(sender: ProducingConnection, rise: Rise): boolean {
   const { from, peak } = rise;
   // The records of the rise may have been in the queue for this long before or after it.
   const marginSeconds = heightOf(rise) / 1000;
@@ -150,7 +151,7 @@ function waitedForBroker(sender: Sender, rise: Rise): boolean {
 }
 
 /** How long the producer had waited for the broker in total, up to a time in seconds. */
-function totalWaitMillisAt({ waited, waitedMillis, lastRequest }: Sender, time: number): number {
+function totalWaitMillisAt({ waited, waitedMillis, lastRequest }: ProducingConnection, time: number): number {
   if (time >= secondsAt(lastRequest?.answeredAt)) return waitedMillis;
   return waited?.at(time) ?? 0;
 }

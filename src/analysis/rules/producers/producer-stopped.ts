@@ -4,9 +4,9 @@ import { REQUEST_TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { message } from '../../../wording/message.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { type Flow, flowsOf, type Topic } from '../../entities/topics.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
-import { hasDropped } from '../../inference/blind-spots.ts';
-import { wouldShow } from '../../inference/coverage.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
+import { hasDroppedAtLimit } from '../../inference/blind-spots.ts';
+import { wouldShowTraffic } from '../../inference/coverage.ts';
 import { usualSilenceSeconds } from '../../inference/rare-pauses.ts';
 import { isFatalToProducer } from '../../inference/requests/error-verdicts.ts';
 import { reportedErrors } from '../../inference/requests/triage.ts';
@@ -52,7 +52,7 @@ function* producerStops(model: Model): Generator<ProducerStop> {
   const failures = reportedErrors(model)
     .map(({ failure }) => failure)
     .filter((failure) => isFatalToProducer(model, failure));
-  if (failures.length === 0 || hasDropped(model, 'writes')) return;
+  if (failures.length === 0 || hasDroppedAtLimit(model, 'writes')) return;
 
   // A flow is the traffic of one client to one topic, and has its latest request.
   const hosts = new Set(failures.map(({ request }) => request.client.host));
@@ -84,7 +84,7 @@ function stopOf(model: Model, failure: Failure, flow: Flow): ProducerStop | null
 
   const silentMillis = elapsed(failure.last, model.capture.end);
   const isUnusuallyLong = silentMillis >= Math.max(REQUEST_TIMEOUT_MILLIS, FACTOR * pauses.usualMillis);
-  if (!isUnusuallyLong || !wouldShow(model, { server: failure.lastRequest.server }, failure.last, null)) return null;
+  if (!isUnusuallyLong || !wouldShowTraffic(model, { server: failure.lastRequest.server }, failure.last, null)) return null;
 
   return { failure, topic: flow.topic, silentMillis, longestPauseMillis: pauses.longestMillis };
 }
@@ -111,7 +111,7 @@ function describe(model: Model, stops: NonEmpty<ProducerStop>): Finding {
   const topics = unique(stops, (stop) => stop.topic);
 
   const effect = message`${say.clients(clients)} did not resume writing to ${say.topics(topics)}`;
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: message`${say.client(failure.lastRequest.client)} stopped producing after ${say.error(failure.code)}`,
     text: [
       message`${effect} after ${say.error(failure.code)}`,

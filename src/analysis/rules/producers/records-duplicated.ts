@@ -3,7 +3,7 @@ import { elapsed } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { duplicatesOf } from '../../entities/producers.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { clientSetting, lacksSetting } from '../../findings/wording/client-settings.ts';
 import { networkCauses } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
@@ -44,7 +44,7 @@ function describe(model: Model, duplicates: NonEmpty<Duplicate>): Finding {
   const howOften = extraCopies > distinctRecords ? 'more than once' : 'twice';
   const effect = message`${say.clients(clients)} ${wrote} ${say.pluralize(distinctRecords, 'record')} ${howOften} to ${say.topics(topics)}`;
 
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: message`${topicNames} ${isProven ? 'received' : 'may have received'} ${say.pluralize(extraCopies, 'duplicate record')}`,
     text: [
       effect,

@@ -1,7 +1,7 @@
 import { groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { skewedRecordsOf } from '../../entities/producers.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { ageWhenSentMillis, isSkewed } from '../../model/producers.ts';
 import * as say from '../../wording/say.ts';
 
@@ -55,7 +55,7 @@ function describe(writes: NonEmpty<SkewedWrites>): Finding {
   if (unit === null) {
     const skew = say.duration(Math.abs(ageWhenSentMillis(example.request, example.timestamp)));
     const relation = isInFuture(example) ? 'after' : 'before';
-    return findingFrom(requests, {
+    return findingFromRequests(requests, {
       ...commonFields,
       title: message`${titleStart} ${skew} in the ${isInFuture(example) ? 'future' : 'past'}`,
       text: [message`${wrote} with skewed timestamps, the first of them ${skew} ${relation} the capture's clock`],
@@ -67,7 +67,7 @@ function describe(writes: NonEmpty<SkewedWrites>): Finding {
   // Only timestamps in seconds count as loss, since Kafka Streams deletes old events from its repartition topics on purpose.
   const isLost = unit === 'seconds' && writes.some(({ isDeleted }) => isDeleted);
   const wrongDate = isInFuture(example) ? 'far in the future' : 'in 1970';
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     ...commonFields,
     title: message`${titleStart} ${wrongDate}`,
     text: [

@@ -3,7 +3,7 @@ import { elapsed, type Span, spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { topicsWrittenBy } from '../../entities/producers.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { type Finding, type Rule, type Sentences, sentBy } from '../../findings/rule.ts';
+import { type Finding, type Rule, type Sentences, senderFields } from '../../findings/rule.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { type Timeouts, timeoutsOf } from '../../inference/producers/timeouts.ts';
 import type { Model } from '../../model/model.ts';
@@ -48,7 +48,7 @@ function describe(model: Model, timeouts: Timeouts): Finding {
     about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [], configKeys: ['transaction.timeout.ms'] },
     count,
     ...spanOf(transactions.map(spanOfTransaction)),
-    ...(request.client === client && sentBy(request)),
+    ...(request.client === client && senderFields(request)),
     evidence: { view: 'trace', clients: [client] },
     // Without an error, the producer may just have been stopped.
     harm: refusals && { kind: records > 0 ? 'records-refused' : 'blocked', clients: 1, millis: timesOf(example).openMillis },
@@ -67,7 +67,7 @@ function timeoutOf({ timeoutMillis }: Transaction): Message {
 }
 
 /** For how long a transaction had been open, and for how long idle, when its timeout became visible. */
-function timesOf({ request, lastRequest, ended, refusals }: Transaction) {
+function timesOf({ request, lastRequest, endedAt: ended, refusals }: Transaction) {
   const noticedAt = refusals?.firstRequest.sentAt ?? ended;
   return { openMillis: elapsed(request.sentAt, noticedAt), idleMillis: elapsed(lastRequest.answeredAt, noticedAt) };
 }
@@ -97,6 +97,6 @@ function errorSentence({ refusals }: Transaction, isAbortSeen: boolean): Message
   return isAbortSeen ? message`that is why ${failure}` : failure;
 }
 
-function spanOfTransaction({ request, lastRequest, ended, refusals }: Transaction): Span {
+function spanOfTransaction({ request, lastRequest, endedAt: ended, refusals }: Transaction): Span {
   return { first: request.sentAt, last: refusals?.lastRequest.answeredAt ?? ended ?? lastRequest.answeredAt };
 }

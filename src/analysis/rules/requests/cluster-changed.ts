@@ -1,11 +1,11 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
-import type { Operation } from '../../entities/operations.ts';
-import { aboutResource, type Finding, type Rule } from '../../findings/rule.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
+import { type Finding, type Rule, resourceFields } from '../../findings/rule.ts';
 import { operationFindings } from '../../findings/wording/operations.ts';
 import {
-  alikeIncreases,
+  groupIncreasesByCounts,
   increaseMessage,
   increaseSourceSentences,
   newPartitionsSentence,
@@ -19,7 +19,7 @@ import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { changedConfigs, replacementFinding } from './shared/replacement-finding.ts';
 
-const REPORTED_BY_OTHER_RULES = new Set<Operation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);
+const REPORTED_BY_OTHER_RULES = new Set<AdminOperation['kind']>(['topic-created', 'topic-deleted', 'records-deleted', 'unclean-election']);
 
 export const clusterChanged: Rule = {
   code: 'cluster-changed',
@@ -36,10 +36,10 @@ export const clusterChanged: Rule = {
     for (const replacement of replacements(model))
       if (replacement.wasTemporary && changedConfigs(model, replacement).length > 0) yield replacementFinding(model, replacement);
 
-    const isReportedHere = (each: Operation) => !REPORTED_BY_OTHER_RULES.has(each.kind) && !blamedChanges(model).has(each);
+    const isReportedHere = (each: AdminOperation) => !REPORTED_BY_OTHER_RULES.has(each.kind) && !blamedChanges(model).has(each);
     yield* operationFindings(model, adminOperations(model).filter(isReportedHere));
 
-    for (const increases of alikeIncreases(unrequestedIncreases(model))) yield increaseFinding(model, increases);
+    for (const increases of groupIncreasesByCounts(unrequestedIncreases(model))) yield increaseFinding(model, increases);
   },
 };
 
@@ -59,7 +59,7 @@ function increaseFinding(model: Model, increases: NonEmpty<PartitionIncrease>): 
     action:
       'If the order of each key matters, check the records around that time: a key may continue in another partition. Partitions cannot be removed.',
     about: { topics },
-    ...aboutResource(topic),
+    ...resourceFields(topic),
     count: increases.length,
     first,
     last,

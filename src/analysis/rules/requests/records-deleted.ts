@@ -1,7 +1,7 @@
 import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
-import type { Operation } from '../../entities/operations.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { operationFindings } from '../../findings/wording/operations.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
@@ -43,7 +43,7 @@ const replacingDeletions = memoized((model) => new Set(replacements(model).map((
  * Whether this rule reports an operation. Other rules report a topic deletion that made requests fail, or after which the topic was created
  * again.
  */
-function losesRecords(model: Model, operation: Operation): boolean {
+function losesRecords(model: Model, operation: AdminOperation): boolean {
   if (operation.kind !== 'topic-deleted') return operation.kind === 'records-deleted' || operation.kind === 'unclean-election';
 
   const isReplaced = adjacentOperations(model).get(operation)?.next !== undefined || replacingDeletions(model).has(operation);
@@ -55,11 +55,11 @@ function losesRecords(model: Model, operation: Operation): boolean {
  * Whether the client may have created the deleted topic just before the capture: it was already connected, deleted the topic early in the
  * capture, and no other client was seen using it.
  */
-function mayBeTemporaryTopic(model: Model, operation: Operation): boolean {
+function mayBeTemporaryTopic(model: Model, operation: AdminOperation): boolean {
   const { request } = operation;
   if (operation.kind !== 'topic-deleted' || adjacentOperations(model).get(operation)?.previous !== undefined) return false;
 
   const isEarly = elapsed(model.capture.start, request.sentAt) < TEMPORARY_TOPIC_MILLIS;
-  const wasAlreadyConnected = connectionOf(model, request)?.attempts === 0;
+  const wasAlreadyConnected = connectionOf(model, request)?.synCount === 0;
   return isEarly && wasAlreadyConnected && earlierUsers(operation).every((client) => client === request.client);
 }

@@ -15,7 +15,7 @@ import {
   refusalOf,
 } from '../../findings/wording/acl-sentences.ts';
 import { successSentence } from '../../findings/wording/recoveries.ts';
-import { inSentences } from '../../findings/wording/sentences.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
 import { type MissingAcl, missingAcl } from '../../inference/requests/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../inference/requests/triage.ts';
 import type { Model } from '../../model/model.ts';
@@ -151,18 +151,18 @@ function furtherNeedSentence({ summary, neededAcls }: Diagnosis): Message | null
 
 function causeAndObservations(model: Model, diagnosis: Diagnosis): Slots {
   const explanation = explanationMessage(diagnosis);
-  const peers = inSentences(...peerSentences(model, diagnosis.summary));
+  const peers = joinSentences(...peerSentences(model, diagnosis.summary));
 
   // A captured ACL that almost matches is the better lead, so the hint about CREATE then moves to the details.
   const createHint = createHintOf(diagnosis);
   const hasBetterLead = Boolean(diagnosis.explanation?.acl);
-  const refusal = inSentences(refusalSentence(diagnosis), !hasBetterLead && createHint);
+  const refusal = joinSentences(refusalSentence(diagnosis), !hasBetterLead && createHint);
   if (!diagnosis.isDenied)
     return { cause: refusal, seen: [explanation, peers], more: [furtherNeedSentence(diagnosis), hasBetterLead && createHint] };
 
   // Only a DENY that certainly matches is a proven cause.
   if (diagnosis.refusal?.outcome === 'denied') return { cause: explanation, seen: [refusal, peers] };
-  return { seen: [inSentences(refusal, explanation), peers] };
+  return { seen: [joinSentences(refusal, explanation), peers] };
 }
 
 /** If a finding has several refusals, the explanation begins with the one that it is about. */
@@ -170,10 +170,10 @@ function explanationMessage({ refusal, explanation, neededAcls, principals }: Di
   if (refusal === null || explanation === null) return null;
 
   const isOneOfSeveral = neededAcls.length > 1 || principals.length > 1;
-  if (!isOneOfSeveral) return inSentences(...explanation.sentences);
+  if (!isOneOfSeveral) return joinSentences(...explanation.sentences);
 
   const [first, ...others] = explanation.sentences.filter(Boolean);
-  return first ? inSentences(message`for ${aclMessage(refusal.access)}, ${first}`, ...others) : null;
+  return first ? joinSentences(message`for ${aclMessage(refusal.access)}, ${first}`, ...others) : null;
 }
 
 function createHintOf({ summary, neededAcls }: Diagnosis): Message | null {
@@ -214,7 +214,7 @@ function grantAdvice(model: Model, { failures, clients, resources, hasRecovered 
   const access = aclNames.length > 0 ? say.list(aclNames, MAX_ADVISED_ACLS) : 'the missing ACL';
   const implication = impliedAclSentence(model, failures);
   if (principals.includes(ANONYMOUS))
-    return inSentences(
+    return joinSentences(
       message`if ${who} should have this access, configure a login as a user with ${access}`,
       implication,
       message`an ACL for User:ANONYMOUS would admit everybody who can connect without a login`,
@@ -224,7 +224,7 @@ function grantAdvice(model: Model, { failures, clients, resources, hasRecovered 
   const usesIam = clients.some((client) => model.profiles.of(client)?.settings.get('sasl.mechanism')?.includes('AWS_MSK_IAM'));
   // An ACL for another operation may imply DESCRIBE, but in an IAM policy no action includes another.
   if (usesIam) return message`${grant} in the IAM policy${implication ? ', together with DESCRIBE' : ''}`;
-  return inSentences(message`${grant} with kafka-acls --add`, implication);
+  return joinSentences(message`${grant} with kafka-acls --add`, implication);
 }
 
 function principalsMessage(names: readonly string[]): Message {

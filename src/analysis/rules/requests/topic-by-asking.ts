@@ -9,7 +9,7 @@ import { message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { type Finding, findingFrom, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { millisCapturedBefore } from '../../inference/coverage.ts';
 import { creations } from '../../inference/requests/operations.ts';
 import { type Replacement, replacementAt } from '../../inference/requests/replacements.ts';
@@ -103,7 +103,7 @@ function historyOf(model: Model, { request, topic, first, last }: Failure): Topi
   if (wasUsedJustBefore) return 'unknown';
 
   // The client may have used the topic just before the capture began.
-  const wasAlreadyConnected = connectionOf(model, request)?.attempts === 0;
+  const wasAlreadyConnected = connectionOf(model, request)?.synCount === 0;
   return wasAlreadyConnected && millisCapturedBefore(model, request.server, first) < EARLY_MILLIS ? 'unknown' : 'new';
 }
 
@@ -128,7 +128,7 @@ function describe(model: Model, appearances: NonEmpty<AppearedTopic>): Finding {
   const isOne = topics.length === 1;
   const missingTopics = isOne ? message`missing ${say.topic(topic)}` : message`${say.number(topics.length)} missing topics`;
   const them = isOne ? 'it' : 'them';
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: message`Metadata was requested for ${missingTopics}, which then appeared`,
     text: [
       message`${say.actor(request)} asked for the metadata of ${say.topics(topics)}, which did not exist`,

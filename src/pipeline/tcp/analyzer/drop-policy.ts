@@ -107,7 +107,7 @@ export class DropPolicy {
     if (series === undefined) return;
     this.#series.delete(analysis);
     series.dropped++;
-    series.droppedAttempts += facts.attempts;
+    series.droppedAttempts += facts.synCount;
     series.longestMillis = Math.max(series.longestMillis, nanosBetween(facts.first, facts.ended ?? facts.last) / 1e6);
     if (--series.kept === 0 && this.#current.get(series.key) === series) this.#current.delete(series.key);
   }

@@ -2,8 +2,8 @@ import { countWhile, maxOf, type NonEmpty, unique } from '../../../../base/colle
 import { isAfter, type Span, spanOf } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
-import { type Delayed, type Wait, withQueued } from '../../../inference/brokers/waits.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
+import { type DelayedResponse, type ResponseWait, withQueued } from '../../../inference/brokers/waits.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { describeWaits } from './wait-finding.ts';
@@ -14,15 +14,19 @@ const MIN_QUEUED_MILLIS = 1000;
 /** The responses that one finding counts. All of them were late for their clients. */
 export interface CountedResponses {
   /** Those that were slow themselves. */
-  readonly slow: NonEmpty<Wait>;
+  readonly slow: NonEmpty<ResponseWait>;
   /** The slow ones, and those that queued behind them on their connections. */
-  readonly slowAndQueued: readonly Delayed[];
+  readonly slowAndQueued: readonly DelayedResponse[];
   /** Other late responses of the same servers in the same period. */
-  readonly simultaneous: readonly Delayed[];
+  readonly simultaneous: readonly DelayedResponse[];
 }
 
 /** `candidatesAt` returns the late responses of a server that belong to no finding, in the order of their requests. */
-export function countResponses(model: Model, slow: NonEmpty<Wait>, candidatesAt: (server: Server) => readonly Delayed[]): CountedResponses {
+export function collectResponses(
+  model: Model,
+  slow: NonEmpty<ResponseWait>,
+  candidatesAt: (server: Server) => readonly DelayedResponse[],
+): CountedResponses {
   const slowAndQueued = withQueued(model, slow);
   const period = spanOf(slowAndQueued.map(({ request }) => request.sentAt));
   const candidates = unique(slow, ({ request }) => request.server).flatMap((server) => sentWithin(period, candidatesAt(server)));
@@ -32,7 +36,7 @@ export function countResponses(model: Model, slow: NonEmpty<Wait>, candidatesAt:
   return { slow, slowAndQueued, simultaneous: candidates.filter(({ delayMillis }) => delayMillis <= longestMillis) };
 }
 
-function sentWithin({ first, last }: Span, responses: readonly Delayed[]): Delayed[] {
+function sentWithin({ first, last }: Span, responses: readonly DelayedResponse[]): DelayedResponse[] {
   const start = countWhile(responses, ({ request }) => isAfter(first, request.sentAt));
   const end = countWhile(responses, ({ request }) => !isAfter(request.sentAt, last));
   return responses.slice(start, end);
@@ -62,7 +66,7 @@ export function breakdownOf({ slow, slowAndQueued, simultaneous }: CountedRespon
 
   const otherCount = simultaneous.length;
   const areAllSlow = queuedCount + otherCount === 0;
-  return inSentences(
+  return joinSentences(
     queuedCount > 0 ? message`${wereSlow}, and ${moreQueued}` : wereSlow,
     otherCount > 0 && message`${say.pluralize(otherCount, 'other response')} ${say.be(otherCount, 'past')} late in the same period`,
     areAllSlow && includesQueueTime(slow) && message`the delay includes a wait behind earlier requests`,
@@ -70,6 +74,6 @@ export function breakdownOf({ slow, slowAndQueued, simultaneous }: CountedRespon
 }
 
 /** `delayMillis` is a client's whole delay, and `millis` only the server's part of it. */
-function includesQueueTime(waits: readonly Wait[]): boolean {
+function includesQueueTime(waits: readonly ResponseWait[]): boolean {
   return maxOf(waits, ({ delayMillis }) => delayMillis) >= maxOf(waits, ({ millis }) => millis) + MIN_QUEUED_MILLIS;
 }

@@ -9,7 +9,7 @@ import { coordinatedName, missingCoordinatorSentence } from '../../../findings/w
 import { missingCoordinator } from '../../../inference/brokers/coordinators.ts';
 import { lastSeenOffline, type OfflinePeriod } from '../../../inference/brokers/leader-moves.ts';
 import { type Model, memoized } from '../../../model/model.ts';
-import type { PartitionState } from '../../../model/topics.ts';
+import type { ReplicationState } from '../../../model/partition-states.ts';
 import * as say from '../../../wording/say.ts';
 
 /** Clients that need an offline partition ask for its leader far more often than this. After a longer time, its state is unknown. */
@@ -22,7 +22,7 @@ export function describeOffline(
   model: Model,
   periods: readonly OfflinePeriod[],
   brokers: readonly Broker[],
-  states: readonly PartitionState[],
+  states: readonly ReplicationState[],
 ): Slots & Pick<Finding, 'about' | 'harm' | 'action' | 'subjects'> {
   const partitions = unique(periods, ({ partition }) => partition);
   const millis = maxOf(periods, ({ first, back }) => elapsed(first, back ?? model.capture.end));
@@ -70,7 +70,7 @@ function errorsDuring(model: Model, { partition, first, back }: OfflinePeriod): 
   return errors.filter((error) => !isAfter(first, error.last) && (back === undefined || isAfter(back, error.first)));
 }
 
-function offlineAdvice(brokers: readonly Broker[], states: readonly PartitionState[], isOver: boolean): Message {
+function offlineAdvice(brokers: readonly Broker[], states: readonly ReplicationState[], isOver: boolean): Message {
   const advice = isOver ? message`read the log of ${say.brokers(brokers)} at that time` : message`bring back ${say.brokers(brokers)}`;
   if (states.every(({ replicas }) => replicas.length === 1))
     return message`${advice}. Then add replicas with kafka-reassign-partitions, so that another broker can take over next time`;
@@ -86,7 +86,7 @@ const missingCoordinators = memoized((model) =>
 );
 
 /** Adds the groups and transactional ids that had no coordinator in these states. Their errors become symptoms. */
-export function withCoordinators(model: Model, finding: Finding, states: readonly PartitionState[], tense: say.Tense): Finding {
+export function withCoordinators(model: Model, finding: Finding, states: readonly ReplicationState[], tense: say.Tense): Finding {
   const coordinators = states.flatMap((state) => missingCoordinators(model).get(state) ?? []);
   const [first, ...others] = groupByFields(coordinators, coordinatedName).map(([coordinator]) => coordinator);
   if (first === undefined) return finding;

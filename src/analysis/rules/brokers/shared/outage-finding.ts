@@ -11,7 +11,7 @@ import { successorOf } from '../../../inference/brokers/controllers.ts';
 import { brokerOf, type Outage } from '../../../inference/brokers/outage.ts';
 import { ISR_MILLIS } from '../../../inference/brokers/outage-delays.ts';
 import { cutOffOnlyOneFetch, mayHost, newAddressOf, waitsByCause } from '../../../inference/brokers/outages.ts';
-import { type Wait, withQueued } from '../../../inference/brokers/waits.ts';
+import { type ResponseWait, withQueued } from '../../../inference/brokers/waits.ts';
 import { capturedUntil } from '../../../inference/coverage.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';
@@ -41,7 +41,7 @@ export function describeOutage(model: Model, outage: Outage) {
     newAddressSentence: newAddressSentence(model, outage),
     clientCount: countClients([...waits.map(({ request }) => request), ...cutOffRequests]),
     /** How long the outage lasted within the capture. */
-    millis: elapsed(first, back ?? capturedUntil(model, outage.seenAt)),
+    millis: elapsed(first, back ?? capturedUntil(model, outage.observedServer)),
     /** Null unless clients had to wait for so long that they may have timed out. */
     delayHarm,
     fields: {
@@ -57,7 +57,7 @@ export function describeOutage(model: Model, outage: Outage) {
   };
 }
 
-function harmOfWaits(model: Model, outage: Outage, waits: readonly Wait[]) {
+function harmOfWaits(model: Model, outage: Outage, waits: readonly ResponseWait[]) {
   const reportedWaits = preferProduce(waits);
   const longWaits = reportedWaits.filter(isLong);
   if (!isNonEmpty(longWaits) || cutOffOnlyOneFetch(model, outage)) return null;
@@ -66,12 +66,12 @@ function harmOfWaits(model: Model, outage: Outage, waits: readonly Wait[]) {
 }
 
 /** If Produce requests had to wait, a finding names only those. */
-function preferProduce(waits: readonly Wait[]): readonly Wait[] {
+function preferProduce(waits: readonly ResponseWait[]): readonly ResponseWait[] {
   const produceWaits = waits.filter(({ request }) => request.apiKey === PRODUCE);
   return produceWaits.length > 0 ? produceWaits : waits;
 }
 
-function isLong({ millis }: Wait): boolean {
+function isLong({ millis }: ResponseWait): boolean {
   return millis >= SILENCE_MILLIS;
 }
 
@@ -89,7 +89,7 @@ function newAddressSentence(model: Model, outage: Outage): Message | null {
 }
 
 /** A request that the outage cut off or delayed. A controlled shutdown needs none, since its first packet shows it. */
-function provingPacket(outage: Outage, waits: readonly Wait[]): PacketPosition | null {
+function provingPacket(outage: Outage, waits: readonly ResponseWait[]): PacketPosition | null {
   if (outage.kind === 'shutdown') return null;
 
   const lastCutOffAt = lastRequestAt(outage.stops.flatMap((stop) => stop.cutOff));

@@ -3,19 +3,19 @@ import { maxOf, sumOf } from '../../../../base/collections.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import type { Finding, OwnFields } from '../../../findings/rule.ts';
-import { refusingPeriodsIn, withMinIsrAdvice } from '../../../findings/wording/min-isr-advice.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import type { Finding, PartialFinding } from '../../../findings/rule.ts';
+import { underMinIsrPeriodsIn, withMinIsrAdvice } from '../../../findings/wording/min-isr-advice.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { brokerOf, type Outage } from '../../../inference/brokers/outage.ts';
 import { outages } from '../../../inference/brokers/outages.ts';
 import { longestWaitDuring } from '../../../inference/brokers/rolling-restarts.ts';
 import { isSeenAgain, recordsLostIn } from '../../../inference/brokers/stop-impact.ts';
-import type { Delayed } from '../../../inference/brokers/waits.ts';
+import type { DelayedResponse } from '../../../inference/brokers/waits.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
 /** One entry for the stops of a rolling restart. A filter may have left out some of them. */
-export function describeRollingRestart(findings: NonEmpty<Finding>, model: Model): OwnFields {
+export function describeRollingRestart(findings: NonEmpty<Finding>, model: Model): PartialFinding {
   const [worstFinding] = findings;
   const subjects = new Set(findings.flatMap((finding) => finding.subjects ?? []));
   const stops = outages(model).filter((outage) => subjects.has(outage));
@@ -27,14 +27,14 @@ export function describeRollingRestart(findings: NonEmpty<Finding>, model: Model
     stopsWithoutReturn.length > 0
       ? message`check that ${brokerNames(model, stopsWithoutReturn)} has come back`
       : message`if the restart was not planned, find out who or what started it`;
-  const periodsBelowMinIsr = stops.flatMap((outage) => refusingPeriodsIn(model, outage));
+  const periodsBelowMinIsr = stops.flatMap((outage) => underMinIsrPeriodsIn(model, outage));
 
   return {
     title: longestWait ? message`${restart}, during which clients waited up to ${say.duration(longestWait.delayMillis)}` : restart,
     probableCause: null,
     seen: observationsOf(model, stops),
     impact: impactOf(model, stops, longestWait),
-    outcome: inSentences(
+    outcome: joinSentences(
       downtimeSentence(model, stops),
       stopsWithoutReturn.length > 0 && message`the capture does not show ${brokerNames(model, stopsWithoutReturn)} coming back`,
     ),
@@ -58,9 +58,9 @@ function observationsOf(model: Model, stops: readonly Outage[]) {
   ] as const;
 }
 
-function impactOf(model: Model, stops: readonly Outage[], wait: Delayed | null) {
+function impactOf(model: Model, stops: readonly Outage[], wait: DelayedResponse | null) {
   const lostRecords = sumOf(stops, (outage) => recordsLostIn(model, outage));
-  return inSentences(
+  return joinSentences(
     wait && message`the longest wait was that of ${say.client(wait.request.client)} for a response to ${say.api(wait.request.apiKey)}`,
     lostRecords > 0 && message`the cluster lost ${say.pluralize(lostRecords, 'record')} that these brokers had acknowledged`,
   );
@@ -72,7 +72,7 @@ function downtimeSentence(model: Model, stops: readonly Outage[]): Message {
   return message`${brokerNames(model, endedStops)} ${endedStops.length > 1 ? 'each ' : ''}came back within ${downtime} of stopping`;
 }
 
-export function withTimeoutAdvice(advice: Message, wait: Delayed | null): Message {
+export function withTimeoutAdvice(advice: Message, wait: DelayedResponse | null): Message {
   if (wait === null || wait.delayMillis < TIMEOUT_MILLIS) return advice;
   return message`${advice}. Before the next restart, check that the timeouts of the clients allow a wait of ${say.duration(wait.delayMillis)}`;
 }

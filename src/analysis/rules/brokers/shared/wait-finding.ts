@@ -4,11 +4,11 @@ import { isAfter, spanOf } from '../../../../request/instants.ts';
 import { Server } from '../../../../request/server.ts';
 import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import { type Subject, sentBy } from '../../../findings/rule.ts';
+import { type LinkSubject, senderFields } from '../../../findings/rule.ts';
 import { cutOffOnlyOneFetch, outageAt, waitsByCause } from '../../../inference/brokers/outages.ts';
 import { hasFollowers } from '../../../inference/brokers/replica-counts.ts';
 import { shutdownBehind } from '../../../inference/brokers/slow-episodes.ts';
-import { type Delayed, type Wait, waitsByFault } from '../../../inference/brokers/waits.ts';
+import { type DelayedResponse, type ResponseWait, waitsByFault } from '../../../inference/brokers/waits.ts';
 import { lacksTcpEvidence } from '../../../inference/coverage.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
@@ -34,7 +34,7 @@ const controllerApis = apiKeysOf(
  * Returns the phrases for a group of waits, and the fields of their finding. `counted` has all responses that the finding counts, which may
  * include those that queued behind the waits.
  */
-export function describeWaits(model: Model, waits: NonEmpty<Wait>, counted: readonly Delayed[] = waits) {
+export function describeWaits(model: Model, waits: NonEmpty<ResponseWait>, counted: readonly DelayedResponse[] = waits) {
   const about = partiesOf(waits);
   const words = wordsFor(model, waits, counted);
   const millis = maxOf(waits, (wait) => wait.millis);
@@ -42,7 +42,7 @@ export function describeWaits(model: Model, waits: NonEmpty<Wait>, counted: read
   const fields = {
     count: waits.length,
     ...spanOf(waits.map(({ request }) => request.sentAt)),
-    ...sentBy(waits[0].request),
+    ...senderFields(waits[0].request),
     about,
     evidence: evidenceOf(waits, counted),
     harm: millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: about.clients.length, millis, effect: words.effect } as const) : null,
@@ -50,7 +50,7 @@ export function describeWaits(model: Model, waits: NonEmpty<Wait>, counted: read
   return { words, fields };
 }
 
-function partiesOf(waits: readonly Wait[]) {
+function partiesOf(waits: readonly ResponseWait[]) {
   return {
     brokers: unique(waits, ({ broker }) => broker),
     servers: unique(waits, ({ request }) => request.server),
@@ -58,7 +58,7 @@ function partiesOf(waits: readonly Wait[]) {
   };
 }
 
-function wordsFor(model: Model, waits: NonEmpty<Wait>, counted: readonly Delayed[]) {
+function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, counted: readonly DelayedResponse[]) {
   const { brokers, servers, clients } = partiesOf(waits);
   const clientIdCount = unique(clients, ({ id }) => id).length;
   const senders = clientIdCount > CLIENTS_WITH_HOSTS ? say.clientIds(clients) : say.clients(clients);
@@ -85,7 +85,7 @@ function wordsFor(model: Model, waits: NonEmpty<Wait>, counted: readonly Delayed
   };
 }
 
-function evidenceOf(waits: NonEmpty<Wait>, counted: readonly Delayed[]) {
+function evidenceOf(waits: NonEmpty<ResponseWait>, counted: readonly DelayedResponse[]) {
   const [{ outcome }] = waits;
   const { servers, clients } = partiesOf(waits);
   const server = servers.length === 1 ? servers[0] : undefined;
@@ -97,7 +97,7 @@ function evidenceOf(waits: NonEmpty<Wait>, counted: readonly Delayed[]) {
 }
 
 /** Where to look if no outage or network fault explains the waits: at whatever all their requests depend on. */
-export function waitAdvice(model: Model, waits: NonEmpty<Wait>): Message {
+export function waitAdvice(model: Model, waits: NonEmpty<ResponseWait>): Message {
   const brokers = say.brokers(waits.map(({ broker }) => broker));
 
   const allNeedController = waits.every(({ request, broker }) => controllerApis.has(request.apiKey) && !broker.isController);
@@ -131,7 +131,7 @@ export function* unansweredWaits(model: Model, outcome: 'overdue' | 'given-up') 
  * The fields that link waits without a known cause to other findings. Unless the shutdown of another broker explains them, any finding
  * about their server may, if it began before they ended.
  */
-function linksAtServer(model: Model, waits: NonEmpty<Wait>, allWaitsAtServer: readonly Wait[]) {
+function linksAtServer(model: Model, waits: NonEmpty<ResponseWait>, allWaitsAtServer: readonly ResponseWait[]) {
   const shutdown = shutdownBehind(model, waits, allWaitsAtServer);
   if (shutdown !== null) return { explainedBy: [shutdown] };
 
@@ -140,7 +140,7 @@ function linksAtServer(model: Model, waits: NonEmpty<Wait>, allWaitsAtServer: re
 }
 
 /** The server as a subject would link the wait to its recent outage. That is wrong for a request that was sent after the broker was back. */
-function subjectsOf(model: Model, { request: { server, sentAt }, broker }: Wait): Subject[] {
+function subjectsOf(model: Model, { request: { server, sentAt }, broker }: ResponseWait): LinkSubject[] {
   const recentOutage = outageAt(model, server, sentAt, ({ servers }) => servers.includes(server), RECOVERY_MILLIS);
   return recentOutage?.back && isAfter(sentAt, recentOutage.back) ? [broker] : [server, broker];
 }

@@ -6,10 +6,10 @@ import { isDefaultConfig } from '../../../../protocol/schema/config-verdicts.ts'
 import { BROKER } from '../../../../protocol/schema/enums.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
-import { requestsLike } from '../../../findings/evidence.ts';
+import { evidenceOfRequests } from '../../../findings/evidence.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import { resourcesInShort, resourcesMessage } from '../../../findings/wording/config-changes.ts';
-import { sourcedMessage } from '../../../findings/wording/config-values.ts';
+import { valueWithSourceMessage } from '../../../findings/wording/config-values.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { writeFinding } from './change-finding.ts';
@@ -91,9 +91,9 @@ function describe(model: Model, mismatches: NonEmpty<Mismatch>, { key, name, uni
     text: [
       message`${say.actor(write)} created ${resourcesMessage(writes)} without a ${literal(name)}, and got ${amount}`,
       message`for such a request, the controller uses its own ${keyName}`,
-      message`for ${resourcesMessage([broker])}, ${keyName} was ${sourcedMessage(broker.resource, key, broker.state)}, which counts only for automatically created topics`,
+      message`for ${resourcesMessage([broker])}, ${keyName} was ${valueWithSourceMessage(broker.resource, key, broker.state)}, which counts only for automatically created topics`,
     ],
     action: message`name the ${literal(name)} when you create topics, or set ${keyName} on the controllers and restart them one at a time. Existing topics keep what they have`,
-    evidence: requestsLike(write),
+    evidence: evidenceOfRequests(write),
   };
 }

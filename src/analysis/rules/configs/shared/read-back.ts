@@ -5,7 +5,7 @@ import { isAfter } from '../../../../request/instants.ts';
 import { partitionChanges } from '../../../entities/replicas.ts';
 import { topicOfConfig } from '../../../entities/resources.ts';
 import { type Model, memoized } from '../../../model/model.ts';
-import type { PartitionState } from '../../../model/topics.ts';
+import type { ReplicationState } from '../../../model/partition-states.ts';
 
 /** The changes of each topic's partitions that added or removed replicas. */
 const resizes = memoized((model) =>
@@ -25,7 +25,7 @@ export function replicasAfter(change: ConfigChange, model: Model): { readonly be
 
   const topic = topicOfConfig(model, change);
   const after = Number(to.value);
-  const confirmsChange = ({ since, replicas }: PartitionState) => isAfter(since, at) && replicas.length === after;
+  const confirmsChange = ({ since, replicas }: ReplicationState) => isAfter(since, at) && replicas.length === after;
 
   const topicResizes = resizes(model).get(topic);
   const resize = topicResizes?.find((each) => confirmsChange(each.to));

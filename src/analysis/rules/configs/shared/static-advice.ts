@@ -3,7 +3,7 @@ import { inMillis } from '../../../../configs/synonyms.ts';
 import { isShortValue, valueMessage } from '../../../../configs/wording.ts';
 import { canonical } from '../../../../protocol/schema/config-verdicts.ts';
 import { type Message, message, typed } from '../../../../wording/message.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { brokerKeyOf, type StaticChange } from '../../../inference/configs/static-changes.ts';
 import * as say from '../../../wording/say.ts';
 
@@ -19,7 +19,7 @@ export function staticUndoMessage({ changes: [change], brokers }: StaticChange):
  */
 export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange): Message {
   const command = message`kafka-configs --bootstrap-server BROKER --alter --entity-type brokers --entity-default --add-config ${oldSetting(change)}`;
-  return inSentences(
+  return joinSentences(
     message`if this was a mistake, override it at once, since deleted records cannot be restored (${command})`,
     message`that applies to all brokers, so first check that none must keep records for longer`,
     message`then correct the properties file of ${say.brokers(brokers)}, and restart one broker at a time`,

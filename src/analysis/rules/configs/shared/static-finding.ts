@@ -4,7 +4,7 @@ import { literal, type Message, message } from '../../../../wording/message.ts';
 import { entitiesOfConfigs } from '../../../entities/resources.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import { keysMessage, resourcesMessage } from '../../../findings/wording/config-changes.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { StaticChange } from '../../../inference/configs/static-changes.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
@@ -38,12 +38,12 @@ export function staticFinding(model: Model, staticChanges: readonly StaticChange
     ...advice,
     title: titleOf(say.brokers(brokers)),
     seen: [
-      inSentences(
+      joinSentences(
         message`${say.brokers(brokers)} changed ${say.list(details)}`,
         furtherChanges.length > 0 && message`the values of ${keysMessage(furtherChanges)} changed too`,
         literal('on Apache Kafka, a static value changes only when the broker restarts, with another properties file or release'),
       ),
-      inSentences(
+      joinSentences(
         inheritedChanges.length > 0 && message`this changed the value of ${resourcesMessage(inheritedChanges)}`,
         doBrokersDiffer && literal('another broker reported a different value afterwards'),
       ),

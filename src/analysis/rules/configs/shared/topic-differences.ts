@@ -9,9 +9,9 @@ import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { elapsed, isAfter } from '../../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
-import type { Operation } from '../../../entities/operations.ts';
+import type { AdminOperation } from '../../../entities/operations.ts';
 import { topicOfConfig } from '../../../entities/resources.ts';
-import { sourcedMessage } from '../../../findings/wording/config-values.ts';
+import { valueWithSourceMessage } from '../../../findings/wording/config-values.ts';
 import { adminOperations } from '../../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../../inference/requests/partition-increases.ts';
 import { type Model, memoized } from '../../../model/model.ts';
@@ -50,7 +50,7 @@ function configDifference(write: ConfigWrite, { key, value: requested }: ConfigE
 
   const isCorrected = lastChange !== undefined && isAfter(lastChange.at, answeredAt) && isSameValue(lastChange.to.value, requested);
   const isSeenOnlyLater = !laterDescription && !lastChange && isFirstDescribedLate(write, model);
-  const actualValue = sourcedMessage(resource, key, actual, remarkOn({ isCorrected, isSeenOnlyLater }));
+  const actualValue = valueWithSourceMessage(resource, key, actual, remarkOn({ isCorrected, isSeenOnlyLater }));
   const when = laterDescription ? message`in a description ${say.duration(elapsed(answeredAt, laterDescription.first))} later, ` : [];
 
   return {
@@ -130,7 +130,7 @@ function existingLayout(write: ConfigWrite, model: Model) {
   return { partitions: topic.partitionCount, replicas: topic.stateOf(0)?.replicas.length };
 }
 
-const LAYOUT_OPERATIONS = new Set<Operation['kind']>(['partitions-added', 'reassigned', 'topic-deleted']);
+const LAYOUT_OPERATIONS = new Set<AdminOperation['kind']>(['partitions-added', 'reassigned', 'topic-deleted']);
 
 const topicsWithChangedLayout = memoized((model) => {
   const topics = new Set(unrequestedIncreases(model).map(({ topic }) => topic));

@@ -1,7 +1,7 @@
 import type { CertificateFacts, TlsAlert } from '../../../../pipeline/tls/tls-facts.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { otherSide } from '../../../entities/connections.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { hasExpired, nameCoverage } from '../../../inference/connections/certificates.ts';
 import type { AlertedHandshakes } from '../../../inference/connections/tls-alerts.ts';
 import type { Model } from '../../../model/model.ts';
@@ -66,7 +66,7 @@ function diagnoseNames(model: Model, handshakes: AlertedHandshakes, certificate:
     case 'unknown':
       return {
         certificateSentence,
-        action: inSentences(
+        action: joinSentences(
           message`check that the host in the client's bootstrap servers and in advertised.listeners is among the certificate's subject alternative names`,
           trustAdvice('server'),
         ),

@@ -1,8 +1,8 @@
 import { groupBy, groupByFields, maxOf } from '../../../../base/collections.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
-import { connectionCount, hasDroppedPeers } from '../../../entities/connection-counts.ts';
-import { type Connection, connectionsOf, hasForeignPort, tcpConnections } from '../../../entities/connections.ts';
+import { connectionCount, wereSimilarConnectionsDropped } from '../../../entities/connection-counts.ts';
+import { type CapturedConnection, connectionsOf, hasSshOrHttpPort, tcpConnections } from '../../../entities/connections.ts';
 import { type Flow, flowsByClient } from '../../../entities/topics.ts';
 import { shortConnections } from '../../../inference/connections/short-connections.ts';
 import { wouldShowClosing } from '../../../inference/coverage.ts';
@@ -25,15 +25,15 @@ const PROBE_JITTER = 1.5;
 const OUTLIER_SHARE = 0.1;
 
 /** All connections of the clients that churn at a server, however those connections ended. */
-export function churningConnections(model: Model): Connection[] {
-  const openedConnections = tcpConnections(model).filter(({ attempts: synCount, serverBytes }) => synCount > 0 && serverBytes > 0);
+export function churningConnections(model: Model): CapturedConnection[] {
+  const openedConnections = tcpConnections(model).filter(({ synCount, serverBytes }) => synCount > 0 && serverBytes > 0);
   return groupByFields(openedConnections, ({ host, server }) => [host, server])
-    .filter(([{ server }]) => !hasForeignPort(server.address))
+    .filter(([{ server }]) => !hasSshOrHttpPort(server.address))
     .flatMap((connections) => churningAmong(model, connections));
 }
 
 /** `connections` are those of one host to one server. All whose client is unknown count as those of one client. */
-function churningAmong(model: Model, connections: readonly Connection[]): Connection[] {
+function churningAmong(model: Model, connections: readonly CapturedConnection[]): CapturedConnection[] {
   const barelyUsed = connections.filter((each) => isShortLived(model, each) || (isLeftOpen(model, each) && hasOneProduce(model, each)));
   const isHighRate = isFrequent(barelyUsed, MIN_CONNECTIONS, WINDOW_MILLIS);
   const churn = isHighRate ? barelyUsed : barelyUsed.filter((each) => isOfClientConnectingPerWrite(model, each));
@@ -44,9 +44,9 @@ function churningAmong(model: Model, connections: readonly Connection[]): Connec
 
 /** What some churning connections were used for, and how they ended. */
 export interface ChurnUsage {
-  readonly shortLived: readonly Connection[];
-  readonly leftOpen: readonly Connection[];
-  readonly withOneProduce: readonly Connection[];
+  readonly shortLived: readonly CapturedConnection[];
+  readonly leftOpen: readonly CapturedConnection[];
+  readonly withOneProduce: readonly CapturedConnection[];
   readonly isOneProduceCommon: boolean;
   /** The application seems to create a new producer for each write. */
   readonly hasProducerPerWrite: boolean;
@@ -54,9 +54,9 @@ export interface ChurnUsage {
   readonly leaksProducers: boolean;
 }
 
-export function usageOf(model: Model, connections: readonly Connection[]): ChurnUsage {
+export function usageOf(model: Model, connections: readonly CapturedConnection[]): ChurnUsage {
   // A third is enough, because a producer also connects to bootstrap and to get its producer id.
-  const isCommon = (subset: readonly Connection[]) => connectionCount(subset) >= connectionCount(connections) / 3;
+  const isCommon = (subset: readonly CapturedConnection[]) => connectionCount(subset) >= connectionCount(connections) / 3;
 
   const withOneProduce = connections.filter((each) => hasOneProduce(model, each));
   // A producer also reconnects when the server or the network ends its connection, which is not the application's doing.
@@ -72,7 +72,7 @@ export function usageOf(model: Model, connections: readonly Connection[]): Churn
   };
 }
 
-function isOfClientConnectingPerWrite(model: Model, connection: Connection): boolean {
+function isOfClientConnectingPerWrite(model: Model, connection: CapturedConnection): boolean {
   const client = clientOf(model, connection);
   return client !== null && clientsConnectingPerWrite(model).has(client);
 }
@@ -81,7 +81,7 @@ function isOfClientConnectingPerWrite(model: Model, connection: Connection): boo
 interface ReconnectingWriter {
   readonly client: Client;
   /** The first connection of each burst of such connections. */
-  readonly starts: readonly Connection[];
+  readonly starts: readonly CapturedConnection[];
 }
 
 /** If one instance of a service evidently connects for each write, then so do its other instances that reconnect at all. */
@@ -107,8 +107,8 @@ function reconnectingWriters(model: Model): ReconnectingWriter[] {
   return writers;
 }
 
-function firstOfEachBurst(connections: readonly Connection[]): Connection[] {
-  const starts: Connection[] = [];
+function firstOfEachBurst(connections: readonly CapturedConnection[]): CapturedConnection[] {
+  const starts: CapturedConnection[] = [];
   for (const connection of connections) {
     const burstStart = starts.at(-1);
     const isInSameBurst = burstStart !== undefined && elapsed(burstStart.first, connection.first) < SAME_START_MILLIS;
@@ -130,9 +130,9 @@ function connectsPerWrite(model: Model, { client, starts }: ReconnectingWriter, 
   return instanceCount > 1 && !isPeriodic(starts);
 }
 
-function isPeriodic(starts: readonly Connection[]): boolean {
+function isPeriodic(starts: readonly CapturedConnection[]): boolean {
   // At its memory limit, the analysis drops connections from the middle of a series. Then only the first intervals are real.
-  const gaplessStarts = starts.some(hasDroppedPeers) ? starts.slice(0, MIN_WRITES) : starts;
+  const gaplessStarts = starts.some(wereSimilarConnectionsDropped) ? starts.slice(0, MIN_WRITES) : starts;
   const intervals = gaplessStarts.slice(1).map(({ first }, previousIndex) => elapsed(gaplessStarts[previousIndex]?.first ?? null, first));
 
   const outlierCount = Math.floor(OUTLIER_SHARE * intervals.length);
@@ -148,21 +148,21 @@ export function writesOf(model: Model, client: Client): Flow[] {
     .sort((one, other) => other.records - one.records);
 }
 
-function clientOf({ network }: Model, { stream }: Connection): Client | null {
+function clientOf({ network }: Model, { stream }: CapturedConnection): Client | null {
   return network.byStream.get(stream)?.client ?? null;
 }
 
-function hasOneProduce({ network }: Model, { stream }: Connection): boolean {
+function hasOneProduce({ network }: Model, { stream }: CapturedConnection): boolean {
   return network.byStream.get(stream)?.produces === 1;
 }
 
 /** Whether the client got its responses, and closed the connection within seconds. */
-function isShortLived(model: Model, connection: Connection): boolean {
+function isShortLived(model: Model, connection: CapturedConnection): boolean {
   return shortLivedConnections(model).has(connection);
 }
 
 const shortLivedConnections = memoized((model) => new Set(shortConnections(model, 'completed').flat()));
 
-function isLeftOpen(model: Model, { outcome }: Connection): boolean {
+function isLeftOpen(model: Model, { outcome }: CapturedConnection): boolean {
   return outcome === 'open' && wouldShowClosing(model);
 }

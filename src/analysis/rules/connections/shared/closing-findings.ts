@@ -4,12 +4,12 @@ import type { Client, RequestInfo } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { connectionOf, mayLackCloses } from '../../../entities/connections.ts';
 import { blockedDuring } from '../../../findings/harm.ts';
-import { atServers, type Finding, findingFrom, type Sentences } from '../../../findings/rule.ts';
+import { aboutServers, type Finding, findingFromRequests, type Sentences } from '../../../findings/rule.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../../inference/coverage.ts';
 import { isFrequent } from '../../../inference/episodes.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
-import { type CloseReason, type Closing, closings, NOT_CAUSED_BY_REQUEST } from './closings.ts';
+import { type CloseReason, closings, NOT_CAUSED_BY_REQUEST, type UnansweredClose } from './closings.ts';
 import { comparedUnanswered } from './connection-peers.ts';
 
 /** The time from the request to the close is mentioned only if it is at least this long. */
@@ -27,7 +27,7 @@ export interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCau
 /** How many sentences at the start of a text of {@link closedFor} say what its one server did. The others give the cause. */
 export const SENTENCES_ABOUT_SERVER = 3;
 
-type Explain = (group: NonEmpty<Closing>, clients: readonly Client[]) => Explanation;
+type Explain = (group: NonEmpty<UnansweredClose>, clients: readonly Client[]) => Explanation;
 
 /** One finding for each server that closed connections for this reason, instead of responding to a request. */
 export function closedFor(model: Model, why: CloseReason, explain: Explain): Finding[] {
@@ -36,7 +36,7 @@ export function closedFor(model: Model, why: CloseReason, explain: Explain): Fin
   return [...byServer.values()].map((group) => describe(model, group, explain));
 }
 
-function describe(model: Model, group: NonEmpty<Closing>, explain: Explain): Finding {
+function describe(model: Model, group: NonEmpty<UnansweredClose>, explain: Explain): Finding {
   const [{ why, request, answeredAt: lastResponseAt, afterMillis }] = group;
   const { server } = request;
   const requests = group.map((each) => each.request);
@@ -44,7 +44,7 @@ function describe(model: Model, group: NonEmpty<Closing>, explain: Explain): Fin
   const connectionCount = unique(requests, (each) => connectionOf(model, each)).length;
 
   const commonFields: Partial<Finding> = {
-    about: atServers(model, [server]),
+    about: aboutServers(model, [server]),
     variant: why,
     count: connectionCount,
     evidence: { view: 'trace', server, clients, since: why === 'idle' ? lastResponseAt : null },
@@ -58,7 +58,7 @@ function describe(model: Model, group: NonEmpty<Closing>, explain: Explain): Fin
   const delay = delaySentence(afterMillis, connectionCount);
 
   if (mayBeResetByNetwork(model, group)) {
-    return findingFrom(requests, {
+    return findingFromRequests(requests, {
       ...commonFields,
       title: message`requests to ${briefListener} ended in a reset on ${connections}`,
       text: [noResponse, message`a reset ended ${connections} to ${listener}`, delay, NO_TCP_EVIDENCE],
@@ -67,7 +67,7 @@ function describe(model: Model, group: NonEmpty<Closing>, explain: Explain): Fin
 
   const { occasion, cause, ...diagnosis } = explain(group, clients);
   const comparison = COMPARED_WITH_PEER.includes(why) ? comparedUnanswered(model, group) : [];
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     ...commonFields,
     ...diagnosis,
     title: message`${briefListener} closed ${connections} ${occasion}`,
@@ -75,7 +75,7 @@ function describe(model: Model, group: NonEmpty<Closing>, explain: Explain): Fin
   });
 }
 
-function isHarmless(group: NonEmpty<Closing>): boolean {
+function isHarmless(group: NonEmpty<UnansweredClose>): boolean {
   const [{ why }] = group;
   // A stale connection is one from before the capture that was never seen to work.
   if (why === 'stale') return true;
@@ -100,7 +100,7 @@ function delaySentence(delayMillis: number, connectionCount: number): Message | 
 }
 
 /** A capture without TCP headers or ACKs doesn't show whether the server or the network sent a reset. */
-function mayBeResetByNetwork(model: Model, group: NonEmpty<Closing>): boolean {
+function mayBeResetByNetwork(model: Model, group: NonEmpty<UnansweredClose>): boolean {
   const [{ why, request }] = group;
   if (!NOT_CAUSED_BY_REQUEST.includes(why)) return false;
   return group.some((each) => connectionOf(model, each.request)?.isReset) && lacksTcpEvidence(model, request.server);

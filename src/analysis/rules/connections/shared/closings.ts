@@ -4,7 +4,7 @@ import { API_VERSIONS } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed, inOrder } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import { EARLY_MILLIS, IDLE_MILLIS } from '../../../../request/timings.ts';
-import { type Connection, connectionOf, isProxyHeader, isTls, peerHost, serverClosedAfter } from '../../../entities/connections.ts';
+import { type CapturedConnection, connectionOf, isProxyHeader, isTls, peerHost, serverClosedAfter } from '../../../entities/connections.ts';
 import { outageConnections } from '../../../inference/brokers/outages.ts';
 import { mayBeEndedByStop } from '../../../inference/brokers/stops.ts';
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
@@ -40,7 +40,7 @@ export type CloseReason =
   | 'unknown';
 
 /** A request after which the server closed the connection instead of responding. */
-export interface Closing extends Unanswered {
+export interface UnansweredClose extends Unanswered {
   readonly why: CloseReason;
   /** The time from the request to the close. */
   readonly afterMillis: number;
@@ -50,7 +50,7 @@ export interface Closing extends Unanswered {
 export const NOT_CAUSED_BY_REQUEST: readonly CloseReason[] = ['unknown', 'idle', 'stale'];
 
 /** The closings that are not explained by an outage, a local proxy, a network fault, a connection limit or a protocol mismatch. */
-export const closings = memoized((model): Closing[] =>
+export const closings = memoized((model): UnansweredClose[] =>
   closedRequests(model).flatMap((unanswered) => {
     const connection = connectionOf(model, unanswered.request);
     const why = reportableReason(model, unanswered, connection);
@@ -62,7 +62,7 @@ export const closings = memoized((model): Closing[] =>
 const closedRequests = memoized(({ connections }) => connections.unanswered.all().filter(({ isEndedByClose }) => isEndedByClose));
 
 /** Null if the close belongs to another finding, or if the capture doesn't prove that the server withheld its response. */
-function reportableReason(model: Model, unanswered: Unanswered, connection: Connection | undefined): CloseReason | null {
+function reportableReason(model: Model, unanswered: Unanswered, connection: CapturedConnection | undefined): CloseReason | null {
   const { request, apiVersion, isUnsupported } = unanswered;
   if (connection && (outageConnections(model).has(connection) || proxyFailures(model).has(connection))) return null;
   if (isUnsupported && !answeredVersions(model).has(serverVersionKey(request, apiVersion))) return 'version';
@@ -87,7 +87,7 @@ const answeredVersions = memoized(({ requests, profiles }) => {
   return keys;
 });
 
-function hasOtherExplanation(model: Model, request: RequestInfo, connection: Connection): boolean {
+function hasOtherExplanation(model: Model, request: RequestInfo, connection: CapturedConnection): boolean {
   if (isPassedOnByProxy(model, request, connection)) return true;
 
   const waitMillis = elapsed(request.sentAt, connection.ended);
@@ -105,7 +105,7 @@ const closedRequestsByHost = memoized((model) =>
 );
 
 /** Whether the server is a proxy whose own request to a broker failed at that time. Then only that request is reported. */
-function isPassedOnByProxy(model: Model, { sentAt }: RequestInfo, connection: Connection): boolean {
+function isPassedOnByProxy(model: Model, { sentAt }: RequestInfo, connection: CapturedConnection): boolean {
   const { server, ended } = connection;
   if (peerHost(connection) === server.host) return false;
 
@@ -118,7 +118,7 @@ function isPassedOnByProxy(model: Model, { sentAt }: RequestInfo, connection: Co
 }
 
 /** The first reason that fits. Those with stronger evidence are tried first. */
-function whyClosed(model: Model, unanswered: Unanswered, connection: Connection): CloseReason {
+function whyClosed(model: Model, unanswered: Unanswered, connection: CapturedConnection): CloseReason {
   const { request, apiVersion, bytes, isSentWhole, answeredAt: lastResponseAt } = unanswered;
   const server = model.servers.of(request.server);
   const isLarge = bytes > LARGE_REQUEST_BYTES;
@@ -135,7 +135,7 @@ function whyClosed(model: Model, unanswered: Unanswered, connection: Connection)
   const workedUntilThisRequest = lastResponseAt !== null && unanswered.behind === null;
   if (isLarge && workedUntilThisRequest) return 'too-large';
 
-  const beganBeforeCapture = connection.attempts === 0;
+  const beganBeforeCapture = connection.synCount === 0;
   if (beganBeforeCapture && lastResponseAt === null) return 'stale';
   if (connection.serverBytes === 0 && server.apis.size === 0) return 'not-kafka';
   return elapsed(lastResponseAt, request.sentAt) >= IDLE_MILLIS ? 'idle' : 'unknown';

@@ -4,15 +4,15 @@ import { isAfter, spanOf } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
 import { message } from '../../../../wording/message.ts';
 import { hasSeveralClusters, isOneCluster } from '../../../entities/brokers.ts';
-import { type Connection, carriesKafka, isTls, tcpConnections } from '../../../entities/connections.ts';
-import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed } from '../../../findings/peers.ts';
+import { type CapturedConnection, carriesKafka, isTls, tcpConnections } from '../../../entities/connections.ts';
+import { attemptOf, type ClientAttempt, comparedWithPeer, comparedWithSuccessfulClient } from '../../../findings/peers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import type { Unanswered } from '../../../model/connections.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
 /** The members of a failed connection that the comparison needs. */
-type Failed = Pick<Connection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
+type Failed = Pick<CapturedConnection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
 
 /**
  * Compares failed connections with one that worked at the same time or later: from another host to the same server, or else to the same
@@ -20,16 +20,16 @@ type Failed = Pick<Connection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
  */
 export function comparedConnections(model: Model, group: NonEmpty<Failed>): Sentences {
   const [{ server }] = group;
-  const failures = group.map((each) => connectionAttempt(model, each)) as NonEmpty<Attempt>;
+  const failures = group.map((each) => connectionAttempt(model, each)) as NonEmpty<ClientAttempt>;
   const failedHosts = new Set(group.map(({ host }) => host));
   const firstFailureAt = spanOf(group).first;
 
-  const isComparable = (peer: Connection) => {
+  const isComparable = (peer: CapturedConnection) => {
     if (!isAfter(peer.last, firstFailureAt)) return false;
     if (peer.server === server) return !failedHosts.has(peer.host);
     return !hasSeveralClusters(model) || isOneCluster(model, server, peer.server);
   };
-  const toPeer = (peer: Connection) => (isComparable(peer) ? connectionAttempt(model, peer) : null);
+  const toPeer = (peer: CapturedConnection) => (isComparable(peer) ? connectionAttempt(model, peer) : null);
 
   const { byServer, byPortAndFamily } = workingConnections(model);
   const comparison = comparedWithPeer(failures, byServer.get(server), toPeer, () => message`had a working connection to the same address`);
@@ -49,12 +49,12 @@ export function comparedUnanswered(model: Model, group: NonEmpty<Unanswered>): S
   const { apiKey } = group[0].request;
   const failed = group
     .filter(({ request }) => request.apiKey === apiKey)
-    .map(({ request, apiVersion }): Attempt => ({ ...attemptOf(model, request), api: { key: apiKey, version: apiVersion } }));
+    .map(({ request, apiVersion }): ClientAttempt => ({ ...attemptOf(model, request), api: { key: apiKey, version: apiVersion } }));
   const clients = group.map(({ request }) => request.client);
-  return comparedWithServed(model, failed as NonEmpty<Attempt>, apiKey, clients);
+  return comparedWithSuccessfulClient(model, failed as NonEmpty<ClientAttempt>, apiKey, clients);
 }
 
-function connectionAttempt(model: Model, { stream, host, server, first, last }: Failed): Attempt {
+function connectionAttempt(model: Model, { stream, host, server, first, last }: Failed): ClientAttempt {
   const client = model.network.byStream.get(stream)?.client;
   const sender = client === undefined ? { client: null, host, server } : attemptOf(model, { client, server, principal: null });
   return { ...sender, span: { first, last } };
@@ -72,7 +72,7 @@ const workingConnections = memoized((model) => {
 });
 
 /** Whether the server accepted the client. */
-function isWorking(model: Model, { stream, server, responses, clientFirstBytes, attempts: synCount }: Connection): boolean {
+function isWorking(model: Model, { stream, server, responses, clientFirstBytes, synCount }: CapturedConnection): boolean {
   const client = model.network.byStream.get(stream)?.client;
   if (client !== undefined) return responses > 0 && model.profiles.of(client)?.served?.has(server) === true;
 
@@ -81,7 +81,7 @@ function isWorking(model: Model, { stream, server, responses, clientFirstBytes, 
   return mayBeTls && responses > MAX_LOGIN_RESPONSES && carriesKafka(model, server);
 }
 
-function latestOf(connections: NonEmpty<Connection>): Connection {
+function latestOf(connections: NonEmpty<CapturedConnection>): CapturedConnection {
   return connections.reduce((latest, each) => (isAfter(each.last, latest.last) ? each : latest));
 }
 

@@ -1,8 +1,8 @@
 import { groupBy } from '../../../../base/collections.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import type { Server } from '../../../../request/server.ts';
-import { type Connection, tcpConnections } from '../../../entities/connections.ts';
-import { isResetAtOnce } from '../../../inference/brokers/stops.ts';
+import { type CapturedConnection, tcpConnections } from '../../../entities/connections.ts';
+import { isResetAtOnce } from '../../../inference/brokers/connection-outcomes.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 
 /** When the successful connections to a server began; null if there was none. A connection was served if the server sent data on it. */
@@ -21,9 +21,9 @@ const successesByServer = memoized((model) => {
   return new Map(Array.from(byServer, ([server, connections]) => [server, successesAmong(connections)]));
 });
 
-function successesAmong(connections: readonly Connection[]): Successes {
-  const wasAccepted = (connection: Connection) => connection.answer === 'accepted' && !isResetAtOnce(connection);
-  const wasServed = ({ serverBytes }: Connection) => serverBytes > 0;
+function successesAmong(connections: readonly CapturedConnection[]): Successes {
+  const wasAccepted = (connection: CapturedConnection) => connection.answer === 'accepted' && !isResetAtOnce(connection);
+  const wasServed = ({ serverBytes }: CapturedConnection) => serverBytes > 0;
   return {
     lastAccepted: connections.findLast(wasAccepted)?.first ?? null,
     firstServed: connections.find(wasServed)?.first ?? null,

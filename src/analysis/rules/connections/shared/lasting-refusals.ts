@@ -4,14 +4,14 @@ import { elapsed, spanOf } from '../../../../request/instants.ts';
 import { EARLY_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { isAdvertised } from '../../../entities/brokers.ts';
-import type { Connection } from '../../../entities/connections.ts';
+import type { CapturedConnection } from '../../../entities/connections.ts';
 import { flowsOf } from '../../../entities/topics.ts';
 import type { Finding } from '../../../findings/rule.ts';
-import { refusingPeriods, withMinIsrAdvice } from '../../../findings/wording/min-isr-advice.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import { underMinIsrPeriods, withMinIsrAdvice } from '../../../findings/wording/min-isr-advice.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { isrExits } from '../../../inference/brokers/isr.ts';
 import { type Model, memoized } from '../../../model/model.ts';
-import type { PartitionState } from '../../../model/topics.ts';
+import type { ReplicationState } from '../../../model/partition-states.ts';
 import * as say from '../../../wording/say.ts';
 import { comparedConnections } from './connection-peers.ts';
 import { successesAt } from './connection-successes.ts';
@@ -20,7 +20,7 @@ import type { ConnectionWords } from './per-server.ts';
 
 /** The connections that one server refused, and what else it did from the first refusal on. */
 interface Refusals {
-  readonly connections: NonEmpty<Connection>;
+  readonly connections: NonEmpty<CapturedConnection>;
   readonly words: ConnectionWords;
   /** The server accepted other connections. */
   readonly hasAcceptedOthers: boolean;
@@ -29,7 +29,7 @@ interface Refusals {
 }
 
 /** Describes refusals that no outage explains, and after which the server accepted no connection. */
-export function describeLastingRefusals(model: Model, words: ConnectionWords, connections: NonEmpty<Connection>): Partial<Finding> {
+export function describeLastingRefusals(model: Model, words: ConnectionWords, connections: NonEmpty<CapturedConnection>): Partial<Finding> {
   const [{ server, broker }] = connections;
   const { first, last } = spanOf(connections);
   const hasAcceptedOthers = elapsed(first, successesAt(model, server).lastAccepted) > 0;
@@ -51,7 +51,7 @@ export function describeLastingRefusals(model: Model, words: ConnectionWords, co
   if (isAdvertised(model, server) && !hasAcceptedOthers) return describeAtAdvertisedAddress(model, refusals);
   return {
     ...usualDiagnosis(model, refusals),
-    seen: [acceptedSentence(refusals), inSentences(...comparedConnections(model, connections))],
+    seen: [acceptedSentence(refusals), joinSentences(...comparedConnections(model, connections))],
   };
 }
 
@@ -74,9 +74,9 @@ function acceptedSentence({ hasAcceptedOthers }: Refusals): Message | null {
 }
 
 /** `exits` are the partition states that show the broker leaving an ISR. */
-function describeWithIsrExits(model: Model, refusals: Refusals, exits: readonly PartitionState[]): Partial<Finding> {
+function describeWithIsrExits(model: Model, refusals: Refusals, exits: readonly ReplicationState[]): Partial<Finding> {
   const { words, isListening } = refusals;
-  const periodsBelowMinIsr = [...refusingPeriods(model)].filter(({ state }) => exits.includes(state));
+  const periodsBelowMinIsr = [...underMinIsrPeriods(model)].filter(({ state }) => exits.includes(state));
   const advice = isListening ? firewallAdvice(refusals) : message`start ${words.briefServer} if it is still down`;
   return {
     seen: [message`the broker also left the ISR`],
@@ -90,7 +90,7 @@ function describeAtAdvertisedAddress(model: Model, refusals: Refusals): Partial<
   const { connections, words, isListening } = refusals;
   const [{ server, broker }] = connections;
   const advertisement = message`${say.broker(broker)} advertises the address (advertised.listeners)`;
-  const comparison = inSentences(...comparedConnections(model, connections));
+  const comparison = joinSentences(...comparedConnections(model, connections));
   const fields: Partial<Finding> = {
     ...usualDiagnosis(model, refusals),
     seen: [advertisement, comparison],
@@ -120,12 +120,12 @@ function describeAtAdvertisedAddress(model: Model, refusals: Refusals): Partial<
  * Whether a broker may have stopped before the capture began: it responds nowhere, while others respond at their advertised addresses.
  * Metadata lists a broker that has died until it is fenced, and clients remember it for longer.
  */
-function mayBeDown(model: Model, { broker, server }: Connection): boolean {
+function mayBeDown(model: Model, { broker, server }: CapturedConnection): boolean {
   const isSilent = broker.servers.every((each) => model.servers.of(each).lastResponse === null);
   return isSilent && hasRespondingBrokers(model, server);
 }
 
-function notListeningAdvice(model: Model, { server, broker }: Connection): Message {
+function notListeningAdvice(model: Model, { server, broker }: CapturedConnection): Message {
   const source = isAdvertised(model, server) ? 'its advertised.listeners' : "the client's bootstrap.servers";
   return message`start ${broker.nodeId === null ? 'the broker' : say.broker(broker)} if it is down. If it runs, compare its listeners with ${say.server(server)} in ${source}`;
 }

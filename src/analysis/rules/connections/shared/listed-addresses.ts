@@ -1,7 +1,7 @@
 import type { Server } from '../../../../request/server.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { isAdvertised, mayBeOneCluster } from '../../../entities/brokers.ts';
-import { brokersOnHost, type Connection } from '../../../entities/connections.ts';
+import { brokersOnHost, type CapturedConnection } from '../../../entities/connections.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
@@ -17,7 +17,7 @@ export function hasRespondingBrokers(model: Model, server: Server): boolean {
 }
 
 /** Advice for an address that never responded and that Metadata doesn't list, although it lists others; otherwise null. */
-export function unlistedAddressAdvice(model: Model, { server, broker, host }: Connection): Message | null {
+export function unlistedAddressAdvice(model: Model, { server, broker, host }: CapturedConnection): Message | null {
   const isUnknownAddress = broker.nodeId === null && model.servers.of(server).lastResponse === null;
   if (!isUnknownAddress || !hasRespondingBrokers(model, server)) return null;
 

@@ -2,8 +2,8 @@ import { groupBy, type NonEmpty, unique } from '../../../../base/collections.ts'
 import { elapsed, spanOf } from '../../../../request/instants.ts';
 import { message } from '../../../../wording/message.ts';
 import { connectionCount } from '../../../entities/connection-counts.ts';
-import type { Connection } from '../../../entities/connections.ts';
-import { atServers, type Finding } from '../../../findings/rule.ts';
+import type { CapturedConnection } from '../../../entities/connections.ts';
+import { aboutServers, type Finding } from '../../../findings/rule.ts';
 import { outageAt, outageConnections } from '../../../inference/brokers/outages.ts';
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
 import { clientsOf } from '../../../inference/network/paths.ts';
@@ -13,9 +13,9 @@ import { serverNameSentence } from './server-names.ts';
 
 interface ProxyFailure {
   /** A client's connection to the proxy, which the proxy closed. */
-  readonly closed: Connection;
+  readonly closed: CapturedConnection;
   /** The proxy's failed attempt to reach the broker. */
-  readonly attempt: Connection;
+  readonly attempt: CapturedConnection;
 }
 
 /** One finding for each server that a local proxy could not reach, about the connections that the proxy closed for that reason. */
@@ -54,7 +54,7 @@ function findingOf(model: Model, failures: NonEmpty<ProxyFailure>): Finding {
       serverNameSentence(model, closedConnections),
     ],
     action: message`check that ${say.listener(model, target)} is running, and that no firewall or network policy keeps the proxy from reaching it`,
-    about: { ...atServers(model, [...new Set([...proxyListeners, target])]), clients, hosts },
+    about: { ...aboutServers(model, [...new Set([...proxyListeners, target])]), clients, hosts },
     variant: 'proxy',
     count: connectionCount(closedConnections),
     ...span,

@@ -1,11 +1,11 @@
 import { type Message, message } from '../../../../wording/message.ts';
-import type { Connection } from '../../../entities/connections.ts';
+import type { CapturedConnection } from '../../../entities/connections.ts';
 import { serverNameOf } from '../../../entities/servers.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
 /** Says which server names the ClientHellos of these connections had. Null if the capture has none of them in full. */
-export function serverNameSentence(model: Model, group: readonly Pick<Connection, 'stream'>[]): Message | null {
+export function serverNameSentence(model: Model, group: readonly Pick<CapturedConnection, 'stream'>[]): Message | null {
   const names = [...new Set(group.flatMap(({ stream }) => serverNameOf(model, stream) ?? []))];
   const hasUnnamed = group.some(({ stream }) => model.network.withoutServerName.has(stream));
   if (names.length === 0) return hasUnnamed ? message`the ClientHello had no server name (SNI)` : null;

@@ -2,9 +2,9 @@ import { groupBy, unique } from '../../../../base/collections.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
 import { isAdvertised, mayBeOneCluster } from '../../../entities/brokers.ts';
-import { type Connection, tcpConnections } from '../../../entities/connections.ts';
+import { type CapturedConnection, tcpConnections } from '../../../entities/connections.ts';
 import { flowsOf } from '../../../entities/topics.ts';
-import { isNotAccepted } from '../../../inference/brokers/stops.ts';
+import { isNotAccepted } from '../../../inference/brokers/connection-outcomes.ts';
 import type { Bootstrap } from '../../../model/bootstraps.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 
@@ -53,7 +53,7 @@ function advertisesOtherPortOfOwnHost({ request: { server }, advertised, isRemot
 }
 
 /** Whether the advertised addresses lead to the bootstrap server's host, but to another port. For names, the failed attempts show that. */
-export function isAdvertisedPortWrong(bootstrap: Bootstrap, attempts: readonly Connection[]): boolean {
+export function isAdvertisedPortWrong(bootstrap: Bootstrap, attempts: readonly CapturedConnection[]): boolean {
   if (advertisesOtherPortOfOwnHost(bootstrap)) return true;
 
   const { server } = bootstrap.request;
@@ -72,7 +72,7 @@ const usedServersByHost = memoized((model) => {
 });
 
 /** The failed attempts of some hosts to reach the advertised brokers. */
-export function attemptsToReach(model: Model, { advertised }: Bootstrap, hosts: readonly string[]): Connection[] {
+export function attemptsToReach(model: Model, { advertised }: Bootstrap, hosts: readonly string[]): CapturedConnection[] {
   const mayLeadToLoopback = advertised.some(({ isLoopback, isName }) => isLoopback || isName);
   const sources = mayLeadToLoopback ? [...hosts, LOOPBACK] : hosts;
   const attempts = sources.flatMap((source) => failedAttemptsByHost(model).get(source) ?? []);

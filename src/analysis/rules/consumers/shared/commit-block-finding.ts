@@ -1,7 +1,7 @@
 import { type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import { type Doubt, type Finding, findingFrom } from '../../../findings/rule.ts';
+import { type DoubtFields, type Finding, findingFromRequests } from '../../../findings/rule.ts';
 import { tooShortToTell } from '../../../findings/wording/doubts.ts';
 import { offsetsInPartitions } from '../../../findings/wording/partition-offsets.ts';
 import type { CommitBlock } from '../../../inference/consumers/commit-blocks.ts';
@@ -28,7 +28,7 @@ export function describeCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {
   const isRecordCaptured = position.deliveredFrom <= offset;
   const title = message`${say.group(group)} is stuck ${whereStuck(stuckOffsets)}`;
 
-  return findingFrom([position.request], {
+  return findingFromRequests([position.request], {
     title,
     seen: [
       fetchSentence(block, blocks.length),
@@ -42,10 +42,10 @@ export function describeCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {
     ...causeAndAdvice(block, blocks.length),
     ...doubt,
     about: { clients: [client], groups: [group], topics: unique([committedOffset, ...advanced], (each) => each.topic) },
-    count: sumOf(blocks, (each) => each.position.furthest - each.offset),
+    count: sumOf(blocks, (each) => each.position.furthestOffset - each.offset),
     first: instantAt(block.from),
     last: instantAt(block.to),
-    proof: committedOffset.committed.seen,
+    proof: committedOffset.committed.lastSeenAt,
     resource: topic,
     evidence: isRecordCaptured
       ? { view: 'record', partition, offset, clients: [client] }
@@ -57,7 +57,7 @@ export function describeCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {
 }
 
 /** Why the capture can't show that a block is a problem; null if it can. */
-function doubtAbout(block: CommitBlock): Doubt | null {
+function doubtAbout(block: CommitBlock): DoubtFields | null {
   const { survivedRestart, isFetching, isOverdue } = block;
   if (survivedRestart) return null;
 
@@ -79,7 +79,7 @@ function doubtAbout(block: CommitBlock): Doubt | null {
 function fetchSentence(block: CommitBlock, blockCount: number): Message {
   const { committedOffset, position } = block;
   const partition = blockCount === 1 ? '' : message`partition ${committedOffset.partition.index} `;
-  const fetchClause = message`${say.client(position.request.client)} fetched ${partition}up to offset ${position.furthest - 1}`;
+  const fetchClause = message`${say.client(position.request.client)} fetched ${partition}up to offset ${position.furthestOffset - 1}`;
   return message`${fetchClause}, but its commit did not move for ${say.duration(lengthOf(block) * 1000)}, while other partitions advanced`;
 }
 

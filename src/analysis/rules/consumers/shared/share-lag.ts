@@ -3,7 +3,7 @@ import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../../request/instants.ts';
 import { message } from '../../../../wording/message.ts';
 import { shareOffsetsIn } from '../../../entities/shares.ts';
-import { type Finding, findingFrom } from '../../../findings/rule.ts';
+import { type Finding, findingFromRequests } from '../../../findings/rule.ts';
 import { MIN_RISE_SECONDS } from '../../../inference/trend.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
@@ -29,7 +29,7 @@ export function* growingShareLags(model: Model): Generator<Finding> {
     const isLongEnough = millis >= MIN_RISE_SECONDS * 1000;
     if (!hasGrown || !isLongEnough) continue;
 
-    yield findingFrom(requests, {
+    yield findingFromRequests(requests, {
       title: message`the lag of share ${say.group(group)} on ${say.topic(topic)} grew to ${say.pluralize(latestLag, 'record')}`,
       seen: [
         message`the broker reported a lag of ${say.pluralize(firstLag, 'record')} in ${say.partitions(offsets.map(({ partition }) => partition))}, and of ${say.number(latestLag)} after ${say.duration(millis)}`,

@@ -5,7 +5,7 @@ import { type Message, message } from '../../../../wording/message.ts';
 import type { Group } from '../../../entities/groups.ts';
 import { type SharePartition, sharePartitionsOf } from '../../../entities/shares.ts';
 import type { Partition } from '../../../entities/topics.ts';
-import { type Finding, findingFrom } from '../../../findings/rule.ts';
+import { type Finding, findingFromRequests } from '../../../findings/rule.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsOf } from '../../../model/series.ts';
 import * as say from '../../../wording/say.ts';
@@ -99,7 +99,7 @@ function describe(starts: NonEmpty<ShareStart>): Finding {
   const isLatest = starts.every((start) => start.isLatest);
   const isCertain = isLatest || starts.every((start) => start.isCertain);
 
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     title: titleOf(starts, isCertain),
     text: [
       message`share ${say.group(group)} was new in ${say.partitions(starts.map(({ partition }) => partition))}`,

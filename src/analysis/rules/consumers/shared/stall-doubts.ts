@@ -6,7 +6,7 @@ import { message } from '../../../../wording/message.ts';
 import { connectionOf } from '../../../entities/connections.ts';
 import { groupOfMember, membersOf } from '../../../entities/memberships.ts';
 import { type CommittedOffset, knownSince } from '../../../entities/offsets.ts';
-import type { Doubt } from '../../../findings/rule.ts';
+import type { DoubtFields } from '../../../findings/rule.ts';
 import { tooShortToTell } from '../../../findings/wording/doubts.ts';
 import { fixedDelay, lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
 import type { CommitStall } from '../../../inference/consumers/commit-stalls.ts';
@@ -23,11 +23,11 @@ import * as say from '../../../wording/say.ts';
 /** Client libraries let the broker hold a Fetch for at most this long by default. */
 const USUAL_WAIT_MILLIS = 5000;
 
-const MAY_BE_DELAYED: Doubt = {
+const MAY_BE_DELAYED: DoubtFields = {
   doubt: message`the capture cannot tell whether the delay is intended, as it is in a retry topic`,
   actionInDoubt: message`check whether the application is meant to delay these records`,
 };
-const MAY_BE_TAKEN_OVER: Doubt = {
+const MAY_BE_TAKEN_OVER: DoubtFields = {
   doubt: message`a consumer outside the capture may have taken over`,
   actionInDoubt: message`check with kafka-consumer-groups --describe whether the group has members, and whether its offsets advance`,
 };
@@ -37,19 +37,19 @@ const MAY_BE_SCHEDULED = tooShortToTell(message`whether this is a scheduled job`
 const MAY_COMMIT_RARELY = tooShortToTell(message`whether the consumer just commits rarely`, message`four times its commit interval`);
 
 /** Why the capture can't show that the stall is a problem; null if it can. */
-export function doubtOf(model: Model, stall: CommitStall): Doubt | null {
+export function doubtOf(model: Model, stall: CommitStall): DoubtFields | null {
   const { state, usualSeconds, owner, isFetching, committedOffset } = stall;
   if (fixedDelaySecondsOf(stall) !== null) return MAY_BE_DELAYED;
   if (state === 'resumed') return isBetweenRuns(model, stall) ? MAY_BE_SCHEDULED : null;
   if (stall.isUnconfirmed) return MAY_BE_TAKEN_OVER;
 
   const isGone = state === 'left' || state === 'silent';
-  if (isGone && mayBeJob(model, stall, owner, committedOffset.committer)) return MAY_RUN_AGAIN;
+  if (isGone && mayBeJob(model, stall, owner, committedOffset.lastCommit)) return MAY_RUN_AGAIN;
   if (usualSeconds === null && isFetching) return MAY_COMMIT_RARELY;
   if (abandonedFetchOf(model, stall) !== null || lengthOf(stall) >= minHangSeconds(stall)) return null;
 
   // A new capture would begin during the stall, and so would not show how often the consumer usually commits.
-  const neededMillis = Math.max(owner?.pollIntervalMillis ?? 0, POLL_INTERVAL_MILLIS);
+  const neededMillis = Math.max(owner?.assumedPollIntervalMillis ?? 0, POLL_INTERVAL_MILLIS);
   const question = isGone ? message`whether the consumer is only restarting` : message`a hang from a slow poll or a pause`;
   return tooShortToTell(
     question,
@@ -75,7 +75,7 @@ export function fixedDelaySecondsOf(stall: CommitStall): number | null {
 function isBetweenRuns(model: Model, stall: CommitStall): boolean {
   if (stall.pause === undefined) return false;
 
-  const { member, committer } = stall.pause.before;
+  const { member, lastCommit: committer } = stall.pause.before;
   const hasReconnected = committer?.endpoint !== stall.pause.endedBy.endpoint;
   const hasExited = member === null ? hasReconnected : member.end?.how === 'left';
   return hasExited && mayBeJob(model, stall, member, committer);
@@ -91,7 +91,7 @@ function mayBeJob(model: Model, stall: CommitStall, owner: Member | null, commit
   if (hasGroupStartedInCapture) return true;
 
   // A service keeps running long after it has worked through its backlog.
-  const observedFrom = Math.max(knownSince(stall.committedOffset) ?? 0, secondsAt(owner?.request.sentAt));
+  const observedFrom = Math.max(knownSince(stall.committedOffset) ?? 0, secondsAt(owner?.firstRequest.sentAt));
   const caughtUpAt = backlogCommittedAt(stall.committedOffset, observedFrom);
   const backlogSeconds = caughtUpAt - observedFrom;
   return exitedAt - caughtUpAt < Math.max(RESTART_SECONDS, backlogSeconds);
@@ -123,7 +123,7 @@ export function abandonedFetchOf(model: Model, stall: CommitStall): AbandonedFet
 }
 
 export function clientOfStall({ owner, committedOffset }: CommitStall): Client | undefined {
-  return owner?.lastRequest.client ?? committedOffset.committer?.client;
+  return owner?.lastRequest.client ?? committedOffset.lastCommit?.client;
 }
 
 const abandonedFetchesByClient = memoized((model) => {

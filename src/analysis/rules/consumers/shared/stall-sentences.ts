@@ -70,7 +70,7 @@ export function whatConsumerDid(model: Model, stall: CommitStall, members: reado
   const { state, owner, committedOffset } = stall;
   if (state === 'resumed') return resumptionSentence(stall);
   if (owner !== null) return whatOwnerDid(model, stall, owner, members);
-  if (committedOffset.committer !== null) return whatCommitterDid(stall, committedOffset.committer.client);
+  if (committedOffset.lastCommit !== null) return whatCommitterDid(stall, committedOffset.lastCommit.client);
 
   if (state === 'overtaken') return message`the group went on with other partitions`;
   if (members.length === 0) return null;
@@ -114,7 +114,7 @@ function memberNames(model: Model, members: readonly Member[]): Message {
   return say.list(members.map((member) => memberName(model, member)));
 }
 
-function hasJoinedAfter({ isNew, request }: Member, time: number): boolean {
+function hasJoinedAfter({ isNew, firstRequest: request }: Member, time: number): boolean {
   return isNew && secondsAt(request.sentAt) > time;
 }
 
@@ -122,5 +122,5 @@ function isMemberThroughout(member: Member, { from, to }: CommitStall): boolean 
   if (member.end !== null || hasJoinedAfter(member, from)) return false;
 
   const silentSeconds = to - secondsAt(member.lastRequest.answeredAt);
-  return silentSeconds <= member.sessionTimeoutMillis / 1000;
+  return silentSeconds <= member.assumedSessionTimeoutMillis / 1000;
 }

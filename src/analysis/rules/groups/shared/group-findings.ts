@@ -4,7 +4,7 @@ import { type Message, message } from '../../../../wording/message.ts';
 import type { Group } from '../../../entities/groups.ts';
 import type { CountedSpan, Membership } from '../../../entities/memberships.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
-import { aboutResource, type Finding } from '../../../findings/rule.ts';
+import { type Finding, resourceFields } from '../../../findings/rule.ts';
 import { clientSetting, lacksSetting } from '../../../findings/wording/client-settings.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
@@ -17,7 +17,7 @@ export function groupFields(
   { group, lastRequest }: Membership,
   since?: Evidence['since'],
 ): Pick<Finding, 'server' | 'resourceTypeName' | 'resourceName'> & { readonly evidence: Evidence } {
-  return { server: lastRequest.server, ...aboutResource(group), evidence: { view: 'trace', resource: group, since } };
+  return { server: lastRequest.server, ...resourceFields(group), evidence: { view: 'trace', resource: group, since } };
 }
 
 /** `group "billing" rebalanced 3 times in 2 min` */

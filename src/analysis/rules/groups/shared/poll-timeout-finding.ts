@@ -4,7 +4,7 @@ import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Membership } from '../../../entities/memberships.ts';
 import type { Finding } from '../../../findings/rule.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { PollGap } from '../../../inference/groups/poll-intervals.ts';
 import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
 import { kindOfMember, POLL_KEY, WORKER_POLL_KEY } from '../../../inference/groups/timeouts.ts';
@@ -53,7 +53,7 @@ export function describePollTimeouts(
     title,
     seen: [
       leaveSentence(timeouts, clients),
-      inSentences(gapSentence(timeouts), knownIntervals.length === 0 && message`the capture does not show the value of ${key}`),
+      joinSentences(gapSentence(timeouts), knownIntervals.length === 0 && message`the capture does not show the value of ${key}`),
     ],
     probableCause: !isCertain && message`the application exceeded ${key}`,
     action: isWorker ? WORKER_ADVICE : latePollAdvice(model, clients),

@@ -4,9 +4,9 @@ import type { Client } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Group } from '../../../entities/groups.ts';
 import type { Membership } from '../../../entities/memberships.ts';
-import type { Finding, OwnFields } from '../../../findings/rule.ts';
+import type { Finding, PartialFinding } from '../../../findings/rule.ts';
 import { clientSetting, commonLibrary } from '../../../findings/wording/client-settings.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { pollIntervalCausingRemoval } from '../../../inference/groups/poll-intervals.ts';
 import type { Removal } from '../../../inference/groups/removals.ts';
 import { successorOf, timeoutSourceOf } from '../../../inference/groups/timeouts.ts';
@@ -49,7 +49,7 @@ export function describeRemovals(model: Model, membership: Membership, removals:
 }
 
 /** The title, the cause and the advice. */
-function explain(model: Model, removals: readonly Removal[], gaps: HeartbeatGaps): OwnFields {
+function explain(model: Model, removals: readonly Removal[], gaps: HeartbeatGaps): PartialFinding {
   for (const removal of removals) {
     const pollMillis = pollIntervalCausingRemoval(model, removal);
     if (pollMillis !== null) return { ...describeLatePoll(gaps, pollMillis), action: latePollAdvice(model, gaps.clients) };
@@ -87,7 +87,7 @@ function longerSessionAdvice(model: Model, { clients, longest: { member, millis 
   return message`raise the group config ${protocol}.session.timeout.ms above ${gap} with kafka-configs. Brokers limit it to group.${protocol}.max.session.timeout.ms (60 s by default)`;
 }
 
-function describeExpiry(gaps: HeartbeatGaps): OwnFields {
+function describeExpiry(gaps: HeartbeatGaps): PartialFinding {
   const { group, clients, count, longest } = gaps;
   const { timeout } = longest;
   const gap = say.duration(longest.millis);
@@ -97,7 +97,7 @@ function describeExpiry(gaps: HeartbeatGaps): OwnFields {
     const sessions = count === 1 ? 'a session' : say.pluralize(count, 'session');
     return {
       title: message`the coordinator ended ${sessions} of ${say.group(group)} after ${gap} without a heartbeat`,
-      seen: [inSentences(silence, sessionTimeoutSentence(longest)), removalSentences(gaps)],
+      seen: [joinSentences(silence, sessionTimeoutSentence(longest)), removalSentences(gaps)],
       probableCause: message`the silence exceeded the session timeout`,
     };
   }
@@ -111,12 +111,12 @@ function describeExpiry(gaps: HeartbeatGaps): OwnFields {
 }
 
 /** The capture began after the removal. An earlier gap like this one explains it, whether the session or a rebalance timed out in it. */
-function describeGapAfterRemoval(gaps: HeartbeatGaps): OwnFields {
+function describeGapAfterRemoval(gaps: HeartbeatGaps): PartialFinding {
   const { group, clients, errors, longest } = gaps;
   return {
     title: message`a member of ${say.group(group)} was removed, and its later heartbeats were ${say.duration(longest.millis)} apart`,
     seen: [
-      inSentences(
+      joinSentences(
         message`${say.clients(clients)} had already been removed, and then ${sentNothing(gaps)}`,
         sessionTimeoutSentence(longest),
       ),
@@ -126,12 +126,12 @@ function describeGapAfterRemoval(gaps: HeartbeatGaps): OwnFields {
   };
 }
 
-function describeLatePoll(gaps: HeartbeatGaps, pollMillis: number): OwnFields {
+function describeLatePoll(gaps: HeartbeatGaps, pollMillis: number): PartialFinding {
   const interval = say.duration(pollMillis);
   return {
     title: message`heartbeats in ${say.group(gaps.group)} stopped at max.poll.interval.ms (${interval}), and the session expired${howOften(gaps.count)}`,
     seen: [
-      inSentences(message`${say.clients(gaps.clients)} ${sentNothing(gaps)}`, sessionTimeoutSentence(gaps.longest)),
+      joinSentences(message`${say.clients(gaps.clients)} ${sentNothing(gaps)}`, sessionTimeoutSentence(gaps.longest)),
       message`the heartbeats stopped about ${interval} after the consumer got records or partitions`,
     ],
     more: [removalSentences(gaps)],
@@ -140,8 +140,8 @@ function describeLatePoll(gaps: HeartbeatGaps, pollMillis: number): OwnFields {
 }
 
 function removalSentences({ clients, errors, longest: { member } }: HeartbeatGaps): Message {
-  const wasFirstRequestRefused = member.end?.request === member.request;
-  return inSentences(
+  const wasFirstRequestRefused = member.end?.request === member.firstRequest;
+  return joinSentences(
     errors.length > 0
       ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.list(errors.map(say.error))}`
       : message`the consumer then joined as a new member`,

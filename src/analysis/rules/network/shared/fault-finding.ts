@@ -4,11 +4,11 @@ import { elapsed, spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import type { Server } from '../../../../request/server.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import { type Connection, connectionsOf, type Stall } from '../../../entities/connections.ts';
+import { type CapturedConnection, connectionsOf, type TcpStall } from '../../../entities/connections.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
-import { atServers, type Finding, type OwnFields } from '../../../findings/rule.ts';
+import { aboutServers, type Finding, type PartialFinding } from '../../../findings/rule.ts';
 import { faultsOf, type PathFault } from '../../../inference/network/path-faults.ts';
-import { clientsOf, hasDataWithin, type Path, pathsTo } from '../../../inference/network/paths.ts';
+import { clientsOf, hasDataWithin, type NetworkPath, pathsTo } from '../../../inference/network/paths.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
 import * as say from '../../../wording/say.ts';
@@ -36,7 +36,7 @@ export interface Parties {
 export function perFault(
   model: Model,
   kinds: readonly PathFault['kind'][],
-  describe: (fault: PathFault, parties: Parties, fields: ReturnType<typeof faultFields>) => OwnFields,
+  describe: (fault: PathFault, parties: Parties, fields: ReturnType<typeof faultFields>) => PartialFinding,
 ): Finding[] {
   return faultsOf(model, ...kinds).map((fault) => {
     const parties = partiesOf(model, fault);
@@ -60,14 +60,14 @@ function partiesOf(model: Model, fault: PathFault): Parties {
 }
 
 /** The clients of a path, except those whose connections on it were all opened after the fault or closed before it. */
-function clientsDuring(model: Model, { clients, server }: Path, fault: PathFault): Client[] {
+function clientsDuring(model: Model, { clients, server }: NetworkPath, fault: PathFault): Client[] {
   return clients.filter((client) => {
     const connections = connectionsOf(model, client).filter((each) => each.server.address === server.address);
     return connections.length === 0 || connections.some((each) => mayBeOpenDuring(each, fault));
   });
 }
 
-function mayBeOpenDuring({ attempts: synCount, first, ended }: Connection, fault: PathFault): boolean {
+function mayBeOpenDuring({ synCount, first, ended }: CapturedConnection, fault: PathFault): boolean {
   const isOpenedAfter = synCount > 0 && elapsed(fault.first, first) > fault.millis;
   const isClosedBefore = elapsed(ended, fault.first) > 0;
   return !isOpenedAfter && !isClosedBefore;
@@ -89,7 +89,7 @@ function serverNames(model: Model, servers: readonly Server[]): EndNames {
   const [first, ...others] = servers as [Server, ...Server[]];
   if (others.length === 0) return { short: say.listener(model, first, 'short'), full: say.listener(model, first) };
 
-  const { brokers } = atServers(model, servers);
+  const { brokers } = aboutServers(model, servers);
   if (brokers.every(({ nodeId }) => nodeId !== null))
     return { short: brokers.length > 2 ? say.pluralize(brokers.length, 'broker') : say.brokers(brokers), full: say.brokers(brokers) };
   return { short: say.pluralize(servers.length, 'server'), full: message`servers ${say.list(servers.map(say.server))}` };
@@ -118,7 +118,7 @@ function faultFields(model: Model, fault: PathFault, { clients, hosts, servers }
     client: stalls[0]?.client ?? host,
     server: stalls[0]?.server ?? server,
     ...(clients[0] && { clientId: clients[0].id }),
-    about: { clients, hosts, ...atServers(model, servers) },
+    about: { clients, hosts, ...aboutServers(model, servers) },
     evidence: evidenceOf(fault, servers),
     subjects: isIntermittent ? [fault] : [fault, ...clients, ...fault.paths],
   } satisfies Partial<Finding>;
@@ -142,7 +142,7 @@ export function slowestProduce({ network }: Model, fault: PathFault, minMillis: 
 }
 
 /** The paths to other client hosts on which the fault's servers sent data within `millis` after the fault began. */
-export function servedMeanwhile(model: Model, fault: PathFault, millis: number): Path[] {
+export function servedMeanwhile(model: Model, fault: PathFault, millis: number): NetworkPath[] {
   const hosts = new Set(fault.paths.map(({ host }) => host));
   return unique(fault.paths, ({ server }) => server)
     .flatMap((server) => pathsTo(model, server))
@@ -150,7 +150,7 @@ export function servedMeanwhile(model: Model, fault: PathFault, millis: number):
 }
 
 /** `1 other client host` */
-export function otherHosts(others: readonly Path[]): Message {
+export function otherHosts(others: readonly NetworkPath[]): Message {
   return say.pluralize(unique(others, ({ host }) => host).length, 'other client host');
 }
 
@@ -167,7 +167,7 @@ export function othersServed(model: Model, fault: PathFault): Message | null {
  * `the connection had been idle for 8 s`, with the shortest idle time. An idle period that began before the capture was longer than
  * measured, so it is used only if there is no other.
  */
-export function idleBefore({ capture }: Model, stalls: readonly Stall[]): Message {
+export function idleBefore({ capture }: Model, stalls: readonly TcpStall[]): Message {
   // The margin of a millisecond allows for rounding.
   const fullyMeasured = stalls.filter(({ first, idleMillis }) => elapsed(capture.start, first) - idleMillis > 1);
   const candidates = fullyMeasured.length > 0 ? fullyMeasured : stalls;

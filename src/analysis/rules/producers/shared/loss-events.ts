@@ -3,10 +3,10 @@ import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter, spanOf } from '../../../../request/instants.ts';
 import { RECOVERY_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import type { Loss } from '../../../entities/losses.ts';
+import type { RecordLoss } from '../../../entities/losses.ts';
 import type { Partition } from '../../../entities/topics.ts';
-import { requestsLike } from '../../../findings/evidence.ts';
-import { type Finding, findingFrom, type OwnFields, type Sentences } from '../../../findings/rule.ts';
+import { evidenceOfRequests } from '../../../findings/evidence.ts';
+import { type Finding, findingFromRequests, type PartialFinding, type Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../wording/say.ts';
 
 // A loss is a range of acknowledged records that a partition no longer has. Its `leadership` is the period in which one broker led the
@@ -15,20 +15,20 @@ import * as say from '../../../wording/say.ts';
 const NAMED_PARTITIONS = 3;
 
 /** Groups the losses that one failure or leader change of a broker caused, by their `acks` and their doubt. */
-export function lossEvents(allLosses: readonly Loss[]): NonEmpty<Loss>[] {
+export function lossEvents(allLosses: readonly RecordLoss[]): NonEmpty<RecordLoss>[] {
   return [...groupBy(allLosses, ({ acknowledgedBy }) => acknowledgedBy).values()]
     .flatMap(splitByTime)
     .flatMap((losses) => groupByFields(losses, ({ acks, doubt }) => [acks, doubt]));
 }
 
 interface LossEvent {
-  readonly losses: Loss[];
+  readonly losses: RecordLoss[];
   readonly proofTimes: Map<Partition, PacketPosition>;
   lastProofAt: PacketPosition;
 }
 
 /** The losses of several partitions are one event if the times from their last write to their proof overlap, or nearly so. */
-function splitByTime(losses: readonly Loss[]): Loss[][] {
+function splitByTime(losses: readonly RecordLoss[]): RecordLoss[][] {
   const lossesByLeadership = [...groupBy(losses, ({ leadership }) => leadership).values()];
   lossesByLeadership.sort(([one], [other]) => compareTimes(one.leadership.lastRequest.sentAt, other.leadership.lastRequest.sentAt));
 
@@ -50,7 +50,7 @@ function splitByTime(losses: readonly Loss[]): Loss[][] {
   return events.map((event) => event.losses);
 }
 
-function beginsNewEvent({ partition, leadership }: Loss, previousEvent: LossEvent): boolean {
+function beginsNewEvent({ partition, leadership }: RecordLoss, previousEvent: LossEvent): boolean {
   const earlierProofAt = previousEvent.proofTimes.get(partition);
   const isNextLossOfPartition = earlierProofAt !== undefined && isAfter(leadership.firstRequest.answeredAt, earlierProofAt);
   const isMuchLater = elapsed(previousEvent.lastProofAt, leadership.lastRequest.sentAt) > RECOVERY_MILLIS;
@@ -58,7 +58,7 @@ function beginsNewEvent({ partition, leadership }: Loss, previousEvent: LossEven
 }
 
 /** The facts and sentences that `records-lost` and `offsets-went-back` share. */
-export function factsOf(losses: NonEmpty<Loss>) {
+export function factsOf(losses: NonEmpty<RecordLoss>) {
   const [{ acks, acknowledgedBy }] = losses;
   const topics = unique(losses, ({ partition }) => partition.topic);
   const count = sumOf(losses, ({ records }) => records);
@@ -81,7 +81,7 @@ export function factsOf(losses: NonEmpty<Loss>) {
   };
 }
 
-export function lossFinding(losses: NonEmpty<Loss>, fields: OwnFields): Finding {
+export function lossFinding(losses: NonEmpty<RecordLoss>, fields: PartialFinding): Finding {
   const [{ acknowledgedBy, partition }] = losses;
   const { topics, newLeaders, count } = factsOf(losses);
   const requests = losses.map(({ request }) => request);
@@ -90,13 +90,13 @@ export function lossFinding(losses: NonEmpty<Loss>, fields: OwnFields): Finding 
   // The suggested command must cover all lost batches. Where the model merged batches, it kept only their last request, so the command
   // begins with the first request of the leadership.
   const earliestRequests = losses.filter(({ isMerged }) => isMerged).map(({ leadership }) => leadership.firstRequest);
-  return findingFrom(requests, {
+  return findingFromRequests(requests, {
     about: { topics, brokers: [acknowledgedBy, ...newLeaders] },
     count,
     last: spanOf([...requests, ...losses.map(({ proof }) => proof)]).last,
     resource: partition.topic,
     evidence: {
-      ...requestsLike(requests),
+      ...evidenceOfRequests(requests),
       view: 'lines',
       withRecords: true,
       server: servers.length === 1 ? servers[0] : undefined,
@@ -108,8 +108,8 @@ export function lossFinding(losses: NonEmpty<Loss>, fields: OwnFields): Finding 
 
 /** One sentence for each of the first partitions, and one for the rest. */
 export function sentencesByPartition(
-  losses: readonly Loss[],
-  sentence: (partition: Message, losses: NonEmpty<Loss>) => Message,
+  losses: readonly RecordLoss[],
+  sentence: (partition: Message, losses: NonEmpty<RecordLoss>) => Message,
 ): Sentences {
   const lossesByPartition = [...groupBy(losses, ({ partition }) => partition)];
   const unnamedCount = lossesByPartition.length - NAMED_PARTITIONS;
@@ -120,7 +120,7 @@ export function sentencesByPartition(
 }
 
 /** `5 records at offsets 105 to 109` */
-export function recordsAtOffsets(losses: NonEmpty<Loss>): Message {
+export function recordsAtOffsets(losses: NonEmpty<RecordLoss>): Message {
   const first = losses.reduce((lowest, { firstOffset }) => Math.min(lowest, firstOffset), Number.POSITIVE_INFINITY);
   const last = maxOf(losses, ({ lastOffset }) => lastOffset);
   const count = sumOf(losses, ({ records }) => records);

@@ -3,7 +3,7 @@ import { topicKeyOf } from '../../../../protocol/schema/config-keys.ts';
 import { quotaMessage } from '../../../../wording/access.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { CHANGED_AGAIN, undoMessage } from '../../../findings/wording/config-advice.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { aclEffect } from '../../../inference/requests/acl-decisions.ts';
 import { type CausingChange, isConfigChange } from '../../../inference/requests/blame.ts';
 import type { Model } from '../../../model/model.ts';
@@ -48,7 +48,7 @@ function configAdvice(change: ConfigChange, who: Message): Message {
 
 export function adviceAfterUndo({ clients, codes, records, hasRecovered }: ErrorSummary): Message {
   const who = say.clientsInBrief(clients);
-  return inSentences(
+  return joinSentences(
     message`the change no longer applies; ask why it was made, so that it is not repeated`,
     codes.length > 0 && !hasRecovered && message`check that ${who} recovered, since some libraries need a restart after an error`,
     records > 0 && message`the refused records are lost unless they are sent again`,

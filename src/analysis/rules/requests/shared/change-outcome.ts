@@ -2,11 +2,11 @@ import { elapsed, isAfter } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
-import type { Line, Sentences } from '../../../findings/rule.ts';
-import { endSentences, laterAuthors, outcomeSentences } from '../../../findings/wording/config-outcomes.ts';
+import type { OptionalSentence, Sentences } from '../../../findings/rule.ts';
+import { finalValueSentences, laterAuthors, outcomeSentences } from '../../../findings/wording/config-outcomes.ts';
 import { accessOutcomeSentence } from '../../../findings/wording/operations.ts';
 import { successSentence } from '../../../findings/wording/recoveries.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { areRestored } from '../../../inference/configs/outcomes.ts';
 import { type CausingChange, fixOf, isConfigChange } from '../../../inference/requests/blame.ts';
 import { PAUSE_MILLIS } from '../../../model/errors.ts';
@@ -17,7 +17,7 @@ import type { ErrorSummary } from './error-findings.ts';
 /** What became of a change that made requests fail, and of those failures. */
 export interface ChangeOutcome {
   /** How the failures ended or, if the capture doesn't show that, what became of the change. */
-  readonly sentence: Line;
+  readonly sentence: OptionalSentence;
   readonly furtherSentences: Sentences;
   /** The clients that these sentences name. */
   readonly clients: readonly Client[];
@@ -32,7 +32,7 @@ export function changeOutcome(model: Model, cause: CausingChange, summary: Error
   const fixer = fix?.request ? [fix.request.client] : [];
   const authors = isConfigChange(cause.change) ? laterAuthors([cause.change]) : [];
   return {
-    sentence: endOfFailures ?? inSentences(...laterHistory),
+    sentence: endOfFailures ?? joinSentences(...laterHistory),
     furtherSentences: endOfFailures ? laterHistory : [],
     clients: [...fixer, ...authors],
     isUndone: isUndone(model, cause, summary.failures),
@@ -76,7 +76,7 @@ function fixText({ change }: CausingChange, { change: cause }: CausingChange): s
 /** What later happened to the config, ACL or quota. If a fix has a sentence of its own, a config needs only its state at the end. */
 function historySentences(model: Model, { change }: CausingChange, fix: CausingChange | undefined): Sentences {
   if (!isConfigChange(change)) return [accessOutcomeSentence(model, [change])];
-  return fix ? endSentences(model, [change]) : outcomeSentences(model, [change]);
+  return fix ? finalValueSentences(model, [change]) : outcomeSentences(model, [change]);
 }
 
 function isUndone(model: Model, cause: CausingChange, failures: readonly Failure[]): boolean {

@@ -8,7 +8,13 @@ import type { Failure } from '../../../entities/failures.ts';
 import type { Group } from '../../../entities/groups.ts';
 import { membersOf } from '../../../entities/memberships.ts';
 import { type Flow, flowsOf, type Topic } from '../../../entities/topics.ts';
-import { type Attempt, attemptOf, comparedWithPeer, comparedWithServed, servedApi } from '../../../findings/peers.ts';
+import {
+  attemptOf,
+  type ClientAttempt,
+  comparedWithPeer,
+  comparedWithSuccessfulClient,
+  lastSuccessfulApiVersion,
+} from '../../../findings/peers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import { dataPathApis } from '../../../inference/requests/error-verdicts.ts';
 import type { AcceptedLogin } from '../../../model/logins.ts';
@@ -50,7 +56,7 @@ export function peerSentences(model: Model, summary: ErrorSummary): Sentences {
   const readsOrWrites = apiKey === PRODUCE || readApis.has(apiKey) || topicLookups.has(apiKey);
   if (topic !== null && readsOrWrites) return comparedInTopic(model, failedAttempts, topic, apiKey, summary);
   if (group !== null && topic === null) return comparedInGroup(model, failedAttempts, group, summary);
-  return isIndependentOfContent(failure) ? comparedWithServed(model, failedAttempts, apiKey, clients) : [];
+  return isIndependentOfContent(failure) ? comparedWithSuccessfulClient(model, failedAttempts, apiKey, clients) : [];
 }
 
 /** False for an error that describes the state of the cluster or of a group. */
@@ -72,12 +78,16 @@ function isIndependentOfContent({ request, code, resource, details }: Failure): 
 }
 
 /** The attempts of the first failure, and of the later ones that are similar to it. */
-function attemptsLikeFirst(model: Model, { failure, failures }: ErrorSummary, isSimilar: (other: Failure) => boolean): NonEmpty<Attempt> {
+function attemptsLikeFirst(
+  model: Model,
+  { failure, failures }: ErrorSummary,
+  isSimilar: (other: Failure) => boolean,
+): NonEmpty<ClientAttempt> {
   const similarFailures = failures.slice(1).filter(isSimilar);
   return [failedAttempt(model, failure), ...similarFailures.map((other) => failedAttempt(model, other))];
 }
 
-function failedAttempt(model: Model, { request, details: { apiVersion, software, login }, first, last }: Failure): Attempt {
+function failedAttempt(model: Model, { request, details: { apiVersion, software, login }, first, last }: Failure): ClientAttempt {
   const clientTraits = attemptOf(model, request);
   const attempt = { ...clientTraits, span: { first, last }, software: software ?? clientTraits.software ?? null };
   if (login !== null) return { ...attempt, principal: null, mechanism: login.mechanism };
@@ -105,7 +115,7 @@ function comparedLogins(model: Model, summary: ErrorSummary): Sentences {
 }
 
 /** Processes on one host may share a client id, so their software and mechanism help to tell them apart. */
-function processKey({ client, software, mechanism }: Attempt): string {
+function processKey({ client, software, mechanism }: ClientAttempt): string {
   return JSON.stringify([client?.serial, software, mechanism]);
 }
 
@@ -123,7 +133,7 @@ const errorFreeFlows = memoized((model) => {
 
 function comparedInTopic(
   model: Model,
-  failedAttempts: NonEmpty<Attempt>,
+  failedAttempts: NonEmpty<ClientAttempt>,
   topic: Topic,
   apiKey: number,
   { clients }: ErrorSummary,
@@ -137,19 +147,29 @@ function comparedInTopic(
   const toPeer = ({ request, first, principal }: Flow) => {
     if (failingClients.has(request.client)) return null;
     // A flow's record count includes records that got no response, so also require a successful Produce.
-    if (isWrite && servedApi(model, request, PRODUCE) === null) return null;
-    return { ...attemptOf(model, request), principal, span: { first, last: request.answeredAt }, api: servedApi(model, request, apiKey) };
+    if (isWrite && lastSuccessfulApiVersion(model, request, PRODUCE) === null) return null;
+    return {
+      ...attemptOf(model, request),
+      principal,
+      span: { first, last: request.answeredAt },
+      api: lastSuccessfulApiVersion(model, request, apiKey),
+    };
   };
 
   const success = message`${isWrite ? 'wrote to' : 'read from'} ${say.topic(topic)}`;
   return comparedWithPeer(failedAttempts, candidates, toPeer, () => success);
 }
 
-function comparedInGroup(model: Model, failedAttempts: NonEmpty<Attempt>, group: Group, { failure, clients }: ErrorSummary): Sentences {
+function comparedInGroup(
+  model: Model,
+  failedAttempts: NonEmpty<ClientAttempt>,
+  group: Group,
+  { failure, clients }: ErrorSummary,
+): Sentences {
   const { apiKey } = failure.request;
   const failingClients = new Set(clients);
-  const toPeer = ({ request, lastRequest, generation }: Member) => {
-    const api = servedApi(model, lastRequest, apiKey);
+  const toPeer = ({ firstRequest: request, lastRequest, generation }: Member) => {
+    const api = lastSuccessfulApiVersion(model, lastRequest, apiKey);
     const hasJoined = generation !== 0;
     if (api === null || !hasJoined || failingClients.has(lastRequest.client)) return null;
     return { ...attemptOf(model, lastRequest), span: { first: request.sentAt, last: lastRequest.answeredAt }, api };

@@ -2,10 +2,10 @@ import { configsOfError } from '../../../../protocol/schema/deciding-configs.ts'
 import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
-import type { Finding, Line } from '../../../findings/rule.ts';
+import type { Finding, OptionalSentence } from '../../../findings/rule.ts';
 import type { Hint } from '../../../findings/wording/hints.ts';
 import { successSentence } from '../../../findings/wording/recoveries.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import type { ErrorSummary } from './error-findings.ts';
@@ -15,7 +15,7 @@ import { peerSentences } from './error-peers.ts';
 const GENERIC_MESSAGE = 'This most likely occurs because of a request being malformed by the client library';
 
 /** Why requests failed, and the configs that are relevant to the error. `detail` is the fact that best shows the cause. */
-export function refusalFields(model: Model, summary: ErrorSummary, hint: Hint | null, detail?: Line) {
+export function refusalFields(model: Model, summary: ErrorSummary, hint: Hint | null, detail?: OptionalSentence) {
   const { failure, resources, isResent } = summary;
   const { brokerMessage, codeMeaning, requestFields } = reasonsOf(failure);
 
@@ -29,7 +29,7 @@ export function refusalFields(model: Model, summary: ErrorSummary, hint: Hint | 
   return {
     cause,
     probableCause: hint?.probableCause,
-    seen: [mainFact, inSentences(...peerSentences(model, summary))],
+    seen: [mainFact, joinSentences(...peerSentences(model, summary))],
     outcome: successSentence(model, summary.failures),
     more: [resources.count > resourcesInTitle && message`the requests were for ${resources.listed}`, ...otherFacts],
     showValuesOf: [...configsOfError(failure.request.apiKey, failure.effectiveCode), ...(hint?.configKeys ?? [])],

@@ -6,7 +6,7 @@ import { literal, type Message, message } from '../../../../wording/message.ts';
 import { speaksPlaintextKafka } from '../../../entities/connections.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import { clientSetting, commonLibrary } from '../../../findings/wording/client-settings.ts';
-import { inSentences } from '../../../findings/wording/sentences.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import type { ErrorSummary } from './error-findings.ts';
@@ -37,7 +37,7 @@ function mechanismAdvice(model: Model, { failures, clients }: ErrorSummary): Mes
   if (mayBeOfferedWithoutTls(model, failures, 'PLAIN')) exposedSecrets.push(message`a PLAIN password`);
   if (mayBeOfferedWithoutTls(model, failures, 'OAUTHBEARER')) exposedSecrets.push(message`an OAUTHBEARER token`);
 
-  return inSentences(
+  return joinSentences(
     message`in ${say.clientsInBrief(clients)}, set ${setting} to ${offersMessage(failures)}`,
     exposedSecrets.length > 0 && message`this listener has no TLS, so ${say.joined(' or ', ...exposedSecrets)} travels unencrypted`,
   );

@@ -7,7 +7,7 @@ import type { RequestInfo } from '../../../../request/request-info.ts';
 import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type Failure, failuresOf } from '../../../entities/failures.ts';
-import { aboutResource, type Finding, type Sentences } from '../../../findings/rule.ts';
+import { type Finding, resourceFields, type Sentences } from '../../../findings/rule.ts';
 import { operationFinding } from '../../../findings/wording/operations.ts';
 import { unknownTopicErrors } from '../../../inference/requests/change-effects.ts';
 import type { Replacement } from '../../../inference/requests/replacements.ts';
@@ -73,7 +73,7 @@ export function replacementFinding(model: Model, replacement: Replacement): Find
 
 function uncapturedDeletionFields({ topic, idChange, first, last }: Replacement, failures: readonly Failure[]) {
   return {
-    ...aboutResource(topic),
+    ...resourceFields(topic),
     count: 1,
     // The topic was gone by the first error.
     first: failures.length > 0 ? spanOf(failures).first : first,
