@@ -8,7 +8,7 @@ import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../request/timings.ts';
 import type { ClusterLevels } from './cluster-levels.ts';
 import { type ConfigChange, type ConfigResource, isOnlyDescribed, LOOK_BACK } from './facts.ts';
-import { justAfter, justBefore, type Level, type LevelChange, type Moment, valueIn } from './level.ts';
+import { justAfter, justBefore, type Level, type LevelChange, type LevelEvent, type Moment, valueIn } from './level.ts';
 import type { Report } from './level-history.ts';
 import type { ReplayedKey } from './replay.ts';
 import { CONTROLLER } from './shown-levels.ts';
@@ -71,11 +71,15 @@ export class KeyChanges {
     const own = this.#lastReports.get(broker);
     const isRepeat = own !== undefined && !differ(own.state, report.state);
     this.#lastReports.set(broker, isRepeat ? { ...report, state: completed(report.state, own.state) } : report);
+
     const earlier = own ?? previous;
     if (earlier === undefined || broker === CONTROLLER || !differ(earlier.state, report.state)) return;
     if (earlier.isOfController && this.#levels.isWrittenPerBroker(this.#resource, this.#key)) return;
+
     const chain = this.#chain(this.#brokerOf(earlier));
-    const steps = stepsBetween(this.#resource, chain, earlier, report, this.#wasCreated(earlier.at, report.at));
+    const isNewTopic = this.#wasCreated(earlier.at, report.at);
+    const steps = stepsBetween({ resource: this.#resource, chain, earlier, later: report, isNewTopic });
+
     // Brokers may have different values. So a difference between two counts only if requests gave the first broker the second one's value.
     const hasFollowed = () => {
       const now = valueIn(chain, justAfter(report.at));
@@ -92,32 +96,56 @@ export class KeyChanges {
   }
 
   /** Adds a step, unless the resource's own level lists it or it was shown before. */
-  #add({ from, to, cause, notBefore, notAfter }: Step, earlier: Report, { server, at: reportedAt }: Report): void {
-    const { level, change } = cause ?? {};
-    if (level === this.#own.level && !change?.isInferred) return;
+  #add(step: Step, earlier: Report, later: Report): void {
+    const cause = step.cause?.change;
+    if (step.cause?.level === this.#own.level && !cause?.isInferred) return;
+
     const broker = this.#brokerOf(earlier);
-    const before = this.#withSource(from, earlier);
-    const after = this.#withSource(to, { ...earlier, at: notAfter });
-    // A new value in the file of each broker in turn counts as one change.
-    const isSame = (other: InheritedChange) =>
-      !differ(other.change.to, after) &&
-      (change?.by || other.cause?.by ? change === other.cause : other.broker !== broker && !differ(other.change.from, before));
-    const same = this.#inherited.slice(-LOOK_BACK).findLast(isSame);
-    if (same !== undefined) {
-      if (same.broker !== broker) same.change.broker = null;
-      return;
-    }
-    const { by = null, edit = null, evidence = [] } = change ?? {};
-    const isForAll = by ? isClusterDefault(by.resource) : level?.source === DYNAMIC_DEFAULT_BROKER_CONFIG;
-    const isOfOneBroker = !isForAll && broker !== CONTROLLER && this.#resource.type !== BROKER && this.#resource.type !== BROKER_LOGGER;
-    const isShown = notAfter === reportedAt;
-    // biome-ignore format: a change without a request of its own
-    this.#inherited.push({ cause: change, broker, change: {
-      resource: this.#resource, key: this.#key, from: before, to: after, isSecret: false, op: null, effect: 'changed', by: null, edit: null,
-      inherited: by && edit ? [{ write: by, edit }] : [], at: by?.sentAt ?? notAfter, server, notBefore, notAfter,
-      evidence: isShown ? ['described'] : evidence, broker: isOfOneBroker ? this.#levels.nameOf(earlier.server) : null,
-      contradictedAt: null, shownAt: isShown ? notAfter : null, isUndo: false, previous: null, next: null,
-    } });
+    const inherited = { cause, change: this.#changeOf(step, earlier, later), broker };
+    const duplicate = this.#inherited.slice(-LOOK_BACK).findLast((other) => isSameChange(other, inherited));
+    if (duplicate === undefined) this.#inherited.push(inherited);
+    // A change that two brokers show is not limited to one of them.
+    else if (duplicate.broker !== broker) duplicate.change.broker = null;
+  }
+
+  /** A step between two reports, as a change without a request of its own. */
+  #changeOf({ from, to, cause, notBefore, notAfter }: Step, earlier: Report, later: Report): ConfigChange {
+    const { by = null, edit = null, evidence = [] } = cause?.change ?? {};
+    const isInLaterReport = notAfter === later.at;
+
+    return {
+      resource: this.#resource,
+      key: this.#key,
+      from: this.#withSource(from, earlier),
+      to: this.#withSource(to, { ...earlier, at: notAfter }),
+      isSecret: false,
+      op: null,
+      effect: 'changed',
+      by: null,
+      edit: null,
+      inherited: by && edit ? [{ write: by, edit }] : [],
+      at: by?.sentAt ?? notAfter,
+      server: later.server,
+      notBefore,
+      notAfter,
+      evidence: isInLaterReport ? ['described'] : evidence,
+      broker: this.#mayBeLimitedToBroker(cause, earlier) ? this.#levels.nameOf(earlier.server) : null,
+      contradictedAt: null,
+      shownAt: isInLaterReport ? notAfter : null,
+      isUndo: false,
+      previous: null,
+      next: null,
+    };
+  }
+
+  /** Whether a change of a cluster-wide resource, such as a topic, may apply only on the broker that sent the report. */
+  #mayBeLimitedToBroker(cause: LevelEvent | undefined, report: Report): boolean {
+    const { type } = this.#resource;
+    if (type === BROKER || type === BROKER_LOGGER || this.#brokerOf(report) === CONTROLLER) return false;
+
+    const request = cause?.change.by;
+    const isForAllBrokers = request ? isClusterDefault(request.resource) : cause?.level.source === DYNAMIC_DEFAULT_BROKER_CONFIG;
+    return !isForAllBrokers;
   }
 
   /** A new value in a broker's file is taken for that of all brokers, unless another broker is known to have kept its value. */
@@ -155,6 +183,14 @@ export class KeyChanges {
     const inherited = this.#levels.inherited(this.#resource, this.#key, isPast, brokers, prefersNew);
     return inherited.source === null ? null : inherited;
   }
+}
+
+function isSameChange(one: InheritedChange, other: InheritedChange): boolean {
+  if (differ(one.change.to, other.change.to)) return false;
+  if (one.cause?.by || other.cause?.by) return one.cause === other.cause;
+
+  // A new value in the file of each broker in turn counts as one change.
+  return one.broker !== other.broker && !differ(one.change.from, other.change.from);
 }
 
 /** Merges two lists, and keeps the order within each. */

@@ -18,11 +18,11 @@ import {
   mayHaveEffect,
   type ResourceDescription,
 } from './facts.ts';
-import { effectiveFrom, eventsBetween, justAfter, justBefore, type Moment, THE_START } from './level.ts';
+import { effectiveFrom, eventsBetween, justAfter, justBefore, type Level, type Moment, THE_START } from './level.ts';
 import { mayFollowAncestor } from './loggers.ts';
 import { isSecretEntry } from './secret-classifier.ts';
 import { CONTROLLER } from './shown-levels.ts';
-import { afterEdit, agree, isOneBroker, ownSource, reported } from './values.ts';
+import { afterEdit, agree, type ConfigValue, isOneBroker, ownSource, reported } from './values.ts';
 import { allDescriptions, isAccepted, isCreation, leftOut, mayBeApplied, replacesAll } from './writes.ts';
 
 /** The configs of a resource in one cluster, with a server of that cluster. */
@@ -60,40 +60,17 @@ export function lastConfigsOf(
   isPast: Moment,
 ): LastConfig[] {
   const values = lastDescribed(resource, levels, isPast);
-  const ownChanges = changes.filter(({ at, effect, inherited }) => isPast(at) && effect !== 'not-applied' && inherited.length === 0);
-  for (const [key, ofKey] of groupBy(ownChanges, (change) => change.key)) {
-    const described = values.get(key);
-    const change = ofKey.findLast(mayHaveEffect) ?? (described ? undefined : ofKey.at(-1));
-    if (change === undefined) continue;
-    if (described && isReadDespite(change, described)) {
-      values.set(key, { ...described, conflictsWith: 'change', isOutdated: replaces(change, described) });
-      continue;
-    }
-    if (described && !replaces(change, described)) continue;
-    const { to, isSecret, at, shownAt } = change;
-    // If no broker has ever listed the value, they may only be hiding it.
-    const isOutdated = described === undefined && isUnlistedSince(resource, change, isPast);
-    if (isOutdated && shownAt !== null) continue;
-    values.set(key, { key, ...to, isSecret, at, broker: null, isOutdated, ...readBackOf(change, isPast) });
-  }
+  addOwnChanges(resource, values, changes, isPast);
   if (resource.type === BROKER) addInferredChanges(resource, values, levels, isPast);
   if (isOneBroker(resource)) addNewDefaults(resource, values, levels, isPast);
-  const unanswered = resource.writes.filter((write) => mayBeApplied(write) && !isAccepted(write) && isPast(write.sentAt)).slice(-LOOK_BACK);
-  const creation = resource.writes.findLast((write) => isCreation(write) && isAccepted(write) && isPast(write.sentAt));
+
   // A listener's key that is set nowhere no longer exists. The value in effect is listed under the general key.
-  const existing = [...values.values()].filter(
-    ({ key, isSet, broker }) => isSet !== false || broker !== null || !levels.fallsBackOnGeneralKey(resource, key, isPast),
-  );
-  return existing.map((known) => {
-    const inherited =
-      known.isSet === false && (known.source === null || levels.mayHaveChanged(resource, known.key))
-        ? withParentChanges(resource, known, levels, isPast)
-        : known;
-    const last = creation && inherited.broker === CONTROLLER ? withDefaultOfBrokers(creation, inherited, levels, isPast) : inherited;
-    const isOpen = (write: ConfigWrite) => mayReplace(write, last) && !isSettledByOthers(write, last.key, levels, isPast);
-    const isInDoubt = unanswered.some(isOpen) || mayFollowAncestor(resource, last, isPast);
-    return isInDoubt ? { ...last, isOutdated: true } : last;
-  });
+  const isRemovedListenerKey = ({ key, isSet, broker }: LastConfig) =>
+    isSet === false && broker === null && levels.fallsBackOnGeneralKey(resource, key, isPast);
+  const existingConfigs = [...values.values()].filter((config) => !isRemovedListenerKey(config));
+
+  const effectiveConfigs = withInheritedValues(resource, existingConfigs, levels, isPast);
+  return withDoubtsMarked(resource, effectiveConfigs, levels, isPast);
 }
 
 function lastDescribed(resource: ConfigResource, levels: ClusterLevels, isPast: Moment): Map<string, LastConfig> {
@@ -114,6 +91,69 @@ function lastDescribed(resource: ConfigResource, levels: ClusterLevels, isPast: 
     }
   }
   return values;
+}
+
+/** Applies the last change of each key on the resource itself to the described values. */
+function addOwnChanges(resource: ConfigResource, values: Map<string, LastConfig>, changes: readonly ConfigChange[], isPast: Moment): void {
+  const ownChanges = changes.filter(({ at, effect, inherited }) => isPast(at) && effect !== 'not-applied' && inherited.length === 0);
+
+  for (const [key, keyChanges] of groupBy(ownChanges, (change) => change.key)) {
+    const described = values.get(key);
+    // Without a description, even a request that changed nothing shows the value.
+    const change = keyChanges.findLast(mayHaveEffect) ?? (described ? undefined : keyChanges.at(-1));
+    if (change === undefined) continue;
+
+    if (described !== undefined) {
+      values.set(key, describedAfterChange(described, change, isPast));
+    } else if (!isUnlistedSince(resource, change, isPast)) {
+      values.set(key, resultOf(change, isPast));
+    } else if (change.shownAt === null) {
+      // If no broker has ever listed the value, they may only be hiding it.
+      values.set(key, { ...resultOf(change, isPast), isOutdated: true });
+    }
+  }
+}
+
+/** Chooses between a described value and the result of a change. */
+function describedAfterChange(described: LastConfig, change: ConfigChange, isPast: Moment): LastConfig {
+  const isReplaced = replaces(change, described);
+  if (isReadDespite(change, described)) return { ...described, conflictsWith: 'change', isOutdated: isReplaced };
+  return isReplaced ? resultOf(change, isPast) : described;
+}
+
+function resultOf(change: ConfigChange, isPast: Moment): LastConfig {
+  const { key, to, isSecret, at } = change;
+  return { key, ...to, isSecret, at, broker: null, isOutdated: false, ...readBackOf(change, isPast) };
+}
+
+/** Brings the configs without an override up to date with the levels that they inherit from. */
+function withInheritedValues(
+  resource: ConfigResource,
+  configs: readonly LastConfig[],
+  levels: ClusterLevels,
+  isPast: Moment,
+): LastConfig[] {
+  const creation = resource.writes.findLast((write) => isCreation(write) && isAccepted(write) && isPast(write.sentAt));
+
+  return configs.map((config) => {
+    const mayInheritOtherValue = config.isSet === false && (config.source === null || levels.mayHaveChanged(resource, config.key));
+    const updatedConfig = mayInheritOtherValue ? withParentChanges(resource, config, levels, isPast) : config;
+    if (creation && updatedConfig.broker === CONTROLLER) return withDefaultOfBrokers(creation, updatedConfig, levels, isPast);
+    return updatedConfig;
+  });
+}
+
+/** Marks a value as outdated if a request with an unknown outcome, or a change of a parent logger, may have replaced it. */
+function withDoubtsMarked(resource: ConfigResource, configs: readonly LastConfig[], levels: ClusterLevels, isPast: Moment): LastConfig[] {
+  const unconfirmedWrites = resource.writes
+    .filter((write) => mayBeApplied(write) && !isAccepted(write) && isPast(write.sentAt))
+    .slice(-LOOK_BACK);
+
+  return configs.map((config) => {
+    const raisesDoubt = (write: ConfigWrite) => mayReplace(write, config) && !isSettledByOthers(write, config.key, levels, isPast);
+    const isInDoubt = unconfirmedWrites.some(raisesDoubt) || mayFollowAncestor(resource, config, isPast);
+    return isInDoubt ? { ...config, isOutdated: true } : config;
+  });
 }
 
 /** A value from a CreateTopics response, with the default of the brokers in place of the controller's. */
@@ -179,16 +219,22 @@ function isSettledByOthers({ resource, sentAt }: ConfigWrite, key: string, level
 
 /** The responses for other resources may show that the level of a broker, or of all brokers, has changed since. */
 function addInferredChanges(resource: ConfigResource, values: Map<string, LastConfig>, levels: ClusterLevels, isPast: Moment): void {
-  const written = [...values.values()].flatMap(({ key, broker }) => (broker === null ? key : []));
-  for (const key of new Set([...levels.dynamicKeys, ...written])) {
-    const known = values.get(key);
+  const writtenKeys = [...values.values()].filter(({ broker }) => broker === null).map(({ key }) => key);
+
+  for (const key of new Set([...levels.dynamicKeys, ...writtenKeys])) {
+    const config = values.get(key);
     const level = levels.level(key, ownSource(resource) ?? 0, resource.name);
-    const change = level.between(known ? justAfter(known.at) : THE_START, isPast).at(-1);
+    if (config && isInDoubtSince(level, config, isPast)) values.set(key, { ...config, isOutdated: true });
+
+    const change = level.between(config ? justAfter(config.at) : THE_START, isPast).at(-1);
     const state = level.at(isPast, true);
-    const isDoubtedSince = known && level.isInDoubt(isPast) && (known.broker === null || !level.isInDoubt(justBefore(known.at)));
-    if (isDoubtedSince) values.set(key, { ...known, isOutdated: true });
-    if (change === undefined || state.isSet === null || known?.isSet === null || !(known || state.isSet)) continue;
-    const isSecret = known?.isSecret ?? isSecretConfig(BROKER, key);
+    if (change === undefined || state.isSet === null) continue;
+
+    // A value is replaced only if its level is known, and a new key is added only if it is set.
+    const takesState = config ? config.isSet !== null : state.isSet;
+    if (!takesState) continue;
+
+    const isSecret = config?.isSecret ?? isSecretConfig(BROKER, key);
     values.set(key, {
       key,
       ...state,
@@ -199,6 +245,12 @@ function addInferredChanges(resource: ConfigResource, values: Map<string, LastCo
       isOutdated: false,
     });
   }
+}
+
+/** Whether a level is in doubt, unless it already was when a broker described the config. */
+function isInDoubtSince(level: Level, config: LastConfig, isPast: Moment): boolean {
+  if (!level.isInDoubt(isPast)) return false;
+  return config.broker === null || !level.isInDoubt(justBefore(config.at));
 }
 
 /** A broker lists a replication throttle only while it is set, so it gains that key when it is set for all brokers. */
@@ -220,25 +272,34 @@ function dynamicOnlyKeys(): string[] {
 }
 
 /** A value without an override, after the changes of the levels that it inherits from. */
-function withParentChanges(resource: ConfigResource, known: LastConfig, levels: ClusterLevels, isPast: Moment): LastConfig {
-  const { key, at, broker } = known;
-  const preferred = levels.brokersLike(resource, broker);
+function withParentChanges(resource: ConfigResource, config: LastConfig, levels: ClusterLevels, isPast: Moment): LastConfig {
+  const { key, at, broker } = config;
+  const preferredBrokers = levels.brokersLike(resource, broker);
   // A level below the value's own matters only once that one changes.
-  const parents = preferred
+  const parents = preferredBrokers
     .flatMap((each) => levels.parents(resource, key, each))
-    .filter(({ source }) => source <= (known.source ?? source));
+    .filter(({ source }) => config.source === null || source <= config.source);
+
   const isApplied: Moment = (packet) => elapsed(packet, at) >= PROPAGATION_MILLIS;
-  const latest = eventsBetween(parents, isApplied, isPast).at(-1);
+  const lastEvent = eventsBetween(parents, isApplied, isPast).at(-1);
   const isInDoubt = parents.some((level) => level.isInDoubt(isPast));
-  if (latest === undefined && !isInDoubt && known.source !== null) return known;
-  const [now] = levels.candidates(resource, key, isPast, preferred);
-  if (now !== undefined && known.source !== null && agree(now, known) && (now.value !== null || known.isSecret || known.value === null))
-    return known;
-  const changedAt = latest && effectiveFrom(latest.change);
-  const isLater = changedAt !== undefined && isAfter(changedAt, at);
+  if (lastEvent === undefined && !isInDoubt && config.source !== null) return config;
+
+  const [inheritedValue] = levels.candidates(resource, key, isPast, preferredBrokers);
+  if (inheritedValue !== undefined && confirms(inheritedValue, config)) return config;
+
+  const changedAt = lastEvent ? effectiveFrom(lastEvent.change) : at;
+  const hasChangedSince = isAfter(changedAt, at);
   // On servers other than Apache Kafka, each topic may have a default of its own. So one that another resource showed is not taken over.
-  const isUnsure = latest?.change.by === null && latest.level.source >= STATIC_BROKER_CONFIG;
-  if (now === undefined || isUnsure) return { ...known, isOutdated: isLater || isInDoubt };
-  if (latest && isReadDespite(latest.change, known)) return { ...known, conflictsWith: 'change', isOutdated: true };
-  return { ...known, ...now, at: isLater ? changedAt : at, broker: null, ...readBackOf(latest?.change, isPast) };
+  const isInferredDefault = lastEvent?.change.by === null && lastEvent.level.source >= STATIC_BROKER_CONFIG;
+  if (inheritedValue === undefined || isInferredDefault) return { ...config, isOutdated: hasChangedSince || isInDoubt };
+
+  if (lastEvent && isReadDespite(lastEvent.change, config)) return { ...config, conflictsWith: 'change', isOutdated: true };
+  return { ...config, ...inheritedValue, at: hasChangedSince ? changedAt : at, broker: null, ...readBackOf(lastEvent?.change, isPast) };
+}
+
+/** Whether a config already has the inherited value. A null agrees with any value, so it confirms only a secret or another null. */
+function confirms(inherited: ConfigValue, config: LastConfig): boolean {
+  if (config.source === null || !agree(inherited, config)) return false;
+  return inherited.value !== null || config.isSecret || config.value === null;
 }

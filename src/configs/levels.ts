@@ -37,32 +37,49 @@ export function rankOf(source: number): number {
  * `retention.ms` as DEFAULT_CONFIG (`ConfigHelper.configSynonyms`). So the default of `log.retention.ms` may differ between brokers.
  */
 export function levelsShownBy(resource: Resource, brokerKey: string, entry: Synonym, synonyms: readonly Synonym[] | null): ShownLevel[] {
-  const levels: ShownLevel[] = [];
-  if (!entry.source) return levels;
-  const add = (key: string, source: number, shown: Pick<Synonym, 'value'> | undefined) =>
-    levels.push({ key, source, value: shown?.value ?? null, isSet: shown !== undefined });
-  const otherKeys = fallbackKeys(BROKER, brokerKey).filter((key) => key !== brokerKey);
-  const rank = rankOf(entry.source);
+  if (!entry.source) return [];
+
+  const resourceRank = rankOf(ownSource(resource) ?? 0);
+  const entryRank = rankOf(entry.source);
+  const sources = BROKER_SOURCES.filter((source) => source >= resourceRank);
+  const levels = sources
+    .filter((source) => source <= entryRank)
+    .map((source) => shownLevel(brokerKey, source, source === entryRank ? entry : undefined));
+
   // The synonyms of a default for all brokers leave out the lower levels (`ConfigHelper.createBrokerConfigEntry`).
-  const lower = isClusterDefault(resource) ? null : synonyms;
-  for (const source of BROKER_SOURCES) {
-    if (source < rankOf(ownSource(resource) ?? 0) || (source > rank && lower === null)) continue;
-    if (source <= rank) add(brokerKey, source, source === rank ? entry : undefined);
-    else if (source !== DEFAULT_CONFIG)
-      add(
-        brokerKey,
-        source,
-        lower?.find((each) => each.source === source && !otherKeys.includes(each.key)),
-      );
-    else {
+  if (synonyms === null || isClusterDefault(resource)) return levels;
+
+  const lowerSources = sources.filter((source) => source > entryRank);
+  return [...levels, ...levelsInSynonyms(brokerKey, lowerSources, synonyms)];
+}
+
+/** What synonyms show of the given levels of `brokerKey`, and of the keys that it falls back on. */
+function levelsInSynonyms(brokerKey: string, sources: readonly number[], synonyms: readonly Synonym[]): ShownLevel[] {
+  const otherKeys = fallbackKeys(BROKER, brokerKey).filter((key) => key !== brokerKey);
+  const isDefault = ({ key, source }: Synonym) => (otherKeys.includes(key) ? hasUnits(brokerKey) : source === DEFAULT_CONFIG);
+  const levels: ShownLevel[] = [];
+
+  for (const source of sources) {
+    if (source === DEFAULT_CONFIG) {
+      const synonym = synonyms.find(isDefault);
       // Brokers list the keys in other units only while `brokerKey` is set, so a missing default shows nothing.
-      const isDefault = ({ key, source }: Synonym) => (otherKeys.includes(key) ? hasUnits(brokerKey) : source === DEFAULT_CONFIG);
-      const found = lower?.find(isDefault);
-      if (found !== undefined) add(brokerKey, source, { value: found.key === brokerKey ? found.value : inMillis(found) });
+      if (synonym === undefined) continue;
+      levels.push(shownLevel(brokerKey, source, { value: synonym.key === brokerKey ? synonym.value : inMillis(synonym) }));
+    } else {
+      const synonym = synonyms.find((each) => each.source === source && !otherKeys.includes(each.key));
+      levels.push(shownLevel(brokerKey, source, synonym));
     }
   }
-  for (const synonym of lower ?? []) if (synonym.source && otherKeys.includes(synonym.key)) add(synonym.key, synonym.source, synonym);
+
+  for (const synonym of synonyms) {
+    if (synonym.source && otherKeys.includes(synonym.key)) levels.push(shownLevel(synonym.key, synonym.source, synonym));
+  }
   return levels;
+}
+
+/** A level without a `setting` is not set. */
+function shownLevel(key: string, source: number, setting: Pick<Synonym, 'value'> | undefined): ShownLevel {
+  return { key, source, value: setting?.value ?? null, isSet: setting !== undefined };
 }
 
 /** Whether a broker's key is in milliseconds, and falls back on other keys: `log.retention.ms` on `log.retention.hours`. */

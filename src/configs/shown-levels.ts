@@ -25,6 +25,12 @@ interface Result {
   order: number;
 }
 
+/** A result that shows the levels of a broker's key, and the name that the config has in it. */
+interface KeyResult {
+  readonly key: string;
+  readonly result: Result;
+}
+
 /** Identifies a level among those of one key. */
 export function levelId(source: number, broker: string): string {
   return source === DYNAMIC_DEFAULT_BROKER_CONFIG ? '' : `${source} ${broker}`;
@@ -87,23 +93,16 @@ export class ShownLevels {
    * level, which is replayed with its requests.
    */
   of(brokerKey: string): Map<string, Report[]> {
-    const lists = this.#results.get(brokerKey) ?? [];
-    const lacking = this.#complete.filter(({ description }) => description.configs.get(brokerKey) === undefined);
-    // Topics have defaults for keys that brokers lack, or hide as internal.
-    const isInherited = !isBrokerKey(brokerKey) || lists.some(({ results }) => results[0]?.resource.type !== BROKER);
-    const shown = [
-      ...lists.flatMap(({ key, results }) => results.map((result) => ({ key, result }))),
-      ...(isInherited ? [] : [...lacking, ...(this.#lacking.get(brokerKey) ?? [])]).map((result) => ({ key: brokerKey, result })),
-    ].sort((one, other) => one.result.order - other.result.order);
+    const keyResults = this.#resultsShowing(brokerKey);
     const reports = new Map<string, Report[]>();
-    for (const [index, { key, result }] of shown.entries()) {
-      const { resource, description, broker, at } = result;
-      const { configs, server } = description;
-      const entry = configs.get(key);
+
+    for (const [index, keyResult] of keyResults.entries()) {
       // Thousands of topics in a row show the same. The first and the last one are enough.
-      const isSame = (other: (typeof shown)[number] | undefined) =>
-        other?.result.broker === broker && other.result.resource.type === TOPIC && other.result.description.configs.get(key) === entry;
-      if (resource.type === TOPIC && isSame(shown[index - 1]) && isSame(shown[index + 1])) continue;
+      if (isSameTopicEntry(keyResult, keyResults[index - 1]) && isSameTopicEntry(keyResult, keyResults[index + 1])) continue;
+
+      const { resource, description, broker, at } = keyResult.result;
+      const { configs, server } = description;
+      const entry = configs.get(keyResult.key);
       const levels = entry ? this.#levelsIn(resource, configs, entry) : BROKER_SOURCES.map((source) => absent(brokerKey, source));
       for (const { key: name, source, value, isSet } of levels) {
         if (name !== brokerKey || source === ownSource(resource)) continue;
@@ -115,6 +114,22 @@ export class ShownLevels {
     return reports;
   }
 
+  /** The results that have a key, or whose lack of it shows that it is not set, in order of time. */
+  #resultsShowing(brokerKey: string): KeyResult[] {
+    const lists = this.#results.get(brokerKey) ?? [];
+    const keyResults = lists.flatMap(({ key, results }) => results.map((result) => ({ key, result })));
+
+    // Topics have defaults for keys that brokers lack, or hide as internal.
+    const isInherited = !isBrokerKey(brokerKey) || lists.some(({ results }) => results[0]?.resource.type !== BROKER);
+    if (!isInherited) {
+      const completeWithoutKey = this.#complete.filter(({ description }) => description.configs.get(brokerKey) === undefined);
+      const requestedWithoutKey = this.#lacking.get(brokerKey) ?? [];
+      for (const result of [...completeWithoutKey, ...requestedWithoutKey]) keyResults.push({ key: brokerKey, result });
+    }
+
+    return keyResults.sort((one, other) => one.result.order - other.result.order);
+  }
+
   #levelsIn(resource: Resource, configs: ConfigSet, entry: ConfigEntry): ShownLevel[] {
     const { key, source, fallbacks } = entry;
     return levelsShownBy(
@@ -124,6 +139,12 @@ export class ShownLevels {
       fallbacks,
     );
   }
+}
+
+/** Whether two results are for topics, come from one broker, and have the same entry for the key. */
+function isSameTopicEntry({ key, result }: KeyResult, other: KeyResult | undefined): boolean {
+  if (result.resource.type !== TOPIC || other?.result.resource.type !== TOPIC) return false;
+  return other.result.broker === result.broker && other.result.description.configs.get(key) === result.description.configs.get(key);
 }
 
 /** False for the names that {@link ShownLevels.brokerKeyOf} makes up. */

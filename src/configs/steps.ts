@@ -20,51 +20,117 @@ export interface Step {
   readonly notAfter: PacketPosition;
 }
 
-/**
- * The values that a config went through between two reports that differ. `chain` has its levels in order of precedence. `isNewTopic`: the
- * topic was created in between, and so may not have existed when a level changed.
- */
-export function stepsBetween(resource: Resource, chain: readonly Level[], earlier: Report, later: Report, isNewTopic: boolean): Step[] {
-  const valueAt = (isPast: Moment, prefersNew: boolean) => {
-    const found = valueIn(chain, isPast, prefersNew);
-    return found && reported(resource, found.value, found.source);
-  };
+type UndatedStep = Pick<Step, 'from' | 'to' | 'cause'>;
+
+/** The time between two reports of one config that differ. */
+interface ReportInterval {
+  readonly resource: Resource;
+  /** The levels of the config, in order of precedence. */
+  readonly chain: readonly Level[];
+  readonly earlier: Report;
+  readonly later: Report;
+  /** The topic was created between the reports, and so may not have existed when a level changed. */
+  readonly isNewTopic: boolean;
+}
+
+/** The values that a config went through between two reports. If they can't be traced, one step leads from report to report. */
+export function stepsBetween(interval: ReportInterval): Step[] {
+  const { chain, earlier, later } = interval;
   // The earlier report may be of a broker that had not applied a change yet.
-  const recent = eventsBetween(chain, (at) => elapsed(at, earlier.at) > MAX_LAG_MILLIS, justAfter(later.at));
+  const recentEvents = eventsBetween(chain, (at) => elapsed(at, earlier.at) > MAX_LAG_MILLIS, justAfter(later.at));
+  const pendingEvents = eventsPendingAt(earlier, recentEvents);
+
+  const steps = isTraceable(interval, pendingEvents) ? tracedSteps(interval, pendingEvents) : [];
+  if (steps.length === 0) steps.push(directStep(interval, recentEvents));
+  return datedSteps(interval, steps, pendingEvents);
+}
+
+/** The changes that a broker had not applied when it sent a report. */
+function eventsPendingAt(report: Report, events: readonly LevelEvent[]): LevelEvent[] {
   const isPendingDeletion = ({ level, change }: LevelEvent) =>
-    level.source === earlier.state.source && change.to.isSet === false && level.at(justAfter(earlier.at)).isSet === false;
+    level.source === report.state.source && change.to.isSet === false && level.at(justAfter(report.at)).isSet === false;
+
   // Brokers apply changes in order, so all that follow a pending one are pending too.
-  const firstPending = recent.findIndex((event) => isAfter(effectiveFrom(event.change), earlier.at) || isPendingDeletion(event));
-  const events = firstPending < 0 ? [] : recent.slice(firstPending);
-  const hasSources = earlier.state.isSet !== null && later.state.isSet !== null;
+  const firstPending = events.findIndex((event) => isAfter(effectiveFrom(event.change), report.at) || isPendingDeletion(event));
+  return firstPending < 0 ? [] : events.slice(firstPending);
+}
 
-  let steps: Pick<Step, 'from' | 'to' | 'cause'>[] = [];
-  let current: ConfigValue | null = earlier.state;
-  const isTraceable = hasSources && (!isNewTopic || earlier.state.isSet) && events.length <= MAX_STEPS;
-  for (const cause of isTraceable ? events : []) {
-    const to = valueAt(justAfter(effectiveFrom(cause.change)), true) ?? (cause === events.at(-1) ? later.state : null);
-    const isStep: boolean = current !== null && to !== null && !isSameInEffect(current, to) && leadsTo(cause, current, to);
-    if (current && to && isStep) steps.push({ from: current, to, cause });
-    const makesUnknown: boolean = to === null && rankOf(cause.level.source) <= rankOf(current?.source ?? 0);
-    if (isStep || makesUnknown || current === null) current = to;
+function isTraceable(interval: ReportInterval, events: readonly LevelEvent[]): boolean {
+  if (interval.isNewTopic && !interval.earlier.state.isSet) return false;
+  return hasSources(interval) && events.length <= MAX_STEPS;
+}
+
+/** Whether both reports say which level their value is from. */
+function hasSources({ earlier, later }: ReportInterval): boolean {
+  return earlier.state.isSet !== null && later.state.isSet !== null;
+}
+
+/** One step for each event that changed the value in effect. Empty if no step leads to the value of the later report. */
+function tracedSteps(interval: ReportInterval, events: readonly LevelEvent[]): UndatedStep[] {
+  const { earlier, later } = interval;
+  const steps: UndatedStep[] = [];
+  // Null while the value in effect is unknown.
+  let currentValue: ConfigValue | null = earlier.state;
+
+  for (const cause of events) {
+    let nextValue = valueAt(interval, justAfter(effectiveFrom(cause.change)), { prefersNew: true });
+    if (cause === events.at(-1)) nextValue ??= later.state;
+
+    if (currentValue === null) {
+      currentValue = nextValue;
+    } else if (nextValue === null) {
+      // A change of a lower level doesn't affect the current value.
+      if (rankOf(cause.level.source) <= rankOf(currentValue.source ?? 0)) currentValue = null;
+    } else if (!isSameInEffect(currentValue, nextValue) && leadsTo(cause, currentValue, nextValue)) {
+      steps.push({ from: currentValue, to: nextValue, cause });
+      currentValue = nextValue;
+    }
   }
+
   // The later report may not show the last changes yet.
-  steps = steps.slice(0, steps.findLastIndex(({ to }) => isSameInEffect(to, later.state)) + 1);
-  if (steps.length === 0) {
-    const isCause = (event: LevelEvent) => (hasSources ? leadsTo(event, earlier.state, later.state) : givesValue(event, earlier, later));
-    steps.push({ from: earlier.state, to: later.state, cause: recent.findLast(isCause) });
-  }
+  return steps.slice(0, steps.findLastIndex(({ to }) => isSameInEffect(to, later.state)) + 1);
+}
 
-  let since = earlier.at;
+/** The value in effect at a moment; null if it is unknown. For `prefersNew`, see {@link Level.at}. */
+function valueAt({ resource, chain }: ReportInterval, moment: Moment, { prefersNew }: { prefersNew: boolean }): ConfigValue | null {
+  const effective = valueIn(chain, moment, prefersNew);
+  return effective && reported(resource, effective.value, effective.source);
+}
+
+/** A single step from the earlier report to the later one, with the last event that can have caused it. */
+function directStep(interval: ReportInterval, events: readonly LevelEvent[]): UndatedStep {
+  const { earlier, later } = interval;
+  const cause = hasSources(interval)
+    ? events.findLast((event) => leadsTo(event, earlier.state, later.state))
+    : events.findLast((event) => givesValue(event, earlier, later));
+  return { from: earlier.state, to: later.state, cause };
+}
+
+/** Adds the time in which each step happened. The last step ends with the later report, and takes its value from there. */
+function datedSteps(interval: ReportInterval, steps: readonly UndatedStep[], events: readonly LevelEvent[]): Step[] {
+  const { earlier, later, isNewTopic } = interval;
+  const hasEventWithoutStep = events.length > steps.length;
+  let previousStepAt = earlier.at;
+
+  // A request dates a step if the broker was late in applying it, or if nothing suggests that the old value ended earlier.
+  const isDatedByRequest = (sentAt: PacketPosition, oldValue: ConfigValue): boolean => {
+    if (isNewTopic) return false;
+    if (isAfter(previousStepAt, sentAt)) return true;
+
+    const valueBeforeRequest = valueAt(interval, justBefore(sentAt), { prefersNew: false });
+    if (valueBeforeRequest === null) return !hasEventWithoutStep;
+    return isSameInEffect(valueBeforeRequest, oldValue);
+  };
+
   return steps.map(({ from, to, cause }, index) => {
     const isLast = index === steps.length - 1;
-    const sent = cause?.change.by?.sentAt;
-    // A request dates a step if the broker was late in applying it, or if nothing suggests that the old value ended earlier.
-    const before = sent && (valueAt(justBefore(sent), false) ?? (events.length > steps.length ? null : from));
-    const isDated = sent && !isNewTopic && (isAfter(since, sent) || (before && isSameInEffect(before, from)));
-    const span = { notBefore: isDated ? sent : since, notAfter: isLast || !cause ? later.at : cause.change.notAfter };
-    since = sent ?? span.notAfter;
-    return { from, to: isLast && later.state.value !== null ? completed(later.state, to) : to, cause, ...span };
+    const sentAt = cause?.change.by?.sentAt;
+    const notBefore = sentAt && isDatedByRequest(sentAt, from) ? sentAt : previousStepAt;
+    const notAfter = isLast || !cause ? later.at : cause.change.notAfter;
+    previousStepAt = sentAt ?? notAfter;
+
+    const newValue = isLast && later.state.value !== null ? completed(later.state, to) : to;
+    return { from, to: newValue, cause, notBefore, notAfter };
   });
 }
 

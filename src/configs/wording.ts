@@ -57,18 +57,40 @@ export function fallbackMessage(resource: Resource, state: ConfigValue): Message
 }
 
 /** ` from 2 to 1`, ` back to the default`, with the leading space; nothing for a secret. */
-export function valuesMessage({ resource, key, from, to, edit, isSecret }: Change): Message {
-  const isRemoved = to.isSet === false && from.isSet !== false;
-  const toDefault = message` ${from.isSet ? 'back ' : ''}to ${fallbackMessage(resource, to)}`;
-  if (isSecret) return isRemoved ? toDefault : [];
-  const [before, after] = [from, to].map(({ value }) => (value === null ? null : valueMessage(key, value)));
-  if (after && isSameValue(from.value, to.value))
-    return message`${isRemoved ? message` back to ${fallbackMessage(resource, to)}` : ' to an override'}, with the same value of ${after}`;
-  const start = before ? message` from ${before}` : [];
-  if (isRemoved)
-    return message`${start}${toDefault}${after ? message`${to.source === DYNAMIC_DEFAULT_BROKER_CONFIG ? ',' : ' of'} ${after}` : ''}`;
-  if (after || !edit?.value) return message`${start}${after ? message` to ${after}` : ''}`;
-  return message` by ${edit.op === 'APPEND' ? 'adding' : 'removing'} ${valueMessage(key, edit.value)}`;
+export function valuesMessage(change: Change): Message {
+  const { key, from, to, edit, isSecret } = change;
+  const isOverrideRemoved = to.isSet === false && from.isSet !== false;
+  if (isOverrideRemoved) return removalMessage(change);
+  if (isSecret) return [];
+
+  if (to.value === null) {
+    if (!edit?.value) return fromMessage(change);
+    return message` by ${edit.op === 'APPEND' ? 'adding' : 'removing'} ${valueMessage(key, edit.value)}`;
+  }
+
+  const newValue = valueMessage(key, to.value);
+  if (isSameValue(from.value, to.value)) return message` to an override, with the same value of ${newValue}`;
+  return message`${fromMessage(change)} to ${newValue}`;
+}
+
+/** ` from 2 back to the default of 1` */
+function removalMessage(change: Change): Message {
+  const { resource, key, from, to, isSecret } = change;
+  const fallback = fallbackMessage(resource, to);
+  const toFallback = message` ${from.isSet ? 'back ' : ''}to ${fallback}`;
+  if (isSecret) return toFallback;
+  if (to.value === null) return message`${fromMessage(change)}${toFallback}`;
+
+  const newValue = valueMessage(key, to.value);
+  if (isSameValue(from.value, to.value)) return message` back to ${fallback}, with the same value of ${newValue}`;
+
+  const separator = to.source === DYNAMIC_DEFAULT_BROKER_CONFIG ? ',' : ' of';
+  return message`${fromMessage(change)}${toFallback}${separator} ${newValue}`;
+}
+
+/** ` from 2`; nothing if the old value is unknown. */
+function fromMessage({ key, from }: Change): Message {
+  return from.value === null ? [] : message` from ${valueMessage(key, from.value)}`;
 }
 
 /** What a request asked for, without the value that it set: `deleted retention.ms`, `appended compact to cleanup.policy`. */

@@ -55,6 +55,15 @@ export interface Compared {
   readonly isKnownAtServer: boolean;
 }
 
+/** A config in a response, and the earlier one that it differs from. */
+interface DifferingConfig {
+  readonly key: string;
+  readonly after: ShownConfig | null;
+  readonly baseline: KnownConfig;
+  /** The baseline is the last value of the responding server, and not that of the cluster. */
+  readonly isServerBaseline: boolean;
+}
+
 /** Remembers the configs of each resource, and finds how a response differs from them. */
 export class KnownConfigs {
   /** By the resource's title: the latest values from any server of a cluster, and from each server. */
@@ -73,57 +82,85 @@ export class KnownConfigs {
 
   /**
    * Compares each config with the same server's last value and, if that is equal or unknown, with the last value from any server.
-   * That last value comes first if it is newer, and a write led from it to the new one. A difference counts if the old or the new config matches the filter.
+   * A difference counts if the old or the new config matches the filter.
    */
   compare(description: ResourceResult): Compared {
-    const { resource, seen } = description;
-    const own = this.#byServer.get(ownKey(description));
-    const latest = this.#latest.get(clusterKey(description));
+    const atServer = this.#byServer.get(ownKey(description));
+    const inCluster = this.#latest.get(clusterKey(description));
     const differences: ConfigDifference[] = [];
-    const isKnownAtServer = own !== undefined;
+    const isKnownAtServer = atServer !== undefined;
     let unknown: Compared['unknown'] = null;
-    if (isKnownToEqual(own, description) && isKnownToEqual(latest, description)) return { differences, unknown, isKnownAtServer };
-    for (const [key, after] of statesIn(description, own, latest)) {
-      const ofServer = knownIn(own, key);
-      const known = [ofServer, knownIn(latest, key)].filter((each) => each !== null);
-      if (after?.isChosen && known.every(({ config }) => config !== null && hasMoreDetail(after, config))) {
-        if (known.every(({ config }) => config !== null && hasMoreOfValue(after, config))) unknown = 'values';
-        else unknown ??= 'synonyms';
-      }
-      const differing = known.filter(({ config }) => isDifferent(resource, config, after));
-      const isWritten = ({ config, last }: KnownConfig) => this.#writes.explains(resource, { before: config, after, since: last, seen });
-      const isNewerAndWritten = (each: KnownConfig) =>
-        ofServer !== null &&
-        each.last.serverId !== seen.serverId &&
-        differ(ofServer.config, each.config) &&
-        differ(each.config, after) &&
-        isWritten(each);
-      const other = differing.find(isNewerAndWritten) ?? differing[0];
-      if (other === undefined || !(other.config?.isChosen || after?.isChosen)) continue;
-      const { config: before, first, last } = other;
-      const isOwn = other === ofServer;
-      const isOverlap = isOwn && overlaps(first, seen);
-      const add = (isSynonym: boolean, old: ShownValue | null, now: ShownValue | null, since: ResponseRef) => {
-        if (!isOwn && since.serverId === seen.serverId) return;
-        const kind = isOwn || (!isSynonym && isWritten(other)) ? 'change' : 'other-server';
-        differences.push({
-          kind: isOverlap ? 'overlap' : kind,
-          resource: resource.title,
-          resourceType: resource.type,
-          key,
-          isSynonym,
-          config: after,
-          before: old,
-          after: now,
-          since,
-          seen,
-        });
-      };
-      if (differ(before, after)) add(false, before, after, isOverlap ? first : last);
-      // Later responses may have had no synonyms, so only the first one is known to have had these.
-      for (const [old, now] of synonymDifferences(resource, before, after)) add(true, old, now, first);
+    if (isKnownToEqual(atServer, description) && isKnownToEqual(inCluster, description)) return { differences, unknown, isKnownAtServer };
+
+    for (const [key, after] of statesIn(description, atServer, inCluster)) {
+      const serverConfig = knownIn(atServer, key);
+      const earlierConfigs = [serverConfig, knownIn(inCluster, key)].filter((each) => each !== null);
+      if (after?.isChosen && unknown !== 'values') unknown = unknownPartOf(after, earlierConfigs) ?? unknown;
+
+      const baseline = this.#baselineOf(description, after, earlierConfigs, serverConfig);
+      if (baseline === undefined) continue;
+      if (!baseline.config?.isChosen && !after?.isChosen) continue;
+
+      const differingConfig = { key, after, baseline, isServerBaseline: baseline === serverConfig };
+      for (const difference of this.#differencesOf(description, differingConfig)) differences.push(difference);
     }
     return { differences, unknown, isKnownAtServer };
+  }
+
+  /** The first of the earlier configs that differs from `after`. Another server's newer value is preferred, if a write led from it to `after`. */
+  #baselineOf(
+    description: ResourceResult,
+    after: ShownConfig | null,
+    earlierConfigs: readonly KnownConfig[],
+    serverConfig: KnownConfig | null,
+  ): KnownConfig | undefined {
+    const candidates = earlierConfigs.filter(({ config }) => isDifferent(description.resource, config, after));
+    if (serverConfig === null) return candidates[0];
+
+    for (const candidate of candidates) {
+      const isNewerValue = candidate.last.serverId !== description.seen.serverId && differ(serverConfig.config, candidate.config);
+      if (isNewerValue && differ(candidate.config, after) && this.#isExplainedByWrite(description, candidate, after)) return candidate;
+    }
+    return candidates[0];
+  }
+
+  #isExplainedByWrite({ resource, seen }: ResourceResult, baseline: KnownConfig, after: ShownConfig | null): boolean {
+    return this.#writes.explains(resource, { before: baseline.config, after, since: baseline.last, seen });
+  }
+
+  /** The differences in the value of one config, and in its synonyms. */
+  #differencesOf(description: ResourceResult, { key, after, baseline, isServerBaseline }: DifferingConfig): ConfigDifference[] {
+    const { resource, seen } = description;
+    const { config: before, first, last } = baseline;
+    const isOverlap = isServerBaseline && overlaps(first, seen);
+
+    const kindOf = (isSynonym: boolean): ConfigDifference['kind'] => {
+      if (isOverlap) return 'overlap';
+      if (isServerBaseline) return 'change';
+      return !isSynonym && this.#isExplainedByWrite(description, baseline, after) ? 'change' : 'other-server';
+    };
+
+    const differences: ConfigDifference[] = [];
+    const add = (isSynonym: boolean, oldValue: ShownValue | null, newValue: ShownValue | null, since: ResponseRef) => {
+      if (!isServerBaseline && since.serverId === seen.serverId) return;
+      differences.push({
+        kind: kindOf(isSynonym),
+        resource: resource.title,
+        resourceType: resource.type,
+        key,
+        isSynonym,
+        config: after,
+        before: oldValue,
+        after: newValue,
+        since,
+        seen,
+      });
+    };
+
+    if (differ(before, after)) add(false, before, after, isOverlap ? first : last);
+    // Later responses may have had no synonyms, so only the first one is known to have had these.
+    for (const [oldSynonym, newSynonym] of synonymDifferences(resource, before, after)) add(true, oldSynonym, newSynonym, first);
+    return differences;
   }
 
   /** At the memory limit, a resource that can't be kept up to date is forgotten. */
@@ -228,6 +265,12 @@ function knownIn(resource: KnownResource | undefined, key: string): KnownConfig 
 
 function isDifferent(resource: Resource, before: ShownConfig | null, after: ShownConfig | null): boolean {
   return differ(before, after) || synonymDifferences(resource, before, after).length > 0;
+}
+
+/** The part of a config that all earlier reports of it lacked. */
+function unknownPartOf(newConfig: ShownConfig, earlierConfigs: readonly KnownConfig[]): Compared['unknown'] {
+  if (!earlierConfigs.every(({ config }) => config !== null && hasMoreDetail(newConfig, config))) return null;
+  return earlierConfigs.every(({ config }) => config !== null && hasMoreOfValue(newConfig, config)) ? 'values' : 'synonyms';
 }
 
 /** Whether a config has a value, a source or synonyms that an earlier report of it lacked. */

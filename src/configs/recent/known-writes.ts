@@ -61,16 +61,27 @@ export class KnownWrites {
 
   /** Whether a write of the resource, between the responses of two servers, led from the old value to the new one on both. */
   explains(resource: Resource, { before, after, since, seen }: Difference): boolean {
-    const byKey = this.#edits.get(idOf(seen.cluster, resource));
-    const last = byKey?.get((after ?? before)?.key ?? '') ?? byKey?.get(null);
+    const lastEdit = this.#lastEditOf(seen.cluster, resource, after ?? before);
     const source = ownSource(resource);
-    if (last === undefined || source === null) return false;
-    const isBetween = nanosBetween(since.askedAt, last.answeredAt) > 0 && nanosBetween(last.sentAt, seen.answeredAt) > 0;
-    if (!isBetween) return false;
-    if (last.edit === null) return before?.source === source && isBelow(after, source) && inheritAlike(after, before);
+    if (lastEdit === undefined || source === null) return false;
+
+    const { edit, sentAt, answeredAt } = lastEdit;
+    const isBetweenResponses = nanosBetween(since.askedAt, answeredAt) > 0 && nanosBetween(sentAt, seen.answeredAt) > 0;
+    if (!isBetweenResponses) return false;
+
+    const isDeletion = edit === null;
+    if (isDeletion) return before?.source === source && isBelow(after, source) && inheritAlike(after, before);
+
+    if (after === null) return false;
     // DescribeConfigs v0 has no sources.
-    if (after === null || (after.source ?? source) !== source || !resultsIn(last.edit, after)) return false;
+    const mayBeOverride = after.source === null || after.source === source;
+    if (!mayBeOverride || !resultsIn(edit, after)) return false;
     return !isBelow(before, source) || inheritAlike(before, after);
+  }
+
+  #lastEditOf(cluster: number | null, resource: Resource, config: ShownConfig | null): LastEdit | undefined {
+    const editsByKey = this.#edits.get(idOf(cluster, resource));
+    return editsByKey?.get(config?.key ?? '') ?? editsByKey?.get(null);
   }
 }
 
