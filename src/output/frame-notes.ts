@@ -9,23 +9,38 @@ export function frameTitle({ apiKey, apiVersion, side }: PastedFrame): string {
 
 /** Describes the problems of a frame given to `decode`, and the versions that fit it. Empty if there is nothing to report. */
 export function frameNotes(frame: PastedFrame): string {
-  const { decoded, size, bytes, fittingVersions: fitting, closestVersions: closest = [] } = frame;
-  const { error, trailingBytes } = decoded ?? {};
-  const versions = fitting && `it fits ${fitting.length === 1 ? 'only ' : ''}${plural(fitting.length, 'version')} ${fitting.join(', ')}`;
-  const clauses = [
-    frame.correlationId === null && 'read as a body without its response header, so the correlation id is unknown',
-    fitting &&
-      (isWhole(frame)
-        ? versions
-        : `no version fits, and the values are most plausible in ${plural(closest.length, 'version')} ${closest.join(', ')}`),
-    fitting && fitting.length !== 1 && '--api-version chooses another',
-    size === null && !isWhole(frame) && 'read as having no size prefix',
-    decoded === null && 'no schema for this version',
-    size !== null &&
-      !matchesSizePrefix(frame) &&
-      `the size prefix says ${size}, but is followed by ${pluralizeRaw(bytes.length - SIZE_BYTES, 'byte')}`,
-    error && `decoding stopped at offset ${error.offset}${error.path && `, in ${error.path}`}: ${error.message}`,
-    trailingBytes && `${pluralizeRaw(trailingBytes, 'byte')} after the end of the body`,
-  ];
-  return clauses.filter(Boolean).join('; ');
+  const { decoded, size, bytes } = frame;
+  const notes: string[] = [];
+
+  if (frame.correlationId === null) notes.push('read as a body without its response header, so the correlation id is unknown');
+  notes.push(...versionNotes(frame));
+  if (size === null && !isWhole(frame)) notes.push('read as having no size prefix');
+  if (decoded === null) notes.push('no schema for this version');
+  if (size !== null && !matchesSizePrefix(frame)) {
+    notes.push(`the size prefix says ${size}, but is followed by ${pluralizeRaw(bytes.length - SIZE_BYTES, 'byte')}`);
+  }
+
+  if (decoded?.error) {
+    const { offset, path, message } = decoded.error;
+    notes.push(`decoding stopped at offset ${offset}${path === '' ? '' : `, in ${path}`}: ${message}`);
+  }
+  if (decoded?.trailingBytes) notes.push(`${pluralizeRaw(decoded.trailingBytes, 'byte')} after the end of the body`);
+
+  return notes.join('; ');
+}
+
+function versionNotes(frame: PastedFrame): string[] {
+  const { fittingVersions, closestVersions = [] } = frame;
+  if (!fittingVersions) return [];
+
+  const isUnambiguous = fittingVersions.length === 1;
+  const verdict = isWhole(frame)
+    ? `it fits ${isUnambiguous ? 'only ' : ''}${versionsText(fittingVersions)}`
+    : `no version fits, and the values are most plausible in ${versionsText(closestVersions)}`;
+  return isUnambiguous ? [verdict] : [verdict, '--api-version chooses another'];
+}
+
+/** `versions 3, 4` */
+function versionsText(versions: readonly number[]): string {
+  return `${plural(versions.length, 'version')} ${versions.join(', ')}`;
 }

@@ -74,22 +74,33 @@ function configsOf(
     return config === null ? [] : { index, config };
   });
   const otherEntry = lookupByKey(() => entries.map(({ config }) => config));
+
   return entries.map(({ index, config }) => {
     const { isSensitive } = config;
-    const shown = (reported: ReportedConfig, origin = originOf(type, reported)): ShownValue => {
+    const shownValueOf = (reported: ReportedConfig, origin = originOf(type, reported)): ShownValue => {
       const { key, value, source } = reported;
       if (value === null || !isSensitive || showSecrets) return { key, value, source, origin, isSensitive };
+
       const bytes = Buffer.from(value);
       return { key, value: redactedText(bytes.length), source, origin, isSensitive, checksum: crc32c(bytes, 0, bytes.length) };
     };
-    const synonyms = synonymsAt(response, index).map((synonym) => shown(synonym));
-    const own = shown(config, brokerDefaults?.has(index) ? 'broker-default' : originOf(type, config, otherEntry));
-    // A pseudonym may stand for the default, which is what a masked key has.
-    const value = type === BROKER && isPseudonym(own.value) ? (configKey(type, own.key)?.default ?? null) : own.value;
-    const masked = type === BROKER ? maskedValue(type, { ...own, value }, synonyms, otherEntry) : null;
-    const isMasked = masked !== null && (masked.value === null || masked.value !== own.value);
-    return Object.assign(own, { synonyms, isChosen: !leftOut?.response?.has(index) }, isMasked ? { masked } : null);
+
+    const synonyms = synonymsAt(response, index).map((synonym) => shownValueOf(synonym));
+    const origin = brokerDefaults?.has(index) ? 'broker-default' : originOf(type, config, otherEntry);
+    const shownValue = shownValueOf(config, origin);
+    const masked = type === BROKER ? maskedBrokerValue(shownValue, synonyms, otherEntry) : null;
+    return Object.assign(shownValue, { synonyms, isChosen: !leftOut?.response?.has(index) }, masked === null ? null : { masked });
   });
+}
+
+/** {@link maskedValue} for a broker's config; null if it is the value that the broker reported anyway. */
+function maskedBrokerValue(config: ShownValue, synonyms: readonly ShownValue[], otherEntry: (key: string) => ReportedConfig | undefined) {
+  // A pseudonym may stand for the default, which is what a masked key has.
+  const value = isPseudonym(config.value) ? (configKey(BROKER, config.key)?.default ?? null) : config.value;
+  const masked = maskedValue(BROKER, { ...config, value }, synonyms, otherEntry);
+
+  const isReportedValue = config.value !== null && masked?.value === config.value;
+  return isReportedValue ? null : masked;
 }
 
 /** Whether all configs of the resource were decoded. */

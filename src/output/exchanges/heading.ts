@@ -13,32 +13,45 @@ import { INDENT, textLines, type View } from './view.ts';
 
 /** The heading of an exchange: its number, time, API and latency; then client and server, any delays, and why it is incomplete. */
 export function headingLines(decoded: DecodedExchange, view: View): string[] {
-  const { number, exchange, start, status, sasl } = decoded;
-  const { theme, full, times = 'utc' } = view;
-  const { connection, clientId } = exchange;
+  const { theme } = view;
   const { latencyMs, throttleMs } = exchangeTiming(decoded);
-  const title = [
-    `#${number}`,
-    readableTime(times, exchange.request.first, start) ?? 'time unknown',
-    `${codeName(apiNames, exchange.apiKey)} v${exchange.apiVersion}`,
-    latencyMs === null ? null : millisText(latencyMs),
-    `correlation ${exchange.correlationId}`,
+  const lines = [
+    ...textLines(titleText(decoded, latencyMs, view), theme.heading, view, 0, INDENT),
+    ...textLines(partiesText(decoded, view), theme.name, view, INDENT, INDENT),
   ];
+
+  const wait = waitOf(decoded.exchange);
+  if (wait !== null) {
+    const cause = wait.behind ? `behind an earlier ${wait.behind} of this connection` : 'because of a quota';
+    lines.push(...textLines(`queued ${millisText(wait.millis)} ${cause}`, theme.about, view, INDENT));
+  }
+  if (throttleMs) lines.push(...textLines(`throttled for ${millisText(throttleMs)} by a quota`, theme.code, view, INDENT));
+
+  if (decoded.status !== 'complete') {
+    const style = isDefective(decoded) ? theme.bad : theme.about;
+    lines.push(...textLines(statusText(decoded), style, view, INDENT));
+  }
+  return lines;
+}
+
+function titleText({ number, exchange, start }: DecodedExchange, latencyMs: number | null, { times = 'utc' }: View): string {
+  const time = readableTime(times, exchange.request.first, start) ?? 'time unknown';
+  const parts = [`#${number}`, time, `${codeName(apiNames, exchange.apiKey)} v${exchange.apiVersion}`];
+  if (latencyMs !== null) parts.push(millisText(latencyMs));
+  parts.push(`correlation ${exchange.correlationId}`);
+  return parts.map(nonBreaking).join('  ');
+}
+
+function partiesText({ exchange, sasl }: DecodedExchange, { full }: View): string {
+  const { connection, clientId } = exchange;
   const client = clientId === null ? 'client without an id' : `client ${clientIdText(clientId, full)}`;
-  const isForwardedElsewhere = (connection.forwardedTo ?? connection.server) !== connection.server;
-  const parties = [
-    `${nonBreaking(client)} ${nonBreaking(`at ${connection.client}`)} ${nonBreaking(`→ ${connection.server}`)}`,
-    isForwardedElsewhere && nonBreaking(`forwarded to ${connection.forwardedTo}`),
-    connection.proxiedFor && nonBreaking(`proxied for ${connection.proxiedFor}`),
-    nonBreaking(loginText(exchange, sasl) ?? ''),
-  ];
-  const wait = waitOf(exchange);
-  const waitCause = wait?.behind ? `behind an earlier ${wait.behind} of this connection` : 'because of a quota';
-  return [
-    ...textLines(title.flatMap((part) => (part === null ? [] : nonBreaking(part))).join('  '), theme.heading, view, 0, INDENT),
-    ...textLines(parties.filter(Boolean).join(', '), theme.name, view, INDENT, INDENT),
-    ...(wait === null ? [] : textLines(`queued ${millisText(wait.millis)} ${waitCause}`, theme.about, view, INDENT)),
-    ...(throttleMs ? textLines(`throttled for ${millisText(throttleMs)} by a quota`, theme.code, view, INDENT) : []),
-    ...(status === 'complete' ? [] : textLines(statusText(decoded), isDefective(decoded) ? theme.bad : theme.about, view, INDENT)),
-  ];
+  const parts = [`${nonBreaking(client)} ${nonBreaking(`at ${connection.client}`)} ${nonBreaking(`→ ${connection.server}`)}`];
+
+  const destination = connection.forwardedTo ?? connection.server;
+  if (destination !== connection.server) parts.push(nonBreaking(`forwarded to ${destination}`));
+  if (connection.proxiedFor) parts.push(nonBreaking(`proxied for ${connection.proxiedFor}`));
+
+  const login = loginText(exchange, sasl);
+  if (login) parts.push(nonBreaking(login));
+  return parts.join(', ');
 }

@@ -36,40 +36,55 @@ export interface FoundRecords {
 }
 
 /** The paragraphs of `show record:`: each record that had the offset, with its contents, its writer and its readers. */
-export function recordParagraphs({ occupants, unlinked, hasUnreadPart }: FoundRecords, start: Instant | null, view: View): string[][] {
-  const where = inReadPart(hasUnreadPart);
-  const noWriter: Line = ['written by', `unknown: the capture has no acknowledged write of it${where}`];
-  const noReader: Line = ['read by', hasUnreadPart ? `unknown: no consumer${where}` : 'no consumer in this capture'];
+export function recordParagraphs(found: FoundRecords, start: Instant | null, view: View): string[][] {
+  const { occupants } = found;
+  const hasSeveral = occupants.length > 1;
+
   const paragraphs = occupants.map((occupant, index) => {
-    const { controlType, transfers } = occupant;
-    const own = [...transfers.values()];
-    const possible = new Set(unlinked.find(occupant)?.transfers.values());
-    const all = [...own, ...possible];
-    const lineOf = (transfer: Transfer): Line => {
-      const [label, text] = transferLine(transfer, controlType, start, view);
-      return [
-        label,
-        possible.has(transfer)
-          ? `possibly ${text}: an equal record at this offset of ${topicText(transfer.first)}, which may be the same topic`
-          : text,
-      ];
-    };
-    const { first: row } = own.find(({ first }) => first.headers !== undefined) ?? (own[0] as Transfer);
-    const inferredId = own.find(({ first }) => first.isTopicInferred)?.first.topicId;
-    const inferred = inferredId ? ` (name inferred for the id ${inferredId})` : '';
-    const ordinal = occupants.length > 1 ? ` (${index + 1} of ${occupants.length})` : '';
-    const kind = controlType === null ? 'Record' : controlName(controlType);
-    const title = `${kind} at offset ${row.offset} of ${row.topic}-${row.partition}${inferred}${ordinal}`;
-    const lines: Line[] = [
-      ...timestampLines(own),
-      ...(controlType === null ? contentLines(row, view) : [controlLine(controlType, row)]),
-      ...(controlType === null && !all.some(isWrite) ? [noWriter] : []),
-      ...[...all.filter(isWrite), ...all.filter((each) => !isWrite(each))].map(lineOf),
-      ...(controlType === null && all.every(({ first }) => first.role === 'producer' || first.role === 'follower') ? [noReader] : []),
-    ];
+    const { controlType } = occupant;
+    const transfers = [...occupant.transfers.values()];
+    const { first: row } = transfers.find(({ first }) => first.headers !== undefined) ?? (transfers[0] as Transfer);
+
+    const ordinal = hasSeveral ? ` (${index + 1} of ${occupants.length})` : '';
+    const title = recordTitle(occupant, row) + ordinal;
+    const contents = controlType === null ? contentLines(row, view) : [controlLine(controlType, row)];
+    const lines = [...timestampLines(transfers), ...contents, ...writerAndReaderLines(occupant, found, start, view)];
     return [...textLines(title, view.theme.heading, view, 0), ...lines.flatMap((line) => wrapped(line, view))];
   });
-  return occupants.length > 1 ? [textLines(severalRecordsText(occupants.length), view.theme.bad, view, 0, 0), ...paragraphs] : paragraphs;
+
+  if (hasSeveral) paragraphs.unshift(textLines(severalRecordsText(occupants.length), view.theme.bad, view, 0, 0));
+  return paragraphs;
+}
+
+/** `Record at offset 17 of orders-0` */
+function recordTitle({ controlType, transfers }: Occupant, row: RecordRow): string {
+  const kind = controlType === null ? 'Record' : controlName(controlType);
+  const title = `${kind} at offset ${row.offset} of ${row.topic}-${row.partition}`;
+
+  const inferredId = [...transfers.values()].find(({ first }) => first.isTopicInferred)?.first.topicId;
+  return inferredId ? `${title} (name inferred for the id ${inferredId})` : title;
+}
+
+function writerAndReaderLines(occupant: Occupant, { unlinked, hasUnreadPart }: FoundRecords, start: Instant | null, view: View): Line[] {
+  const { controlType } = occupant;
+  const possibleTransfers = new Set(unlinked.find(occupant)?.transfers.values());
+  const transfers = [...occupant.transfers.values(), ...possibleTransfers];
+  const writes = transfers.filter(isWrite);
+  const reads = transfers.filter((transfer) => !isWrite(transfer));
+
+  const lines = [...writes, ...reads].map((transfer): Line => {
+    const [label, text] = transferLine(transfer, controlType, start, view);
+    if (!possibleTransfers.has(transfer)) return [label, text];
+    return [label, `possibly ${text}: an equal record at this offset of ${topicText(transfer.first)}, which may be the same topic`];
+  });
+  // No application writes or gets a control record, so neither is missing.
+  if (controlType !== null) return lines;
+
+  const where = inReadPart(hasUnreadPart);
+  const hasConsumer = reads.some(({ first }) => first.role !== 'follower');
+  if (writes.length === 0) lines.unshift(['written by', `unknown: the capture has no acknowledged write of it${where}`]);
+  if (!hasConsumer) lines.push(['read by', hasUnreadPart ? `unknown: no consumer${where}` : 'no consumer in this capture']);
+  return lines;
 }
 
 function wrapped([label, text]: Line, view: View): string[] {

@@ -50,7 +50,8 @@ export interface Repeat {
 }
 
 /** How the resources of a response compare with earlier ones. */
-interface ResourceNews extends News {
+interface ResourceNews {
+  readonly news: News;
   /** Whether some config, or its synonyms, had nothing to be compared with. */
   readonly hasUnknown: boolean;
   /** Whether each resource is known or has an error. */
@@ -73,6 +74,16 @@ export type Comparison = News &
 interface LastResponse {
   readonly digest: string;
   readonly hasError: boolean;
+}
+
+/** The earlier exchanges that had the same request as a new one. Each member is null if there was none. */
+interface Precedents {
+  /** The number of the first such exchange, and of the first that also had the same response. */
+  readonly firstWithRequest: number | null;
+  readonly firstWithResponse: number | null;
+  /** The same server's last response: to any client, and to the same client. */
+  readonly lastToAnyClient: LastResponse | null;
+  readonly lastToClient: LastResponse | null;
 }
 
 /** Remembers the exchanges printed so far, so that a terminal shows only what is new. What it can't remember counts as new. */
@@ -125,34 +136,56 @@ export class PrintedExchanges {
     return false;
   }
 
+  /** Remembers an exchange, and returns how it compares with the earlier ones. */
   add(decoded: DecodedExchange): Comparison {
-    const { exchange, request, response, number, status } = decoded;
-    const { apiKey, apiVersion } = exchange;
-    const { hasUnknown, areAllKnown, hasNewError, isNewAtServer, ...news } = this.#addResources(decoded);
+    const { exchange, request, response, status } = decoded;
+    const resources = this.#addResources(decoded);
+    const { news, hasUnknown } = resources;
     if (status !== 'complete' || request === null || response === null) return { ...news, kind: 'new' };
 
-    const requestKey = `${apiKey} ${apiVersion} ${bodyDigest(request)}`;
-    const current = { digest: bodyDigest(response), hasError: firstError(response) !== NO_ENTRY };
-    const sameRequest = this.#getOrRecordFirst(requestKey, number);
-    const sameResponse = this.#getOrRecordFirst(requestKey + current.digest, number);
-    const toAnyone = this.#swapLastResponse(`${requestKey} ${serverIdOf(decoded)}`, current);
-    const toClient = this.#swapLastResponse(`${requestKey} ${partiesOf(decoded)}`, current);
-    const isNews = !this.#recordDisagreements(news.differences, decoded) || hasNewError || news.endedErrors.size > 0;
-    const isNewServer = toAnyone === null && !this.#limit.isReached;
-    // A response without errors is a repeat even if only another client got it before.
-    const isSharedSuccess = !current.hasError && !toClient?.hasError && (isNewServer || toAnyone?.digest === current.digest);
-    const isRepeat = !isNews && !hasUnknown && (toClient?.digest === current.digest || isSharedSuccess);
-    if (sameResponse !== null && isRepeat && READ_ONLY_APIS.test(apiNames.get(apiKey) ?? ''))
-      return { ...news, kind: 'repeat', firstNumber: sameResponse, hasError: current.hasError, isNewServer };
+    const hasError = firstError(response) !== NO_ENTRY;
+    const currentResponse = { digest: bodyDigest(response), hasError };
+    const precedents = this.#recordExchange(decoded, request, currentResponse);
+    const { firstWithRequest, firstWithResponse } = precedents;
+    const wereDifferencesShown = this.#recordDisagreements(news.differences, decoded);
+    const hasNews = !wereDifferencesShown || resources.hasNewError || news.endedErrors.size > 0;
+
+    const isNewServer = precedents.lastToAnyClient === null && !this.#limit.isReached;
+    const isRepeat = !hasNews && !hasUnknown && repeatsLastResponse(currentResponse, precedents, isNewServer);
+    if (isRepeat && firstWithResponse !== null && isReadOnly(exchange.apiKey)) {
+      return { ...news, kind: 'repeat', firstNumber: firstWithResponse, hasError, isNewServer };
+    }
+
+    const isDescribedAgain = this.#describesManyAgain(decoded, response, resources);
+    const isAskedAgain = firstWithRequest !== null && !hasUnknown;
+    if (news.differences.length > 0 && (isAskedAgain || isDescribedAgain)) return { ...news, kind: 'changed' };
+    if (isDescribedAgain && !hasNews && !exchangeTiming(decoded).throttleMs) {
+      return { ...news, kind: 'repeat', firstNumber: null, hasError, isNewServer: resources.isNewAtServer };
+    }
+
+    const wasSeenBefore = firstWithRequest !== null && firstWithResponse !== null;
+    if (wasSeenBefore && exchange.apiKey !== DESCRIBE_CONFIGS) return { ...news, kind: 'same-request', firstNumber: firstWithRequest };
+    return { ...news, kind: 'new' };
+  }
+
+  #recordExchange(decoded: DecodedExchange, request: Decoded, response: LastResponse): Precedents {
+    const { exchange, number } = decoded;
+    const requestKey = `${exchange.apiKey} ${exchange.apiVersion} ${bodyDigest(request)}`;
+    return {
+      firstWithRequest: this.#getOrRecordFirst(requestKey, number),
+      firstWithResponse: this.#getOrRecordFirst(requestKey + response.digest, number),
+      lastToAnyClient: this.#swapLastResponse(`${requestKey} ${serverIdOf(decoded)}`, response),
+      lastToClient: this.#swapLastResponse(`${requestKey} ${partiesOf(decoded)}`, response),
+    };
+  }
+
+  /** Whether a response has many configs, all of which were shown before and need not be listed again. */
+  #describesManyAgain(decoded: DecodedExchange, response: Decoded, { news, areAllKnown }: ResourceNews): boolean {
+    if (this.#listsAll || !areAllKnown) return false;
+
     // A few values take no more room than saying that they are unchanged.
     const hasMany = hasManyConfigs(response, decoded.leftOut?.response) || news.known.size >= MANY_RESOURCES;
-    const isDescribedAgain = hasMany && areAllKnown && !this.#listsAll && resourcesWithoutResult(decoded).length === 0;
-    if (((sameRequest !== null && !hasUnknown) || isDescribedAgain) && news.differences.length > 0) return { ...news, kind: 'changed' };
-    if (isDescribedAgain && !isNews && !exchangeTiming(decoded).throttleMs)
-      return { ...news, kind: 'repeat', firstNumber: null, hasError: current.hasError, isNewServer: isNewAtServer };
-    if (apiKey !== DESCRIBE_CONFIGS && sameRequest !== null && sameResponse !== null)
-      return { ...news, kind: 'same-request', firstNumber: sameRequest };
-    return { ...news, kind: 'new' };
+    return hasMany && resourcesWithoutResult(decoded).length === 0;
   }
 
   #addResources(decoded: DecodedExchange): ResourceNews {
@@ -186,7 +219,7 @@ export class PrintedExchanges {
     }
     // The synonyms of many topics are not listed, so they are no reason to list these topics again.
     if (known.size < MANY_RESOURCES) for (const title of withNewSynonyms) if (known.delete(title)) areAllKnown = false;
-    return { differences, endedErrors, known, hasUnknown, areAllKnown, hasNewError, isNewAtServer };
+    return { news: { differences, endedErrors, known }, hasUnknown, areAllKnown, hasNewError, isNewAtServer };
   }
 
   *#descriptions(decoded: DecodedExchange): Generator<ResourceResult & { readonly resource: ShownResource }> {
@@ -235,6 +268,18 @@ export class PrintedExchanges {
     // Not `every`: isKnown must record all differences, including those after the first new one.
     return !differences.map(isKnown).includes(false);
   }
+}
+
+function repeatsLastResponse(response: LastResponse, { lastToClient, lastToAnyClient }: Precedents, isNewServer: boolean): boolean {
+  if (lastToClient?.digest === response.digest) return true;
+  if (response.hasError || lastToClient?.hasError) return false;
+
+  // A response without errors is a repeat even if only another client got it before.
+  return isNewServer || lastToAnyClient?.digest === response.digest;
+}
+
+function isReadOnly(apiKey: number): boolean {
+  return READ_ONLY_APIS.test(apiNames.get(apiKey) ?? '');
 }
 
 /** The keys whose absence from a result shows that they were deleted. Null stands for all keys. */

@@ -39,52 +39,81 @@ export interface ResourceFacts {
   readonly isKnown: boolean;
 }
 
+/** What the table of one resource has, and what it leaves out. */
+interface TableContents {
+  /** The configs that match the filter, or differ from an earlier response. */
+  readonly configs: readonly ShownConfig[];
+  readonly differencesByKey: ReadonlyMap<string, readonly ConfigDifference[]>;
+  /** Of the configs that don't differ: those with a row, and those that are only counted. */
+  readonly listed: readonly ShownConfig[];
+  readonly unlisted: readonly ShownConfig[];
+  readonly rows: readonly ConfigRow[];
+}
+
+/** The title of a resource, the table of its configs, and the notes below it. Empty if there is nothing to show. */
 export function resourceLines(facts: ResourceFacts, listing: Listing, view: View): string[] {
-  const { resource, keys, differences, endedError, absence } = facts;
+  const { resource, keys, differences, endedError } = facts;
   const { theme, full } = view;
   if (resource.error !== null) return errorLines(resource, view);
+
   const hasNews = differences.length > 0 || endedError !== null;
   if (!hasNews && listing === 'differences') return [];
-  const differing = groupBy(differences, ({ key }) => key);
-  const configs = resource.configs.filter(({ key, isChosen }) => isChosen || differing.has(key));
-  const isFiltered = configs.length < resource.configs.length;
-  if (!hasNews && isFiltered && configs.length === 0 && isWhole(resource)) return [];
 
-  const others = configs.filter((config) => !differing.has(config.key));
+  const differencesByKey = groupBy(differences, ({ key }) => key);
+  const configs = resource.configs.filter(({ key, isChosen }) => isChosen || differencesByKey.has(key));
+  const isFiltered = configs.length < resource.configs.length;
+  const areAllFilteredOut = isFiltered && configs.length === 0 && isWhole(resource);
+  if (!hasNews && areAllFilteredOut) return [];
+
+  const unchangedConfigs = configs.filter((config) => !differencesByKey.has(config.key));
   const areChosen = keys !== null || isFiltered;
-  const isListed = listingPredicate(others, resource, listing, areChosen);
-  const listed = others.filter(isListed);
+  const isListed = listingPredicate(unchangedConfigs, resource, listing, areChosen);
+  const listed = unchangedConfigs.filter(isListed);
+  const unlisted = unchangedConfigs.filter((config) => !isListed(config));
+
+  const listsAll = listing === 'all';
   const rows = [
-    ...sorted([...differing.values()], ([{ key }]) => key).flatMap((ofKey) => differenceRows(ofKey, resource, full)),
-    ...sorted(listed, ({ key }) => key).flatMap((config) => [
-      configRow(config, resource, full),
-      ...synonymRows(config, listing === 'all', full),
-    ]),
+    ...sorted([...differencesByKey.values()], ([{ key }]) => key).flatMap((ofKey) => differenceRows(ofKey, resource, full)),
+    ...sorted(listed, ({ key }) => key).flatMap((config) => [configRow(config, resource, full), ...synonymRows(config, listsAll, full)]),
   ];
-  const unlisted = others.filter((config) => !isListed(config));
-  const note = (text: string | false | null, style = theme.about) => (text ? textLines(text, style, view, INDENT + STEP) : []);
-  const notes = [
-    note(unlisted.length > 0 && listing === 'differences' && `${pluralize(unlisted.length, 'other config')} unchanged`),
-    note(listing !== 'differences' && unlistedText(unlisted, rows, isWhole(resource))),
-    note(!isWhole(resource) && missingText(resource, absence), theme.bad),
-    note(
-      isWhole(resource) && listing !== 'differences' && absentKeysText(keys?.filter((key) => !differing.has(key)) ?? [], resource),
-      theme.code,
-    ),
-    note(endedError && `readable again: in #${endedError.number} this client got ${endedError.error}`, theme.code),
-    note(configs.some(({ source, origin }) => source === null && origin === 'unknown') && VERSION_0_NOTE),
-    note(
-      listing !== 'differences' &&
-        [...listed, ...differences.flatMap(({ after }) => after ?? [])].some(({ origin }) => origin === 'broker-default') &&
-        BROKER_DEFAULT_NOTE,
-    ),
-  ];
-  const count = countSuffix(resource, configs, keys === null) + (listing === 'all' ? legendSuffix(configs) : '');
+  const title = resource.title + countSuffix(resource, configs, keys === null) + (listsAll ? legendSuffix(configs) : '');
+
   return [
-    ...textLines(resource.title + count, theme.type, view, INDENT),
-    ...configTableLines(rows, INDENT + STEP, listing === 'all', view),
-    ...notes.flat(),
+    ...textLines(title, theme.type, view, INDENT),
+    ...configTableLines(rows, INDENT + STEP, listsAll, view),
+    ...noteLines(facts, { configs, differencesByKey, listed, unlisted, rows }, listing, view),
   ];
+}
+
+function noteLines(facts: ResourceFacts, contents: TableContents, listing: Listing, view: View): string[] {
+  const { resource, keys, differences, endedError, absence } = facts;
+  const { configs, differencesByKey, listed, unlisted, rows } = contents;
+  const { theme } = view;
+  const listsUnchanged = listing !== 'differences';
+
+  const notes: string[][] = [];
+  const addNote = (text: string, style = theme.about) => {
+    if (text !== '') notes.push(textLines(text, style, view, INDENT + STEP));
+  };
+
+  if (listsUnchanged) addNote(unlistedText(unlisted, rows, isWhole(resource)));
+  else if (unlisted.length > 0) addNote(`${pluralize(unlisted.length, 'other config')} unchanged`);
+
+  if (!isWhole(resource)) {
+    addNote(missingText(resource, absence), theme.bad);
+  } else if (listsUnchanged && keys !== null) {
+    const unchangedKeys = keys.filter((key) => !differencesByKey.has(key));
+    addNote(absentKeysText(unchangedKeys, resource), theme.code);
+  }
+
+  if (endedError !== null) addNote(`readable again: in #${endedError.number} this client got ${endedError.error}`, theme.code);
+  if (configs.some(({ source, origin }) => source === null && origin === 'unknown')) addNote(VERSION_0_NOTE);
+
+  const showsBrokerDefault =
+    listed.some(({ origin }) => origin === 'broker-default') || differences.some(({ after }) => after?.origin === 'broker-default');
+  if (listsUnchanged && showsBrokerDefault) addNote(BROKER_DEFAULT_NOTE);
+
+  return notes.flat();
 }
 
 /** The rows of one key. If only its synonyms differ, they follow its unchanged value. */

@@ -36,6 +36,14 @@ interface History {
   isOfOneBroker: boolean;
 }
 
+/** Stands for all histories of one config in one cluster that have the same values. */
+interface HistoryVariant extends History {
+  /** ` at 10.0.0.2:9092`; empty if the servers need not be named. */
+  readonly where: string;
+  /** `where` names the servers of several histories. */
+  readonly hasOthers: boolean;
+}
+
 /** The values that several servers reported for one config. Either it changed between their responses, or they disagree. */
 interface Disagreement {
   readonly resource: string;
@@ -72,42 +80,46 @@ export class SeenChanges {
   }
 
   #addChange(difference: ConfigDifference, number: number, cluster: number | null): void {
-    const { resource, resourceType, since, seen } = difference;
-    const [initial, value] = stepTexts(difference);
+    const { resource, since, seen } = difference;
+    const [oldValue, newValue] = stepTexts(difference);
     const key = keyText(difference);
-    const idAt = (serverOrCluster: string | number) => JSON.stringify([serverOrCluster, resource, key]);
-    const id = idAt(seen.serverId);
-    const latest = this.#continued.get(idAt(cluster ?? 0));
-    // A change that was seen across servers shows again when one of them is asked a second time.
-    const isInLatest = latest !== undefined && latest.servers.size > 1 && latest.servers.has(seen.server);
-    if (isInLatest && latest.previous === initial && lastValueOf(latest) === value) return;
-    const continuesLatest = (isInLatest || since.serverId !== seen.serverId) && latest !== undefined && lastValueOf(latest) === initial;
-    let history = continuesLatest ? latest : this.#continued.get(id);
-    // Other servers may have continued this server's history since.
-    if (history !== undefined && history.servers.size > 1 && lastValueOf(history) !== initial) history = undefined;
+    const idAtServer = JSON.stringify([seen.serverId, resource, key]);
+    const idInCluster = JSON.stringify([cluster ?? 0, resource, key]);
+
+    const clusterHistory = this.#continued.get(idInCluster);
+    let continuesClusterHistory = false;
+    if (clusterHistory !== undefined) {
+      const isSharedWithServer = clusterHistory.servers.size > 1 && clusterHistory.servers.has(seen.server);
+      // A change that was seen across servers shows again when one of them is asked a second time.
+      if (isSharedWithServer && endsWithStep(clusterHistory, oldValue, newValue)) return;
+
+      const isAcrossServers = isSharedWithServer || since.serverId !== seen.serverId;
+      continuesClusterHistory = isAcrossServers && lastValueOf(clusterHistory) === oldValue;
+    }
+
+    let history = continuesClusterHistory ? clusterHistory : this.#serverHistory(idAtServer, oldValue);
     if (history === undefined) {
-      if (!this.#limit.reserve(id, 3 * id.length)) return;
-      const isLogger = resourceType === BROKER_LOGGER;
-      history = {
-        servers: new Set(),
-        cluster,
-        resource,
-        isLogger,
-        key,
-        initial,
-        steps: [],
-        count: 0,
-        previous: initial,
-        isOfOneBroker: false,
-      };
+      if (!this.#limit.reserve(idAtServer, 3 * idAtServer.length)) return;
+      history = emptyHistory(difference, cluster, oldValue);
       this.#histories.add(history);
     }
-    if (this.#continued.has(id) || !continuesLatest || this.#limit.reserve(id)) this.#continued.set(id, history);
-    this.#continued.set(idAt(cluster ?? 0), history);
+
+    const needsMemory = continuesClusterHistory && !this.#continued.has(idAtServer);
+    if (!needsMemory || this.#limit.reserve(idAtServer)) this.#continued.set(idAtServer, history);
+    this.#continued.set(idInCluster, history);
+
     history.servers.add(since.server).add(seen.server);
-    history.steps[Math.min(history.count++, LISTED_STEPS - 1)] = { value, number };
-    history.previous = initial;
+    history.steps[Math.min(history.count, LISTED_STEPS - 1)] = { value: newValue, number };
+    history.count++;
+    history.previous = oldValue;
     history.isOfOneBroker ||= isOfOneBroker(difference);
+  }
+
+  /** The history of a config at one server, unless other servers have continued it beyond `oldValue`. */
+  #serverHistory(idAtServer: string, oldValue: string): History | undefined {
+    const history = this.#continued.get(idAtServer);
+    const isContinuedByOthers = history !== undefined && history.servers.size > 1 && lastValueOf(history) !== oldValue;
+    return isContinuedByOthers ? undefined : history;
   }
 
   #addDisagreement(difference: ConfigDifference, number: number, server: string): void {
@@ -140,26 +152,29 @@ export class SeenChanges {
   /** Resources with the same changes, which they mostly inherit from a broker, share one entry. So do the loggers of one broker. */
   #changeEntries(): Entry[] {
     const byConfig = groupByFields(this.#histories.values(), ({ resource, key }) => [resource, key]);
-    const distinct = byConfig.flatMap((onePerServer) => {
-      const variants = groupByFields(onePerServer, (history) => [history.cluster ?? 0, valuesOf(history)]);
-      return variants.map((variant) => {
-        const mayBeSeveralClusters = this.#hasSeveralClusters || (variant.length > 1 && variant.some(({ cluster }) => cluster === null));
-        const servers = [...new Set(variant.flatMap((history) => [...history.servers]))];
-        const mayDiffer = variant[0].isOfOneBroker && servers.length < this.#servers.size;
-        const where = variants.length > 1 || mayBeSeveralClusters || mayDiffer ? ` at ${servers.join(', ')}` : '';
-        return { ...variant[0], where, hasOthers: where !== '' && variant.length > 1 };
-      });
-    });
-    const entries = groupByFields(distinct, (history) => [
-      history.isLogger ? [history.resource, history.steps] : history.key,
-      history.where,
-      valuesOf(history),
+    const variants = byConfig.flatMap((histories) => this.#variantsOf(histories));
+    const groups = groupByFields(variants, (variant) => [
+      variant.isLogger ? [variant.resource, variant.steps] : variant.key,
+      variant.where,
+      valuesOf(variant),
     ]);
-    return sharedLast(entries).map((same) => {
-      const [history] = same;
-      const key = history.isLogger && same.length > 1 ? loggersText(same.map((each) => each.key)) : history.key;
-      const isOfSeveral = (same.length > 1 && !history.isLogger) || history.hasOthers;
-      return [`${resourcesText(same)}${history.where}: ${key}`, historyText(history, isOfSeveral)];
+    return sharedLast(groups).map(changeEntry);
+  }
+
+  /** Merges the equal histories of one config. Their servers are named if the values may not hold for all servers. */
+  #variantsOf(histories: readonly History[]): HistoryVariant[] {
+    const groups = groupByFields(histories, (history) => [history.cluster ?? 0, valuesOf(history)]);
+
+    return groups.map((equalHistories) => {
+      const [history] = equalHistories;
+      const hasOthers = equalHistories.length > 1;
+      const servers = [...new Set(equalHistories.flatMap((each) => [...each.servers]))];
+
+      const mayBeSeveralClusters = this.#hasSeveralClusters || (hasOthers && equalHistories.some(({ cluster }) => cluster === null));
+      const mayDifferAtOtherServers = history.isOfOneBroker && servers.length < this.#servers.size;
+      const namesServers = groups.length > 1 || mayBeSeveralClusters || mayDifferAtOtherServers;
+      if (!namesServers) return { ...history, where: '', hasOthers: false };
+      return { ...history, where: ` at ${servers.join(', ')}`, hasOthers };
     });
   }
 
@@ -177,6 +192,35 @@ export class SeenChanges {
       return [`${resourcesText(same)}: ${key}`, texts.map(nonBreaking).join(', ')];
     });
   }
+}
+
+function endsWithStep(history: History, oldValue: string, newValue: string): boolean {
+  return history.previous === oldValue && lastValueOf(history) === newValue;
+}
+
+function emptyHistory(difference: ConfigDifference, cluster: number | null, initial: string): History {
+  return {
+    servers: new Set(),
+    cluster,
+    resource: difference.resource,
+    isLogger: difference.resourceType === BROKER_LOGGER,
+    key: keyText(difference),
+    initial,
+    steps: [],
+    count: 0,
+    previous: initial,
+    isOfOneBroker: false,
+  };
+}
+
+/** The entry for one key of one or more resources, or for the loggers of one broker. */
+function changeEntry(variants: NonEmpty<HistoryVariant>): Entry {
+  const [variant] = variants;
+  const hasSeveralLoggers = variant.isLogger && variants.length > 1;
+  const hasSeveralResources = !variant.isLogger && variants.length > 1;
+
+  const key = hasSeveralLoggers ? loggersText(variants.map((each) => each.key)) : variant.key;
+  return [`${resourcesText(variants)}${variant.where}: ${key}`, historyText(variant, hasSeveralResources || variant.hasOthers)];
 }
 
 /** Entries of single resources come first, in the order in which they were seen. */

@@ -149,14 +149,17 @@ export class LinePrinter {
   }
 
   #connectionCellsOf({ connection, clientId }: Exchange, columns: Columns): ConnectionCells {
-    const known = this.#connectionCells.get(connection);
-    if (known?.clientId === clientId) return known;
+    const cachedCells = this.#connectionCells.get(connection);
+    if (cachedCells?.clientId === clientId) return cachedCells;
+
     const theme = this.#theme;
     const isLimited = this.#width !== null;
-    const id =
-      clientId === null ? '(null)' : (this.#show?.('client', utf8Text(clientId)) ?? quoteUtf8(clientId, 0, clientId.length).slice(1, -1));
+    const id = this.#clientIdText(clientId);
     const client = this.#endpoint(connection.client);
     const server = this.#endpoint(connection.server);
+    // The stream number tells connections apart too, so the client's port can be dropped.
+    const fittingClient = isLimited && client.length > columns.client ? splitEndpoint(client)[0] : client;
+
     // The end of an address is its most informative part.
     const cell = (text: string, width: number, style: Style) =>
       width > 0 && paint(style, isLimited ? fitEnd(text, width) : padded(text, width));
@@ -164,23 +167,28 @@ export class LinePrinter {
       joined(
         ' ',
         cell(`s${connection.stream}`, columns.stream, theme.span),
-        // The stream number tells connections apart too, so the client's port can be dropped.
-        cell(isLimited && client.length > columns.client ? splitEndpoint(client)[0] : client, columns.client, theme.name),
+        cell(fittingClient, columns.client, theme.name),
         cell(isLimited ? this.#names.name(id, idWidth) : id, idWidth, theme.value),
         cell(server, columns.server, theme.span),
       );
 
-    const excess = columnsOf(id) - columns.clientId;
-    const wider = isLimited && excess > 0 ? withWiderClientId(columns, excess) : null;
+    const excessIdColumns = columnsOf(id) - columns.clientId;
+    const widerColumns = isLimited && excessIdColumns > 0 ? withWiderClientId(columns, excessIdColumns) : null;
     const cells = {
       clientId,
       columns,
       text: textWith(columns.clientId),
-      withWholeId: wider && { text: textWith(wider.clientId), columns: wider },
+      withWholeId: widerColumns && { text: textWith(widerColumns.clientId), columns: widerColumns },
       longServer: columns.server > 0 && server.length > columns.server ? server : '',
     };
+
     if (id.length <= UNLIMITED_WIDTH) this.#connectionCells.set(connection, cells);
     return cells;
+  }
+
+  #clientIdText(clientId: Exchange['clientId']): string {
+    if (clientId === null) return '(null)';
+    return this.#show?.('client', utf8Text(clientId)) ?? quoteUtf8(clientId, 0, clientId.length).slice(1, -1);
   }
 }
 

@@ -48,25 +48,35 @@ export class RecordLines implements RecordSink {
 
   record(batch: BatchMembers, members: RecordMembers, record: Decoded, isShown: boolean): void {
     const row = recordRow(batch, members, record, isShown);
-    const { theme, full, times = 'utc' } = this.#view;
+    const { theme, full } = this.#view;
     const width = (full ? null : this.#view.width) ?? Number.POSITIVE_INFINITY;
+
     const { verb, remark } = recordAction(row);
-    const time = (row.time && readableTime(times, parseIsoTime(row.time), this.start)) ?? '-';
+    const hasError = row.errorName !== null;
     const clientId = this.#names.name(safeText(row.clientId ?? '(null)'), Math.max(CLIENT_ID_COLUMNS, Math.floor(width / 6)));
     const address = `${safeText(row.topic)}-${row.partition}${row.offset === null ? '' : `@${row.offset}`}`;
     const cells = [
-      [theme.span, width < FROM_WIDTH.date ? time.replace(/^\S+ (\S+).*/, '$1') : time],
+      [theme.span, this.#timeText(row, width)],
       [theme.value, clientId + ' '.repeat(Math.max(0, CLIENT_ID_COLUMNS - columnsOf(clientId)))],
       [theme.span, width < FROM_WIDTH.host ? '' : splitEndpoint(row.client)[0].padEnd(HOST_COLUMNS)],
-      [row.errorName === null ? theme.name : theme.bad, verb.padEnd(VERB_COLUMNS)],
+      [hasError ? theme.bad : theme.name, verb.padEnd(VERB_COLUMNS)],
       [theme.type, address],
-      [row.errorName === null ? theme.code : theme.bad, remark === null ? '' : `(${remark})`],
+      [hasError ? theme.bad : theme.code, remark === null ? '' : `(${remark})`],
     ] as const;
-    const shown = cells.filter(([, text]) => text !== '');
-    const room = shown.reduce((left, [, text]) => left - columnsOf(text) - 1, width);
-    const content = fitted(contentsText(row), Math.max(MIN_CONTENT_COLUMNS, room));
-    this.#out.utf8(`${shown.map(([style, text]) => paint(style, text)).join(' ')} ${content}\n`);
+
+    const filledCells = cells.filter(([, text]) => text !== '');
+    const remainingColumns = filledCells.reduce((left, [, text]) => left - columnsOf(text) - 1, width);
+    const content = fitted(contentsText(row), Math.max(MIN_CONTENT_COLUMNS, remainingColumns));
+    this.#out.utf8(`${filledCells.map(([style, text]) => paint(style, text)).join(' ')} ${content}\n`);
     this.#out.spill();
+  }
+
+  /** A narrow terminal gets only the time of day. */
+  #timeText(row: RecordRow, width: number): string {
+    if (row.time === null) return '-';
+
+    const time = readableTime(this.#view.times ?? 'utc', parseIsoTime(row.time), this.start) ?? '-';
+    return width < FROM_WIDTH.date ? time.replace(/^\S+ (\S+).*/, '$1') : time;
   }
 }
 

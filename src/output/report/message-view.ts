@@ -42,11 +42,14 @@ const SIZE_BYTES = 4;
 /** A longer value is truncated. The byte view beside the tree shows all of it. */
 const TEXT_COLUMNS = 4000;
 
-export function messageView(schemas: Schemas, { request, response, correlationId, topicNames, isRedacted }: MessageChoice): MessageView {
+export function messageView(schemas: Schemas, choice: MessageChoice): MessageView {
+  const { request, response, correlationId, topicNames, isRedacted } = choice;
   const side = response === null ? 'request' : 'response';
-  const { facts } = response ?? request;
+  const frame = response ?? request;
+  const { facts } = frame;
   const { apiKey, version, hidden, missing } = facts;
-  const bytes = restoredBytes(response ?? request, side, correlationId);
+
+  const bytes = restoredBytes(frame, side, correlationId);
   const definition = schemas.definition(apiKey, side);
   const schema = definition && schemaJson(definition, version).join('\n');
   const decoded = decodeRestored(schemas, facts, side, bytes);
@@ -62,16 +65,31 @@ export function messageView(schemas: Schemas, { request, response, correlationId
       { depth: null, sample: false, headersOnly: true },
       { row: (row) => rows.push({ ...row, value: valueText(row) }) },
     );
+
   addRows(decoded, facts.size + SIZE_BYTES);
   if (apiKey === ENVELOPE && hiddenEntries(decoded, hidden).size === 0) {
-    const envelope = decodeRestored(schemas, request.facts, 'request', restoredBytes(request, 'request', correlationId));
-    const isOpen = envelope !== null && hiddenEntries(envelope, request.facts.hidden).size === 0;
-    const forwarded = isOpen && new ForwardedDecoder(schemas).decode(envelope, response && decoded)?.[side];
-    if (forwarded) addRows(forwarded, forwarded.length);
+    const forwarded = forwardedMessage(schemas, choice, decoded);
+    if (forwarded !== null) addRows(forwarded, forwarded.length);
   }
-  const tables = apiKey === DESCRIBE_CONFIGS && side === 'response' ? configTables(decoded, facts.brokerDefaults) : [];
-  const configs = tables.length === 0 ? null : { tables, missing: missing ?? decoded.error?.message ?? null };
+
+  const configs = apiKey === DESCRIBE_CONFIGS && side === 'response' ? describedConfigs(decoded, frame) : null;
   return { bytes, hidden, regions: [...decodedRegions(decoded)], rows, configs, schema };
+}
+
+/** The message inside an Envelope request or response. Only the request says which API it has, so no part of the request may be hidden. */
+function forwardedMessage(schemas: Schemas, { request, response, correlationId }: MessageChoice, envelope: Decoded): Decoded | null {
+  const envelopeRequest = decodeRestored(schemas, request.facts, 'request', restoredBytes(request, 'request', correlationId));
+  if (envelopeRequest === null || hiddenEntries(envelopeRequest, request.facts.hidden).size > 0) return null;
+
+  const decoder = new ForwardedDecoder(schemas);
+  if (response === null) return decoder.decode(envelopeRequest, null)?.request ?? null;
+  return decoder.decode(envelopeRequest, envelope)?.response ?? null;
+}
+
+function describedConfigs(response: Decoded, { facts }: VisibleFrame): MessageView['configs'] {
+  const tables = configTables(response, facts.brokerDefaults);
+  if (tables.length === 0) return null;
+  return { tables, missing: facts.missing ?? response.error?.message ?? null };
 }
 
 /** The tape entries of the string and byte fields whose contents are hidden. */

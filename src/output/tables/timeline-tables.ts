@@ -291,30 +291,54 @@ function valueText({ key, isSensitive }: HistoryRow, { value, source, isDefault,
 }
 
 function reasonCell(row: HistoryRow, cells: Cells): Cell {
-  const { by, inherited, from, to, effect, evidence, broker, conflictingRead: read } = row;
-  const request = (cause: CauseMembers, did: string) => requestText(cause, did, cells);
-  const causes = [
-    ...by.map((cause) => request(cause, actionText(cause, 'it', row))),
-    ...inherited.map((cause) =>
-      request(cause, `${actionText(cause, cause.key, row)} on ${resourceText(cause.resourceTypeName, cause.resourceName)}`),
-    ),
-  ];
-  const isValueExplained = from.value !== to.value && [...by, ...inherited].some((cause) => !isRemoval(cause));
-  const isSameValue = to.value !== null && from.value === to.value;
-  const showsNewSource = effect === 'changed' && !read && to.sourceName !== null && from.source !== to.source && !isValueExplained;
-  const text = [
-    causes.length > 0 ? listText(causes) : unrequestedText(row, cells),
-    by.length > 0 && !evidence.includes('accepted') && 'likely, but no response confirms the request',
-    textOf(effectMessage(changeOf(row))),
-    textOf(readBackMessage(changeOf(row))),
-    read && `not confirmed: the response at ${cells.times.clock(read.time)} ${textOf(conflictMessage(changeOf(row), read))}`,
-    showsNewSource && `${isSameValue ? 'same value, ' : ''}new source: ${originText(row, to)}`,
-    broker !== null && `on broker ${broker} only`,
-  ]
-    .filter(Boolean)
-    .join('; ');
+  const { by, inherited, effect, conflictingRead } = row;
+  const text = reasonText(row, cells);
   if (effect === 'none') return cells.muted(text);
-  return causes.length === 0 || effect === 'not-applied' || read ? cells.notable(text) : cells.plain(text);
+
+  const hasRequest = by.length > 0 || inherited.length > 0;
+  if (!hasRequest || effect === 'not-applied' || conflictingRead) return cells.notable(text);
+  return cells.plain(text);
+}
+
+function reasonText(row: HistoryRow, cells: Cells): string {
+  const { by, evidence, broker, conflictingRead } = row;
+  const change = changeOf(row);
+  const clauses: (string | null)[] = [causesText(row, cells)];
+
+  if (by.length > 0 && !evidence.includes('accepted')) clauses.push('likely, but no response confirms the request');
+  clauses.push(textOf(effectMessage(change)), textOf(readBackMessage(change)));
+
+  if (conflictingRead) {
+    const conflict = messageText(conflictMessage(change, conflictingRead));
+    clauses.push(`not confirmed: the response at ${cells.times.clock(conflictingRead.time)} ${conflict}`);
+  } else {
+    clauses.push(newSourceText(row));
+  }
+
+  if (broker !== null) clauses.push(`on broker ${broker} only`);
+  return clauses.filter(Boolean).join('; ');
+}
+
+/** The requests to the resource itself, and then those to resources that it inherits from. */
+function causesText(row: HistoryRow, cells: Cells): string {
+  const requests = row.by.map((cause) => requestText(cause, actionText(cause, 'it', row), cells));
+  for (const cause of row.inherited) {
+    const action = `${actionText(cause, cause.key, row)} on ${resourceText(cause.resourceTypeName, cause.resourceName)}`;
+    requests.push(requestText(cause, action, cells));
+  }
+  return requests.length > 0 ? listText(requests) : unrequestedText(row, cells);
+}
+
+/** Names the new source of a value, unless a request that set the value already implies it. */
+function newSourceText(row: HistoryRow): string | null {
+  const { by, inherited, from, to, effect } = row;
+  if (effect !== 'changed' || to.sourceName === null || from.source === to.source) return null;
+
+  const isSetByRequest = from.value !== to.value && [...by, ...inherited].some((cause) => !isRemoval(cause));
+  if (isSetByRequest) return null;
+
+  const isSameValue = to.value !== null && from.value === to.value;
+  return `${isSameValue ? 'same value, ' : ''}new source: ${originText(row, to)}`;
 }
 
 /** What is known of a change whose request is not in the capture. */

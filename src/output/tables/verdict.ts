@@ -1,4 +1,4 @@
-import { sumOf } from '../../base/collections.ts';
+import { sumOf, unique } from '../../base/collections.ts';
 import { countText, durationText, pluralize } from '../../base/text/quantities.ts';
 import type { BodyRow } from '../../contract/block-rows.ts';
 import type { SummaryRow } from '../../contract/rows.ts';
@@ -32,27 +32,36 @@ export function verdictFooters(rows: readonly (SummaryRow | BodyRow)[], hasPage:
 
 /** How many requests, topics, groups and network paths were checked for findings. Empty if there were none. */
 function checkedText(rows: readonly (SummaryRow | BodyRow)[]): string {
-  const requests = sumOf(rows, (row) => (row.type === 'api' ? row.requests : 0));
-  const totals = rows.find((row) => row.type === 'capture');
-  // The totals count topics with traffic and groups with commits. The rows may also name topics without traffic, and groups that only rebalanced.
-  const named = (names: readonly string[]) => new Set(names).size;
-  const blocks = sumOf(rows, (row) => (row.type === 'blocks' && row.kind === 'topics' ? row.blocks.length + row.omitted : 0));
-  const topics = Math.max(
-    totals?.topics ?? 0,
-    blocks,
-    named(rows.flatMap((row) => (row.type === 'topic' || row.type === 'created' || row.type === 'group' ? row.topic : []))),
-  );
-  const groups = Math.max(
-    totals?.groups ?? 0,
-    named(rows.flatMap((row) => (row.type === 'group' || row.type === 'rebalance' ? row.group : []))),
-  );
+  const requestCount = sumOf(rows, (row) => (row.type === 'api' ? row.requests : 0));
   const measuredPaths = rows.filter((row) => row.type === 'path' && (row.toServer.segments ?? row.toClient.segments) !== null);
-  const counted = (count: number, noun: string) => count > 0 && pluralize(count, noun);
+
   return clauses(
-    counted(requests, 'request'),
-    // A topic that was only replicated or created has no block.
-    blocks > 0 && blocks < topics ? `${pluralize(topics, 'topic')} (${countText(blocks)} with client traffic)` : counted(topics, 'topic'),
-    counted(groups, 'group'),
-    counted(measuredPaths.length, 'network path'),
+    countUnlessZero(requestCount, 'request'),
+    checkedTopicsText(rows),
+    countUnlessZero(countGroups(rows), 'group'),
+    countUnlessZero(measuredPaths.length, 'network path'),
   );
+}
+
+function checkedTopicsText(rows: readonly (SummaryRow | BodyRow)[]): string | null {
+  // The capture's total counts the topics with traffic. Other rows may also name topics without traffic.
+  const total = rows.find((row) => row.type === 'capture')?.topics ?? 0;
+  const rowsWithTopic = rows.filter((row) => row.type === 'topic' || row.type === 'created' || row.type === 'group');
+  const blockCount = sumOf(rows, (row) => (row.type === 'blocks' && row.kind === 'topics' ? row.blocks.length + row.omitted : 0));
+  const topicCount = Math.max(total, blockCount, unique(rowsWithTopic, ({ topic }) => topic).length);
+
+  // A topic that was only replicated or created has no block.
+  if (blockCount > 0 && blockCount < topicCount) return `${pluralize(topicCount, 'topic')} (${countText(blockCount)} with client traffic)`;
+  return countUnlessZero(topicCount, 'topic');
+}
+
+function countGroups(rows: readonly (SummaryRow | BodyRow)[]): number {
+  // The capture's total counts the groups with commits. Other rows may also name groups that only rebalanced.
+  const total = rows.find((row) => row.type === 'capture')?.groups ?? 0;
+  const rowsWithGroup = rows.filter((row) => row.type === 'group' || row.type === 'rebalance');
+  return Math.max(total, unique(rowsWithGroup, ({ group }) => group).length);
+}
+
+function countUnlessZero(count: number, noun: string): string | null {
+  return count > 0 ? pluralize(count, noun) : null;
 }

@@ -266,12 +266,24 @@ class TapeWalk {
 
   #number(row: TreeRow, { kind, names, about }: PlanNode, index: number, aux: number): void {
     const isOnTape = (kind <= Kind.int32 && kind !== Kind.bool) || kind === Kind.tags || kind === Kind.varint;
-    row.value = isOnTape ? aux : numberText(this.#decoded, index);
-    if (names !== null && isOnTape) row.code = aux === 0 ? zeroName(names) : (names.get(aux) ?? UNKNOWN_CODE);
-    const topic = kind === Kind.uuid ? this.#context?.topicName(this.#decoded, index) : null;
-    if (typeof topic === 'string')
-      row.note = ` (${safeText(topic)}${this.#context?.isNameInferred(this.#decoded, index) ? ', name inferred' : ''})`;
-    if (this.#options.sample && row.start === 0 && kind === Kind.int32) row.remark = `${about}, patched after encoding`;
+    if (isOnTape) {
+      row.value = aux;
+      if (names !== null) row.code = aux === 0 ? zeroName(names) : (names.get(aux) ?? UNKNOWN_CODE);
+    } else {
+      row.value = numberText(this.#decoded, index);
+      if (kind === Kind.uuid) this.#addTopicName(row, index);
+    }
+
+    const isSizePrefix = row.start === 0 && kind === Kind.int32;
+    if (this.#options.sample && isSizePrefix) row.remark = `${about}, patched after encoding`;
+  }
+
+  #addTopicName(row: TreeRow, index: number): void {
+    const topic = this.#context?.topicName(this.#decoded, index);
+    if (typeof topic !== 'string') return;
+
+    const isInferred = this.#context?.isNameInferred(this.#decoded, index);
+    row.note = ` (${safeText(topic)}${isInferred ? ', name inferred' : ''})`;
   }
 
   #sized(row: TreeRow, { kind, name, compact }: PlanNode, index: number, from: number): void {
