@@ -59,58 +59,31 @@ function placeText({ side, name }: MeasuredAt, { kind }: Chart): string {
   return kind === 'produced' || kind === 'consumed' ? `by ${name}` : `for ${name}`;
 }
 
+interface ChartProps {
+  readonly chart: Chart;
+  readonly span: TimeSpan;
+}
+
 /** A chart, and a legend with the values for `span`. Clicking a legend entry beside its link isolates that series. */
-export function ChartTrack({ chart, span, pointed }: HoverState & { readonly chart: Chart; readonly span: TimeSpan }) {
-  const { report, axis, zoomed, view, browser, emphasis } = useReport();
-  const { title, unit, about, legend, leastTop = 0, format = amount } = styles[chart.kind];
+export function ChartTrack({ chart, span, pointed }: HoverState & ChartProps) {
+  const { axis, zoomed, browser, emphasis } = useReport();
+  const { legend, leastTop = 0, format = amount } = styles[chart.kind];
   const isLevel = legend === 'peak';
-  const isolated = chart.series.find(({ name }) => name === view[chart.kind]);
+  const isolated = useIsolatedSeries(chart);
+
   const lines = useMemo(() => {
-    const hasSubject = !isolated && chart.kind !== 'describes' && chart.series.some(({ subject }) => emphasis.has(subject));
+    const hasEmphasis = !isolated && chart.kind !== 'describes' && chart.series.some(({ subject }) => emphasis.has(subject));
     return chart.series
       .map(({ values, subject }, colour) => ({
         values: zoomed.intervals.map((interval) => axis[isLevel ? 'peak' : 'perSecond'](values, interval)),
         colour,
-        isFaded: hasSubject && !emphasis.has(subject),
+        isFaded: hasEmphasis && !emphasis.has(subject),
       }))
       .filter(({ colour }) => !isolated || chart.series[colour] === isolated);
   }, [chart, axis, zoomed, emphasis, isLevel, isolated]);
-  const label = (
-    <>
-      <p title={about}>
-        <span>
-          <strong>{title}</strong> {report.measuredAt && <bdi>{placeText(report.measuredAt, chart)}</bdi>}
-        </span>{' '}
-        <span class="soft">{unit}</span>
-      </p>
-      <ul class="legend">
-        {chart.series.map((series, colour) => {
-          const value = axis[legend](series.values, span);
-          const isAlone = series === isolated;
-          return (
-            <li key={series} class={`series${colour}${isolated && !isAlone ? ' off' : ''}`}>
-              <button
-                type="button"
-                aria-pressed={isAlone}
-                aria-label={`Show only ${series.name}`}
-                title={isAlone ? 'Show all series' : 'Show only this series'}
-                onClick={() => browser?.setView({ [chart.kind]: isAlone ? '' : series.name })}
-              />
-              <Name {...series} /> <span class="number">{value === null ? '–' : format(value)}</span>
-            </li>
-          );
-        })}
-      </ul>
-      {chart.omitted > 0 && (
-        <p class="soft">
-          {amount(chart.omitted)} more, not drawn
-          {browser && chart.kind !== 'errors' && <SectionLink id="search-draw">Choose one to draw</SectionLink>}
-        </p>
-      )}
-    </>
-  );
+
   return (
-    <Track kind={`chart ${chart.kind}`} label={label} pointed={pointed}>
+    <Track kind={`chart ${chart.kind}`} label={<ChartLabel chart={chart} span={span} />} pointed={pointed}>
       {browser && <UnseenBands />}
       {browser && (
         <Plot
@@ -122,5 +95,60 @@ export function ChartTrack({ chart, span, pointed }: HoverState & { readonly cha
         />
       )}
     </Track>
+  );
+}
+
+/** The series that the reader chose to see alone, if any. */
+function useIsolatedSeries(chart: Chart) {
+  const { view } = useReport();
+  return chart.series.find(({ name }) => name === view[chart.kind]);
+}
+
+function ChartLabel({ chart, span }: ChartProps) {
+  const { report, browser } = useReport();
+  const { title, unit, about } = styles[chart.kind];
+  return (
+    <>
+      <p title={about}>
+        <span>
+          <strong>{title}</strong> {report.measuredAt && <bdi>{placeText(report.measuredAt, chart)}</bdi>}
+        </span>{' '}
+        <span class="soft">{unit}</span>
+      </p>
+      <Legend chart={chart} span={span} />
+      {chart.omitted > 0 && (
+        <p class="soft">
+          {amount(chart.omitted)} more, not drawn
+          {browser && chart.kind !== 'errors' && <SectionLink id="search-draw">Choose one to draw</SectionLink>}
+        </p>
+      )}
+    </>
+  );
+}
+
+function Legend({ chart, span }: ChartProps) {
+  const { axis, browser } = useReport();
+  const { legend, format = amount } = styles[chart.kind];
+  const isolated = useIsolatedSeries(chart);
+  return (
+    <ul class="legend">
+      {chart.series.map((series, colour) => {
+        const value = axis[legend](series.values, span);
+        const isAlone = series === isolated;
+        const isHidden = isolated !== undefined && !isAlone;
+        return (
+          <li key={series} class={`series${colour}${isHidden ? ' off' : ''}`}>
+            <button
+              type="button"
+              aria-pressed={isAlone}
+              aria-label={`Show only ${series.name}`}
+              title={isAlone ? 'Show all series' : 'Show only this series'}
+              onClick={() => browser?.setView({ [chart.kind]: isAlone ? '' : series.name })}
+            />
+            <Name {...series} /> <span class="number">{value === null ? '–' : format(value)}</span>
+          </li>
+        );
+      })}
+    </ul>
   );
 }

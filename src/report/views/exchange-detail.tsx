@@ -13,58 +13,87 @@ const SIZE_BYTES = 4;
 /** APIs whose request is shown first, because their response only confirms the write. */
 const WRITES = /^(Produce|Envelope|OffsetCommit|Create|Delete|Alter|IncrementalAlter)/;
 
-export function ExchangeDetail({ exchange }: { readonly exchange: ListedExchange }) {
-  const { report, view, browser } = useReport();
-  const { api, version, clientId, server, isBad } = exchange;
-  const wantsRequest = view.side === '' ? WRITES.test(api) && !isBad : view.side === 'request';
-  const side = wantsRequest || exchange.response === null ? 'request' : 'response';
-  const [message, setMessage] = useState<MessageView | Error | null>(null);
-  const read = browser?.message;
-  useEffect(() => {
-    // The worker replies in order, so the last reply belongs to the latest selection.
-    read?.(exchange, side).then(setMessage, setMessage);
-  }, [read, exchange, side]);
-  const shown = message instanceof Error ? null : message;
+type Side = 'request' | 'response';
+
+interface ExchangeProps {
+  readonly exchange: ListedExchange;
+}
+
+export function ExchangeDetail({ exchange }: ExchangeProps) {
+  const { view } = useReport();
+  const { api, version, clientId, server } = exchange;
+  const side = sideToShow(exchange, view.side);
+  const message = useMessage(exchange, side);
+  const hasConfigs = !(message instanceof Error) && Boolean(message?.configs);
+
   return (
     <>
       <h3>
         {api} v{version} from{' '}
         <Linked text={[clientId ? [clientId, `client ${clientId}`] : 'a client without an id', ' to ', [server, `broker ${server}`]]} />
       </h3>
-      <dl>
-        {Object.entries(factsOf(exchange, report)).map(
-          ([name, value]) =>
-            value && (
-              <div key={name}>
-                <dt>{name}</dt>
-                <dd>
-                  <bdi>{value}</bdi>
-                </dd>
-              </div>
-            ),
-        )}
-      </dl>
+      <ExchangeFacts exchange={exchange} />
       <div class="tabs">
-        {(['request', 'response'] as const).map((each) => {
-          const frame = report.frames[exchange[each] ?? -1];
-          return (
-            <button
-              key={each}
-              type="button"
-              disabled={!frame}
-              aria-pressed={each === side}
-              onClick={() => browser?.setView({ side: each })}
-            >
-              {frame ? `${each}, ${pluralize(frame.size + SIZE_BYTES, 'byte')}` : `no ${each}`}
-            </button>
-          );
-        })}
-        {shown?.configs && <Checkbox name="tree" label="as tree and bytes" />}
+        <SideTab exchange={exchange} side="request" shownSide={side} />
+        <SideTab exchange={exchange} side="response" shownSide={side} />
+        {hasConfigs && <Checkbox name="tree" label="as tree and bytes" />}
       </div>
-      {message instanceof Error && <p class="bad">{message.message}</p>}
-      {shown?.configs && !view.tree ? <Configs {...shown.configs} /> : shown && <Message key={shown} message={shown} />}
+      {message && <MessageBody message={message} />}
     </>
   );
+}
+
+/** `chosenSide` is empty until the reader chooses a tab. */
+function sideToShow({ api, isBad, response }: ListedExchange, chosenSide: string): Side {
+  if (response === null || chosenSide === 'request') return 'request';
+  if (chosenSide === '' && WRITES.test(api) && !isBad) return 'request';
+  return 'response';
+}
+
+/** Has the worker decode a message. Null until its first reply. */
+function useMessage(exchange: ListedExchange, side: Side): MessageView | Error | null {
+  const [message, setMessage] = useState<MessageView | Error | null>(null);
+  const read = useReport().browser?.message;
+  useEffect(() => {
+    // The worker replies in order, so the last reply belongs to the latest selection.
+    read?.(exchange, side).then(setMessage, setMessage);
+  }, [read, exchange, side]);
+  return message;
+}
+
+function ExchangeFacts({ exchange }: ExchangeProps) {
+  const { report } = useReport();
+  const facts = Object.entries(factsOf(exchange, report)).filter(([, value]) => value);
+  return (
+    <dl>
+      {facts.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>
+            <bdi>{value}</bdi>
+          </dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+function SideTab({ exchange, side, shownSide }: ExchangeProps & { readonly side: Side; readonly shownSide: Side }) {
+  const { report, browser } = useReport();
+  const frameIndex = exchange[side];
+  const frame = frameIndex === null ? undefined : report.frames[frameIndex];
+  return (
+    <button type="button" disabled={!frame} aria-pressed={side === shownSide} onClick={() => browser?.setView({ side })}>
+      {frame ? `${side}, ${pluralize(frame.size + SIZE_BYTES, 'byte')}` : `no ${side}`}
+    </button>
+  );
+}
+
+function MessageBody({ message }: { readonly message: MessageView | Error }) {
+  const { view } = useReport();
+  if (message instanceof Error) return <p class="bad">{message.message}</p>;
+  if (message.configs && !view.tree) return <Configs {...message.configs} />;
+  return <Message key={message} message={message} />;
 }
 
 function factsOf(exchange: ListedExchange, report: Report): Record<string, string | null> {

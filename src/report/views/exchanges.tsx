@@ -14,45 +14,11 @@ import { useMedia } from './use-media.ts';
 
 /** The exchanges of the selected time, and the chosen one below them. */
 export function Exchanges() {
-  const { report, view, pages, selection, browser } = useReport();
+  const { report, view } = useReport();
   const { exchanges, exchangeCount } = report;
-  const { search, failed, slowest } = view;
-  const isNarrow = useMedia('(max-width: 800px)');
   const page = useChosenSubject();
-  const ofSubject = useMemo(() => (page ? exchangesOf(page, report) : exchanges), [page, report, exchanges]);
-  const listed = useMemo(() => {
-    const matches = matcher(search);
-    const found = ofSubject.filter(
-      (each) =>
-        (!failed || each.isBad) &&
-        isSelected(axisMillis(each.time, report.clockShiftsMs[each.first[0]]), selection) &&
-        matches(searchedText(each, report)),
-    );
-    return slowest ? found.sort((one, other) => (other.latencyMs ?? -1) - (one.latencyMs ?? -1)) : found;
-  }, [report, ofSubject, search, failed, slowest, selection]);
-  const byDefault = useMemo(() => defaultExchange(report), [report]);
-  const isFullList = listed.length === exchanges.length && !slowest;
-  const first = (isFullList && byDefault) || listed[0];
-  const chosen = view.exchange === '' ? first : exchanges.find(({ id }) => id === view.exchange);
-  const choose = (index: number) => browser?.setView({ exchange: listed[index]?.id ?? '' });
-
-  function row(index: number, id: string) {
-    const { time, clientId, server, api, subject, result, isBad, latencyMs } = listed[index] as ListedExchange;
-    return (
-      <div key={id} id={id} role="option" class="row" aria-selected={listed[index] === chosen} onClick={() => choose(index)}>
-        <span class="soft">{clock(time, 3)}</span>
-        <bdi>{clientId ?? '(null)'}</bdi>
-        <bdi class="soft" title={server}>
-          {serverName(pages, server)}
-        </bdi>
-        <span>
-          <strong>{api}</strong> <bdi>{subject}</bdi>
-        </span>
-        <bdi class={isBad ? 'bad' : ''}>{result}</bdi>
-        <span class="number soft">{latencyMs !== null && millisText(latencyMs)}</span>
-      </div>
-    );
-  }
+  const listed = useListedExchanges();
+  const chosen = useChosenExchange(listed);
 
   return (
     <section id="exchanges">
@@ -74,30 +40,7 @@ export function Exchanges() {
         </p>
       )}
       {page && <SubjectNote page={page} />}
-      {listed.length === 0 ? (
-        <p class="empty">No exchange in this report matches.</p>
-      ) : (
-        <>
-          <div class="titles" aria-hidden="true">
-            <span>Time</span>
-            <span>Client</span>
-            <span>Broker</span>
-            <span>Request</span>
-            <span>Result</span>
-            <span class="number">Latency</span>
-          </div>
-          <Rows
-            id="list"
-            role="listbox"
-            label="Exchanges"
-            count={listed.length}
-            rowPixels={isNarrow ? 62 : 26}
-            active={chosen ? listed.indexOf(chosen) : -1}
-            row={row}
-            onMove={choose}
-          />
-        </>
-      )}
+      <ExchangeList listed={listed} chosen={chosen} />
       <section id="exchange" tabIndex={-1} aria-label="The chosen exchange">
         {chosen ? (
           <ExchangeDetail exchange={chosen} />
@@ -106,6 +49,86 @@ export function Exchanges() {
         )}
       </section>
     </section>
+  );
+}
+
+/** The exchanges that match the chosen subject, the selected time and the controls above the list. */
+function useListedExchanges(): ListedExchange[] {
+  const { report, view, selection } = useReport();
+  const { search, failed, slowest } = view;
+  const page = useChosenSubject();
+  const subjectExchanges = useMemo(() => (page ? exchangesOf(page, report) : report.exchanges), [page, report]);
+
+  return useMemo(() => {
+    const matchesSearch = matcher(search);
+    const matchingExchanges = subjectExchanges.filter((exchange) => {
+      if (failed && !exchange.isBad) return false;
+
+      const millis = axisMillis(exchange.time, report.clockShiftsMs[exchange.first[0]]);
+      return isSelected(millis, selection) && matchesSearch(searchedText(exchange, report));
+    });
+
+    if (slowest) matchingExchanges.sort((one, other) => (other.latencyMs ?? -1) - (one.latencyMs ?? -1));
+    return matchingExchanges;
+  }, [report, subjectExchanges, search, failed, slowest, selection]);
+}
+
+/** The exchange that the reader chose. Until then it is the report's default one or, in a filtered or sorted list, the first. */
+function useChosenExchange(listed: readonly ListedExchange[]): ListedExchange | undefined {
+  const { report, view } = useReport();
+  const defaultChoice = useMemo(() => defaultExchange(report), [report]);
+  if (view.exchange !== '') return report.exchanges.find(({ id }) => id === view.exchange);
+
+  const isOriginalList = listed.length === report.exchanges.length && !view.slowest;
+  return isOriginalList && defaultChoice ? defaultChoice : listed[0];
+}
+
+function ExchangeList({ listed, chosen }: { readonly listed: readonly ListedExchange[]; readonly chosen: ListedExchange | undefined }) {
+  const { pages, browser } = useReport();
+  const isNarrow = useMedia('(max-width: 800px)');
+  if (listed.length === 0) return <p class="empty">No exchange in this report matches.</p>;
+
+  const choose = (index: number) => browser?.setView({ exchange: listed[index]?.id ?? '' });
+
+  function row(index: number, id: string) {
+    const { time, clientId, server, api, subject, result, isBad, latencyMs } = listed[index] as ListedExchange;
+    return (
+      <div key={id} id={id} role="option" class="row" aria-selected={listed[index] === chosen} onClick={() => choose(index)}>
+        <span class="soft">{clock(time, 3)}</span>
+        <bdi>{clientId ?? '(null)'}</bdi>
+        <bdi class="soft" title={server}>
+          {serverName(pages, server)}
+        </bdi>
+        <span>
+          <strong>{api}</strong> <bdi>{subject}</bdi>
+        </span>
+        <bdi class={isBad ? 'bad' : ''}>{result}</bdi>
+        <span class="number soft">{latencyMs !== null && millisText(latencyMs)}</span>
+      </div>
+    );
+  }
+
+  return (
+    <>
+      <div class="titles" aria-hidden="true">
+        <span>Time</span>
+        <span>Client</span>
+        <span>Broker</span>
+        <span>Request</span>
+        <span>Result</span>
+        <span class="number">Latency</span>
+      </div>
+      <Rows
+        id="list"
+        role="listbox"
+        label="Exchanges"
+        count={listed.length}
+        rowPixels={isNarrow ? 62 : 26}
+        active={chosen ? listed.indexOf(chosen) : -1}
+        row={row}
+        onMove={choose}
+      />
+    </>
   );
 }
 

@@ -48,14 +48,10 @@ export function Findings() {
   const risks = report.findings.filter(isSecurityRisk);
   const opened = view.finding === '' ? firstFinding(report) : undefined;
   const hasProblem = [...above, ...below, ...risks].some((finding) => isProblem(finding) || finding.code === 'check-failed');
-  const isComplete = report.caveats.length === 0 && !report.record.unread.some(hidesTraffic) && !report.findings.some(isCaveat);
+
   return (
     <section id="findings" aria-label="Findings">
-      {!hasProblem && !(isComplete && report.failures.length > 0) && (
-        <p class={isComplete ? 'verdict complete' : 'verdict'}>
-          {isComplete ? noProblemText(report) : 'Incomplete: this report shows no problem, but it does not cover all traffic.'}
-        </p>
-      )}
+      {!hasProblem && <NoProblemVerdict />}
       <FindingList findings={above} opened={opened} />
       {below.length > 0 && (
         <p class="also">
@@ -67,6 +63,16 @@ export function Findings() {
       <FindingList findings={risks} opened={opened} />
     </section>
   );
+}
+
+function NoProblemVerdict() {
+  const { report } = useReport();
+  const isIncomplete = report.caveats.length > 0 || report.record.unread.some(hidesTraffic) || report.findings.some(isCaveat);
+  if (isIncomplete) return <p class="verdict">Incomplete: this report shows no problem, but it does not cover all traffic.</p>;
+
+  // The list of failures has a verdict of its own.
+  if (report.failures.length > 0) return null;
+  return <p class="verdict complete">{noProblemText(report)}</p>;
 }
 
 function noProblemText(report: Report): string {
@@ -163,19 +169,21 @@ function Finding({ finding, isOpened }: { readonly finding: ReportFinding; reado
   const chain = withSymptoms(finding, report.findings);
   const isChosen = view.finding === id;
   const isOpen = browser === null || isOpened || chain.some((each) => each.id === view.finding);
-  const facts = [!isOpen && chain.length > 1 && pluralize(chain.length - 1, 'symptom'), span && spanText(span)];
+  // Closing a symptom selects its cause, so that the cause stays open.
+  const selectionAfterClick = isChosen || isOpened ? (causedBy ?? NO_FINDING) : id;
+
+  const symptomCount = chain.length - 1;
+  const facts: string[] = [];
+  if (!isOpen && symptomCount > 0) facts.push(pluralize(symptomCount, 'symptom'));
+  if (span) facts.push(spanText(span));
+
   return (
     <li id={`finding-${id}`} class={isSecurityRisk(finding) ? 'security' : severity} aria-current={isChosen}>
-      <button
-        type="button"
-        class="text"
-        aria-expanded={isOpen}
-        onClick={() => browser?.setView({ finding: isChosen || isOpened ? (causedBy ?? NO_FINDING) : id })}
-      >
+      <button type="button" class="text" aria-expanded={isOpen} onClick={() => browser?.setView({ finding: selectionAfterClick })}>
         <span>
           <span class="severity">{kindOf(finding)}</span> <bdi>{title}</bdi>
         </span>{' '}
-        <span class="when">{facts.filter(Boolean).join(' · ')}</span>
+        <span class="when">{facts.join(' · ')}</span>
       </button>
       {isOpen && <Details finding={finding} />}
       {isOpen && <FindingList findings={chain.filter((each) => each.causedBy === id)} />}
