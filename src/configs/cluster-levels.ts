@@ -13,8 +13,8 @@ import {
 import { compareTimes } from '../request/instants.ts';
 import type { Server } from '../request/server.ts';
 import { type Cause, type ConfigResource, LOOK_BACK, type ResourceDescription } from './facts.ts';
-import { justAfter, type Level, type Moment, NO_VALUE, valueIn } from './level.ts';
-import { LevelHistory, type Report } from './level-history.ts';
+import { type IsBeforeMoment, justAfter, type Level, NO_VALUE, valueIn } from './level.ts';
+import { LevelHistory, type LevelReport } from './level-history.ts';
 import { BROKER_SOURCES, hasUnits, rankOf } from './levels.ts';
 import { changingKeys, type ReplayedKey, replay } from './replay.ts';
 import type { ConfigServers } from './servers.ts';
@@ -25,7 +25,7 @@ import { isAccepted, replacesAll } from './writes.ts';
 
 /** The levels of one key, by {@link levelId}. Each is derived when it is first needed. */
 interface KeyLevels {
-  readonly reports: ReadonlyMap<string, readonly Report[]>;
+  readonly reports: ReadonlyMap<string, readonly LevelReport[]>;
   readonly levels: Map<string, Level>;
 }
 
@@ -121,7 +121,7 @@ export class ClusterLevels {
   }
 
   /** The value that a resource has without an override. Its value or source is unknown if the {@link candidates} differ in that. */
-  inherited(resource: Resource, key: string, isPast: Moment, preferred: readonly string[], prefersNew = false): ConfigValue {
+  inherited(resource: Resource, key: string, isPast: IsBeforeMoment, preferred: readonly string[], prefersNew = false): ConfigValue {
     const [first = UNSET, ...others] = this.candidates(resource, key, isPast, preferred, prefersNew);
     if (!others.every(({ value }) => value === first.value || isSameValue(value, first.value))) return UNSET;
     return others.every(({ source }) => source === first.source) ? first : { ...first, source: null };
@@ -131,7 +131,7 @@ export class ClusterLevels {
    * The values that a resource has without an override: at the `preferred` brokers, or else at any broker where that is known. If there is
    * none, the controller's levels stand in for them, or the value for all brokers.
    */
-  candidates(resource: Resource, key: string, isPast: Moment, preferred: readonly string[], prefersNew = false): ConfigValue[] {
+  candidates(resource: Resource, key: string, isPast: IsBeforeMoment, preferred: readonly string[], prefersNew = false): ConfigValue[] {
     const brokerKey = this.#shown.brokerKeyOf(resource, key);
     const mayStandIn = !isOneBroker(resource) && !this.isWrittenPerBroker(resource, key);
     for (const brokers of isOneBroker(resource) ? [[resource.name]] : [preferred, this.#brokerNames, [CONTROLLER]]) {
@@ -147,7 +147,7 @@ export class ClusterLevels {
   }
 
   /** The value that a resource has without an override, at each broker where that is known. */
-  byBroker(resource: Resource, key: string, isPast: Moment): Map<string, ConfigValue> {
+  byBroker(resource: Resource, key: string, isPast: IsBeforeMoment): Map<string, ConfigValue> {
     const values = new Map<string, ConfigValue>();
     for (const broker of isOneBroker(resource) ? [resource.name] : this.#brokerNames) {
       const state = this.#inheritedAt(resource, key, broker, isPast, true);
@@ -160,7 +160,7 @@ export class ClusterLevels {
    * The default that the brokers apply to a topic, preferably that of `server`; null if none has shown it. A CreateTopics response has the
    * controller's instead, which comes from the controller's own file (`KafkaConfigSchema.resolveEffectiveTopicConfigs`).
    */
-  defaultOfBrokers(topic: Resource, key: string, server: Server, isPast: Moment): ConfigValue | null {
+  defaultOfBrokers(topic: Resource, key: string, server: Server, isPast: IsBeforeMoment): ConfigValue | null {
     if (fallbackKeys(topic.type, key).length === 0) return null;
     const find = () => this.byBroker(topic, key, isPast);
     const values = this.mayHaveChanged(topic, key) ? find() : getOrCreate(this.#constantDefaults, key, find);
@@ -169,7 +169,7 @@ export class ClusterLevels {
   }
 
   /** By broker, the value that its file or else Kafka's default gives a config, and when a response last showed that. */
-  lastOfFiles(resource: Resource, key: string): [string, Pick<Report, 'at' | 'state'>][] {
+  lastOfFiles(resource: Resource, key: string): [string, Pick<LevelReport, 'at' | 'state'>][] {
     const brokerKey = this.#shown.brokerKeyOf(resource, key);
     return this.#brokerNames.flatMap((broker) => {
       const last = this.#levelsOf(brokerKey).reports.get(levelId(STATIC_BROKER_CONFIG, broker))?.at(-1);
@@ -178,13 +178,13 @@ export class ClusterLevels {
     });
   }
 
-  #inheritedAt(resource: Resource, key: string, broker: string, isPast: Moment, prefersNew: boolean): ConfigValue | null {
+  #inheritedAt(resource: Resource, key: string, broker: string, isPast: IsBeforeMoment, prefersNew: boolean): ConfigValue | null {
     const found = valueIn(this.parents(resource, key, broker), isPast, prefersNew);
     return found && this.withActualSource(resource, key, broker, { ...found, isSet: false }, isPast);
   }
 
   /** Corrects a broker's value that seems to be Kafka's default, but comes from another key. */
-  withActualSource(resource: Resource, key: string, broker: string, state: ConfigValue, isPast: Moment): ConfigValue {
+  withActualSource(resource: Resource, key: string, broker: string, state: ConfigValue, isPast: IsBeforeMoment): ConfigValue {
     if (resource.type !== BROKER || state.source !== DEFAULT_CONFIG) return state;
     const general = this.#generalLevels(resource, key, broker);
     if (state.value === null && general.length > 0) return { ...UNSET, ...valueIn(general, isPast, true) };
@@ -195,7 +195,7 @@ export class ClusterLevels {
   }
 
   /** Whether a key is that of a listener, and no level below the resource's own has it. */
-  fallsBackOnGeneralKey(resource: Resource, key: string, isPast: Moment): boolean {
+  fallsBackOnGeneralKey(resource: Resource, key: string, isPast: IsBeforeMoment): boolean {
     if (resource.type !== BROKER || listenerConfig(key) === null) return false;
     return this.brokersLike(resource, null).some((broker) => valueIn(this.parents(resource, key, broker), isPast) === NO_VALUE);
   }
@@ -211,7 +211,7 @@ export class ClusterLevels {
   }
 
   /** The levels below a resource's own that are set at one broker, in order of precedence: by source, then by key (KIP-226). */
-  synonyms(resource: Resource, key: string, broker: string, isPast: Moment): Synonym[] {
+  synonyms(resource: Resource, key: string, broker: string, isPast: IsBeforeMoment): Synonym[] {
     const names = fallbackKeys(resource.type, key);
     const all = BROKER_SOURCES.flatMap((source) =>
       names.flatMap((name) => {
@@ -233,7 +233,7 @@ export class ClusterLevels {
     return getOrCreate(levels, id, () => this.#derive(key, source, name, reports.get(id) ?? []));
   }
 
-  #derive(key: string, source: number, name: string, reports: readonly Report[]): Level {
+  #derive(key: string, source: number, name: string, reports: readonly LevelReport[]): Level {
     const broker = source < STATIC_BROKER_CONFIG ? this.#brokers.get(name) : undefined;
     if (broker !== undefined)
       return ((this.replayed(broker).get(key) ?? this.#replayBroker(broker, new Set([key])).get(key)) as ReplayedKey).level;

@@ -8,11 +8,11 @@ import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../request/timings.ts';
 import type { ClusterLevels } from './cluster-levels.ts';
 import { type ConfigChange, type ConfigResource, isOnlyDescribed, LOOK_BACK } from './facts.ts';
-import { justAfter, justBefore, type Level, type LevelChange, type LevelEvent, type Moment, valueIn } from './level.ts';
-import type { Report } from './level-history.ts';
+import { type IsBeforeMoment, justAfter, justBefore, type Level, type LevelChange, type LevelEvent, valueIn } from './level.ts';
+import type { LevelReport } from './level-history.ts';
 import type { ReplayedKey } from './replay.ts';
 import { CONTROLLER } from './shown-levels.ts';
-import { differ, isSameInEffect, type Step, stepsBetween } from './steps.ts';
+import { differ, isSameInEffect, stepsBetween, type ValueStep } from './steps.ts';
 import { type ConfigValue, completed, isClusterDefault, isOfFile } from './values.ts';
 import { countUntil, isAccepted, isCreation } from './writes.ts';
 
@@ -32,7 +32,7 @@ export class KeyChanges {
   readonly #levels: ClusterLevels;
   readonly #inherited: InheritedChange[] = [];
   /** The last report of each broker. */
-  readonly #lastReports = new Map<string, Report>();
+  readonly #lastReports = new Map<string, LevelReport>();
 
   /** `keys` are all changing keys of the resource. */
   constructor(resource: ConfigResource, key: string, keys: ReadonlyMap<string, ReplayedKey>, levels: ClusterLevels) {
@@ -53,7 +53,7 @@ export class KeyChanges {
     return mergedByTime(own, inherited);
   }
 
-  #brokerOf(report: Report): string {
+  #brokerOf(report: LevelReport): string {
     return this.#levels.brokerOf(this.#resource, report);
   }
 
@@ -66,7 +66,7 @@ export class KeyChanges {
   }
 
   /** Compares a report with the same broker's last one, or else with the last one of any broker. */
-  #follow(report: Report, previous: Report | undefined): void {
+  #follow(report: LevelReport, previous: LevelReport | undefined): void {
     const broker = this.#brokerOf(report);
     const own = this.#lastReports.get(broker);
     const isRepeat = own !== undefined && !differ(own.state, report.state);
@@ -96,7 +96,7 @@ export class KeyChanges {
   }
 
   /** Adds a step, unless the resource's own level lists it or it was shown before. */
-  #add(step: Step, earlier: Report, later: Report): void {
+  #add(step: ValueStep, earlier: LevelReport, later: LevelReport): void {
     const cause = step.cause?.change;
     if (step.cause?.level === this.#own.level && !cause?.isInferred) return;
 
@@ -109,7 +109,7 @@ export class KeyChanges {
   }
 
   /** A step between two reports, as a change without a request of its own. */
-  #changeOf({ from, to, cause, notBefore, notAfter }: Step, earlier: Report, later: Report): ConfigChange {
+  #changeOf({ from, to, cause, notBefore, notAfter }: ValueStep, earlier: LevelReport, later: LevelReport): ConfigChange {
     const { by = null, edit = null, evidence = [] } = cause?.change ?? {};
     const isInLaterReport = notAfter === later.at;
 
@@ -139,7 +139,7 @@ export class KeyChanges {
   }
 
   /** Whether a change of a cluster-wide resource, such as a topic, may apply only on the broker that sent the report. */
-  #mayBeLimitedToBroker(cause: LevelEvent | undefined, report: Report): boolean {
+  #mayBeLimitedToBroker(cause: LevelEvent | undefined, report: LevelReport): boolean {
     const { type } = this.#resource;
     if (type === BROKER || type === BROKER_LOGGER || this.#brokerOf(report) === CONTROLLER) return false;
 
@@ -153,12 +153,12 @@ export class KeyChanges {
     if (from.source === DYNAMIC_BROKER_CONFIG || to.source === DYNAMIC_BROKER_CONFIG) return false;
     // The responses for other resources may have shown the new value earlier, and the other brokers' values later.
     const since = cause?.notAfter ?? notAfter;
-    const disagrees = ([other, { at, state }]: [string, Pick<Report, 'at' | 'state'>]) =>
+    const disagrees = ([other, { at, state }]: [string, Pick<LevelReport, 'at' | 'state'>]) =>
       other !== broker && other !== CONTROLLER && elapsed(since, at) >= PROPAGATION_MILLIS && !isSameInEffect(state, to);
     return ![...this.#lastReports, ...(isOfFile(to) ? this.#levels.lastOfFiles(this.#resource, this.#key) : [])].some(disagrees);
   }
 
-  #withSource(state: ConfigValue, report: Report): ConfigValue {
+  #withSource(state: ConfigValue, report: LevelReport): ConfigValue {
     return this.#levels.withActualSource(this.#resource, this.#key, this.#brokerOf(report), state, justAfter(report.at));
   }
 
@@ -178,7 +178,7 @@ export class KeyChanges {
     return report?.at === packet && report.state.isSet === false && !report.isAbsent ? this.#withSource(report.state, report) : null;
   }
 
-  #inheritedAt(isPast: Moment, prefersNew: boolean): ConfigValue | null {
+  #inheritedAt(isPast: IsBeforeMoment, prefersNew: boolean): ConfigValue | null {
     const brokers = [...this.#lastReports.keys()].slice(0, LOOK_BACK).filter((broker) => broker !== CONTROLLER);
     const inherited = this.#levels.inherited(this.#resource, this.#key, isPast, brokers, prefersNew);
     return inherited.source === null ? null : inherited;

@@ -18,7 +18,7 @@ import {
   mayHaveEffect,
   type ResourceDescription,
 } from './facts.ts';
-import { effectiveFrom, eventsBetween, justAfter, justBefore, type Level, type Moment, THE_START } from './level.ts';
+import { effectiveFrom, eventsBetween, type IsBeforeMoment, justAfter, justBefore, type Level, THE_START } from './level.ts';
 import { mayFollowAncestor } from './loggers.ts';
 import { isSecretEntry } from './secret-classifier.ts';
 import { CONTROLLER } from './shown-levels.ts';
@@ -57,7 +57,7 @@ export function lastConfigsOf(
   resource: ConfigResource,
   changes: readonly ConfigChange[],
   levels: ClusterLevels,
-  isPast: Moment,
+  isPast: IsBeforeMoment,
 ): LastConfig[] {
   const values = lastDescribed(resource, levels, isPast);
   addOwnChanges(resource, values, changes, isPast);
@@ -73,7 +73,7 @@ export function lastConfigsOf(
   return withDoubtsMarked(resource, effectiveConfigs, levels, isPast);
 }
 
-function lastDescribed(resource: ConfigResource, levels: ClusterLevels, isPast: Moment): Map<string, LastConfig> {
+function lastDescribed(resource: ConfigResource, levels: ClusterLevels, isPast: IsBeforeMoment): Map<string, LastConfig> {
   const values = new Map<string, LastConfig>();
   const timeOf = ({ first, last }: Span) => (isPast(last) ? last : first);
   const described = allDescriptions(resource).filter(({ first }) => isPast(first));
@@ -94,7 +94,12 @@ function lastDescribed(resource: ConfigResource, levels: ClusterLevels, isPast: 
 }
 
 /** Applies the last change of each key on the resource itself to the described values. */
-function addOwnChanges(resource: ConfigResource, values: Map<string, LastConfig>, changes: readonly ConfigChange[], isPast: Moment): void {
+function addOwnChanges(
+  resource: ConfigResource,
+  values: Map<string, LastConfig>,
+  changes: readonly ConfigChange[],
+  isPast: IsBeforeMoment,
+): void {
   const ownChanges = changes.filter(({ at, effect, inherited }) => isPast(at) && effect !== 'not-applied' && inherited.length === 0);
 
   for (const [key, keyChanges] of groupBy(ownChanges, (change) => change.key)) {
@@ -115,13 +120,13 @@ function addOwnChanges(resource: ConfigResource, values: Map<string, LastConfig>
 }
 
 /** Chooses between a described value and the result of a change. */
-function describedAfterChange(described: LastConfig, change: ConfigChange, isPast: Moment): LastConfig {
+function describedAfterChange(described: LastConfig, change: ConfigChange, isPast: IsBeforeMoment): LastConfig {
   const isReplaced = replaces(change, described);
   if (isReadDespite(change, described)) return { ...described, conflictsWith: 'change', isOutdated: isReplaced };
   return isReplaced ? resultOf(change, isPast) : described;
 }
 
-function resultOf(change: ConfigChange, isPast: Moment): LastConfig {
+function resultOf(change: ConfigChange, isPast: IsBeforeMoment): LastConfig {
   const { key, to, isSecret, at } = change;
   return { key, ...to, isSecret, at, broker: null, isOutdated: false, ...readBackOf(change, isPast) };
 }
@@ -131,7 +136,7 @@ function withInheritedValues(
   resource: ConfigResource,
   configs: readonly LastConfig[],
   levels: ClusterLevels,
-  isPast: Moment,
+  isPast: IsBeforeMoment,
 ): LastConfig[] {
   const creation = resource.writes.findLast((write) => isCreation(write) && isAccepted(write) && isPast(write.sentAt));
 
@@ -144,7 +149,12 @@ function withInheritedValues(
 }
 
 /** Marks a value as outdated if a request with an unknown outcome, or a change of a parent logger, may have replaced it. */
-function withDoubtsMarked(resource: ConfigResource, configs: readonly LastConfig[], levels: ClusterLevels, isPast: Moment): LastConfig[] {
+function withDoubtsMarked(
+  resource: ConfigResource,
+  configs: readonly LastConfig[],
+  levels: ClusterLevels,
+  isPast: IsBeforeMoment,
+): LastConfig[] {
   const unconfirmedWrites = resource.writes
     .filter((write) => mayBeApplied(write) && !isAccepted(write) && isPast(write.sentAt))
     .slice(-LOOK_BACK);
@@ -157,7 +167,12 @@ function withDoubtsMarked(resource: ConfigResource, configs: readonly LastConfig
 }
 
 /** A value from a CreateTopics response, with the default of the brokers in place of the controller's. */
-function withDefaultOfBrokers({ resource, server }: ConfigWrite, known: LastConfig, levels: ClusterLevels, isPast: Moment): LastConfig {
+function withDefaultOfBrokers(
+  { resource, server }: ConfigWrite,
+  known: LastConfig,
+  levels: ClusterLevels,
+  isPast: IsBeforeMoment,
+): LastConfig {
   if (known.isSet !== false) return known;
   const actual = levels.defaultOfBrokers(resource, known.key, server, isPast);
   if (actual === null) return { ...known, defaultOf: 'controller' };
@@ -180,7 +195,7 @@ function isReadDespite({ conflictingRead, notAfter }: ConfigChange, known: LastC
 }
 
 /** What the responses say of a value that is derived from a change. */
-function readBackOf(change: ConfigChange | undefined, isPast: Moment): Pick<LastConfig, 'isDescribed' | 'conflictsWith'> {
+function readBackOf(change: ConfigChange | undefined, isPast: IsBeforeMoment): Pick<LastConfig, 'isDescribed' | 'conflictsWith'> {
   const { shownAt = null, conflictingRead } = change ?? {};
   if (conflictingRead && isPast(conflictingRead.at)) return { isDescribed: false, conflictsWith: 'response' };
   return { isDescribed: shownAt !== null && isPast(shownAt) };
@@ -195,7 +210,7 @@ function replaces(change: ConfigChange, described: LastConfig): boolean {
 }
 
 /** Whether a later description lacks a key that was set. */
-function isUnlistedSince({ descriptions }: ConfigResource, { key, to, at }: ConfigChange, isPast: Moment): boolean {
+function isUnlistedSince({ descriptions }: ConfigResource, { key, to, at }: ConfigChange, isPast: IsBeforeMoment): boolean {
   const lacks = ({ configs, isComplete, absentKeys, last }: ResourceDescription) =>
     isPast(last) && elapsed(at, last) >= PROPAGATION_MILLIS && (isComplete ? !configs.get(key) : absentKeys.includes(key));
   return to.isSet === true && descriptions.slice(-LOOK_BACK).some(lacks);
@@ -211,14 +226,19 @@ function mayReplace(write: ConfigWrite, last: LastConfig): boolean {
 }
 
 /** Whether the response for another resource has shown a broker's level since a request whose outcome is unknown. */
-function isSettledByOthers({ resource, sentAt }: ConfigWrite, key: string, levels: ClusterLevels, isPast: Moment): boolean {
+function isSettledByOthers({ resource, sentAt }: ConfigWrite, key: string, levels: ClusterLevels, isPast: IsBeforeMoment): boolean {
   if (resource.type !== BROKER) return false;
   const level = levels.level(key, ownSource(resource) ?? 0, resource.name);
   return level.isInDoubt(justAfter(sentAt)) && !level.isInDoubt(isPast);
 }
 
 /** The responses for other resources may show that the level of a broker, or of all brokers, has changed since. */
-function addInferredChanges(resource: ConfigResource, values: Map<string, LastConfig>, levels: ClusterLevels, isPast: Moment): void {
+function addInferredChanges(
+  resource: ConfigResource,
+  values: Map<string, LastConfig>,
+  levels: ClusterLevels,
+  isPast: IsBeforeMoment,
+): void {
   const writtenKeys = [...values.values()].filter(({ broker }) => broker === null).map(({ key }) => key);
 
   for (const key of new Set([...levels.dynamicKeys, ...writtenKeys])) {
@@ -248,13 +268,13 @@ function addInferredChanges(resource: ConfigResource, values: Map<string, LastCo
 }
 
 /** Whether a level is in doubt, unless it already was when a broker described the config. */
-function isInDoubtSince(level: Level, config: LastConfig, isPast: Moment): boolean {
+function isInDoubtSince(level: Level, config: LastConfig, isPast: IsBeforeMoment): boolean {
   if (!level.isInDoubt(isPast)) return false;
   return config.broker === null || !level.isInDoubt(justBefore(config.at));
 }
 
 /** A broker lists a replication throttle only while it is set, so it gains that key when it is set for all brokers. */
-function addNewDefaults({ name }: ConfigResource, values: Map<string, LastConfig>, levels: ClusterLevels, isPast: Moment): void {
+function addNewDefaults({ name }: ConfigResource, values: Map<string, LastConfig>, levels: ClusterLevels, isPast: IsBeforeMoment): void {
   for (const key of dynamicOnlyKeys()) {
     if (values.has(key) || levels.level(key, DYNAMIC_BROKER_CONFIG, name).at(isPast).isSet !== false) continue;
     const level = levels.level(key, DYNAMIC_DEFAULT_BROKER_CONFIG, '');
@@ -272,7 +292,7 @@ function dynamicOnlyKeys(): string[] {
 }
 
 /** A value without an override, after the changes of the levels that it inherits from. */
-function withParentChanges(resource: ConfigResource, config: LastConfig, levels: ClusterLevels, isPast: Moment): LastConfig {
+function withParentChanges(resource: ConfigResource, config: LastConfig, levels: ClusterLevels, isPast: IsBeforeMoment): LastConfig {
   const { key, at, broker } = config;
   const preferredBrokers = levels.brokersLike(resource, broker);
   // A level below the value's own matters only once that one changes.
@@ -280,7 +300,7 @@ function withParentChanges(resource: ConfigResource, config: LastConfig, levels:
     .flatMap((each) => levels.parents(resource, key, each))
     .filter(({ source }) => config.source === null || source <= config.source);
 
-  const isApplied: Moment = (packet) => elapsed(packet, at) >= PROPAGATION_MILLIS;
+  const isApplied: IsBeforeMoment = (packet) => elapsed(packet, at) >= PROPAGATION_MILLIS;
   const lastEvent = eventsBetween(parents, isApplied, isPast).at(-1);
   const isInDoubt = parents.some((level) => level.isInDoubt(isPast));
   if (lastEvent === undefined && !isInDoubt && config.source !== null) return config;

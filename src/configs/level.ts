@@ -6,16 +6,16 @@ import { type ConfigChange, type ConfigRead, LOOK_BACK, mayHaveEffect } from './
 import { type ConfigValue, UNKNOWN, UNSET } from './values.ts';
 
 /** A moment, as the test of whether a packet lies before it. */
-export type Moment = (at: PacketPosition) => boolean;
+export type IsBeforeMoment = (at: PacketPosition) => boolean;
 
-export const THE_START: Moment = () => false;
-export const THE_END: Moment = () => true;
+export const THE_START: IsBeforeMoment = () => false;
+export const THE_END: IsBeforeMoment = () => true;
 
-export function justBefore(packet: PacketPosition): Moment {
+export function justBefore(packet: PacketPosition): IsBeforeMoment {
   return (at) => isAfter(packet, at);
 }
 
-export function justAfter(packet: PacketPosition): Moment {
+export function justAfter(packet: PacketPosition): IsBeforeMoment {
   return (at) => !isAfter(at, packet);
 }
 
@@ -70,7 +70,7 @@ export class Level {
    * A change without a request happened at some time between two responses. For a moment in between, this returns the new state if
    * `prefersNew` is set, and otherwise an unknown one.
    */
-  at(isPast: Moment, prefersNew = false): ConfigValue {
+  at(isPast: IsBeforeMoment, prefersNew = false): ConfigValue {
     const count = this.#countUntil(isPast);
     const last = this.changes[count - 1];
     const next = this.changes[count];
@@ -80,18 +80,18 @@ export class Level {
     return state.isSet === false ? UNSET : state;
   }
 
-  isInDoubt(isPast: Moment): boolean {
+  isInDoubt(isPast: IsBeforeMoment): boolean {
     const doubt = lastWhere(this.#doubts, ({ first }) => first === null || isPast(first));
     return doubt !== undefined && (doubt.last === null || !isPast(doubt.last));
   }
 
   /** The changes between two moments that may have had an effect. Only the last {@link LOOK_BACK} changes are looked at. */
-  between(start: Moment, end: Moment): LevelChange[] {
+  between(start: IsBeforeMoment, end: IsBeforeMoment): LevelChange[] {
     const count = this.#countUntil(end);
     return this.changes.slice(Math.max(this.#countUntil(start), count - LOOK_BACK), count).filter(mayHaveEffect);
   }
 
-  #countUntil(isPast: Moment): number {
+  #countUntil(isPast: IsBeforeMoment): number {
     return countWhile(this.changes, (change) => isPast(effectiveFrom(change)));
   }
 }
@@ -102,7 +102,7 @@ export interface LevelEvent {
 }
 
 /** The changes of several levels between two moments, in order of time. */
-export function eventsBetween(levels: readonly Level[], start: Moment, end: Moment): LevelEvent[] {
+export function eventsBetween(levels: readonly Level[], start: IsBeforeMoment, end: IsBeforeMoment): LevelEvent[] {
   return levels
     .flatMap((level) => level.between(start, end).map((change) => ({ level, change })))
     .sort((one, other) => compareTimes(effectiveFrom(one.change), effectiveFrom(other.change)));
@@ -112,7 +112,11 @@ export function eventsBetween(levels: readonly Level[], start: Moment, end: Mome
 export const NO_VALUE = { value: null, source: DEFAULT_CONFIG } as const;
 
 /** The value of the highest level that is set; null if a level above it is unknown. `levels` are in order of precedence. */
-export function valueIn(levels: readonly Level[], isPast: Moment, prefersNew = false): { value: string | null; source: number } | null {
+export function valueIn(
+  levels: readonly Level[],
+  isPast: IsBeforeMoment,
+  prefersNew = false,
+): { value: string | null; source: number } | null {
   for (const level of levels) {
     const { isSet, value } = level.at(isPast, prefersNew);
     if (isSet !== false) return isSet ? { value, source: level.source } : null;

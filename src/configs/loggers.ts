@@ -4,7 +4,7 @@ import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { parentLoggers } from '../protocol/schema/config-verdicts.ts';
 import { BROKER_LOGGER } from '../protocol/schema/enums.ts';
 import { type ConfigResource, LOOK_BACK } from './facts.ts';
-import type { Moment } from './level.ts';
+import type { IsBeforeMoment } from './level.ts';
 import type { ConfigEdit } from './values.ts';
 import { countUntil, mayBeApplied } from './writes.ts';
 
@@ -19,7 +19,7 @@ interface KnownLevel {
  * Whether a later write to one of a logger's ancestors may have changed its level. Responses don't say whether a logger has a level of its
  * own, and with Log4j 2 a broker may overwrite that too (`Configurator.setAllLevels`). False for other types of resources.
  */
-export function mayFollowAncestor({ type, writes }: ConfigResource, { key, value, at }: KnownLevel, isPast: Moment): boolean {
+export function mayFollowAncestor({ type, writes }: ConfigResource, { key, value, at }: KnownLevel, isPast: IsBeforeMoment): boolean {
   if (type !== BROKER_LOGGER) return false;
   const start = countUntil(writes, at, ({ sentAt }) => sentAt);
   const end = countWhile(writes, ({ sentAt }) => isPast(sentAt));

@@ -13,7 +13,7 @@ export interface Observation {
 }
 
 /** A time during which responses agreed on a config's value and source. */
-export interface Run {
+export interface ResponseRun {
   entry: ConfigEntry;
   readonly first: PacketPosition;
   last: PacketPosition;
@@ -53,9 +53,9 @@ export function varyingKeys(sets: readonly ConfigSet[]): Set<string> {
 export function runsOf(
   descriptions: readonly ResourceDescription[],
   isWanted: (key: string) => boolean,
-  splits: (run: Run, observation: Observation) => boolean = () => false,
-): Map<string, Run[]> {
-  const all = new Map<string, Run[]>();
+  splits: (run: ResponseRun, observation: Observation) => boolean = () => false,
+): Map<string, ResponseRun[]> {
+  const all = new Map<string, ResponseRun[]>();
   for (const observation of observationsOf(descriptions)) {
     for (const entry of observation.description.configs.entries) {
       if (entry.source === null || !isWanted(entry.key)) continue;

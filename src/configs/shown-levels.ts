@@ -5,7 +5,7 @@ import { BROKER, BROKER_LOGGER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../
 import { compareTimes } from '../request/instants.ts';
 import type { ConfigEntry, ConfigSet } from './config-set.ts';
 import type { ConfigResource, ResourceDescription } from './facts.ts';
-import type { Report } from './level-history.ts';
+import type { LevelReport } from './level-history.ts';
 import { BROKER_SOURCES, levelsShownBy, type ShownLevel } from './levels.ts';
 import { observationsOf } from './series.ts';
 import { fallbackKeys } from './synonyms.ts';
@@ -92,9 +92,9 @@ export class ShownLevels {
    * The reports on each level of a key, by {@link levelId} and in order of time. They leave out what a broker's result shows of its own
    * level, which is replayed with its requests.
    */
-  of(brokerKey: string): Map<string, Report[]> {
+  of(brokerKey: string): Map<string, LevelReport[]> {
     const keyResults = this.#resultsShowing(brokerKey);
-    const reports = new Map<string, Report[]>();
+    const reports = new Map<string, LevelReport[]>();
 
     for (const [index, keyResult] of keyResults.entries()) {
       // Thousands of topics in a row show the same. The first and the last one are enough.

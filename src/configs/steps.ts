@@ -3,8 +3,8 @@ import type { Resource } from '../protocol/decode/resources.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
 import { elapsed, isAfter } from '../request/instants.ts';
 import { MAX_LAG_MILLIS } from './facts.ts';
-import { effectiveFrom, eventsBetween, justAfter, justBefore, type Level, type LevelEvent, type Moment, valueIn } from './level.ts';
-import type { Report } from './level-history.ts';
+import { effectiveFrom, eventsBetween, type IsBeforeMoment, justAfter, justBefore, type Level, type LevelEvent, valueIn } from './level.ts';
+import type { LevelReport } from './level-history.ts';
 import { rankOf } from './levels.ts';
 import { type ConfigValue, completed, isOfFile, reported } from './values.ts';
 
@@ -12,7 +12,7 @@ import { type ConfigValue, completed, isOfFile, reported } from './values.ts';
 const MAX_STEPS = 8;
 
 /** A change of the value in effect. */
-export interface Step {
+export interface ValueStep {
   readonly from: ConfigValue;
   readonly to: ConfigValue;
   readonly cause: LevelEvent | undefined;
@@ -20,21 +20,21 @@ export interface Step {
   readonly notAfter: PacketPosition;
 }
 
-type UndatedStep = Pick<Step, 'from' | 'to' | 'cause'>;
+type UndatedStep = Pick<ValueStep, 'from' | 'to' | 'cause'>;
 
 /** The time between two reports of one config that differ. */
 interface ReportInterval {
   readonly resource: Resource;
   /** The levels of the config, in order of precedence. */
   readonly chain: readonly Level[];
-  readonly earlier: Report;
-  readonly later: Report;
+  readonly earlier: LevelReport;
+  readonly later: LevelReport;
   /** The topic was created between the reports, and so may not have existed when a level changed. */
   readonly isNewTopic: boolean;
 }
 
 /** The values that a config went through between two reports. If they can't be traced, one step leads from report to report. */
-export function stepsBetween(interval: ReportInterval): Step[] {
+export function stepsBetween(interval: ReportInterval): ValueStep[] {
   const { chain, earlier, later } = interval;
   // The earlier report may be of a broker that had not applied a change yet.
   const recentEvents = eventsBetween(chain, (at) => elapsed(at, earlier.at) > MAX_LAG_MILLIS, justAfter(later.at));
@@ -46,7 +46,7 @@ export function stepsBetween(interval: ReportInterval): Step[] {
 }
 
 /** The changes that a broker had not applied when it sent a report. */
-function eventsPendingAt(report: Report, events: readonly LevelEvent[]): LevelEvent[] {
+function eventsPendingAt(report: LevelReport, events: readonly LevelEvent[]): LevelEvent[] {
   const isPendingDeletion = ({ level, change }: LevelEvent) =>
     level.source === report.state.source && change.to.isSet === false && level.at(justAfter(report.at)).isSet === false;
 
@@ -92,7 +92,7 @@ function tracedSteps(interval: ReportInterval, events: readonly LevelEvent[]): U
 }
 
 /** The value in effect at a moment; null if it is unknown. For `prefersNew`, see {@link Level.at}. */
-function valueAt({ resource, chain }: ReportInterval, moment: Moment, { prefersNew }: { prefersNew: boolean }): ConfigValue | null {
+function valueAt({ resource, chain }: ReportInterval, moment: IsBeforeMoment, { prefersNew }: { prefersNew: boolean }): ConfigValue | null {
   const effective = valueIn(chain, moment, prefersNew);
   return effective && reported(resource, effective.value, effective.source);
 }
@@ -107,7 +107,7 @@ function directStep(interval: ReportInterval, events: readonly LevelEvent[]): Un
 }
 
 /** Adds the time in which each step happened. The last step ends with the later report, and takes its value from there. */
-function datedSteps(interval: ReportInterval, steps: readonly UndatedStep[], events: readonly LevelEvent[]): Step[] {
+function datedSteps(interval: ReportInterval, steps: readonly UndatedStep[], events: readonly LevelEvent[]): ValueStep[] {
   const { earlier, later, isNewTopic } = interval;
   const hasEventWithoutStep = events.length > steps.length;
   let previousStepAt = earlier.at;
@@ -154,6 +154,6 @@ function leadsTo({ level, change }: LevelEvent, from: ConfigValue, to: ConfigVal
 }
 
 /** Loggers, and configs in DescribeConfigs v0, don't say which level their value is from. A request may have caused the value that it set. */
-function givesValue({ change: { by, to, notAfter } }: LevelEvent, earlier: Report, { state }: Report): boolean {
+function givesValue({ change: { by, to, notAfter } }: LevelEvent, earlier: LevelReport, { state }: LevelReport): boolean {
   return by !== null && (to.isSet === false ? isAfter(notAfter, earlier.at) : to.value === null || isSameValue(to.value, state.value));
 }

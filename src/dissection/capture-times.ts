@@ -2,7 +2,7 @@ import { nanosBetween, type Packet, type PacketPosition } from '../pipeline/capt
 import type { OffsetChange } from '../pipeline/tcp/connection-facts.ts';
 import type { ClockAlignment } from './clock-alignment.ts';
 import type { AlignedTimes } from './interfaces.ts';
-import { TimeSpan } from './time-span.ts';
+import { PacketTimeSpan } from './time-span.ts';
 
 /** Rotated files may overlap for a moment, because packets of different CPUs are not written in order of time. */
 const MIN_OVERLAP_NANOS = 1e9;
@@ -11,15 +11,15 @@ const MIN_OVERLAP_NANOS = 1e9;
 export class CaptureTimes implements AlignedTimes {
   /** Null if the clocks aren't aligned. Set it before the first packet. */
   alignment: ClockAlignment | null = null;
-  readonly #all = new TimeSpan();
+  readonly #all = new PacketTimeSpan();
   /** By capture and then by tap, since an archive may hold several taps. */
-  readonly #spans: TimeSpan[][] = [];
+  readonly #spans: PacketTimeSpan[][] = [];
 
   add(packet: Packet): void {
     this.#all.add(packet);
     this.#spans[packet.capture] ??= [];
-    const byTap = this.#spans[packet.capture] as TimeSpan[];
-    byTap[packet.tap] ??= new TimeSpan();
+    const byTap = this.#spans[packet.capture] as PacketTimeSpan[];
+    byTap[packet.tap] ??= new PacketTimeSpan();
     byTap[packet.tap]?.add(packet);
   }
 

@@ -6,7 +6,7 @@ import { isoTime } from '../contract/time.ts';
 import type { ValueKind } from '../contract/value-kind.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import { type Frame, type KafkaConnection, principalOf } from '../pipeline/kafka/exchange.ts';
-import { contentBytes, type Integer } from '../protocol/decode/content.ts';
+import { contentBytes, type Int64 } from '../protocol/decode/content.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { MessageContext } from '../protocol/decode/message-context.ts';
 import { fetcherRole, type Outline, outlineOf, type PartitionOutline, type TopicOutline } from '../protocol/decode/outline.ts';
@@ -231,7 +231,7 @@ function skipReasonOf({ offset }: BatchRecord, { fetchOffset, acquired }: Partit
 
 function recordMembers(
   { decoded, timestamp }: BatchRecord,
-  offset: Integer | null,
+  offset: Int64 | null,
   sequence: number | null,
   skipReason: RecordMembers['skipReason'],
 ): RecordMembers {

@@ -1,7 +1,7 @@
 import { assignPosition, copyPosition, nanosBetween, type PacketPosition } from '../pipeline/capture/packet.ts';
 
 /** The earliest and the latest of the packets that have a time. */
-export class TimeSpan {
+export class PacketTimeSpan {
   first: PacketPosition | null = null;
   last: PacketPosition | null = null;
 

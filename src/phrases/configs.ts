@@ -2,7 +2,7 @@ import { groupByFields } from '../base/collections.ts';
 import { configText, describedValueText, visibleText, withListBrackets } from '../base/text/config-values.ts';
 import { unwrapped } from '../base/text/no-break.ts';
 import { pluralizeRaw } from '../base/text/quantities.ts';
-import { type DescribedConfig, describedConfigs, keysAsked, otherEntriesOf } from '../protocol/decode/configs.ts';
+import { describedConfigs, keysAsked, otherEntriesOf, type ResponseConfig } from '../protocol/decode/configs.ts';
 import { redactedText } from '../protocol/decode/content.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import { hasDeferredConfigs } from '../protocol/decode/deferred-configs.ts';
@@ -64,16 +64,16 @@ export function writtenText(type: number, all: readonly WrittenConfig[], context
   );
 }
 
-function settingText(config: DescribedConfig, context: Context, source = ''): string {
+function settingText(config: ResponseConfig, context: Context, source = ''): string {
   return configText(term(config.key), shownValue(config, context), source);
 }
 
 /** Without the value's meaning and source, for a line that has no room for them. */
-function briefSettingText(config: DescribedConfig, context: Context): string {
+function briefSettingText(config: ResponseConfig, context: Context): string {
   return `${keyText(config.key)}=${withListBrackets(visibleText(shownValue(config, context)))}`;
 }
 
-function shownValue({ value, isSensitive }: DescribedConfig, { say, showSecrets, message }: Context): string {
+function shownValue({ value, isSensitive }: ResponseConfig, { say, showSecrets, message }: Context): string {
   if (value === null) return message.plan.side === 'response' ? unwrapped(describedValueText(null, isSensitive)) : 'null';
   return isSensitive && !showSecrets ? redactedText(Buffer.byteLength(value)) : say.value('value', value);
 }
@@ -165,19 +165,19 @@ export function describedConfigsPhrase(context: Context): Phrase {
   };
 }
 
-function sourceWord(resourceType: number, config: DescribedConfig, otherEntry: OtherEntry): string {
+function sourceWord(resourceType: number, config: ResponseConfig, otherEntry: OtherEntry): string {
   return sourceText({ key: config.key, source: config.source, origin: originOf(resourceType, config, otherEntry) }, '');
 }
 
 function notableText({ index, type }: ResourceEntry, leftOut: ReadonlySet<number> | null, context: Context): string {
-  const notable: DescribedConfig[] = [];
+  const notable: ResponseConfig[] = [];
   const otherEntry = otherEntriesOf(context.message, index);
   for (const config of describedConfigs(context.message, index, leftOut)) {
     const origin = originOf(type, config, otherEntry);
     if (origin === 'dynamic' || origin === 'broker-default' || context.writtenKeys.get(config.key)) notable.push(config);
   }
   notable.sort((a, b) => Number(a.source) - Number(b.source));
-  const groupText = (same: readonly [DescribedConfig, ...DescribedConfig[]]) =>
+  const groupText = (same: readonly [ResponseConfig, ...ResponseConfig[]]) =>
     joined(
       ': ',
       sourceWord(type, same[0], otherEntry),

@@ -8,7 +8,7 @@ import { type Group, groupOfConsumer } from './groups.ts';
 import { type InPartition, inPartition, type Partition, type Topic, withPartition } from './topics.ts';
 
 /** A consumer's request for a partition. */
-export interface PartitionRead {
+export interface ConsumerRead {
   readonly request: RequestInfo;
   readonly topic: Topic;
   readonly partition: Partition;
@@ -20,10 +20,10 @@ export interface PartitionRead {
 type WritingMethod = 'recordFetchOffset' | 'leaveRun' | 'recordResponse';
 
 /** Where a consumer is in a partition, on one connection. */
-export type FetchPosition = InPartition<Omit<StoredFetchPosition, 'group' | WritingMethod>> & PartitionRead;
+export type FetchPosition = InPartition<Omit<StoredFetchPosition, 'group' | WritingMethod>> & ConsumerRead;
 
 /** A member learned that its group has no committed offset in a partition. */
-export type GroupStart = InPartition<StoredGroupStart> & PartitionRead;
+export type GroupStart = InPartition<StoredGroupStart> & ConsumerRead;
 
 /** The fetch positions of all consumers, in the order of their connections. */
 export const positionsOf = memoized((model): FetchPosition[] => {

@@ -3,7 +3,7 @@ import type { ConfigResource, LogRecord, ResourceDescription } from '../../confi
 import type { ConfigHistory } from '../../configs/history.ts';
 import { changingKeys } from '../../configs/replay.ts';
 import { isSecretEntry } from '../../configs/secret-classifier.ts';
-import type { Run } from '../../configs/series.ts';
+import type { ResponseRun } from '../../configs/series.ts';
 import { inLogOrder } from '../../configs/updates.ts';
 import { reported } from '../../configs/values.ts';
 import { allDescriptions } from '../../configs/writes.ts';
@@ -39,9 +39,9 @@ type View =
 interface SelectedRun {
   readonly wholeRun: CausedRun;
   /** The part of the run in the responses that match the filter. */
-  readonly selectedPart: Run;
+  readonly selectedPart: ResponseRun;
   /** Null for the first selected run of a config, which gets no `change` row. */
-  readonly previousRun: Run | null;
+  readonly previousRun: ResponseRun | null;
 }
 
 /** By the first packet of the selected part. */
@@ -106,7 +106,7 @@ function selectRuns(view: View, history: ConfigHistory, { scope, onlyChanges, on
 
 function runsMatchingFilter(runs: readonly CausedRun[], scope: Scope): SelectedRun[] {
   const selectedRuns: SelectedRun[] = [];
-  let previousRun: Run | null = null;
+  let previousRun: ResponseRun | null = null;
   for (const wholeRun of runs) {
     const selectedPart = partMatchingFilter(wholeRun, scope);
     if (selectedPart !== null) selectedRuns.push({ wholeRun, selectedPart, previousRun });
@@ -116,7 +116,7 @@ function runsMatchingFilter(runs: readonly CausedRun[], scope: Scope): SelectedR
 }
 
 /** Null if no matching response had the value. */
-function partMatchingFilter(run: Run, scope: Scope): Run | null {
+function partMatchingFilter(run: ResponseRun, scope: Scope): ResponseRun | null {
   if (scope.exchangeFilter === null) return run;
   // A run without responses comes from a request or from the metadata log, and is matched by its time.
   if (run.observations.length === 0) return scope.overlapsWindow(run.first, null) ? run : null;
@@ -193,7 +193,7 @@ function identityMembers(view: View, key: string, { servers }: ConfigHistory) {
   return { broker: name, ...resourceMembers(view.resource), key, ...(clusterId === null ? {} : { clusterId }) };
 }
 
-function valueMembers(resource: ConfigResource, { entry }: Run, { showSecrets }: ConfigOptions): SourcedValue {
+function valueMembers(resource: ConfigResource, { entry }: ResponseRun, { showSecrets }: ConfigOptions): SourcedValue {
   return sourcedValue(resource.type, entry, isSecretEntry(entry) && !showSecrets) as SourcedValue;
 }
 
@@ -201,7 +201,7 @@ function valueMembers(resource: ConfigResource, { entry }: Run, { showSecrets }:
  * A description stands for many equal responses, but only its first and its last one are observations with a time. The two fall into
  * different runs if another listener reported a different value in between. So the last counts as one response, and the first as the rest.
  */
-function countResponsesByClient({ observations }: Run): [clientId: string, count: number][] {
+function countResponsesByClient({ observations }: ResponseRun): [clientId: string, count: number][] {
   const counts = new Map<string, number>();
   const add = (clientId: string | null, count: number) => {
     const name = clientId ?? '(null)';

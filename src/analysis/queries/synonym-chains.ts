@@ -1,6 +1,6 @@
 import { groupByFields } from '../../base/collections.ts';
 import type { ConfigResource, ResourceDescription } from '../../configs/facts.ts';
-import type { Moment } from '../../configs/level.ts';
+import type { IsBeforeMoment } from '../../configs/level.ts';
 import type { Synonym } from '../../configs/synonyms.ts';
 import { fallbackKeys } from '../../configs/synonyms.ts';
 import { isClusterDefault } from '../../configs/values.ts';
@@ -75,7 +75,7 @@ function chainsByBroker(resource: ConfigResource, key: string, scope: Scope): { 
 /** The values that override each other at one broker, in order of precedence. */
 function chainOf(resource: ConfigResource, key: string, description: ResourceDescription, scope: Scope): Synonym[] {
   const { history } = scope.model.configs;
-  const isBeforeWindowEnd: Moment = (at) => scope.overlapsWindow(at, null);
+  const isBeforeWindowEnd: IsBeforeMoment = (at) => scope.overlapsWindow(at, null);
   const levels = history.levelsAt(description.server);
 
   const latestValue = history.lastConfigs({ resource, server: description.server }, isBeforeWindowEnd).find((each) => each.key === key);

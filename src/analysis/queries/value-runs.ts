@@ -8,7 +8,7 @@ import {
   type ResourceDescription,
 } from '../../configs/facts.ts';
 import type { ConfigHistory } from '../../configs/history.ts';
-import { type Observation, type Run, runsOf } from '../../configs/series.ts';
+import { type Observation, type ResponseRun, runsOf } from '../../configs/series.ts';
 import { isClusterDefault, reported, stored } from '../../configs/values.ts';
 import { isAccepted } from '../../configs/writes.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -21,7 +21,7 @@ import { isAfter } from '../../request/instants.ts';
 /** The config source that is shown for a config which the metadata log doesn't set. */
 const UNKNOWN_SOURCE = 0;
 
-export interface CausedRun extends Run {
+export interface CausedRun extends ResponseRun {
   /** Present if a record of the metadata log began the run. It has the accepted request of that record, if the capture shows one. */
   readonly by?: Cause[];
 }
@@ -32,7 +32,7 @@ export function describedRuns(
   descriptions: NonEmpty<ResourceDescription>,
   history: ConfigHistory,
   isWanted: (key: string) => boolean,
-): Map<string, Run[]> {
+): Map<string, ResponseRun[]> {
   const runsByKey = runsOf(descriptions, isWanted, (run, response) => isSecretRewritten(resource, history, run, response));
   if (!isClusterDefault(resource)) return runsByKey;
 
@@ -41,7 +41,7 @@ export function describedRuns(
 }
 
 /** Brokers send null for every secret, so only a request between a run and the next response shows that the secret has changed. */
-function isSecretRewritten(resource: ConfigResource, history: ConfigHistory, run: Run, response: Observation): boolean {
+function isSecretRewritten(resource: ConfigResource, history: ConfigHistory, run: ResponseRun, response: Observation): boolean {
   const { key, value, source, isSensitive } = run.entry;
   if (!isSensitive || value !== null) return false;
 
@@ -58,9 +58,9 @@ function isSecretRewritten(resource: ConfigResource, history: ConfigHistory, run
  * Brokers list only the cluster-wide defaults that are set. This adds the unset periods before and after the runs, from the requests that
  * are known to have set and deleted the key.
  */
-function withUnsetPeriods(runs: readonly Run[], changes: readonly ConfigChange[]): Run[] {
-  const { first, entry } = runs[0] as Run;
-  const { last } = runs.at(-1) as Run;
+function withUnsetPeriods(runs: readonly ResponseRun[], changes: readonly ConfigChange[]): ResponseRun[] {
+  const { first, entry } = runs[0] as ResponseRun;
+  const { last } = runs.at(-1) as ResponseRun;
   const changeBefore = changes.findLast((change) => mayHaveEffect(change) && !isAfter(change.at, first));
   const changeAfter = changes.find((change) => mayHaveEffect(change) && isAfter(change.notAfter, last));
 
@@ -104,7 +104,7 @@ function runsBeforeFirstRecord({ offset, at }: LogRecord, key: string): CausedRu
   return isInSnapshot ? [] : [runAt(at, key, null, UNKNOWN_SOURCE)];
 }
 
-function runAt(at: PacketPosition, key: string, value: string | null, source: number, isSensitive = false): Run {
+function runAt(at: PacketPosition, key: string, value: string | null, source: number, isSensitive = false): ResponseRun {
   return {
     entry: { key, value, source, isSensitive, type: UNKNOWN_TYPE, fallbacks: null },
     first: at,

@@ -12,13 +12,13 @@ const BROKER_RESOURCE = /^broker:\d*$/;
 export type OptionWords = readonly [option: string, value?: string];
 
 /** A command line: the words that choose a view, and its filter options. */
-export interface Command {
+export interface SuggestedCommand {
   readonly words: readonly string[];
   readonly options: readonly OptionWords[];
   /** It lists exactly the exchanges that its finding counted. Other commands show the context of a finding. */
   readonly isEvidence?: boolean;
   /** The command to suggest in redacted output instead, if the words have a name in them. */
-  readonly whenRedacted?: Command | null;
+  readonly whenRedacted?: SuggestedCommand | null;
 }
 
 /** Converts the library's filter object to command-line options. */
@@ -66,12 +66,12 @@ export function withPlaceholders(options: readonly OptionWords[]): OptionWords[]
 }
 
 /** The arguments of a command. */
-export function argumentsOf({ words, options }: Command): string[] {
+export function argumentsOf({ words, options }: SuggestedCommand): string[] {
   return [...words, ...toArguments(options)];
 }
 
 /** The command to suggest in redacted output. Pseudonyms would match nothing, so options with names or addresses are left out. */
-export function redactedCommand(command: Command): Command {
+export function redactedCommand(command: SuggestedCommand): SuggestedCommand {
   const { words, options } = command.whenRedacted ?? command;
   return { words, options: [...options.filter((option) => !isIdentifying(...option)), ['--redact']] };
 }
@@ -88,17 +88,17 @@ export function commandLabel(row: object): 'Evidence' | 'Details' {
 const COMMAND = Symbol('command');
 
 /** Attaches the command from which a row's `see` was made. It is not enumerable: the row stays plain data. */
-export function withCommand<Row extends object>(row: Row, command: Command | null): Row {
+export function withCommand<Row extends object>(row: Row, command: SuggestedCommand | null): Row {
   return Object.defineProperty(row, COMMAND, { value: command });
 }
 
-export function commandOf(row: object): Command | null {
-  return (row as { [COMMAND]?: Command | null })[COMMAND] ?? null;
+export function commandOf(row: object): SuggestedCommand | null {
+  return (row as { [COMMAND]?: SuggestedCommand | null })[COMMAND] ?? null;
 }
 
 /** The page of `describe` that a finding leads to. */
 export interface SuggestedPage {
-  readonly command: Command;
+  readonly command: SuggestedCommand;
   /** The page shows what the finding's `see` shows. */
   readonly hasEvidence: boolean;
 }

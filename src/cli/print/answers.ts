@@ -5,7 +5,7 @@ import { type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
 import type { Answer } from '../../library/answer.ts';
 import { safeJson } from '../../output/safe-text.ts';
 import { Cells } from '../../output/tables/cells.ts';
-import type { TimeSpan } from '../../output/tables/row-times.ts';
+import type { IsoTimeSpan } from '../../output/tables/row-times.ts';
 import type { Extras, TablePrinter } from '../../output/tables/table.ts';
 import type { Parsed } from '../arguments/command.ts';
 import type { answerOptions } from '../arguments/options.ts';
@@ -52,7 +52,7 @@ export interface Answered extends Pick<Answer<never>, 'scope' | 'hiddenProblems'
 interface Tables {
   readonly printer: TablePrinter;
   /** `span` is the time range of all input. */
-  cells(span: TimeSpan, scope: Scope): Cells;
+  cells(span: IsoTimeSpan, scope: Scope): Cells;
   /** The text that ends the output. Empty unless the format is Markdown. */
   footer(cells: Cells): string;
 }
@@ -127,14 +127,14 @@ export class RowPrinter<Row extends object> {
   }
 
   /** `span` is the time range of all input. */
-  print(found: Iterable<Row>, span: TimeSpan, answer: Answered): void {
+  print(found: Iterable<Row>, span: IsoTimeSpan, answer: Answered): void {
     for (const text of this.#texts(found, span, answer)) {
       this.#run.writer.buffer.utf8(text);
       this.#run.writer.recordEnded();
     }
   }
 
-  *#texts(found: Iterable<Row>, span: TimeSpan, answer: Answered): Generator<string> {
+  *#texts(found: Iterable<Row>, span: IsoTimeSpan, answer: Answered): Generator<string> {
     if (this.#tables !== null) {
       yield* this.#tableTexts(this.#tables, found, span, answer);
       return yield this.#tables.footer(this.#tables.cells(span, answer.scope));
@@ -162,7 +162,7 @@ export class RowPrinter<Row extends object> {
     return this.#hasRows ? [] : undecryptedNote(scope.model.capture.record?.unread ?? [], this.#run);
   }
 
-  *#tableTexts({ printer, show, ...tables }: RowTables<Row>, found: Iterable<Row>, span: TimeSpan, answer: Answered): Generator<string> {
+  *#tableTexts({ printer, show, ...tables }: RowTables<Row>, found: Iterable<Row>, span: IsoTimeSpan, answer: Answered): Generator<string> {
     const { scope } = answer;
     const rest = this.#chosen(found);
     const read: Row[] = [];

@@ -6,7 +6,7 @@ import type { Unread } from '../../contract/unread.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { parseTexts } from '../../filters/pattern.ts';
 import { commandText } from '../../output/shell.ts';
-import { RowTimes, type TimeSpan } from '../../output/tables/row-times.ts';
+import { type IsoTimeSpan, RowTimes } from '../../output/tables/row-times.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
 import { brokerKeyNames, otherKeyNames } from '../../protocol/schema/generated/key-names.ts';
 import { undecryptedLines } from '../../wording/unread.ts';
@@ -29,7 +29,7 @@ export function filterHeading(filter: Filter, hiddenProblems: number, run: Run):
 }
 
 /** Hints for correcting a filter that matched nothing: the capture's time range, and the most similar names. */
-export function filterHints(filter: Filter, span: TimeSpan, run: Run): string[] {
+export function filterHints(filter: Filter, span: IsoTimeSpan, run: Run): string[] {
   const times = new RowTimes(filter.options.localTime ? 'local' : 'utc', span);
   const covered = span.lastTime === null && span.firstTime !== null ? `begins at ${times.beginning()}` : `covers ${times.span()}`;
   return [

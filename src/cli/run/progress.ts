@@ -11,7 +11,7 @@ const UPDATE_MILLIS = 500;
 const BAR_COLUMNS = 20;
 
 /** A status line on stderr, if that is a terminal: a progress bar for files, or packet counts for live input. */
-export class Progress {
+export class ProgressLine {
   /** Shown instead of the position, while other work holds up the reading. */
   status: string | null = null;
   readonly #inputs: Inputs;
@@ -24,9 +24,9 @@ export class Progress {
   readonly #startMillis = performance.now();
 
   /** Null without a terminal, and where the output itself shows progress. */
-  static of(inputs: Inputs, { terminal, errorTerminal }: Streams, printsAtEnd: boolean, totals: () => Totals): Progress | null {
+  static of(inputs: Inputs, { terminal, errorTerminal }: Streams, printsAtEnd: boolean, totals: () => Totals): ProgressLine | null {
     const isWanted = printsAtEnd || (terminal === null && !inputs.isLive);
-    return isWanted && errorTerminal !== null ? new Progress(inputs, errorTerminal, totals) : null;
+    return isWanted && errorTerminal !== null ? new ProgressLine(inputs, errorTerminal, totals) : null;
   }
 
   private constructor(inputs: Inputs, terminal: WriteStream, totals: () => Totals) {

@@ -23,7 +23,7 @@ import { OutputError } from '../io/write-all.ts';
 import { ClosingNote } from './closing-note.ts';
 import { Inputs } from './inputs.ts';
 import type { InterfaceCapture } from './interface-capture.ts';
-import { Progress } from './progress.ts';
+import { ProgressLine } from './progress.ts';
 import { NOTE_PREFIX, noteText, Reporter } from './reporter.ts';
 import { SearchStatus } from './search-status.ts';
 import { FLUSH_WAIT_MILLIS, StopSignals } from './stop-signals.ts';
@@ -78,7 +78,7 @@ export class Run {
   /** What to do about connections that were captured in one direction only, until that has been said. */
   #filterAdvice: string[] = [];
   #current: { readonly reading: Reading; readonly names: readonly string[]; stop(): void } | null = null;
-  #progress: Progress | null = null;
+  #progress: ProgressLine | null = null;
   #searchStatus: SearchStatus | null = null;
   #exitCode: ExitCode = ExitCode.ok;
   #signalCode: ExitCode | null = null;
@@ -197,7 +197,7 @@ export class Run {
     this.#current = { reading, names, stop };
 
     const showsStatus = !quiet && !display;
-    this.#progress = showsStatus ? Progress.of(inputs, this.streams, printsAtEnd, () => reading.totals) : null;
+    this.#progress = showsStatus ? ProgressLine.of(inputs, this.streams, printsAtEnd, () => reading.totals) : null;
     this.#searchStatus = showsStatus ? new SearchStatus(this.streams, this.#progress) : null;
     if (live && showsStatus && this.#progress === null) this.#announceCapture(printsAtEnd);
     display?.start(() => reading.record);

@@ -1,7 +1,7 @@
 import { countText } from '../../base/text/quantities.ts';
 import type { SearchProgress } from '../../dissection/interfaces.ts';
 import type { Streams } from '../io/streams.ts';
-import type { Progress } from './progress.ts';
+import type { ProgressLine } from './progress.ts';
 
 /** Searches that take less than this in total show nothing. */
 const DELAY_MILLIS = 2000;
@@ -11,14 +11,14 @@ const IDLE_MILLIS = 1000;
 /** Shows the progress of a long search for TLS secrets on stderr, if that is a terminal. */
 export class SearchStatus {
   readonly #streams: Streams;
-  readonly #bar: Progress | null;
+  readonly #bar: ProgressLine | null;
   #searchedMillis = 0;
   #updatedAt = -Infinity;
   #idleTimer: NodeJS.Timeout | undefined;
   #isDrawn = false;
 
   /** The status replaces the text of `bar`. Without a bar, it has its own line. */
-  constructor(streams: Streams, bar: Progress | null) {
+  constructor(streams: Streams, bar: ProgressLine | null) {
     this.#streams = streams;
     this.#bar = bar;
   }

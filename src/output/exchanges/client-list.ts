@@ -1,13 +1,13 @@
 import type { Exchange } from '../../pipeline/kafka/exchange.ts';
 import { safeText } from '../safe-text.ts';
 import { clientIdText } from '../tree/headline.ts';
-import type { View } from './view.ts';
+import type { ExchangeView } from './view.ts';
 
 /** A tool that is started again and again may have a new client id each time. */
 const MAX_NAMED_CLIENTS = 20;
 
 /** The quoted client id, or else the client's address. */
-export function clientName({ clientId, connection }: Exchange, { full }: View): string {
+export function clientName({ clientId, connection }: Exchange, { full }: ExchangeView): string {
   return clientId?.length ? clientIdText(clientId, full) : safeText(connection.client);
 }
 

@@ -2,7 +2,7 @@ import { type AlignedCell, alignedLine } from '../aligned-line.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';
 import type { Style } from '../theme.ts';
-import { STEP, textLines, type View } from './view.ts';
+import { type ExchangeView, STEP, textLines } from './view.ts';
 
 /** One config. Its strings may come from the wire, and are not yet escaped. */
 export interface ConfigRow {
@@ -28,7 +28,7 @@ const SHORT_VALUE_COLUMN = 11;
 const NARROW_SOURCE_COLUMN = 16;
 
 /** Key, value and source in columns that begin at `indent`. With `marksOverrides`, the mark goes into the indentation. Nothing is cut. */
-export function configTableLines(given: readonly ConfigRow[], indent: number, marksOverrides: boolean, view: View): string[] {
+export function configTableLines(given: readonly ConfigRow[], indent: number, marksOverrides: boolean, view: ExchangeView): string[] {
   const { theme } = view;
   const width = view.width ?? Number.POSITIVE_INFINITY;
   const rows = given.map((row) => ({
@@ -56,13 +56,13 @@ export function configTableLines(given: readonly ConfigRow[], indent: number, ma
 }
 
 /** The columns that are left for a source beside the keys and values of these rows. */
-export function sourceRoom(rows: readonly ConfigRow[], indent: number, { width }: View): number {
+export function sourceRoom(rows: readonly ConfigRow[], indent: number, { width }: ExchangeView): number {
   const [key, value] = columnWidths(rows, Number.POSITIVE_INFINITY);
   return (width ?? Number.POSITIVE_INFINITY) - indent - key - value - 2 * GAP;
 }
 
 /** As many cells as fit into the first line, and the others below it. */
-function rowLines(cells: readonly AlignedCell[], hanging: number, view: View): string[] {
+function rowLines(cells: readonly AlignedCell[], hanging: number, view: ExchangeView): string[] {
   const [first, ...others] = cells.filter(({ text }) => text !== '');
   if (first === undefined) return [];
   const below = (rest: readonly AlignedCell[]) =>

@@ -9,12 +9,12 @@ import { commandText } from '../shell.ts';
 import { paint } from '../theme.ts';
 import { timeText } from '../time.ts';
 import { wrapCommand } from '../wrap.ts';
-import { labelledLines, STEP, textLines, type View } from './view.ts';
+import { type ExchangeView, labelledLines, STEP, textLines } from './view.ts';
 
 const LABEL_COLUMNS = 22;
 
 /** When the first and last bytes of the request and the response were captured. `start` is the origin of relative times. */
-export function timingLines({ timing, roundTrip }: ExchangeDetail, start: PacketPosition | null, view: View): string[] {
+export function timingLines({ timing, roundTrip }: ExchangeDetail, start: PacketPosition | null, view: ExchangeView): string[] {
   const instant = (label: string, at: PacketPosition | null, note: string) =>
     labelled(label, at === null ? 'not in the capture' : `${timeOfDay(at, start, view)}  packet ${at.number}${note && `  ${note}`}`, view);
   const { rttMs, rttToServerMs } = roundTrip;
@@ -31,7 +31,7 @@ export function timingLines({ timing, roundTrip }: ExchangeDetail, start: Packet
   ];
 }
 
-export function wiresharkLines(detail: ExchangeDetail, view: View): string[] {
+export function wiresharkLines(detail: ExchangeDetail, view: ExchangeView): string[] {
   const { displayFilter, decodeAs } = exchangeDetailRecord(detail).wireshark;
   const keyLog = detail.exchange.connection.tls === undefined ? [] : ['-o', 'tls.keylog_file:KEYLOG'];
   const command = commandText(['tshark', '-r', 'CAPTURE', ...keyLog, '-d', decodeAs, '-Y', displayFilter]);
@@ -42,7 +42,7 @@ export function wiresharkLines(detail: ExchangeDetail, view: View): string[] {
   ];
 }
 
-export function packetLines(detail: ExchangeDetail, start: PacketPosition | null, view: View): string[] {
+export function packetLines(detail: ExchangeDetail, start: PacketPosition | null, view: ExchangeView): string[] {
   const { number, exchange, captures, requestPackets, responsePackets } = detail;
   const packetLine = ({ at, bytes, isRepeat }: FramePacket) => {
     const capture = captures.length > 1 ? `${captureName(captures, at.capture)} ` : '';
@@ -72,12 +72,12 @@ function packetsText(frame: Frame | null, packets: readonly FramePacket[] | null
   return `${pluralizeRaw(packets.length, 'packet')}${repeats === 0 ? '' : `, ${repeats} of them retransmitted or duplicate`}`;
 }
 
-function labelled(label: string, text: string, view: View): string[] {
+function labelled(label: string, text: string, view: ExchangeView): string[] {
   return labelledLines(' '.repeat(STEP) + label.padEnd(LABEL_COLUMNS), text, view.theme.name, view);
 }
 
 /** At the capture's resolution. The heading has the date and the zone. */
-function timeOfDay(at: PacketPosition, start: PacketPosition | null, { times = 'utc' }: View): string {
+function timeOfDay(at: PacketPosition, start: PacketPosition | null, { times = 'utc' }: ExchangeView): string {
   return timeText(times, at, start)?.replace(/^.*T([\d:.]+).*/, '$1') ?? 'time unknown';
 }
 

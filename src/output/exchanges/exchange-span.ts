@@ -3,14 +3,14 @@ import { latencyMillis } from '../../contract/exchange-members.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { clockTime } from '../time.ts';
 import { ClientList, clientName } from './client-list.ts';
-import type { View } from './view.ts';
+import type { ExchangeView } from './view.ts';
 
 /** A merged exchange with at least this latency is mentioned, even though its response is not new. */
 const SLOW_MILLIS = 1000;
 
 /** The numbers, time, latency, servers and clients of consecutive exchanges that share one heading. */
 export class ExchangeSpan {
-  readonly #view: View;
+  readonly #view: ExchangeView;
   readonly #clients = new ClientList();
   #firstServer: string | null = null;
   #hasSeveralServers = false;
@@ -21,7 +21,7 @@ export class ExchangeSpan {
   #last = 0;
   #lastTime: string | null = null;
 
-  constructor(view: View) {
+  constructor(view: ExchangeView) {
     this.#view = view;
   }
 

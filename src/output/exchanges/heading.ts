@@ -9,10 +9,10 @@ import { statusText } from '../../wording/reasons.ts';
 import { waitOf } from '../latency.ts';
 import { readableTime } from '../time.ts';
 import { clientIdText, loginText } from '../tree/headline.ts';
-import { INDENT, textLines, type View } from './view.ts';
+import { type ExchangeView, INDENT, textLines } from './view.ts';
 
 /** The heading of an exchange: its number, time, API and latency; then client and server, any delays, and why it is incomplete. */
-export function headingLines(decoded: DecodedExchange, view: View): string[] {
+export function headingLines(decoded: DecodedExchange, view: ExchangeView): string[] {
   const { theme } = view;
   const { latencyMs, throttleMs } = exchangeTiming(decoded);
   const lines = [
@@ -34,7 +34,7 @@ export function headingLines(decoded: DecodedExchange, view: View): string[] {
   return lines;
 }
 
-function titleText({ number, exchange, start }: DecodedExchange, latencyMs: number | null, { times = 'utc' }: View): string {
+function titleText({ number, exchange, start }: DecodedExchange, latencyMs: number | null, { times = 'utc' }: ExchangeView): string {
   const time = readableTime(times, exchange.request.first, start) ?? 'time unknown';
   const parts = [`#${number}`, time, `${codeName(apiNames, exchange.apiKey)} v${exchange.apiVersion}`];
   if (latencyMs !== null) parts.push(millisText(latencyMs));
@@ -42,7 +42,7 @@ function titleText({ number, exchange, start }: DecodedExchange, latencyMs: numb
   return parts.map(nonBreaking).join('  ');
 }
 
-function partiesText({ exchange, sasl }: DecodedExchange, { full }: View): string {
+function partiesText({ exchange, sasl }: DecodedExchange, { full }: ExchangeView): string {
   const { connection, clientId } = exchange;
   const client = clientId === null ? 'client without an id' : `client ${clientIdText(clientId, full)}`;
   const parts = [`${nonBreaking(client)} ${nonBreaking(`at ${connection.client}`)} ${nonBreaking(`→ ${connection.server}`)}`];

@@ -1,6 +1,6 @@
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { countText } from '../../base/text/quantities.ts';
-import type { View } from './view.ts';
+import type { ExchangeView } from './view.ts';
 
 /** Lists of up to this many resources are printed in full. Longer ones are grouped and shortened. */
 export const MANY_RESOURCES = 20;
@@ -8,7 +8,7 @@ export const MANY_RESOURCES = 20;
 const NAMED_RESOURCES = 6;
 
 /** `a, b, c and 197 more`. `count` is needed if `names` has only the first of them. */
-export function namesText(names: readonly string[], { full, listsAll }: View, count = names.length): string {
+export function namesText(names: readonly string[], { full, listsAll }: ExchangeView, count = names.length): string {
   const named = full || listsAll || count <= MANY_RESOURCES ? names : names.slice(0, NAMED_RESOURCES);
   return named.map(nonBreaking).join(', ') + (named.length < count ? ` ${nonBreaking(`and ${countText(count - named.length)} more`)}` : '');
 }

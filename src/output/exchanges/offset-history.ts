@@ -4,7 +4,7 @@ import { splitEndpoint } from '../../base/text/endpoint.ts';
 import type { BatchMembers, RecordMembers, RecordRow } from '../../contract/record-row.ts';
 import { type CarriedPartition, type RecordSink, recordRow } from '../../contract/record-sink.ts';
 import { MAX_REMEMBERED_BYTES } from '../../limits.ts';
-import { contentBuffer, type Integer } from '../../protocol/decode/content.ts';
+import { contentBuffer, type Int64 } from '../../protocol/decode/content.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
 
@@ -12,7 +12,7 @@ import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from '../../pro
 const TRANSFER_BYTES = 2000;
 
 /** The times that one client wrote or read a record in the same way. A consumer that is stuck may fetch it thousands of times. */
-export interface Transfer {
+export interface RecordTransfer {
   readonly first: RecordRow;
   readonly apiKey: number;
   /** The timestamp that the broker gave to a write, if it replaced the producer's. */
@@ -31,7 +31,7 @@ interface Digests {
 export interface Occupant extends Digests {
   /** Of a control record, such as ABORT; null for an application's record. */
   readonly controlType: string | null;
-  readonly transfers: Map<string, Transfer>;
+  readonly transfers: Map<string, RecordTransfer>;
 }
 
 /** Collects the records that had one offset of a partition, with their writers and readers. */
@@ -47,7 +47,7 @@ export class OffsetHistory implements RecordSink {
   readonly #offset: number;
   /** By the digest of the key and the value, and then by that of the headers. */
   readonly #byDigests = new Map<string, Map<string | null, Occupant>>();
-  #current: Pick<Transfer, 'apiKey' | 'appendTime'> = { apiKey: -1, appendTime: null };
+  #current: Pick<RecordTransfer, 'apiKey' | 'appendTime'> = { apiKey: -1, appendTime: null };
   #bytes = 0;
 
   constructor(offset: number) {
@@ -73,7 +73,7 @@ export class OffsetHistory implements RecordSink {
       this.#add({ keyAndValue: `${type} ${batch.producerId}`, headers: null }, type, { ...batch, ...members });
   }
 
-  #isWanted(offset: Integer | null): boolean {
+  #isWanted(offset: Int64 | null): boolean {
     if (offset === null) return false;
     this.seen.first = Math.min(this.seen.first, Number(offset));
     this.seen.last = Math.max(this.seen.last, Number(offset));
@@ -82,7 +82,7 @@ export class OffsetHistory implements RecordSink {
 
   #add(digests: Digests, controlType: string | null, row: RecordRow): void {
     this.wasFetched ||= row.role !== 'producer';
-    const occupant = this.find(digests) ?? { ...digests, controlType, transfers: new Map<string, Transfer>() };
+    const occupant = this.find(digests) ?? { ...digests, controlType, transfers: new Map<string, RecordTransfer>() };
     const key = JSON.stringify([row.role, row.clientId, splitEndpoint(row.client)[0], row.server, row.skipReason]);
     const known = occupant.transfers.get(key);
     if (known !== undefined) known.count++;

@@ -11,8 +11,8 @@ import { binaryContent } from '../record-content.ts';
 import { safeText } from '../safe-text.ts';
 import { quoteText } from '../text.ts';
 import { readableTime } from '../time.ts';
-import type { Occupant, OffsetHistory, Transfer } from './offset-history.ts';
-import { INDENT, labelledLines, textLines, type View } from './view.ts';
+import type { Occupant, OffsetHistory, RecordTransfer } from './offset-history.ts';
+import { type ExchangeView, INDENT, labelledLines, textLines } from './view.ts';
 
 /** The characters shown of a key, value or header, unless `--full` is given. */
 const SHOWN_LENGTH = 1000;
@@ -36,14 +36,14 @@ export interface FoundRecords {
 }
 
 /** The paragraphs of `show record:`: each record that had the offset, with its contents, its writer and its readers. */
-export function recordParagraphs(found: FoundRecords, start: Instant | null, view: View): string[][] {
+export function recordParagraphs(found: FoundRecords, start: Instant | null, view: ExchangeView): string[][] {
   const { occupants } = found;
   const hasSeveral = occupants.length > 1;
 
   const paragraphs = occupants.map((occupant, index) => {
     const { controlType } = occupant;
     const transfers = [...occupant.transfers.values()];
-    const { first: row } = transfers.find(({ first }) => first.headers !== undefined) ?? (transfers[0] as Transfer);
+    const { first: row } = transfers.find(({ first }) => first.headers !== undefined) ?? (transfers[0] as RecordTransfer);
 
     const ordinal = hasSeveral ? ` (${index + 1} of ${occupants.length})` : '';
     const title = recordTitle(occupant, row) + ordinal;
@@ -65,7 +65,12 @@ function recordTitle({ controlType, transfers }: Occupant, row: RecordRow): stri
   return inferredId ? `${title} (name inferred for the id ${inferredId})` : title;
 }
 
-function writerAndReaderLines(occupant: Occupant, { unlinked, hasUnreadPart }: FoundRecords, start: Instant | null, view: View): Line[] {
+function writerAndReaderLines(
+  occupant: Occupant,
+  { unlinked, hasUnreadPart }: FoundRecords,
+  start: Instant | null,
+  view: ExchangeView,
+): Line[] {
   const { controlType } = occupant;
   const possibleTransfers = new Set(unlinked.find(occupant)?.transfers.values());
   const transfers = [...occupant.transfers.values(), ...possibleTransfers];
@@ -87,7 +92,7 @@ function writerAndReaderLines(occupant: Occupant, { unlinked, hasUnreadPart }: F
   return lines;
 }
 
-function wrapped([label, text]: Line, view: View): string[] {
+function wrapped([label, text]: Line, view: ExchangeView): string[] {
   const padded = ' '.repeat(INDENT) + label.padEnd(LABEL_COLUMNS);
   return text.length > MAX_FORMATTED_LENGTH ? [padded + safeText(text)] : labelledLines(padded, text, view.theme.name, view);
 }
@@ -115,7 +120,7 @@ export function topicText({ topic, topicId }: RecordRow): string {
 }
 
 /** The timestamp in the log. With LogAppendTime, the broker replaces the producer's, and returns the new one to it (KIP-32). */
-function timestampLines(transfers: readonly Transfer[]): Line[] {
+function timestampLines(transfers: readonly RecordTransfer[]): Line[] {
   const write = transfers.find(isWrite);
   const read = transfers.find((each) => !isWrite(each) && each.first.timestamp !== null);
   const sent = timestampText(write?.first.timestamp);
@@ -129,7 +134,7 @@ function timestampText(millis: RecordRow['timestamp'] | undefined): string | nul
   return time.getTime() >= 0 ? time.toISOString() : null;
 }
 
-function contentLines(row: RecordRow, view: View): Line[] {
+function contentLines(row: RecordRow, view: ExchangeView): Line[] {
   const text = (member: 'key' | 'value', bytes: number | null) =>
     bytes !== null && row[member] === undefined ? redactedText(bytes) : contentText(row, member, view);
   return [
@@ -140,7 +145,7 @@ function contentLines(row: RecordRow, view: View): Line[] {
 }
 
 /** Text is printed as it is, and other bytes in hex. */
-function contentText(struct: KeyAndValue, member: 'key' | 'value', { full }: View): string {
+function contentText(struct: KeyAndValue, member: 'key' | 'value', { full }: ExchangeView): string {
   const content = struct[member];
   if (typeof content !== 'string') return 'null';
   const binary = binaryContent(struct, member);
@@ -154,11 +159,11 @@ function hexText(bytes: Buffer): string {
   return digits.length > MAX_FORMATTED_LENGTH ? digits : digits.replace(/..(?!$)/g, '$& ');
 }
 
-function isWrite({ first }: Transfer): boolean {
+function isWrite({ first }: RecordTransfer): boolean {
   return first.role === 'producer';
 }
 
-function transferLine(transfer: Transfer, controlType: string | null, start: Instant | null, { times = 'utc' }: View): Line {
+function transferLine(transfer: RecordTransfer, controlType: string | null, start: Instant | null, { times = 'utc' }: ExchangeView): Line {
   const { first: row, apiKey, count } = transfer;
   const { verb, remark } = recordAction(row);
   const time = row.time && readableTime(times, parseIsoTime(row.time), start);

@@ -4,20 +4,20 @@ import { TOPIC } from '../../protocol/schema/enums.ts';
 import { shownResources } from '../shown-configs.ts';
 import { ExchangeSpan } from './exchange-span.ts';
 import type { Repeat } from './repeats.ts';
-import { INDENT, textLines, type View } from './view.ts';
+import { type ExchangeView, INDENT, textLines } from './view.ts';
 
 /** A run of consecutive exchanges that say nothing new. It is printed as one line. */
 export class RepeatRun {
   /** The server, if it is the first time that it gives these responses. Else null. */
   readonly newServer: string | null;
-  readonly #view: View;
+  readonly #view: ExchangeView;
   readonly #span: ExchangeSpan;
   /** The number of the exchange that the last one repeats; null once an exchange has repeated only values, not a whole response. */
   #original: number | null = null;
   /** What the first exchange describes, if it repeats only values. */
   #resources = '';
 
-  constructor(newServer: string | null, view: View) {
+  constructor(newServer: string | null, view: ExchangeView) {
     this.newServer = newServer;
     this.#view = view;
     this.#span = new ExchangeSpan(view);

@@ -12,7 +12,7 @@ import { isWhole, type ShownResource } from '../shown-configs.ts';
 import { configRow, differenceRow, isOverride, synonymRows } from './config-rows.ts';
 import { type ConfigRow, configTableLines, OVERRIDE_MARK } from './config-table.ts';
 import type { ResourceError } from './repeats.ts';
-import { INDENT, STEP, textLines, type View } from './view.ts';
+import { type ExchangeView, INDENT, STEP, textLines } from './view.ts';
 
 /** A resource with up to this many configs has all of them listed: with the heading, they fit on a screen. */
 export const FEW_CONFIGS = 10;
@@ -51,7 +51,7 @@ interface TableContents {
 }
 
 /** The title of a resource, the table of its configs, and the notes below it. Empty if there is nothing to show. */
-export function resourceLines(facts: ResourceFacts, listing: Listing, view: View): string[] {
+export function resourceLines(facts: ResourceFacts, listing: Listing, view: ExchangeView): string[] {
   const { resource, keys, differences, endedError } = facts;
   const { theme, full } = view;
   if (resource.error !== null) return errorLines(resource, view);
@@ -85,7 +85,7 @@ export function resourceLines(facts: ResourceFacts, listing: Listing, view: View
   ];
 }
 
-function noteLines(facts: ResourceFacts, contents: TableContents, listing: Listing, view: View): string[] {
+function noteLines(facts: ResourceFacts, contents: TableContents, listing: Listing, view: ExchangeView): string[] {
   const { resource, keys, differences, endedError, absence } = facts;
   const { configs, differencesByKey, listed, unlisted, rows } = contents;
   const { theme } = view;
@@ -195,7 +195,7 @@ function absentKeysText(keys: readonly string[], { type, configs }: ShownResourc
   return absent.length === 0 ? '' : `asked for, but not in the response: ${parts.join('; ')}`;
 }
 
-function errorLines({ title, error, errorMessage }: ShownResource, view: View): string[] {
+function errorLines({ title, error, errorMessage }: ShownResource, view: ExchangeView): string[] {
   return [
     ...textLines(`${title}: ${error}`, view.theme.bad, view, INDENT),
     ...(errorMessage ? textLines(errorMessage, view.theme.name, view, INDENT + STEP, INDENT + STEP) : []),

@@ -12,12 +12,12 @@ import { MANY_RESOURCES, namesText } from './name-lists.ts';
 import type { News } from './repeats.ts';
 import { type Listing, type ResourceFacts, resourceLines } from './resource-lines.ts';
 import { isPlainTopic, TopicTable } from './topic-table.ts';
-import { INDENT, labelledLines, STEP, textLines, type View } from './view.ts';
+import { type ExchangeView, INDENT, labelledLines, STEP, textLines } from './view.ts';
 
 const NO_SCHEMA = 'not decoded: no schema for this version';
 
 /** The result of an exchange. For DescribeConfigs, the resources with their configs or errors. For other APIs, a short description. */
-export function resultLines(decoded: DecodedExchange, listing: Listing, news: News, view: View): string[] {
+export function resultLines(decoded: DecodedExchange, listing: Listing, news: News, view: ExchangeView): string[] {
   const { exchange, response, otherResources } = decoded;
   if (exchange.apiKey !== DESCRIBE_CONFIGS || exchange.response === null || response === null) return descriptionLines(decoded, view);
   const resources = resourceFacts(decoded, news, view.showSecrets);
@@ -64,12 +64,12 @@ function absenceOf({ exchange, response }: DecodedExchange): string {
 }
 
 /** After the end of an error, a resource's values are listed even if they haven't changed. */
-function linesOf(facts: ResourceFacts, listing: Listing, view: View): string[] {
+function linesOf(facts: ResourceFacts, listing: Listing, view: ExchangeView): string[] {
   return resourceLines(facts, listing === 'differences' && facts.endedError ? 'overrides' : listing, view);
 }
 
 /** First the resources with something to report, of which equal ones have their rows once. Then the table of all other topics. */
-function groupedLines(resources: Iterable<ResourceFacts>, listing: Listing, view: View): string[] {
+function groupedLines(resources: Iterable<ResourceFacts>, listing: Listing, view: ExchangeView): string[] {
   const table = new TopicTable(view);
   const groups = new Map<string, { readonly lines: string[]; readonly titles: string[] }>();
   for (const facts of resources) {
@@ -102,7 +102,7 @@ export function errorSignature({ name, error, errorMessage }: ShownResource): st
   return JSON.stringify([error, words?.filter((word) => word !== name)]);
 }
 
-function descriptionLines(decoded: DecodedExchange, view: View): string[] {
+function descriptionLines(decoded: DecodedExchange, view: ExchangeView): string[] {
   // The heading already says that neither message was decoded.
   if (decoded.reason === 'version-unsupported' && decoded.request === null && decoded.response === null) return [];
   const { theme, showSecrets } = view;

@@ -6,13 +6,13 @@ import { NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { ClientList, clientName } from './client-list.ts';
 import { MANY_RESOURCES, namesText } from './name-lists.ts';
 import type { News } from './repeats.ts';
-import { INDENT, textLines, type View } from './view.ts';
+import { type ExchangeView, INDENT, textLines } from './view.ts';
 
 // A change of a broker default affects every topic, so a client that polls topics one by one sees it once per topic. This file detects such
 // identical changes, so that each after the first takes one line.
 
 /** The configs of one resource that changed since it was last described. */
-export interface Change {
+export interface ResourceChange {
   readonly number: number;
   readonly resource: string;
   readonly server: string;
@@ -26,8 +26,8 @@ export interface Change {
 export function changeOf(
   { number, exchange, response, cluster }: DecodedExchange,
   { differences, endedErrors }: News,
-  view: View,
-): Change | null {
+  view: ExchangeView,
+): ResourceChange | null {
   const resource = differences[0]?.resource;
   if (resource === undefined || response === null || firstError(response) !== NO_ENTRY || endedErrors.size > 0) return null;
   if (differences.some((each) => each.resource !== resource || each.kind !== 'change')) return null;
@@ -38,19 +38,19 @@ export function changeOf(
 
 /** Consecutive exchanges that show the change of an earlier one. Each has a line, unless they are many. */
 export class SameChangeRun {
-  readonly #original: Change;
-  readonly #view: View;
-  readonly #first: Change[] = [];
+  readonly #original: ResourceChange;
+  readonly #view: ExchangeView;
+  readonly #first: ResourceChange[] = [];
   readonly #clients = new ClientList();
   #count = 0;
   #lastNumber = 0;
 
-  constructor(original: Change, view: View) {
+  constructor(original: ResourceChange, view: ExchangeView) {
     this.#original = original;
     this.#view = view;
   }
 
-  add(change: Change): void {
+  add(change: ResourceChange): void {
     if (this.#count++ < MANY_RESOURCES) this.#first.push(change);
     this.#clients.add(change.client);
     this.#lastNumber = change.number;
@@ -60,7 +60,7 @@ export class SameChangeRun {
   lines(): string[] {
     const view = this.#view;
     const original = this.#original;
-    const subjectOf = ({ resource, server }: Change) => (server === original.server ? resource : `${resource} at ${server}`);
+    const subjectOf = ({ resource, server }: ResourceChange) => (server === original.server ? resource : `${resource} at ${server}`);
     const line = (numbers: string, subject: string, clients: string) => {
       const askedBy = clients === original.client ? '' : `; asked by ${clients}`;
       const text = `${numbers}  ${subject}: ${original.keys.join(', ')} changed as in #${original.number}${askedBy}`;

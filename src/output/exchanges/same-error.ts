@@ -9,7 +9,7 @@ import { ExchangeSpan } from './exchange-span.ts';
 import { MANY_RESOURCES, namesText } from './name-lists.ts';
 import { clientKeyOf } from './repeats.ts';
 import { errorSignature, hasOnlyResults } from './result-lines.ts';
-import { INDENT, textLines, type View } from './view.ts';
+import { type ExchangeView, INDENT, textLines } from './view.ts';
 
 /** The estimated memory of an entry in a set, without its text. */
 const ENTRY_BYTES = 40;
@@ -49,12 +49,12 @@ export function soleErrorOf(decoded: DecodedExchange): SoleError | null {
 /** Consecutive exchanges that have the error of an earlier one. */
 export class SameErrorRun {
   readonly #original: SoleError;
-  readonly #view: View;
+  readonly #view: ExchangeView;
   readonly #span: ExchangeSpan;
   readonly #resources = new Set<string>();
   #bytes = 0;
 
-  constructor(original: SoleError, view: View) {
+  constructor(original: SoleError, view: ExchangeView) {
     this.#original = original;
     this.#view = view;
     this.#span = new ExchangeSpan(view);

@@ -9,7 +9,7 @@ import { isStaticChange } from '../../configs/values.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { BROKER, BROKER_LOGGER, DYNAMIC_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
 import { differingTexts, originText } from './config-rows.ts';
-import { INDENT, STEP, textLines, type View } from './view.ts';
+import { type ExchangeView, INDENT, STEP, textLines } from './view.ts';
 
 /** With the closing hints, this many entries fit on a screen. */
 const LISTED_ENTRIES = 8;
@@ -142,7 +142,7 @@ export class SeenChanges {
     return this.#histories.size > 0;
   }
 
-  paragraphs(view: View): string[][] {
+  paragraphs(view: ExchangeView): string[][] {
     return [
       listLines('Changes seen in these responses', this.#changeEntries(), 'changed', view),
       listLines('Differences seen between servers (a change, or they disagree)', this.#disagreementEntries(), 'differs', view),
@@ -228,7 +228,7 @@ function sharedLast<Item>(groups: NonEmpty<Item>[]): NonEmpty<Item>[] {
   return groups.sort((one, other) => Number(one.length > 1) - Number(other.length > 1));
 }
 
-function listLines(title: string, entries: readonly Entry[], searchWord: string, view: View): string[] {
+function listLines(title: string, entries: readonly Entry[], searchWord: string, view: ExchangeView): string[] {
   if (entries.length === 0) return [];
   const { theme } = view;
   const more = entries.length - LISTED_ENTRIES;

@@ -7,12 +7,12 @@ import { headingLines } from './heading.ts';
 import { Paragraphs } from './paragraphs.ts';
 import { NO_NEWS } from './repeats.ts';
 import { resultLines } from './result-lines.ts';
-import { INDENT, textLines, type View } from './view.ts';
+import { type ExchangeView, INDENT, textLines } from './view.ts';
 
 /** The text of `show`: the result, the timing and the Wireshark filter, then every field and byte, and finally the packets. */
 export class ShowPrinter {
   readonly #paragraphs: Paragraphs;
-  readonly #view: View;
+  readonly #view: ExchangeView;
   readonly #trees: TreePrinter;
 
   constructor(out: ByteBuffer, options: TreeOptions) {

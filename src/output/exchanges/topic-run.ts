@@ -4,21 +4,21 @@ import { ExchangeSpan } from './exchange-span.ts';
 import { MANY_RESOURCES } from './name-lists.ts';
 import type { ResourceFacts } from './resource-lines.ts';
 import { TopicTable } from './topic-table.ts';
-import { INDENT, textLines, type View } from './view.ts';
+import { type ExchangeView, INDENT, textLines } from './view.ts';
 
 /**
  * Consecutive exchanges that only describe topics, as when a tool asks for one topic or one batch at a time. If they have many topics
  * together, they share one table.
  */
 export class TopicRun {
-  readonly #view: View;
+  readonly #view: ExchangeView;
   readonly #cluster: number | undefined;
   readonly #span: ExchangeSpan;
   readonly #table: TopicTable;
   /** The exchanges as they are printed on their own; null once they are merged. */
   #separate: string[] | null = [];
 
-  constructor({ cluster }: DecodedExchange, view: View) {
+  constructor({ cluster }: DecodedExchange, view: ExchangeView) {
     this.#view = view;
     this.#cluster = cluster?.number;
     this.#span = new ExchangeSpan(view);

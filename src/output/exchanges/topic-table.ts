@@ -11,7 +11,7 @@ import { columnsOf } from '../text.ts';
 import { configRow, synonymRows } from './config-rows.ts';
 import { type ConfigRow, configTableLines, sourceRoom } from './config-table.ts';
 import { BROKER_DEFAULT_NOTE, FEW_CONFIGS, type ResourceFacts, VERSION_0_NOTE } from './resource-lines.ts';
-import { INDENT, STEP, textLines, type View } from './view.ts';
+import { type ExchangeView, INDENT, STEP, textLines } from './view.ts';
 
 /** With the heading and the inherited values, this many rows fit on a screen. */
 const MAX_ROWS = 20;
@@ -40,7 +40,7 @@ export function isPlainTopic({ resource, keys, differences, endedError }: Resour
 
 /** The values of many topics, from one response or from several. */
 export class TopicTable {
-  readonly #view: View;
+  readonly #view: ExchangeView;
   readonly #overrides = new Map<string, Value>();
   readonly #inherited = new Map<string, Value>();
   /** The keys of the defaults that are only counted. */
@@ -54,7 +54,7 @@ export class TopicTable {
   #hasChosenKeys = false;
   #bytes = 0;
 
-  constructor(view: View) {
+  constructor(view: ExchangeView) {
     this.#view = view;
   }
 
@@ -143,7 +143,7 @@ export class TopicTable {
 }
 
 /** The values by key, the most common first. If there are too many, the keys with the most values have their rarer ones in one row. */
-function shortened(all: ReadonlyMap<string, Value>, { full }: View): Value[] {
+function shortened(all: ReadonlyMap<string, Value>, { full }: ExchangeView): Value[] {
   const keys = [...groupBy(all.values(), ({ row }) => row.key)].sort(([one], [other]) => (one < other ? -1 : 1));
   let rowsPerKey = full ? all.size : MAX_ROWS;
   while (!full && rowsPerKey > 1 && sumOf(keys, ([, { length }]) => Math.min(length, rowsPerKey)) > MAX_ROWS) rowsPerKey--;
@@ -168,7 +168,7 @@ function countRow(key: string, value: string): ConfigRow {
 }
 
 /** The topics of a value take the place of its source, after the text that `lead` returns. If that is null, they are not named. */
-function tableLines(values: readonly Value[], lead: (value: Value) => string | null, view: View): string[] {
+function tableLines(values: readonly Value[], lead: (value: Value) => string | null, view: ExchangeView): string[] {
   const room = sourceRoom(
     values.flatMap(({ row, synonyms }) => [row, ...synonyms]),
     INDENT + STEP,
@@ -183,7 +183,7 @@ function tableLines(values: readonly Value[], lead: (value: Value) => string | n
 }
 
 /** `20 topics: audit.dlq, cart.dlq, …`, with as many names as fit into `room` columns, and at least one. Internal topics come last. */
-function topicsText(topics: string[], room: number, { full }: View): string {
+function topicsText(topics: string[], room: number, { full }: ExchangeView): string {
   const isInternal = (name: string) => Number(name.startsWith('_'));
   const [first = '', ...others] = topics.sort((one, other) => isInternal(one) - isInternal(other) || (one < other ? -1 : 1)).map(safeText);
   let text = others.length === 0 ? `topic ${first}` : `${pluralize(topics.length, 'topic')}: ${first}`;

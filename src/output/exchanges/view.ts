@@ -6,7 +6,7 @@ import type { TimeStyle } from '../time.ts';
 import { wrapText } from '../wrap.ts';
 
 /** Display settings shared by all parts of an exchange's text output. */
-export interface View {
+export interface ExchangeView {
   /** Columns of the terminal; null for no limit. */
   readonly width: number | null;
   /** Don't truncate values or client ids. */
@@ -26,12 +26,18 @@ export const STEP = 2;
 const NARROWEST = 20;
 
 /** Whether a text without indentation takes only one line. */
-export function fits(text: string, { width }: View): boolean {
+export function fits(text: string, { width }: ExchangeView): boolean {
   return width === null || columnsOf(unwrapped(safeText(text))) <= width;
 }
 
 /** Escapes a text and wraps it. Its first line is indented by `indent` columns, the others by `hanging`. */
-export function textLines(text: string, style: Style, { width }: Pick<View, 'width'>, indent: number, hanging = indent + STEP): string[] {
+export function textLines(
+  text: string,
+  style: Style,
+  { width }: Pick<ExchangeView, 'width'>,
+  indent: number,
+  hanging = indent + STEP,
+): string[] {
   const safe = safeText(text);
   const columns = width ?? Number.POSITIVE_INFINITY;
   const room = columnsOf(safe) <= columns - indent ? columns : Math.max(NARROWEST, columns - hanging);
@@ -39,7 +45,7 @@ export function textLines(text: string, style: Style, { width }: Pick<View, 'wid
 }
 
 /** A label followed by a text that wraps in its own column. `label` must already be indented and padded. */
-export function labelledLines(label: string, text: string, style: Style, view: Pick<View, 'width'>): string[] {
+export function labelledLines(label: string, text: string, style: Style, view: Pick<ExchangeView, 'width'>): string[] {
   const [first = '', ...others] = textLines(text, style, view, label.length, label.length);
   return [label + first.slice(label.length), ...others];
 }

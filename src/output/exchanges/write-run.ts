@@ -13,7 +13,7 @@ import { clientIdText } from '../tree/headline.ts';
 import { settingText } from './config-rows.ts';
 import { MANY_RESOURCES, namesText } from './name-lists.ts';
 import type { ResourceWrite, WriteError } from './resource-writes.ts';
-import { fits, INDENT, textLines, type View } from './view.ts';
+import { type ExchangeView, fits, INDENT, textLines } from './view.ts';
 
 /** The values of a write that are printed without `--full`. */
 const LISTED_EDITS = 12;
@@ -29,7 +29,7 @@ export interface Writer {
   readonly host: string;
 }
 
-export function writerOf({ exchange: { clientId, connection }, cluster }: DecodedExchange, { full }: View): Writer {
+export function writerOf({ exchange: { clientId, connection }, cluster }: DecodedExchange, { full }: ExchangeView): Writer {
   const { client, proxiedFor = client, principal = null, server } = connection;
   const host = hostOf(proxiedFor);
   const needsHost = isGenericId(clientId?.length ? utf8Text(clientId) : null);
@@ -47,7 +47,7 @@ export function writerOf({ exchange: { clientId, connection }, cluster }: Decode
  * earlier writes. All were accepted, or all got the same error.
  */
 export class WriteRun {
-  readonly #view: View;
+  readonly #view: ExchangeView;
   readonly #writer: Writer;
   readonly #apiKey: number;
   readonly #first: ResourceWrite;
@@ -58,7 +58,7 @@ export class WriteRun {
   #firstTime = '';
   #lastTime = '';
 
-  constructor(decoded: DecodedExchange, write: ResourceWrite, kind: 'new' | 'repeat', view: View) {
+  constructor(decoded: DecodedExchange, write: ResourceWrite, kind: 'new' | 'repeat', view: ExchangeView) {
     this.#view = view;
     this.#writer = writerOf(decoded, view);
     this.#apiKey = decoded.exchange.apiKey;
@@ -132,7 +132,7 @@ function verbsOf(apiKey: number): { done: string; tried: string } {
 }
 
 /** `retention.ms=3600000 (1 hour), delete segment.ms`. In a list that is shortened, deletions come last. */
-function editsText(edits: readonly ShownEdit[], { full }: View): string {
+function editsText(edits: readonly ShownEdit[], { full }: ExchangeView): string {
   const isDeletion = ({ operation }: ShownEdit) => Number(operation === 'delete');
   const isWhole = full || edits.length <= LISTED_EDITS;
   const listed = isWhole ? edits : [...edits].sort((one, other) => isDeletion(one) - isDeletion(other)).slice(0, LISTED_EDITS);

@@ -5,7 +5,7 @@ import { type RecordSink, recordRow } from '../../contract/record-sink.ts';
 import { type Instant, parseIsoTime } from '../../contract/time.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
-import type { View } from '../exchanges/view.ts';
+import type { ExchangeView } from '../exchanges/view.ts';
 import { binaryContent } from '../record-content.ts';
 import { safeText } from '../safe-text.ts';
 import { ShortNames } from '../short-names.ts';
@@ -38,10 +38,10 @@ export class RecordLines implements RecordSink {
   /** The origin of relative times. */
   start: Instant | null = null;
   readonly #out: ByteBuffer;
-  readonly #view: View;
+  readonly #view: ExchangeView;
   readonly #names = new ShortNames();
 
-  constructor(out: ByteBuffer, view: View) {
+  constructor(out: ByteBuffer, view: ExchangeView) {
     this.#out = out;
     this.#view = view;
   }

@@ -1,5 +1,5 @@
 import type { SubjectKey } from '../../wording/report.ts';
-import type { FrameFacts } from './report.ts';
+import type { StoredFrameFacts } from './report.ts';
 import type { VisibleFrame } from './visible-frame.ts';
 
 export interface PooledFrame {
@@ -37,6 +37,6 @@ export function unpooled({ text }: PooledFrame): VisibleFrame & { readonly subje
   const start = text.indexOf('\n') + 1;
   const bytes = new Uint8Array(text.length - start);
   for (let i = 0; i < bytes.length; i++) bytes[i] = text.charCodeAt(start + i);
-  const [facts, subjects] = JSON.parse(text.slice(0, start)) as [FrameFacts, SubjectKey[]];
+  const [facts, subjects] = JSON.parse(text.slice(0, start)) as [StoredFrameFacts, SubjectKey[]];
   return { facts, bytes, subjects };
 }

@@ -77,7 +77,7 @@ export interface ListedExchange extends ExchangeLine {
 }
 
 /** The metadata needed to decode a frame that is stored without its hidden bytes (secrets and records). */
-export interface FrameFacts {
+export interface StoredFrameFacts {
   readonly apiKey: number;
   readonly version: number;
   /** The value of the size prefix. */
@@ -96,7 +96,7 @@ export interface FrameFacts {
 
 export type ByteRange = readonly [start: number, end: number];
 
-export interface StoredFrame extends FrameFacts {
+export interface StoredFrame extends StoredFrameFacts {
   /** Where its visible bytes are in {@link ReportData.bytes}. */
   readonly stored: ByteRange;
   /** An index into {@link Report.keyLists}; absent for a frame without config keys. */

@@ -10,11 +10,11 @@ import { recordApis } from '../../protocol/schema/api-keys.ts';
 import type { MessageSide, Schemas } from '../../protocol/schema/schemas.ts';
 import { reasonText } from '../../wording/reasons.ts';
 import { decodedRegions } from '../tree/regions.ts';
-import type { ByteRange, FrameFacts } from './report.ts';
+import type { ByteRange, StoredFrameFacts } from './report.ts';
 
 /** A frame without its secrets and records, and with a correlation id of 0 so that repeated frames are equal. */
 export interface VisibleFrame {
-  readonly facts: FrameFacts;
+  readonly facts: StoredFrameFacts;
   readonly bytes: Uint8Array;
 }
 
@@ -85,7 +85,7 @@ export function restoredBytes({ facts, bytes }: VisibleFrame, side: MessageSide,
 }
 
 /** Decodes the result of {@link restoredBytes} as far as the original frame was decoded; null if there is no schema. */
-export function decodeRestored(schemas: Schemas, facts: FrameFacts, side: MessageSide, bytes: Uint8Array): Decoded | null {
+export function decodeRestored(schemas: Schemas, facts: StoredFrameFacts, side: MessageSide, bytes: Uint8Array): Decoded | null {
   const { apiKey, version, error, length } = facts;
   const plan = schemas.plan(apiKey, version, side);
   const decoded = plan && decodeFrame(plan, bytes, 0, error?.offset ?? length);

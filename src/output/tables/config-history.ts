@@ -7,7 +7,7 @@ import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
 
 /** The changes of one key, for all resources that went through the same values by the same requests. */
-export interface ConfigHistory {
+export interface KeyHistory {
   /** For several loggers, their number. */
   readonly key: string;
   /** The first change of each resource. */
@@ -21,13 +21,13 @@ export interface ConfigHistory {
 type Entry = HistoryRow | TopicEventRow;
 
 /** One line of a table. Its events are those of one request. */
-export type Line = { readonly changes: NonEmpty<HistoryRow> } | { readonly events: NonEmpty<TopicEventRow> };
+export type HistoryLine = { readonly changes: NonEmpty<HistoryRow> } | { readonly events: NonEmpty<TopicEventRow> };
 
 /**
  * Order: direct changes, then changes inherited from a default, then new topics and writes that changed nothing. Each group is in order of
  * time.
  */
-export function configHistories(rows: readonly HistoryRow[], events: readonly TopicEventRow[]): ConfigHistory[] {
+export function configHistories(rows: readonly HistoryRow[], events: readonly TopicEventRow[]): KeyHistory[] {
   const byTopic = groupBy(events, resourceId);
   const eventsOf = (row: HistoryRow) => byTopic.get(resourceId(row)) ?? [];
   const single = groupByFields(datedByRequests(rows), ({ clusterId, resourceType, resourceName, key }) => [
@@ -91,11 +91,11 @@ export function otherEvents(events: readonly TopicEventRow[], changes: readonly 
 }
 
 /** Inserts lines of events among lines of changes, by time. The changes keep their order, which is that of their effect. */
-export function withEvents(lines: readonly NonEmpty<HistoryRow>[], events: readonly TopicEventRow[]): Line[] {
+export function withEvents(lines: readonly NonEmpty<HistoryRow>[], events: readonly TopicEventRow[]): HistoryLine[] {
   const ofRequests = groupByFields(events, ({ isDeletion, capture, packet, time }) => [isDeletion, capture, packet, time]);
   const isBefore = ([one]: NonEmpty<Entry>, [other]: NonEmpty<Entry>) => (timeOf(one) ?? '') < (timeOf(other) ?? '');
   ofRequests.sort((one, other) => Number(isBefore(other, one)) - Number(isBefore(one, other)));
-  const all: Line[] = [];
+  const all: HistoryLine[] = [];
   let taken = 0;
   for (const line of lines) {
     for (let next = ofRequests[taken]; next && isBefore(next, line); next = ofRequests[++taken]) all.push({ events: next });
@@ -129,7 +129,7 @@ export function isOfFirstCreation(row: HistoryRow): boolean {
   return isInitial(row) || (isOfNewTopic(row) && row.from.isSet === null && row.from.value === null);
 }
 
-function rankOf({ steps }: ConfigHistory): number {
+function rankOf({ steps }: KeyHistory): number {
   const changes = steps.filter((step) => step.effect !== 'none' && !isInitial(step));
   if (changes.length === 0) return 2;
   return changes.every(({ inherited }) => inherited.length > 0) ? 1 : 0;

@@ -6,10 +6,13 @@ import { exactPattern } from '../../wording/exact-pattern.ts';
 import { resourceText } from '../../wording/resources.ts';
 import type { Cells } from './cells.ts';
 import { listText } from './row-words.ts';
-import type { Cell, Column, TablePrinter } from './table.ts';
+import type { Cell, TablePrinter, TextColumn } from './table.ts';
 import { unseenText } from './unseen-lines.ts';
 
-const COLUMNS: readonly Column[] = [...['key', 'left', 'right'].map((heading) => ({ heading })), { heading: 'last seen', isExtra: true }];
+const COLUMNS: readonly TextColumn[] = [
+  ...['key', 'left', 'right'].map((heading) => ({ heading })),
+  { heading: 'last seen', isExtra: true },
+];
 
 /** The output of `diff`: one table per group of resources with the same differences. Without a terminal, one line per difference. */
 export function showDiff(all: readonly (DifferenceRow | UnseenRow)[], printer: TablePrinter, cells: Cells): string {

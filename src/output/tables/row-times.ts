@@ -9,7 +9,7 @@ const FINER = /(?<=\.\d{3})\d+/;
 const ZONE = /[+-]\d\d:\d\d$/;
 
 /** First and last time of what was read, UTC; null where there are no times. */
-export interface TimeSpan {
+export interface IsoTimeSpan {
   readonly firstTime: string | null;
   readonly lastTime: string | null;
 }
@@ -17,12 +17,12 @@ export interface TimeSpan {
 /** Formats the UTC times of rows in the requested style. Times include their day only if the input spans several days. */
 export class RowTimes {
   readonly #style: TimeStyle;
-  readonly #span: TimeSpan;
-  readonly #chosen: TimeSpan;
+  readonly #span: IsoTimeSpan;
+  readonly #chosen: IsoTimeSpan;
   readonly #hasDays: boolean;
 
   /** `chosen` is the part of `span` that the output covers. */
-  constructor(style: TimeStyle, span: TimeSpan, chosen = span) {
+  constructor(style: TimeStyle, span: IsoTimeSpan, chosen = span) {
     this.#chosen = chosen;
     this.#style = style;
     this.#span = span;
@@ -38,7 +38,7 @@ export class RowTimes {
   }
 
   /** `10:22:07 to 10:22:21`. A single time if both are shown alike or one is unknown; empty if both are unknown. */
-  clockRange({ firstTime, lastTime }: TimeSpan): string {
+  clockRange({ firstTime, lastTime }: IsoTimeSpan): string {
     return [...new Set([firstTime, lastTime].flatMap((time) => (time === null ? [] : this.clock(time))))].join(' to ');
   }
 

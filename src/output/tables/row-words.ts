@@ -3,7 +3,7 @@ import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
 import { resourceText } from '../../wording/resources.ts';
 
 /** Who sent something, as far as it is known. */
-export interface Sender {
+export interface RowSender {
   readonly principal: string | null;
   readonly clientId: string | null;
   /** Address, with or without its port. */
@@ -11,7 +11,7 @@ export interface Sender {
 }
 
 /** For table cells: `terraform (User:ops)`. The anonymous principal is omitted, and the address replaces a missing client id. */
-export function senderText({ principal, clientId, client }: Sender): string {
+export function senderText({ principal, clientId, client }: RowSender): string {
   const id = clientId || client;
   // Between brokers and controllers, the client id is the node id.
   if (/^\d+$/.test(id)) return `id "${id}" (probably broker ${id}${principal === null || principal === ANONYMOUS ? '' : `, ${principal}`})`;
@@ -19,7 +19,7 @@ export function senderText({ principal, clientId, client }: Sender): string {
 }
 
 /** For sentences, worded as in findings: `client terraform (User:ops)`. */
-export function actorText(sender: Sender): string {
+export function actorText(sender: RowSender): string {
   return `client ${senderText(sender)}`;
 }
 

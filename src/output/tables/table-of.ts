@@ -1,8 +1,8 @@
 import type { Cells } from './cells.ts';
-import type { Cell, Column, Table } from './table.ts';
+import type { Cell, Table, TextColumn } from './table.ts';
 
 /** A column with its cells; one whose cells are all null is left out. */
-export type ColumnOf<Row> = Column & { cell(row: Row): Cell | null };
+export type ColumnOf<Row> = TextColumn & { cell(row: Row): Cell | null };
 
 export function tableOf<Row>(title: string, rows: readonly Row[], all: readonly ColumnOf<Row>[], cells: Cells): Table {
   const columns = all.filter(({ cell }) => rows.some((row) => cell(row) !== null));

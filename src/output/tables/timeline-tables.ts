@@ -16,20 +16,20 @@ import { resourceText } from '../../wording/resources.ts';
 import { accessTable } from './access-tables.ts';
 import type { Cells } from './cells.ts';
 import {
-  type ConfigHistory,
   changeOf,
   configHistories,
   foldedLines,
+  type HistoryLine,
   isInitial,
   isOfFirstCreation,
-  type Line,
+  type KeyHistory,
   otherEvents,
   resourceId,
   timeOf,
   withEvents,
 } from './config-history.ts';
 import { configId, noteTables } from './config-notes.ts';
-import { actorText, listedResource, listedText, listerKeeping, listText, type ResourceLister, type Sender } from './row-words.ts';
+import { actorText, listedResource, listedText, listerKeeping, listText, type ResourceLister, type RowSender } from './row-words.ts';
 import { SynonymChains } from './synonym-tables.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
 import { UnchangedConfigs } from './unchanged-tables.ts';
@@ -130,7 +130,7 @@ function* showChangesByKey(changeList: ChangeList, printer: TablePrinter, cells:
     events,
   );
   yield printer.text(cells.heading(title));
-  const isNew = ({ steps, events }: ConfigHistory) =>
+  const isNew = ({ steps, events }: KeyHistory) =>
     steps.length === 1 && isInitial(steps[0]) && !steps[0].conflictingRead && events.every(({ isDeletion }) => isDeletion);
   for (const history of histories) if (!isNew(history)) yield `\n${printer.print(historyTable(history, namesOf, cells))}`;
   if (histories.some(isNew)) yield `\n${printer.print(newTopicTable(histories.filter(isNew), events, namesOf, cells))}`;
@@ -140,7 +140,7 @@ function* showChangesByKey(changeList: ChangeList, printer: TablePrinter, cells:
   for (const command of cells.showFirst(requests)) yield `\n${printer.text(command)}`;
 }
 
-function historyTable({ key, resources, steps, events }: ConfigHistory, namesOf: NamesOf, cells: Cells): Table {
+function historyTable({ key, resources, steps, events }: KeyHistory, namesOf: NamesOf, cells: Cells): Table {
   const valueCell = (state: HistoryValue) => cells[state.value === null ? 'muted' : 'good'](valueText(steps[0], state));
   const [first] = steps;
   const { from } = first;
@@ -176,7 +176,7 @@ function originText(row: HistoryRow, { source, isDefault, value, isSet }: Histor
 }
 
 /** The configs that topics were created with and kept, and the deletions of these topics. */
-function newTopicTable(histories: readonly ConfigHistory[], events: readonly TopicEventRow[], namesOf: NamesOf, cells: Cells): Table {
+function newTopicTable(histories: readonly KeyHistory[], events: readonly TopicEventRow[], namesOf: NamesOf, cells: Cells): Table {
   const creations = groupByFields(histories, ({ resources, steps }) => [
     steps[0].notBefore,
     resources.map((row) => [row.resourceName, row.clusterId]),
@@ -194,7 +194,7 @@ function newTopicTable(histories: readonly ConfigHistory[], events: readonly Top
     rows: lines.map((line) => {
       if ('events' in line) return [cells.clock(line.events[0].time), eventCell(line.events, namesOf(line.events), cells)];
       const [step] = line.changes;
-      const group = byFirstStep.get(step) as NonEmpty<ConfigHistory>;
+      const group = byFirstStep.get(step) as NonEmpty<KeyHistory>;
       const configs = group.map(({ key, steps: [{ to }] }) => configText(key, to.value)).join(', ');
       const [cause] = step.by;
       const names = namesOf(group[0].resources);
@@ -210,11 +210,17 @@ function eventCell([{ isDeletion, by, ...packet }, ...others]: NonEmpty<TopicEve
   return cells.notable(`${topics} ${others.length > 0 ? 'were' : 'was'} ${isDeletion ? 'deleted' : 'created again'}, ${IN_LOG}`);
 }
 
-function requestText(cause: Sender & PacketRef, did: string, cells: Cells): string {
+function requestText(cause: RowSender & PacketRef, did: string, cells: Cells): string {
   return `${actorText(cause)} ${did} ${nonBreaking(`(packet ${cells.packetText(cause)})`)}`;
 }
 
-function lineTable(title: string, lines: readonly Line[], isFolded: (row: HistoryRow) => boolean, namesOf: NamesOf, cells: Cells): Table {
+function lineTable(
+  title: string,
+  lines: readonly HistoryLine[],
+  isFolded: (row: HistoryRow) => boolean,
+  namesOf: NamesOf,
+  cells: Cells,
+): Table {
   const valueCell = (row: HistoryRow, state: HistoryValue) => cells.good(valueText(row, state));
   return {
     title,

@@ -13,10 +13,10 @@ import { numberText } from '../number-text.ts';
 import { safeText } from '../safe-text.ts';
 import { quoteUtf8 } from '../text.ts';
 import { hasManyConfigs, isWholeConfig } from './folded-configs.ts';
-import { type RecordOptions, RecordRows } from './record-rows.ts';
+import { RecordRows, type RecordTreeOptions } from './record-rows.ts';
 import { type Content, type TreeField, TreeRow, treeField, treeFields, UNKNOWN_CODE } from './tree-row.ts';
 
-export interface RowOptions extends RecordOptions {
+export interface RowOptions extends RecordTreeOptions {
   /** The message is a generated minimal example, not a captured one. Remarks then say "sample". */
   readonly sample: boolean;
   /** Where a response has many configs, each is one row. */

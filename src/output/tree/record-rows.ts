@@ -10,7 +10,7 @@ import { Kind } from '../../protocol/schema/plan.ts';
 import { safeText } from '../safe-text.ts';
 import { type TreeField, TreeRow, treeField } from './tree-row.ts';
 
-export interface RecordOptions {
+export interface RecordTreeOptions {
   /** How many levels to show below the message's own row. Deeper levels are collapsed. Null for all. */
   readonly depth: number | null;
   /** By default, neither record contents nor secrets are shown. */
@@ -36,7 +36,7 @@ export class RecordRows {
   readonly #foldDepth: number;
   readonly #headersOnly: boolean;
 
-  constructor(context: MessageContext, options: RecordOptions, sink: Sink) {
+  constructor(context: MessageContext, options: RecordTreeOptions, sink: Sink) {
     this.#context = context;
     this.#sink = sink;
     this.#shown = options.shown ?? { showRecords: false, showSecrets: false };

@@ -8,12 +8,12 @@ import type { BufferOwner, MemoryBudget } from './memory-budget.ts';
 import { BUDGET_STEP_BYTES } from './memory-budget.ts';
 import { SeekBuffer } from './seek-buffer.ts';
 
-export type SkippedBytes = Pick<SeekBuffer, 'skippedBytes' | 'skippedFrom' | 'wasEvicted'>;
+export type SkippedStreamBytes = Pick<SeekBuffer, 'skippedBytes' | 'skippedFrom' | 'wasEvicted'>;
 
 /** Receives the frames of a {@link FramedDirection}, and notice of the bytes that belong to none. */
 export interface FramedDirectionConsumer extends FrameConsumer {
   /** Bytes were skipped in the search for the next frame. `holdsFrames`: they probably include whole frames. */
-  skipped(bytes: SkippedBytes, position: PacketPosition, holdsFrames: boolean): void;
+  skipped(bytes: SkippedStreamBytes, position: PacketPosition, holdsFrames: boolean): void;
 }
 
 /** A consumer that also knows how to recognise its frames. */

@@ -16,7 +16,7 @@ const MAX_HEAD_BYTES = 128 << 10;
 const MAX_HEADER_TAGS = 64;
 
 /** The fixed fields of a request header. */
-export interface RequestHead {
+export interface ParsedRequestHead {
   readonly apiKey: number;
   readonly apiVersion: number;
   readonly correlationId: number;
@@ -25,7 +25,7 @@ export interface RequestHead {
 }
 
 /** Reads the head of a request whose size prefix is at `start`. The caller must ensure that {@link requestHeadBytes} are available. */
-export function readRequestHead(bytes: Uint8Array, start: number, end: number): RequestHead {
+export function readRequestHead(bytes: Uint8Array, start: number, end: number): ParsedRequestHead {
   const apiKey = int16(bytes, start + 4);
   const apiVersion = int16(bytes, start + 6);
   const isNamed = end - start >= FIXED_HEAD_BYTES && hasClientId(apiKey, apiVersion);

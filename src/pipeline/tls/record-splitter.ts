@@ -13,7 +13,7 @@ export const ContentType = { changeCipherSpec: 20, alert: 21, handshake: 22, app
 const RECORD_VERSION = 0x0303;
 
 /** Receives the records of one direction. */
-export interface RecordSink {
+export interface TlsRecordSink {
   /** A complete record, with its header. Both arguments are borrowed until the call returns. */
   record(record: Uint8Array, packets: RecordPackets): void;
   /** `length` bytes yield no record: they were lost, or were skipped to reach the next record. */
@@ -31,7 +31,7 @@ export interface RecordPart {
 export class RecordSplitter {
   /** The bytes before the first record of a direction that began before the capture; null if there are none. */
   leadingPart: RecordPart | null = null;
-  readonly #sink: RecordSink;
+  readonly #sink: TlsRecordSink;
   readonly #buffers: RecordBuffers;
   /** Holds the first `#held` bytes of an incomplete record. */
   #buffer: Buffer | null = null;
@@ -47,7 +47,7 @@ export class RecordSplitter {
   #isAtCaptureStart: boolean;
 
   /** `streamOffset` is the number of bytes before the first record, such as those of a PROXY header. */
-  constructor(sink: RecordSink, buffers: RecordBuffers, beganEarlier: boolean, streamOffset = 0) {
+  constructor(sink: TlsRecordSink, buffers: RecordBuffers, beganEarlier: boolean, streamOffset = 0) {
     this.#sink = sink;
     this.#buffers = buffers;
     this.#isDesynced = beganEarlier;

@@ -8,7 +8,7 @@ import { MAX_TLS_KEY_TRIALS, MAX_TLS_SECRETS } from '../../limits.ts';
 import type { TrafficKeys } from './aead-keys.ts';
 import type { ConnectionSecrets, SecretStore } from './secret-store.ts';
 import { type SecretTest, SecretTrials } from './secret-trials.ts';
-import { type Sender, trafficSecret } from './session.ts';
+import { type TlsSender, trafficSecret } from './session.ts';
 import type { SearchProgress } from './tls-facts.ts';
 
 const EXTENDED_SHARE = 1 / 8;
@@ -39,7 +39,7 @@ export interface SearchRequest {
   /** Must not change until the search has ended. */
   readonly record: Uint8Array;
   /** Who may have sent it, the likelier one first. */
-  readonly senders: readonly Sender[];
+  readonly senders: readonly TlsSender[];
   /** The connection's client random, if its other direction has been found. */
   readonly random: string | null;
   /** No earlier record of the connection has failed. */
@@ -52,7 +52,7 @@ export interface SecretMatch {
   /** At the record's sequence number. */
   readonly keys: TrafficKeys;
   readonly random: string;
-  readonly sender: Sender;
+  readonly sender: TlsSender;
 }
 
 export type SearchResult = SecretMatch | 'not-found' | 'limit-reached';
@@ -117,7 +117,7 @@ export class SecretSearch {
 
   *#testAll(
     candidates: readonly Candidate[],
-    sender: Sender,
+    sender: TlsSender,
     test: SecretTest,
     budget: { trialsLeft: number },
   ): Generator<void, SearchResult> {

@@ -6,19 +6,19 @@ import { keyBlock } from './key-derivation.ts';
 import type { RecordKeys } from './record-keys.ts';
 import type { ConnectionSecrets, SecretLabel, SecretStore } from './secret-store.ts';
 
-export type Sender = 'client' | 'server';
+export type TlsSender = 'client' | 'server';
 /** TLS 1.3 has different keys for the end of the handshake and for application data. TLS 1.2 has one set of keys for both. */
 export type Epoch = 'handshake' | 'application';
 
 export const TLS_1_2 = 0x0303;
 export const TLS_1_3 = 0x0304;
 
-const labels: Record<Sender, Record<Epoch, SecretLabel>> = {
+const labels: Record<TlsSender, Record<Epoch, SecretLabel>> = {
   client: { handshake: 'CLIENT_HANDSHAKE_TRAFFIC_SECRET', application: 'CLIENT_TRAFFIC_SECRET_0' },
   server: { handshake: 'SERVER_HANDSHAKE_TRAFFIC_SECRET', application: 'SERVER_TRAFFIC_SECRET_0' },
 };
 
-export function trafficSecret(secrets: ConnectionSecrets | null, sender: Sender, epoch: Epoch): Uint8Array | undefined {
+export function trafficSecret(secrets: ConnectionSecrets | null, sender: TlsSender, epoch: Epoch): Uint8Array | undefined {
   return secrets?.[labels[sender][epoch]];
 }
 
@@ -59,7 +59,7 @@ export class Session {
   }
 
   /** New keys for one side, at sequence number 0. Null if the secret or a needed part of the handshake is missing. */
-  keys(sender: Sender, epoch: Epoch): RecordKeys | null {
+  keys(sender: TlsSender, epoch: Epoch): RecordKeys | null {
     const { suite, server, client } = this;
     if (suite === null) return null;
     if (this.version === TLS_1_3) {
@@ -72,7 +72,7 @@ export class Session {
   }
 
   /** Like {@link keys}, but while the suite is unknown, returns keys for each TLS 1.3 suite that the secret may belong to. */
-  possibleKeys(sender: Sender, epoch: Epoch): RecordKeys[] {
+  possibleKeys(sender: TlsSender, epoch: Epoch): RecordKeys[] {
     const keys = this.keys(sender, epoch);
     if (keys !== null) return [keys];
     const secret = trafficSecret(this.#ownSecrets, sender, epoch);
@@ -87,7 +87,7 @@ function keysOfTls12(
   master: Uint8Array,
   { random, encryptThenMac }: ServerHello,
   clientRandom: string,
-  sender: Sender,
+  sender: TlsSender,
 ): RecordKeys {
   const macBytes = macKeyBytes(suite);
   const { keyBytes } = suite;

@@ -21,7 +21,7 @@ import { MIN_RECORD_BYTES, RECORD_HEADER_BYTES, type RecordKeys } from './record
 import { RecordPacketList, type RecordPackets } from './record-packets.ts';
 import { ContentType, RecordSplitter } from './record-splitter.ts';
 import type { SearchResult, SecretSearch } from './secret-search.ts';
-import { type Epoch, type Sender, type Session, TLS_1_2, TLS_1_3 } from './session.ts';
+import { type Epoch, type Session, TLS_1_2, TLS_1_3, type TlsSender } from './session.ts';
 import {
   type CertificateFacts,
   isUndecryptedReason,
@@ -316,7 +316,7 @@ export class TlsStream implements StreamSink {
   }
 
   /** The keys to try when the current ones fail or records are missing: the current keys, those after a KeyUpdate, or the epoch's first. */
-  *#possibleKeys(side: DecryptionState, sender: Sender, epoch: Epoch): Generator<RecordKeys> {
+  *#possibleKeys(side: DecryptionState, sender: TlsSender, epoch: Epoch): Generator<RecordKeys> {
     const { keys } = side;
     if (side.epoch === epoch && keys !== null) {
       yield keys;
@@ -364,12 +364,12 @@ export class TlsStream implements StreamSink {
   }
 
   /** The likelier one first. */
-  #possibleSenders(direction: Direction): Sender[] {
+  #possibleSenders(direction: Direction): TlsSender[] {
     if (this.#client !== null) return [this.#sender(direction)];
     return direction === (this.#tcp.likelyClient ?? 0) ? ['client', 'server'] : ['server', 'client'];
   }
 
-  #sender(direction: Direction): Sender {
+  #sender(direction: Direction): TlsSender {
     return direction === this.#client ? 'client' : 'server';
   }
 

@@ -6,20 +6,20 @@ import { isUnmarkedSecret } from './secrets.ts';
 import { auxAt, childEntries, memberEntry, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 
 /** One config of a resource. */
-export interface ConfigEntry {
+export interface DecodedConfig {
   /** Index of its tape entry. */
   readonly index: number;
   readonly key: string;
 }
 
 /** One config in a DescribeConfigs response. */
-export interface DescribedConfig extends ReportedConfig {
+export interface ResponseConfig extends ReportedConfig {
   /** The broker marked the config as sensitive, or its key is named like a secret. */
   readonly isSensitive: boolean;
 }
 
 /** The configs of a resource. Skips a config whose name wasn't decoded. */
-export function* configEntries(decoded: Decoded, resource: number): Generator<ConfigEntry> {
+export function* configEntries(decoded: Decoded, resource: number): Generator<DecodedConfig> {
   for (const index of childEntries(decoded, memberEntry(decoded, resource, 'configs'))) {
     const key = textAt(decoded, memberEntry(decoded, index, 'name'));
     if (key !== null) yield { index, key };
@@ -27,7 +27,7 @@ export function* configEntries(decoded: Decoded, resource: number): Generator<Co
 }
 
 /** The configs of a DescribeConfigs result with their values, as far as they were decoded. Skips the tape entries in `leftOut`. */
-export function* describedConfigs(response: Decoded, result: number, leftOut: ReadonlySet<number> | null): Generator<DescribedConfig> {
+export function* describedConfigs(response: Decoded, result: number, leftOut: ReadonlySet<number> | null): Generator<ResponseConfig> {
   for (const entry of childEntries(response, memberEntry(response, result, 'configs'))) {
     if (leftOut?.has(entry)) continue;
     const config = configAt(response, entry);
@@ -37,7 +37,7 @@ export function* describedConfigs(response: Decoded, result: number, leftOut: Re
 }
 
 /** Reads a config in one pass over its fields, since a response has many configs. Null if decoding stopped before `isSensitive`. */
-export function configAt(response: Decoded, entry: number): DescribedConfig | null {
+export function configAt(response: Decoded, entry: number): ResponseConfig | null {
   let key = NO_ENTRY;
   let value = NO_ENTRY;
   let source: number | null = null;
@@ -96,13 +96,13 @@ export function otherEntriesOf(decoded: Decoded, resource: number): OtherEntry {
 }
 
 /** Returns a test of whether a config of a resource, in any message, has its default value. */
-export function defaultTest(decoded: Decoded, { index, type }: ResourceEntry): (config: ConfigEntry) => boolean {
+export function defaultTest(decoded: Decoded, { index, type }: ResourceEntry): (config: DecodedConfig) => boolean {
   const otherEntry = otherEntriesOf(decoded, index);
   return (config) => isDefaultAt(decoded, type, config, otherEntry);
 }
 
 /** A config without a source or a flag for defaults is one that a request sets. */
-function isDefaultAt(decoded: Decoded, resourceType: number, { index, key }: ConfigEntry, otherEntry: OtherEntry): boolean {
+function isDefaultAt(decoded: Decoded, resourceType: number, { index, key }: DecodedConfig, otherEntry: OtherEntry): boolean {
   const code = (name: string) => {
     const member = memberEntry(decoded, index, name);
     return member === NO_ENTRY ? null : auxAt(decoded, member);

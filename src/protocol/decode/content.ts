@@ -4,7 +4,7 @@ import { type Decoded, Word } from './decoded.ts';
 import { auxAt, NO_ENTRY } from './walk.ts';
 
 /** A 64-bit integer: a number if that is exact, and a bigint beyond ±2^53. */
-export type Integer = number | bigint;
+export type Int64 = number | bigint;
 
 /** The text of a string entry; null for a null string and for {@link NO_ENTRY}. Invalid UTF-8 becomes U+FFFD, as WHATWG specifies. */
 export function textAt(decoded: Decoded, index: number): string | null {
@@ -35,13 +35,13 @@ export function numberAt(decoded: Decoded, index: number): number {
 }
 
 /** The exact value of an int64 entry. Avoids the cost of a bigint if a number is exact. */
-export function integerAt(decoded: Decoded, index: number): Integer {
+export function integerAt(decoded: Decoded, index: number): Int64 {
   const value = numberAt(decoded, index);
   return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? value : int64At(decoded, index);
 }
 
 /** The value of a varlong entry: zigzag-encoded, seven bits per byte, least significant first (`ByteUtils.readVarlong`). */
-export function varlongAt(decoded: Decoded, index: number): Integer {
+export function varlongAt(decoded: Decoded, index: number): Int64 {
   const { bytes } = decoded;
   const start = startOf(decoded, index);
   const end = endOf(decoded, index);
@@ -56,12 +56,12 @@ export function varlongAt(decoded: Decoded, index: number): Integer {
 }
 
 /** The exact sum. */
-export function addIntegers(a: Integer, b: Integer): Integer {
+export function addIntegers(a: Int64, b: Int64): Int64 {
   if (typeof a === 'number' && typeof b === 'number' && Math.abs(a + b) <= Number.MAX_SAFE_INTEGER) return a + b;
   return safeInteger(BigInt(a) + BigInt(b));
 }
 
-function safeInteger(value: bigint): Integer {
+function safeInteger(value: bigint): Int64 {
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : value;
 }

@@ -2,7 +2,7 @@ import { useMemo } from 'preact/hooks';
 import type { Values } from '../../wording/report.ts';
 import type { TimeAxis } from '../time-axis.ts';
 
-export interface Line {
+export interface PlotLine {
   /** One for each interval of the axis. */
   readonly values: Values;
   /** The number of a `--series` colour in the style sheet. */
@@ -12,7 +12,7 @@ export interface Line {
 
 interface PlotProps {
   readonly axis: TimeAxis;
-  readonly lines: readonly Line[];
+  readonly lines: readonly PlotLine[];
   readonly leastTop: number;
   readonly isStacked: boolean;
   readonly format: (value: number) => string;
@@ -47,7 +47,7 @@ export function Plot({ axis, lines, leastTop, isStacked, format }: PlotProps) {
   );
 }
 
-function stacked(lines: readonly Line[]): Line[] {
+function stacked(lines: readonly PlotLine[]): PlotLine[] {
   let sums: readonly number[] = [];
   return lines.map((line) => {
     sums = line.values.map((value, index) => (value ?? 0) + (sums[index] ?? 0));

@@ -3,7 +3,7 @@ import { assignedPartitions, topicsOfMember } from '../../entities/assignments.t
 import type { Group } from '../../entities/groups.ts';
 import { memberships, membersOf } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
-import type { FetchPosition, PartitionRead } from '../../entities/positions.ts';
+import type { ConsumerRead, FetchPosition } from '../../entities/positions.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -19,7 +19,7 @@ export const RESTART_SECONDS = 60;
 export const MAX_UNSEEN_MARKERS = 2;
 
 /** A key for one client in one partition. It is the same on all connections of that client. */
-export function consumerKey({ request, partition }: PartitionRead): string {
+export function consumerKey({ request, partition }: ConsumerRead): string {
   return `${request.client.serial} ${partition.index} ${partition.topic.serial}`;
 }
 

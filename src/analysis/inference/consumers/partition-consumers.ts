@@ -3,7 +3,7 @@ import type { Client } from '../../../request/request-info.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isMemberOf, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
-import { type FetchPosition, type PartitionRead, positionsOf } from '../../entities/positions.ts';
+import { type ConsumerRead, type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import type { Partition } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
@@ -21,7 +21,7 @@ const positionsOfClientIn = createLookup(positionsByPartition, ({ request }) => 
 const offsetsOfGroupIn = createLookup(offsetsByPartition, ({ group }) => group);
 
 /** The fetch positions in a partition of all connections with the same client id and host. */
-export function positionsOfConsumer(model: Model, { request, partition }: PartitionRead): readonly FetchPosition[] {
+export function positionsOfConsumer(model: Model, { request, partition }: ConsumerRead): readonly FetchPosition[] {
   return positionsOfClientIn(model, partition, request.client);
 }
 
@@ -38,7 +38,7 @@ export function positionsOfGroup(model: Model, offset: CommittedOffset): FetchPo
 }
 
 /** The committed offsets of the groups that a connection may fetch for. There are several if applications on its host share a client id. */
-export function committedOffsetsOfConsumer(model: Model, { request: { client }, partition }: PartitionRead): CommittedOffset[] {
+export function committedOffsetsOfConsumer(model: Model, { request: { client }, partition }: ConsumerRead): CommittedOffset[] {
   let candidates: readonly CommittedOffset[] = offsetsByPartition(model).get(partition) ?? [];
 
   if (candidates.length > MAX_SCANNED_ITEMS) {

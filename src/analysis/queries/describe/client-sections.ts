@@ -12,7 +12,7 @@ import { preparingApis } from '../../model/life-cycle.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { byService, serviceCell } from '../../wording/services.ts';
-import { type Cell, clientIdCell, hostsCell, listOf, topicName } from '../shared/cells.ts';
+import { type CellValue, clientIdCell, hostsCell, listOf, topicName } from '../shared/cells.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { type Column, table, topRowsOf } from '../shared/table.ts';
 import { connectionColumn, connectionsLeftOpen } from './connection-section.ts';
@@ -113,7 +113,7 @@ function commonColumns(): Column<Row>[] {
 const verbs = { producer: 'wrote', consumer: 'read', follower: 'replicated' } as const;
 
 /** `DescribeConfigs`, `wrote orders` */
-function mainWork(usages: readonly ApiUsage[], flows: readonly Flow[]): Cell {
+function mainWork(usages: readonly ApiUsage[], flows: readonly Flow[]): CellValue {
   const mainApi = outweighingApi(usages);
   if (mainApi !== undefined) return say.api(mainApi);
 

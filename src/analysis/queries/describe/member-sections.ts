@@ -11,7 +11,7 @@ import { lastingStatuses } from '../../inference/groups/streams.ts';
 import type { GroupDescription } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
 import * as say from '../../wording/say.ts';
-import { type Cell, clientIdCell, name } from '../shared/cells.ts';
+import { type CellValue, clientIdCell, name } from '../shared/cells.ts';
 import { indexedLookup, usagesAbout } from '../shared/lookups.ts';
 import { absenceOf, describedMembersOf } from '../shared/member-states.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -92,7 +92,7 @@ function memberColumns(facts: ScopeFacts, groups: readonly Group[], members: rea
 }
 
 /** Writes "not seen" into the empty cells of a column. A column without any value stays empty, so that the table leaves it out. */
-function orNotSeen(members: readonly Member[], cellOf: (member: Member) => Cell): (member: Member) => Cell {
+function orNotSeen(members: readonly Member[], cellOf: (member: Member) => CellValue): (member: Member) => CellValue {
   if (!members.some(cellOf)) return cellOf;
   return (member) => cellOf(member) ?? literal('not seen');
 }

@@ -7,7 +7,7 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { operationsOnTopic } from '../../entities/operations.ts';
 import { type Flow, inPartition, logsOf, type Partition, type Topic } from '../../entities/topics.ts';
 import * as say from '../../wording/say.ts';
-import { type Cell, nodeIdsCell, numberList, numberRanges, offsetCell } from '../shared/cells.ts';
+import { type CellValue, nodeIdsCell, numberList, numberRanges, offsetCell } from '../shared/cells.ts';
 import { indexedLookup, sentToTopics } from '../shared/lookups.ts';
 import { partitionsOf, writtenCounter } from '../shared/partition-counts.ts';
 import { firstValueOf, logEndOf, offsetMove } from '../shared/partition-offsets.ts';
@@ -166,7 +166,7 @@ function perPartition({ indexes }: Row, amount: Message | null): Message | null 
   return amount && message`${amount}${indexes.length > 1 ? ' each' : ''}`;
 }
 
-function unconfirmedCell(row: Row): Cell {
+function unconfirmedCell(row: Row): CellValue {
   if (row.unconfirmed !== 0) return perPartition(row, say.number(row.unconfirmed));
   return row.written === null ? null : 0;
 }

@@ -11,7 +11,7 @@ import type { Model } from '../../model/model.ts';
 import type { Profile } from '../../model/profiles.ts';
 import * as say from '../../wording/say.ts';
 import type { ClientFacts } from './client-facts.ts';
-import { line, type ProfileLine } from './line.ts';
+import { line, type ProfileSentence } from './line.ts';
 
 /** A close within this time after the last fetched records is reported relative to that response. */
 const RIGHT_AFTER_MILLIS = 2000;
@@ -24,7 +24,7 @@ const SILENCE_MILLIS = 60_000;
 type LastClose = NonNullable<LifeCycle['end']>;
 
 /** The sentence of a profile on how often the client restarted or rejoined, and how it ended. Null if it just kept running. */
-export function lifeCycleLine(model: Model, facts: ClientFacts): ProfileLine | null {
+export function lifeCycleLine(model: Model, facts: ClientFacts): ProfileSentence | null {
   const { profile, members, departures } = facts;
   const { starts, restarts, quickRuns, end } = profile.lifeCycle;
   const removalCount = members.filter((member) => member.end?.how === 'removed').length;
@@ -50,7 +50,7 @@ function endsWithoutLeaving({ profile, members, departures }: ClientFacts): bool
   return profile.lifeCycle.end?.by === 'client' && departures.some(({ member }) => member === members.at(-1));
 }
 
-function unusualTraits(facts: ClientFacts, ending: ProfileLine | null): Trait[] {
+function unusualTraits(facts: ClientFacts, ending: ProfileSentence | null): Trait[] {
   const { profile, members, departures, writes, reads } = facts;
 
   // Restarts and closes are unusual only for applications. They are normal for tools and scripts, and brokers don't count either.
@@ -71,7 +71,7 @@ function unusualTraits(facts: ClientFacts, ending: ProfileLine | null): Trait[] 
 }
 
 /** For a client that is still connected, but has sent nothing for a long time. */
-function silenceClause(model: Model, facts: ClientFacts): ProfileLine | null {
+function silenceClause(model: Model, facts: ClientFacts): ProfileSentence | null {
   const { lastRequest } = facts.profile.lifeCycle;
   const captureEnd = capturedUntil(model, lastRequest.server);
   const silenceMillis = elapsed(lastRequest.answeredAt, captureEnd);
@@ -98,7 +98,7 @@ function dispensableBroker(model: Model, { profile, members }: ClientFacts): Bro
 }
 
 /** Who closed the client's last connection, and when. */
-function closeClause(model: Model, facts: ClientFacts, close: LastClose): ProfileLine {
+function closeClause(model: Model, facts: ClientFacts, close: LastClose): ProfileSentence {
   const { profile, members } = facts;
   const { lifeCycle } = profile;
   const millisBeforeEnd = elapsed(close.at, capturedUntil(model, lifeCycle.lastRequest.server));

@@ -2,7 +2,7 @@ import type { Trait } from '../../../contract/profile-row.ts';
 import type { Message } from '../../../wording/message.ts';
 
 /** One sentence of a profile. */
-export interface ProfileLine {
+export interface ProfileSentence {
   /** The sentence, without its full stop. */
   readonly text: Message;
   /**
@@ -15,6 +15,6 @@ export interface ProfileLine {
 }
 
 /** Traits that are false are left out. */
-export function line(text: Message, ...traits: readonly (Trait | false)[]): ProfileLine {
+export function line(text: Message, ...traits: readonly (Trait | false)[]): ProfileSentence {
   return { text, traits: traits.filter((trait) => trait !== false) };
 }

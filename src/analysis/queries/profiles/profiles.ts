@@ -16,7 +16,7 @@ import type { Scope } from '../../scope/scope.ts';
 import * as say from '../../wording/say.ts';
 import { hostText } from '../host-text.ts';
 import { type ClientFacts, factsOf, LISTED_TOPICS, type TopicUse } from './client-facts.ts';
-import type { ProfileLine } from './line.ts';
+import type { ProfileSentence } from './line.ts';
 import { progressLines } from './progress-lines.ts';
 import { timeLines, timingOf } from './time-lines.ts';
 import { workLines } from './work-lines.ts';
@@ -50,11 +50,11 @@ export function profileRow(model: Model, profile: Profile, packets: PacketNames)
   return rowOf(facts, linesOf(model, facts), packets);
 }
 
-function linesOf(model: Model, facts: ClientFacts): ProfileLine[] {
+function linesOf(model: Model, facts: ClientFacts): ProfileSentence[] {
   return [...workLines(model, facts), ...timeLines(model, facts.profile), ...progressLines(model, facts)];
 }
 
-function rowOf(facts: ClientFacts, lines: readonly ProfileLine[], packets: PacketNames): ProfileRow {
+function rowOf(facts: ClientFacts, lines: readonly ProfileSentence[], packets: PacketNames): ProfileRow {
   const { profile, writes, reads, stages } = facts;
   const { client, lifeCycle, principals, software, timeBreakdowns } = profile;
   const startedAt = lifeCycle.firstRequest.sentAt;
@@ -90,7 +90,7 @@ function rowOf(facts: ClientFacts, lines: readonly ProfileLine[], packets: Packe
 }
 
 /** Punctuates a line and its short form. An empty short form stays empty, since it means that a page omits the line. */
-function asSentence(line: ProfileLine): { text: Message; brief: Message | null; isUnusual: boolean } {
+function asSentence(line: ProfileSentence): { text: Message; brief: Message | null; isUnusual: boolean } {
   const brief = line.brief ?? null;
   return {
     text: sentence(line.text),

@@ -20,7 +20,7 @@ import type { Profile } from '../../model/profiles.ts';
 import * as say from '../../wording/say.ts';
 import type { ClientFacts } from './client-facts.ts';
 import { lifeCycleLine } from './life-cycle-line.ts';
-import { line, type ProfileLine } from './line.ts';
+import { line, type ProfileSentence } from './line.ts';
 import { repeats } from './work-lines.ts';
 
 // The sentences of a profile on the client's errors, how far it got, how often it started, and how it ended.
@@ -43,13 +43,13 @@ const clientsWithUnansweredWork = memoized(({ connections }) => {
   return new Set(unansweredWork.map(({ request }) => request.client));
 });
 
-export function progressLines(model: Model, facts: ClientFacts): ProfileLine[] {
+export function progressLines(model: Model, facts: ClientFacts): ProfileSentence[] {
   const lines = [errorLine(model, facts), statusLine(facts), stoppedEarlyLine(model, facts), lifeCycleLine(model, facts)];
   return lines.filter((each) => each !== null);
 }
 
 /** Lists the unusual errors first, and among those and the others the most frequent first. */
-function errorLine(model: Model, { failures }: ClientFacts): ProfileLine | null {
+function errorLine(model: Model, { failures }: ClientFacts): ProfileSentence | null {
   if (failures.length === 0) return null;
 
   const errors = groupByFields(failures, ({ code, request }) => [code, request.apiKey]).map((occurrences) => ({
@@ -68,13 +68,13 @@ function errorLine(model: Model, { failures }: ClientFacts): ProfileLine | null 
   return { text: message`Got ${say.list(texts)}`, traits: unusualErrors.length > 0 ? ['errors'] : [], brief: [] };
 }
 
-function statusLine({ members }: ClientFacts): ProfileLine | null {
+function statusLine({ members }: ClientFacts): ProfileSentence | null {
   const statuses = members.flatMap(lastingStatuses).map(({ name, detail }) => message`${literal(name)} (${say.quoted(detail)})`);
   return statuses.length === 0 ? null : line(message`Its Streams group reported ${say.list(statuses)}`, 'errors');
 }
 
 /** For a client that neither produced nor fetched: the last step that it reached. */
-function stoppedEarlyLine(model: Model, facts: ClientFacts): ProfileLine | null {
+function stoppedEarlyLine(model: Model, facts: ClientFacts): ProfileSentence | null {
   const { profile } = facts;
   if (!isWithoutWork(model, profile)) return null;
 

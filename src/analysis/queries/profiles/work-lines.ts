@@ -10,7 +10,7 @@ import type { Model } from '../../model/model.ts';
 import type { DeliveryCounts } from '../../model/shares.ts';
 import * as say from '../../wording/say.ts';
 import type { ClientFacts, TopicRead, TopicUse } from './client-facts.ts';
-import { line, type ProfileLine } from './line.ts';
+import { line, type ProfileSentence } from './line.ts';
 
 // The sentences of a profile on what a client produced, consumed and requested. A sentence may have traits, which mark it as unusual, and
 // a `brief` form for the client's page, whose tables already have the topics and totals.
@@ -25,10 +25,10 @@ const UNUSUAL_REREAD_SHARE = 0.25;
 const housekeepingApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'GetTelemetrySubscriptions', 'PushTelemetry');
 const commitApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit');
 
-export function workLines(model: Model, facts: ClientFacts): ProfileLine[] {
+export function workLines(model: Model, facts: ClientFacts): ProfileSentence[] {
   const { writes, reads, replicates } = facts;
   const readsByGroup = groupBy(reads, ({ group }) => group);
-  const lines: ProfileLine[] = [];
+  const lines: ProfileSentence[] = [];
 
   if (writes.length > 0) lines.push(writeLine(facts), ...recordFormatLines(facts));
 
@@ -49,7 +49,7 @@ export function workLines(model: Model, facts: ClientFacts): ProfileLine[] {
 }
 
 /** `Sent Metadata ×3 and DescribeConfigs`, for a client of which there is nothing else to say. */
-function requestsLine({ profile }: ClientFacts): ProfileLine {
+function requestsLine({ profile }: ClientFacts): ProfileSentence {
   const requestCounts = [...profile.requests].sort(([, one], [, other]) => other - one);
   const workCounts = requestCounts.filter(([apiKey]) => !housekeepingApis.has(apiKey));
   const listedCounts = workCounts.length > 0 ? workCounts : requestCounts;
@@ -59,7 +59,7 @@ function requestsLine({ profile }: ClientFacts): ProfileLine {
 }
 
 /** A sentence for a client whose requests of one other API outweigh its records. */
-function mainApiLines({ requests }: Model, { profile }: ClientFacts): ProfileLine[] {
+function mainApiLines({ requests }: Model, { profile }: ClientFacts): ProfileSentence[] {
   const apis = requests.byClient.get(profile.client)?.apis ?? [];
   const mainApi = apiOutweighingRecords(Array.from(apis, ([apiKey, counts]) => ({ apiKey, ...counts })));
   if (mainApi === undefined) return [];
@@ -68,7 +68,7 @@ function mainApiLines({ requests }: Model, { profile }: ClientFacts): ProfileLin
   return [line(message`Mainly sent ${requestsText}, which returned ${literal(bytesText(mainApi.responseBytes))}`)];
 }
 
-function writeLine({ writes, profile }: ClientFacts): ProfileLine {
+function writeLine({ writes, profile }: ClientFacts): ProfileSentence {
   const abortedCount = sumOf(writes, ({ flow }) => flow.recordsAborted ?? 0);
   const refusedCount = sumOf(writes, ({ flow }) => flow.recordsRefused);
   const duplicateCount = sumOf(writes, ({ flow }) => flow.recordsDeduplicated);
@@ -88,14 +88,14 @@ function writeLine({ writes, profile }: ClientFacts): ProfileLine {
   return line(message`${volume}; ${caveats}`, hasNoAcks && 'no-acks');
 }
 
-function recordFormatLines({ profile: { magic } }: ClientFacts): ProfileLine[] {
+function recordFormatLines({ profile: { magic } }: ClientFacts): ProfileSentence[] {
   if (magic === 0) return [line(message`Wrote the old record format v0, which has no timestamps or headers`, 'old-record-format')];
   if (magic === 1) return [line(message`Wrote the old record format v1, which has no headers`, 'old-record-format')];
   return [];
 }
 
 /** What the client read in one group, or without a group. */
-function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): ProfileLine {
+function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): ProfileSentence {
   const [{ group }] = reads;
   const recordCount = sumOf(reads, ({ flow }) => flow.records);
   const rereadCount = sumOf(reads, ({ recordsAgain }) => recordsAgain);
@@ -140,7 +140,7 @@ function acknowledgementClause({ accepted, released, rejected }: DeliveryCounts)
 }
 
 /** `12 commits, 2 of them refused`; null if the client sent none for these topics. */
-function commitCountClause({ profile }: ClientFacts, reads: readonly TopicRead[]): ProfileLine | null {
+function commitCountClause({ profile }: ClientFacts, reads: readonly TopicRead[]): ProfileSentence | null {
   // Commits are counted for each topic, and one request may name several topics. So the counts can't be added, and the highest is used.
   const topicCounts = reads.flatMap(({ commits }) => commits ?? []).filter(({ sent }) => sent > 0);
   if (topicCounts.length === 0) return null;
@@ -152,7 +152,7 @@ function commitCountClause({ profile }: ClientFacts, reads: readonly TopicRead[]
 }
 
 /** Says that the client got records and did not commit them, if the capture proves that. */
-function noCommitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRead>): ProfileLine | null {
+function noCommitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRead>): ProfileSentence | null {
   const [{ group }] = reads;
   const { firstDelivery, lifeCycle } = profile;
   // `commits` is null if the capture could have missed one.
@@ -176,7 +176,7 @@ function noCommitClause({ profile, members }: ClientFacts, reads: NonEmpty<Topic
   return line(message`no commit in the ${say.duration(millis)} after the first records`, millis > COMMIT_DUE_MILLIS && 'no-commit');
 }
 
-function transactionLines({ transactions }: Model, { profile }: ClientFacts): ProfileLine[] {
+function transactionLines({ transactions }: Model, { profile }: ClientFacts): ProfileSentence[] {
   const counts = transactions.countsOf(profile.client);
   if (!counts) return [];
 

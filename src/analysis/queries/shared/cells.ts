@@ -13,16 +13,16 @@ import * as say from '../../wording/say.ts';
 export type ShortenableList = (maxItems: number) => Message;
 
 /** A number is a count. Null is what the capture doesn't show, or what doesn't apply; it never stands for 0. */
-export type Cell = Message | ShortenableList | number | null;
+export type CellValue = Message | ShortenableList | number | null;
 
-export function cellText(cell: Cell, maxItems = Number.POSITIVE_INFINITY): Message {
+export function cellText(cell: CellValue, maxItems = Number.POSITIVE_INFINITY): Message {
   if (typeof cell === 'function') return cell(maxItems);
   if (typeof cell === 'number') return say.number(cell);
   return cell ?? literal('-');
 }
 
 /** Replaces a list with its full text, so that cells can be compared. */
-export function unshortened(cell: Cell): Exclude<Cell, ShortenableList> {
+export function unshortened(cell: CellValue): Exclude<CellValue, ShortenableList> {
   return typeof cell === 'function' ? cell(Number.POSITIVE_INFINITY) : cell;
 }
 

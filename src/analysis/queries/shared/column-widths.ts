@@ -1,6 +1,6 @@
 import { maxOf, sumOf } from '../../../base/collections.ts';
 import { type Message, messageText } from '../../../wording/message.ts';
-import { type Cell, cellText } from './cells.ts';
+import { type CellValue, cellText } from './cells.ts';
 
 /** The spaces before each column. */
 const GAP = 2;
@@ -11,7 +11,7 @@ interface ColumnCells {
   readonly heading: string;
   /** The column is left out if the terminal is too narrow. */
   readonly isExtra?: boolean;
-  readonly cells: readonly Cell[];
+  readonly cells: readonly CellValue[];
 }
 
 interface RenderedColumn extends ColumnCells {
@@ -48,7 +48,7 @@ function widthOf({ heading, isExtra, texts }: RenderedColumn): number {
 }
 
 /** The text of a cell. A list keeps as many items as fit, but at least one. */
-export function shortened(cell: Cell, width: number): Message {
+export function shortened(cell: CellValue, width: number): Message {
   let text = cellText(cell);
   if (typeof cell !== 'function') return text;
 

@@ -6,14 +6,14 @@ import type { Topic } from '../../entities/topics.ts';
 import { sentence } from '../../findings/render.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
-import { type Cell, cellText, listOf, topicName, unshortened } from './cells.ts';
+import { type CellValue, cellText, listOf, topicName, unshortened } from './cells.ts';
 import { fitColumns, MIN_LIST_WIDTH, shortened } from './column-widths.ts';
 import type { SectionStyle } from './scope-facts.ts';
 
 /** A column, and how to get its cell from an item. A column without any value is left out. */
 export interface Column<Item> {
   readonly heading: string;
-  of(item: Item): Cell;
+  of(item: Item): CellValue;
   /** The cells are quantities. Counts are right-aligned without this. */
   readonly isNumber?: true;
   /** If the terminal is too narrow, the column is printed only with `--full`. */
@@ -50,7 +50,7 @@ interface Styled {
 
 /** A column with its cell for each printed row. */
 interface FilledColumn<Item> extends Column<Item> {
-  readonly cells: readonly Cell[];
+  readonly cells: readonly CellValue[];
 }
 
 /** A section with a row for each item. Entries of `optionalColumns` that are false are left out. */
@@ -115,7 +115,7 @@ function mostImportant<Row>(rows: readonly Row[], weightOf: (row: Row) => number
 }
 
 /** The cell of items that share a row. */
-function cellOf<Item>(column: Column<Item>, items: NonEmpty<Item>): Cell {
+function cellOf<Item>(column: Column<Item>, items: NonEmpty<Item>): CellValue {
   return column.isName && items.length > 1 ? listOf(items.map((item) => cellText(column.of(item)))) : column.of(items[0]);
 }
 
@@ -153,7 +153,7 @@ function commonCellNote<Item>({ of, noteIfSame }: Column<Item>, items: readonly 
 }
 
 /** The first cell of a row that stands for several items says that its numbers are not sums. */
-function withItemCount(cell: Cell, itemCount: number): Cell {
+function withItemCount(cell: CellValue, itemCount: number): CellValue {
   if (itemCount === 1) return cell;
   return (maxItems) => message`${cellText(cell, maxItems)} (each of ${say.number(itemCount)})`;
 }

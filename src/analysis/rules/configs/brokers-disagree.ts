@@ -1,6 +1,6 @@
 import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { type ConfigResource, LOOK_BACK } from '../../../configs/facts.ts';
-import { type Run, runsOf, varyingKeys } from '../../../configs/series.ts';
+import { type ResponseRun, runsOf, varyingKeys } from '../../../configs/series.ts';
 import { isOfFile } from '../../../configs/values.ts';
 import { isSecretConfig } from '../../../protocol/decode/secret-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
@@ -24,7 +24,7 @@ import * as say from '../../wording/say.ts';
 const MAX_COMPARED_RUNS = 4 * LOOK_BACK;
 
 /** A run is a period in which one broker kept reporting one value for a key. */
-interface BrokerRun extends Run {
+interface BrokerRun extends ResponseRun {
   readonly broker: Broker;
   readonly server: Server;
   /** The broker never reported another value. */
@@ -115,7 +115,7 @@ function firstDisagreeingPair(model: Model, runs: readonly BrokerRun[]): Disagre
 }
 
 /** Whether two runs overlap for longer than a change takes to reach all brokers: each end is that long after each start. */
-function overlapLongEnough(one: Run, other: Run): boolean {
+function overlapLongEnough(one: ResponseRun, other: ResponseRun): boolean {
   const starts = [one.first, other.first];
   const ends = [one.last, other.last];
   return starts.every((start) => ends.every((end) => elapsed(start, end) >= PROPAGATION_MILLIS));
@@ -137,7 +137,7 @@ function mayHaveFollowed(run: BrokerRun, other: BrokerRun): boolean {
   return !other.isOnlyValue && !isAfter(run.last, other.first);
 }
 
-function spansStartOf(run: Run, other: Run): boolean {
+function spansStartOf(run: ResponseRun, other: ResponseRun): boolean {
   return isAfter(other.first, run.first) && isAfter(run.last, other.first);
 }
 

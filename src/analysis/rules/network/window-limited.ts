@@ -1,6 +1,6 @@
 import { maxOf, sumOf } from '../../../base/collections.ts';
 import { bytesText } from '../../../base/text/quantities.ts';
-import type { Side } from '../../../pipeline/tcp/connection-facts.ts';
+import type { TcpSide } from '../../../pipeline/tcp/connection-facts.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { otherSide } from '../../entities/connections.ts';
@@ -76,7 +76,7 @@ function bottleneckOf({ episodes, causes }: PathFault): Bottleneck {
   return causes.length === 1 ? 'receiver' : 'either';
 }
 
-function bottleneckSentence(bottleneck: Bottleneck, sender: Side): Message | null {
+function bottleneckSentence(bottleneck: Bottleneck, sender: TcpSide): Message | null {
   switch (bottleneck) {
     case 'sender':
       return message`the TCP receive window was not full, so the limit is at the ${sender}`;
@@ -89,13 +89,13 @@ function bottleneckSentence(bottleneck: Bottleneck, sender: Side): Message | nul
   }
 }
 
-function suspectSides(bottleneck: Bottleneck, sender: Side): Side[] {
+function suspectSides(bottleneck: Bottleneck, sender: TcpSide): TcpSide[] {
   if (bottleneck === 'sender') return [sender];
   if (bottleneck === 'receiver') return [otherSide(sender)];
   return [sender, otherSide(sender)];
 }
 
-function bufferAdvice(model: Model, clients: readonly Client[], suspects: readonly Side[], sender: Side): Message {
+function bufferAdvice(model: Model, clients: readonly Client[], suspects: readonly TcpSide[], sender: TcpSide): Message {
   const buffers = suspects.map((side) => bufferOf(model, clients, side, side === sender ? 'send' : 'receive'));
   const mayBeTuned = suspects.includes('client') && commonLibrary(model, clients) === 'librdkafka';
   const kernelLimit = sender === 'client' ? 'net.ipv4.tcp_wmem' : 'net.ipv4.tcp_rmem';
@@ -108,7 +108,7 @@ function bufferAdvice(model: Model, clients: readonly Client[], suspects: readon
 }
 
 /** A socket buffer, by the config that sets its size. */
-function bufferOf(model: Model, clients: readonly Client[], side: Side, buffer: 'send' | 'receive'): Message {
+function bufferOf(model: Model, clients: readonly Client[], side: TcpSide, buffer: 'send' | 'receive'): Message {
   if (side === 'server') return message`the broker's socket.${buffer}.buffer.bytes (needs a restart)`;
 
   const isFollower = clients.some(({ nodeId }) => nodeId !== null);

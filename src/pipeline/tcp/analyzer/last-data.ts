@@ -1,17 +1,17 @@
-import type { ConnectionFacts, Side } from '../connection-facts.ts';
+import type { ConnectionFacts, TcpSide } from '../connection-facts.ts';
 
 /** A side closes within this time after its TLS alert. */
 const ALERT_MILLIS = 100;
 
 /** Tracks a connection's latest data, apart from the TLS alerts that announce its end. Times are whole milliseconds. */
 export class LastData {
-  #sender: Side | null = null;
+  #sender: TcpSide | null = null;
   #at = 0;
   /** The first of the latest segments that may be alerts. They count as data unless the connection ends right after them. */
-  #alertSender: Side | null = null;
+  #alertSender: TcpSide | null = null;
   #alertAt = 0;
 
-  sent(sender: Side, now: number, mayBeAlert: boolean): void {
+  sent(sender: TcpSide, now: number, mayBeAlert: boolean): void {
     if (!mayBeAlert) {
       this.#sender = sender;
       this.#at = Math.round(now);

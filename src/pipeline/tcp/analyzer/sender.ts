@@ -1,6 +1,6 @@
 import { assignPosition, copyPosition, nanosBetween, noPosition, type PacketPosition } from '../../capture/packet.ts';
 import { MAX_WINDOW_BYTES, type Segment, TcpFlag } from '../../net/segment.ts';
-import { type Side, STALL_MILLIS, type Stall, type StallCore } from '../connection-facts.ts';
+import { STALL_MILLIS, type Stall, type StallCore, type TcpSide } from '../connection-facts.ts';
 import { seqAdd, seqDiff, seqGe, seqGt, seqLe, seqLt } from '../seq.ts';
 import { type DirectionStats, MIN_MSS, type PathView, type SenderState } from './path.ts';
 import { Recovery } from './recovery.ts';
@@ -20,7 +20,7 @@ const COPY_MILLIS = 2;
 const DUPLICATE_ACKS = 3;
 
 export interface StallSink extends Readonly<SenderState['connection']> {
-  stalled(stall: StallCore, sender: Side, tap: Tap): void;
+  stalled(stall: StallCore, sender: TcpSide, tap: Tap): void;
 }
 
 /**

@@ -16,7 +16,7 @@ import { uint32 } from '../../../base/wire/bytes.ts';
 import { BATCH_HEADER_BYTES, isRedactedAt, MAGIC_OFFSET } from '../../schema/batch-layout.ts';
 import { compressionTypes } from '../../schema/enums.ts';
 import { LEGACY_MAGIC_MAX, legacyMessage, MAGIC, record, recordBatch } from '../../schema/record-batch.ts';
-import { addIntegers, contentBuffer, type Integer, integerAt, varlongAt } from '../content.ts';
+import { addIntegers, contentBuffer, type Int64, integerAt, varlongAt } from '../content.ts';
 import type { DataDecoder } from '../data-decoder.ts';
 import { type Decoded, Word } from '../decoded.ts';
 import type { StructValue } from '../values.ts';
@@ -41,9 +41,9 @@ const DELETE_HORIZON = 0x40;
 export interface BatchRecord {
   /** A `Record`, or a `Message` in formats 0 and 1. */
   readonly decoded: Decoded;
-  readonly offset: Integer;
+  readonly offset: Int64;
   /** Milliseconds since 1970; null for magic 0, which has none. */
-  readonly timestamp: Integer | null;
+  readonly timestamp: Int64 | null;
   /** Nothing follows it in its batch. */
   readonly isLast: boolean;
 }
@@ -161,7 +161,7 @@ export class RecordBatch {
   }
 
   /** The value of an int64 field of the header. */
-  number(member: string): Integer {
+  number(member: string): Int64 {
     return integerAt(this.header, this.#member(member));
   }
 

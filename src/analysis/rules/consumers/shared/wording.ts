@@ -1,13 +1,13 @@
 import { groupBy } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import type { PartitionRead } from '../../../entities/positions.ts';
+import type { ConsumerRead } from '../../../entities/positions.ts';
 import type { Partition } from '../../../entities/topics.ts';
 import type { About } from '../../../findings/rule.ts';
 import * as say from '../../../wording/say.ts';
 
 // How findings name consumers.
 
-type Consumer = Pick<PartitionRead, 'request' | 'group'>;
+type Consumer = Pick<ConsumerRead, 'request' | 'group'>;
 
 /** For titles: `group "billing"`, or `client "worker-1"` where the group isn't known. */
 export function shortName({ request, group }: Consumer): Message {

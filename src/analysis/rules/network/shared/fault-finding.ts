@@ -1,5 +1,5 @@
 import { maxOf, sumOf, unique } from '../../../../base/collections.ts';
-import type { Side } from '../../../../pipeline/tcp/connection-facts.ts';
+import type { TcpSide } from '../../../../pipeline/tcp/connection-facts.ts';
 import { elapsed, spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import type { Server } from '../../../../request/server.ts';
@@ -27,7 +27,7 @@ export interface Parties {
   readonly clients: readonly Client[];
   readonly hosts: readonly string[];
   readonly servers: readonly Server[];
-  readonly names: Readonly<Record<Side, EndNames>>;
+  readonly names: Readonly<Record<TcpSide, EndNames>>;
   /** The number of clients, or of hosts if that is larger because requests could not be decoded. */
   readonly clientCount: number;
 }
@@ -96,7 +96,7 @@ function serverNames(model: Model, servers: readonly Server[]): EndNames {
 }
 
 /** The sender's and the receiver's names. */
-export function fromAndTo({ names }: Parties, sender: Side | null | undefined): [from: EndNames, to: EndNames] {
+export function fromAndTo({ names }: Parties, sender: TcpSide | null | undefined): [from: EndNames, to: EndNames] {
   return sender === 'server' ? [names.server, names.client] : [names.client, names.server];
 }
 
