@@ -12,7 +12,7 @@ const RCODE = 0xf;
 const MAX_LABEL_BYTES = 63;
 const MAX_NAME_BYTES = 255;
 const TYPE_A = 1;
-const errors: Readonly<Record<number, string>> = { 2: 'SERVFAIL', 3: 'NXDOMAIN', 5: 'REFUSED' };
+const errorsByRcode: Readonly<Record<number, string>> = { 2: 'SERVFAIL', 3: 'NXDOMAIN', 5: 'REFUSED' };
 
 /** Records which DNS lookups succeed and fail. The rules compare them with the names that brokers advertise. */
 export const lookups: Handler = {
@@ -21,7 +21,7 @@ export const lookups: Handler = {
     const flags = uint16(message, FLAGS_OFFSET);
     if ((flags & IS_RESPONSE) === 0) return;
 
-    const error = errors[flags & RCODE];
+    const error = errorsByRcode[flags & RCODE];
     const hasAnswers = uint16(message, ANSWER_COUNT_OFFSET) > 0;
     if (error === undefined && !hasAnswers) return;
 
@@ -52,5 +52,7 @@ function questionOf(message: Uint8Array): { readonly name: string; readonly type
   }
 
   // The zero that ends the name is followed by the type and the class, of two bytes each.
-  return at + 5 > message.length ? null : { name: labels.join('.'), type: uint16(message, at + 1) };
+  const typeOffset = at + 1;
+  if (typeOffset + 4 > message.length) return null;
+  return { name: labels.join('.'), type: uint16(message, typeOffset) };
 }

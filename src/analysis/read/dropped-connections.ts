@@ -8,7 +8,10 @@ import { isLongLived } from '../model/clients.ts';
 import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 
-/** Without a readable request, rules tell a handshake, a login and real work apart by up to this many responses. */
+/**
+ * If no request of a connection is readable, rules judge by its number of responses whether it ended in the handshake, in the login or
+ * during real work. Higher numbers than this make no difference to them.
+ */
 const DISTINCT_RESPONSES = 8;
 
 /** Counts are capped at this, because only "none", "one" and "several" need to be told apart. */
@@ -24,9 +27,9 @@ export function dropObserver(scope: Scope): DropObserver {
   const { network, directory } = model;
   return {
     kindOf(facts) {
-      const { stream, first, ended, synCount: attempts, isReset } = facts;
+      const { stream, first, ended, synCount, isReset } = facts;
       const isShort = elapsed(first, ended) < TIMEOUT_MILLIS;
-      const outcome = [Math.min(attempts, SEVERAL), isReset, isShort];
+      const outcome = [Math.min(synCount, SEVERAL), isReset, isShort];
       const route = [directory.nameOf(stream), network.forwarded.has(stream)];
       return [outcome, route, filterTraits(scope, facts), contentTraits(model, facts)].join();
     },
@@ -36,6 +39,7 @@ export function dropObserver(scope: Scope): DropObserver {
 
 /** Whether the filter matches a connection, and where it lies relative to `--since` and `--until`. */
 function filterTraits(scope: Scope, facts: ConnectionFacts): boolean[] {
+  // `overlapsWindow(start, end)` takes null as an open end, so each call tests only one bound of the window.
   const beginsBeforeUntil = scope.overlapsWindow(facts.first, null);
   const beginsAfterSince = scope.overlapsWindow(null, facts.first);
   const endsBeforeUntil = scope.overlapsWindow(facts.ended, null);
@@ -53,11 +57,15 @@ function contentTraits({ network, clients }: Model, facts: ConnectionFacts): unk
   return [client.host, ownerKey(client), clients.isSelected(client.id), Math.min(produces, SEVERAL)];
 }
 
-/** A long-lived client stands for itself, and a short-lived one for its service, such as `web-<uuid>`. Null if the service is unknown. */
+/**
+ * Identifies whose connection this is. Each long-lived client has its own key. Short-lived clients share the key of their service, which is
+ * the pattern of their client ids, such as `web-<uuid>`. Short-lived clients without a recognised service all share null.
+ */
 function ownerKey(client: Client): string | number | null {
   if (isLongLived(client)) return client.serial;
 
-  // An id in which at most a counter is recognised may have another part that is new for each run, so all such ids form one kind.
+  // A number alone is not enough to recognise a service. The rest of such an id may be a random text that differs for each process, which
+  // would give each process a key of its own.
   const hasService = variablePartsOf(client.id ?? '').some(({ kind }) => kind !== 'number');
   return hasService ? serviceKey(client.id) : null;
 }

@@ -27,7 +27,8 @@ export function readOffsetForLeaderEpoch(
 
       const epoch = leaderEpoch ?? UNKNOWN_EPOCH;
       const currentEpoch = currentEpochs.get(topic, partition) ?? UNKNOWN_EPOCH;
-      // For its current epoch, a leader returns the log end of that moment (`LeaderEpochFileCache.endOffsetFor`).
+      // The current epoch has not ended. For it, the leader returns its present log end, which proves no truncation
+      // (`LeaderEpochFileCache.endOffsetFor`).
       if (epoch >= 0 && epoch === currentEpoch) continue;
 
       losses.recordEpochEnd({ request, topic, partition, replicaId, endOffset, epoch, currentEpoch, followerEnd: UNKNOWN_LOG_END });
@@ -43,6 +44,7 @@ export function readDivergingEpoch(exchange: ReadExchange<'Fetch'>, { losses }: 
   const { request, topic, partition } = event;
   const position = followerPositions(exchange).get(topic, partition);
   const currentEpoch = position?.currentLeaderEpoch ?? UNKNOWN_EPOCH;
+  // A follower fetches from the end of its log. An offset of 0 is treated as unknown too.
   const followerEnd = position?.fetchOffset || UNKNOWN_LOG_END;
   losses.recordEpochEnd({ request, topic, partition, replicaId, endOffset, epoch: UNKNOWN_EPOCH, currentEpoch, followerEnd });
 }

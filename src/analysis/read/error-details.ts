@@ -56,7 +56,8 @@ export function errorDetailsOf(exchange: ReadExchange, response: Decoded, code: 
   const body = (requestBody ?? {}) as AnyRequest;
   const { mechanism, allowAutoTopicCreation } = body;
   const isHandshake = mechanism !== undefined;
-  // If only a part of the request failed, a field with several values may have them from the parts that didn't fail.
+  // If only a part of the request failed, and a field has several values, it is unknown which value belongs to the failed part. The field
+  // is then listed only if all its values are the same.
   const maxValues = isTopLevel ? LISTED_VALUES : 1;
 
   return {
@@ -102,8 +103,8 @@ function offeredMechanisms(response: Decoded): string[] {
 }
 
 /**
- * The in-sync replicas of the failed partitions that lack the client's listener. Metadata lists only the brokers that have it
- * (`KRaftMetadataCache.getAliveBrokerNodes`).
+ * The brokers that lack the client's listener, among the in-sync replicas of the failed partitions. They are missing from the response's
+ * `brokers`, because Metadata lists only the brokers that have the listener (`KRaftMetadataCache.getAliveBrokerNodes`).
  */
 function unlistedNodeIds(response: Decoded): number[] {
   const { brokers = [], topics = [] } = partialViewOf<'MetadataResponse'>(response);
@@ -125,6 +126,7 @@ function fieldValues(request: Decoded, names: readonly string[], maxValues: numb
 /** The value of a string or integer field; null for other types, and if it may be a secret. */
 function printableValue(request: Decoded, field: number, name: string): string | number | null {
   const { kind } = nodeAt(request, field);
+  // `field` is a position in the decoder's index of fields. That index keeps a small integer as the field's auxiliary value.
   if (kind === Kind.int16 || kind === Kind.int32) return auxAt(request, field);
   if (kind === Kind.string && !mayBeSecret(request.plan.apiKey, name)) return textAt(request, field);
   return null;

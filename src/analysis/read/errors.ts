@@ -22,7 +22,13 @@ const redirects = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 
 /** The batches of a Produce request, by {@link keyOf} their partition. */
 type BatchesByPartition = ReadonlyMap<string, Batches>;
 
-/** Errors, throttles, and the successes that end them, in responses of all APIs and sizes. */
+/**
+ * Reads errors, throttles, and the successes that end them, in the responses of all APIs. A "result" is a part of a response that has an
+ * error code, such as a partition. A "failure" is the model's entry for an error and its repetitions.
+ *
+ * `counts` is normally the model itself. An exchange that matches the user's filter is read a second time, with the filter's own stores as
+ * `counts`.
+ */
 export const errors: Handler = {
   anyApi(exchange, model, counts = model) {
     const { request, decoded } = exchange;
@@ -36,7 +42,6 @@ export const errors: Handler = {
     const hasError = firstError(response) !== NO_ENTRY;
     if (!hasError && !mayShowRecovery(exchange, counts)) return;
 
-    // A result is a part of the response that has an error code, such as a partition.
     const { results } = mentionsOf(response);
     const failedResults = results.filter(({ code }) => code !== 0);
     const batches = request.apiKey === PRODUCE ? producedBatches(exchange) : null;
@@ -48,6 +53,7 @@ export const errors: Handler = {
 /** Whether a response without errors is worth reading, because it may end an earlier failure of its client. */
 function mayShowRecovery({ request, decoded }: ReadExchange, counts: CountingStores): boolean {
   if (counts.errors.isFailing(request)) return true;
+  // A Produce also matters if it may hold a batch as large as one that was refused for its size, since that size is now accepted.
   return request.apiKey === PRODUCE && counts.errors.mayRepeatSize(request, decoded.exchange.request.size);
 }
 
@@ -79,7 +85,10 @@ function readThrottle({ request }: ReadExchange, millis: number, counts: Countin
   throttled.responses++;
   throttled.maxMs = Math.max(throttled.maxMs, millis);
 
-  const failure = counts.errors.recordError(request, THROTTLED, null, [], NO_DETAILS);
+  // A throttle is stored like an error, but concerns no resource or partition.
+  const resource = null;
+  const partitions: number[] = [];
+  const failure = counts.errors.recordError(request, THROTTLED, resource, partitions, NO_DETAILS);
   failure.longestThrottleMillis = Math.max(failure.longestThrottleMillis, millis);
 }
 
@@ -101,17 +110,20 @@ function readErrors(
   const isFirstPass = counts === model;
   let isFirstFailure = true;
   for (const [code, resultsWithCode] of groupBy(failedResults, (result) => result.code)) {
+    // `struct` is the position of a result in the response. The result of a top-level error is the body itself.
     const isTopLevel = resultsWithCode[0].struct === bodyEntry(response);
     if (redirects.has(code) && isFirstPass) model.servers.recordRedirect(request);
     if (code === UNSUPPORTED_VERSION && isTopLevel)
       counts.requests.unsupported.push({ request, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
 
-    // An error that is a normal step of the protocol, such as MEMBER_ID_REQUIRED, is no failure.
+    // An error that is a normal step of the protocol, such as MEMBER_ID_REQUIRED, is no failure. Only for DescribeConfigs is every error
+    // code recorded.
     if (isProtocolStep(apiKey, code) && apiKey !== DESCRIBE_CONFIGS) continue;
 
     const details = errorDetailsOf(exchange, response, code, isTopLevel);
     for (const resultsOfFailure of groupByFields(resultsWithCode, (result) => failureKey(apiKey, response, result))) {
       const failure = recordFailure(request, response, resultsOfFailure, details, counts);
+      // Only one failure counts this response, so that a sum over failures gives the number of failed responses.
       if (isFirstFailure) failure.firstInResponses++;
       isFirstFailure = false;
       if (batches !== null) countRefusedBatches(failure, resultsOfFailure, batches, counts);
@@ -148,6 +160,7 @@ function countRefusedBatches(
 function failureKey(apiKey: number, response: Decoded, { code, resource, struct }: Result): unknown {
   // `struct` is the result's position in the response, so each result of DescribeConfigs is a failure of its own.
   if (apiKey === DESCRIBE_CONFIGS) return struct;
+  // In Produce, one code can have several causes, which only the broker's message tells apart.
   if (apiKey === PRODUCE) return [resource, effectiveErrorCode(code, brokerMessageOf(response, struct))];
   return resource;
 }

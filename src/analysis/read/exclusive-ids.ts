@@ -43,8 +43,12 @@ function readTransactionalId(exchange: ReadExchange<TransactionApi>, model: Mode
 }
 
 /**
- * A job that is restored from a checkpoint commits the transactions of its previous run, with that run's producer id and epoch. If the
- * coordinator refuses that, it is not recorded as a fencing, because the two runs don't compete for the id.
+ * Like {@link readTransactionalId}, except for two cases in which a fencing error doesn't mean that two clients compete for the id:
+ * - The request commits a transaction that is already committed.
+ * - The request ends a transaction of another client.
+ *
+ * Both occur when a stream processing job is restored from a checkpoint. The new process then commits the transactions of the previous
+ * process, with the old producer id and epoch.
  */
 function readEndTxn(exchange: ReadExchange<'EndTxn'>, model: Model): void {
   const { request, requestBody, responseBody } = exchange;
@@ -73,6 +77,7 @@ function recordUse<Name extends Api>({ request, responseBody, decoded }: ReadExc
   const isProducer = exclusiveId.group === null;
   const fencingError = firstErrorCode(decoded.response, isProducer ? fencesProducer : fencesMember);
   if (fencingError === null) {
+    // Only a response with a top-level error code can confirm the holder. Produce and OffsetCommit, for example, have none.
     const isAccepted = 'errorCode' in responseBody && responseBody.errorCode === 0;
     if (isAccepted) model.exclusiveIds.recordHolder(request, exclusiveId);
     return;

@@ -99,7 +99,8 @@ function streamsMembers(
   const { topologies } = model.groups;
   const topology = group.topology?.subtopologies?.map(subtopologyOf);
 
-  // Only heartbeats have the patterns of a topology, so a stored topology with patterns is not replaced.
+  // A topology may select its source topics by regular expressions. Heartbeats have these patterns, but descriptions lack them, so a
+  // description must not replace a stored topology that has patterns.
   const hasPatterns = topologies.get(request.server, groupId)?.some(({ patterns }) => patterns.length > 0);
   if (topology && !hasPatterns) topologies.set(request.server, groupId, topology);
 

@@ -19,7 +19,10 @@ import type { FetchedPartition, ProducedPartition, RequestedPartition } from './
 /** `Produce`, `Metadata`, … */
 export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ? Api : never }[keyof Bodies];
 
-/** An exchange as a handler gets it. It is valid only until the hook returns; only `request` may be kept. */
+/**
+ * A request with its response, as it is passed to the functions ("hooks") of a {@link Handler}. It is valid only until the hook returns;
+ * only `request` may be kept.
+ */
 export class ReadExchange<Name extends Api = Api> {
   // The fields use `declare`, because ordinary class fields would cost a call of their initializer for each exchange.
   declare readonly request: RequestInfo;
@@ -30,6 +33,7 @@ export class ReadExchange<Name extends Api = Api> {
   declare readonly responseOutline: Outline | null;
   declare private readonly messages: Messages;
 
+  /** `messages` differs from `decoded` only for an Envelope, whose inner request and response are then read. */
   constructor(request: RequestInfo, decoded: DecodedExchange, connectionState: ConnectionState, messages: Messages = decoded) {
     const { apiKey } = request;
     const hasOutlines = apiKey === FETCH || apiKey === PRODUCE || apiKey === SHARE_FETCH;
@@ -120,6 +124,7 @@ export type Handler = { readonly [Name in Api]?: ExchangeHook<Name> } & {
   readonly closed?: (connection: KafkaConnection, closing: Closing, connectionState: ConnectionState, model: Model) => void;
   readonly tls?: (facts: TlsFacts, model: Model) => void;
   readonly dnsResponse?: (message: Uint8Array, host: string, at: PacketPosition, model: Model) => void;
+  /** Turns on the TCP analysis, and receives the object in which that collects its results. */
   readonly watchConnections?: (watched: WatchedConnections, model: Model, isInTimeRange: (at: PacketTime) => boolean) => void;
   /** See `TrafficObserver.maxConnections`. */
   readonly maxConnections?: number | undefined;

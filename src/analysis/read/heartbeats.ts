@@ -85,6 +85,7 @@ function readStreamsHeartbeat(exchange: ReadExchange<'StreamsGroupHeartbeat'>, m
   const { request, requestBody, responseBody } = exchange;
   const { groups } = model;
   if (requestBody === null) return;
+  // Unless the coordinator accepted the heartbeat, only the membership is read, without the topology or tasks.
   if (responseBody?.errorCode !== 0) {
     readHeartbeat(exchange, groups, 'streams', { subscribed: {}, assigned: undefined, assignedCount: undefined });
     return;
@@ -146,6 +147,7 @@ function readHeartbeat(exchange: HeartbeatExchange, groups: Groups, protocol: Me
 /** Null if the heartbeat is no join. This compares with the group's earlier epoch, so it must be called before the request is recorded. */
 function joinKindOf(groups: Groups, { request, groupId, instanceId, sentEpoch, nextEpoch, changes }: Heartbeat): JoinKind | null {
   if (sentEpoch !== JOIN_EPOCH) return null;
+  // A new member would have raised the epoch. A static member that gets the group's existing epoch has taken its former place.
   if (instanceId && groups.hadGeneration(request, groupId, nextEpoch)) return 'static-rejoin';
 
   // Since Kafka 4.3 a coordinator computes at most one assignment per second. Until then a new member gets the previous epoch, and no
@@ -173,6 +175,7 @@ function recordChanges(groups: Groups, member: Member, heartbeat: Heartbeat, joi
   const { resubscriptions } = groups;
   if (Object.keys(subscribed).length > 0) resubscriptions.set(member, { ...resubscriptions.get(member), ...subscribed });
 
+  // `member.generation` has already been updated from the response.
   if (member.generation > heartbeat.sentEpoch) recordNewEpoch(groups, member, heartbeat, joinKind);
   else recordChangeWithinEpoch(groups, member, heartbeat);
 
@@ -181,6 +184,7 @@ function recordChanges(groups: Groups, member: Member, heartbeat: Heartbeat, joi
 
 /** Records the member as a participant of the epoch that it has just got. What is unchanged is taken from its previous epoch. */
 function recordNewEpoch(groups: Groups, member: Member, { request, sentEpoch, changes }: Heartbeat, joinKind: JoinKind | null): void {
+  // `revocation` is the earlier heartbeat whose response took partitions away from the member, if there was one.
   const { revocation } = member;
   const previous = participantIn(groups, member, sentEpoch);
   const { topics, pattern, assignors } = { ...previous, ...groups.resubscriptions.get(member) };
@@ -195,6 +199,7 @@ function recordNewEpoch(groups: Groups, member: Member, { request, sentEpoch, ch
     isNew: joinKind !== null || wasDeferred,
     isWithoutRebalance: joinKind === 'static-rejoin',
     isDeferred: joinKind === 'deferred',
+    // These protocols have no JoinGroup. Its stand-in lasts from the start of the member's rebalance to the response to this heartbeat.
     join: { ...request, sentAt: firstRequest.sentAt },
     revocationMillis: revocation ? elapsed(revocation.answeredAt, request.sentAt) : undefined,
     // With a pattern, an empty list of names doesn't mean that the member subscribes to nothing.
@@ -215,7 +220,11 @@ function recordChangeWithinEpoch(groups: Groups, member: Member, { request, sent
   const previousCount = member.assignment?.partitions ?? 0;
   if (changes.assignedCount < previousCount) {
     member.revocation = request;
-  } else if (member.revocation === null && participantIn(groups, member, sentEpoch) !== undefined) {
+    return;
+  }
+
+  // Added partitions complete the assignment of the present epoch. After a revocation, the member is on its way to the next epoch instead.
+  if (member.revocation === null && participantIn(groups, member, sentEpoch) !== undefined) {
     groups.participants.record(request, member.groupId, member.generation, member.id, { assignment: changes.assigned });
   }
 }

@@ -87,7 +87,8 @@ function hooksByApi(handlers: readonly Handler[]): Map<number, ExchangeHook[]> {
  */
 function withoutMalformed(exchange: ReadExchange): ReadExchange {
   const { request: requestInfo, decoded, connectionState } = exchange;
-  const request = decoded.request?.error && isMalformed(decoded.request, decoded.exchange.request) ? null : decoded.request;
+  const hasUndecodableRequest = Boolean(decoded.request?.error) && isMalformed(decoded.request, decoded.exchange.request);
+  const request = hasUndecodableRequest ? null : decoded.request;
   const response = isMalformed(decoded.response, decoded.exchange.response) ? null : decoded.response;
   if (request === decoded.request && response === decoded.response) return exchange;
   return new ReadExchange(requestInfo, { ...decoded, request, response }, connectionState);

@@ -33,8 +33,8 @@ import { sharePartitions } from './share-partitions.ts';
 import { shareDeliveries } from './shares.ts';
 import { transactions } from './transactions.ts';
 
-/** All the handlers that findings need. `described` is the handler of DescribeConfigs responses. */
-export const handlersWith = (described: Handler): readonly Handler[] => [
+/** All the handlers that findings need, with the caller's choice of a handler for DescribeConfigs responses. */
+export const handlersWith = (describeConfigsHandler: Handler): readonly Handler[] => [
   // In the order in which they see an exchange.
   partitionStates,
   replication,
@@ -52,7 +52,7 @@ export const handlersWith = (described: Handler): readonly Handler[] => [
   admin,
   exposedLogins,
   exposedFields,
-  described,
+  describeConfigsHandler,
   writtenConfigs(),
   produces,
   producerBatches,

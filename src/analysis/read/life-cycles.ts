@@ -10,6 +10,7 @@ export const lifeCycles = {
     connection?.profile.lifeCycle.recordRequest(request);
   },
 
+  // groups.ts records the leaves that succeed. After an unreadable or refused request, the client may still have tried to leave.
   LeaveGroup({ request, requestBody, responseBody, connectionState }) {
     const hasUnknownEffect = requestBody === null || Boolean(responseBody?.errorCode);
     if (hasUnknownEffect) connectionState.profiledOf(request.client)?.profile.lifeCycle.recordPossibleLeave();

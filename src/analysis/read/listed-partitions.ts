@@ -1,5 +1,6 @@
 // A broker adapts the partitions that it lists to the client's listener and to the request's version (`KRaftMetadataCache` and
-// `ZkMetadataCache`). This file takes from a listed partition only what is true of the partition itself.
+// `ZkMetadataCache`). This file takes from a listed partition only what is true of the partition itself. A broker "lacks the listener"
+// if it is running, but has no listener with the name of the one to which the client is connected.
 //
 // | what the broker does                                      | in which responses                                                 |
 // | --------------------------------------------------------- | ------------------------------------------------------------------ |
@@ -56,28 +57,32 @@ export function provenState(
 function actualLeader(partition: ListedPartition, listing: PartitionListing, previous: ReplicationState | undefined): number | null {
   const { errorCode, leaderEpoch, isrNodes, offlineReplicas } = partition;
   const hasListenerError = errorCode === LISTENER_NOT_FOUND;
-  const wouldHaveListenerError = listing.apiKey === METADATA && listing.apiVersion >= LISTENER_ERROR_VERSION;
-  if (wouldHaveListenerError && !hasListenerError) return NO_LEADER;
+  const versionHasListenerError = listing.apiKey === METADATA && listing.apiVersion >= LISTENER_ERROR_VERSION;
+  // In these versions, a leader that only lacks the listener always causes the error.
+  if (versionHasListenerError && !hasListenerError) return NO_LEADER;
 
   // A partition gets a new epoch when it loses its leader, so the same epoch means the same leader.
   const hasEpoch = leaderEpoch !== undefined && leaderEpoch >= 0;
   if (hasEpoch && leaderEpoch === previous?.leaderEpoch) return previous.leader;
 
-  // If there is a leader, it is an in-sync replica that lacks the listener.
+  // If there is a leader, it is an in-sync replica that lacks the listener. Such a replica is listed as offline, and is missing from the
+  // brokers that have the listener.
   const offlineIds = new Set(offlineReplicas);
   const mayLackListener = (id: number) => (listing.withListener ? !listing.withListener.has(id) : offlineIds.has(id));
-  if (hasListenerError && offlineReplicas) return onlyNodeOf(isrNodes.filter((id) => offlineIds.has(id)));
 
+  // The error proves that there is a leader. The partition's own list of offline replicas is preferred for finding it.
+  if (hasListenerError) return onlyNodeOf(isrNodes.filter((id) => (offlineReplicas ? offlineIds.has(id) : mayLackListener(id))));
+
+  // This version has no such error. But an in-sync replica that has the listener is running, and would have been elected if the leader had
+  // failed. For example, with the ISR [1, 2] and only broker 2 listed, broker 1 must still be the leader.
   const candidates = isrNodes.filter(mayLackListener);
-  if (hasListenerError) return onlyNodeOf(candidates);
-
-  // If the leader had failed, the controller would have elected one of the other in-sync replicas.
   const hasElectableReplica = candidates.length < isrNodes.length;
   if (candidates.length > 0 && hasElectableReplica) return onlyNodeOf(candidates);
 
-  // Without an epoch, nothing rules out that the previous leader is still in place, and only lacks the listener.
-  if (hasEpoch || previous === undefined || previous.leader < 0) return NO_LEADER;
-  return mayLackListener(previous.leader) ? null : NO_LEADER;
+  // Nothing points to a leader, so the partition counts as offline. The exception is a response without epochs, which can't rule out that
+  // the previous leader is still in place, and only lacks the listener.
+  const mayHavePreviousLeader = !hasEpoch && previous !== undefined && previous.leader >= 0 && mayLackListener(previous.leader);
+  return mayHavePreviousLeader ? null : NO_LEADER;
 }
 
 /** Null unless there is exactly one. */
@@ -104,10 +109,12 @@ function withOmittedReplicas(
 ): ReplicationState {
   if (previous === undefined) return { ...state, replicas: [] };
 
-  // An omitted replica is still in the ISR if it only lacks the listener. If it is down, it has left, unless it was the last member.
+  // An omitted replica that has never been listed with this listener is taken to be running, and so still in the ISR. Any other omitted
+  // replica is down and has left the ISR, unless the listed ISR is empty: Kafka keeps the last member of an ISR even if it is down.
   const isStillInSync = (id: number) => withListener?.has(id) === false || state.isr.length === 0;
   const omittedIsr = without(previous.isr, state.isr).filter(isStillInSync);
 
+  // A new replica means that the partition was reassigned, so the previous list of replicas no longer applies.
   const hasNewReplicas = without(state.replicas, previous.replicas).length > 0;
   return { ...state, isr: [...state.isr, ...omittedIsr], replicas: hasNewReplicas ? [] : previous.replicas };
 }

@@ -18,7 +18,7 @@ const present = () => true as const;
  * Records in a scope which exchanges match its filter. Sums can't be filtered afterwards, so it also counts those exchanges a second time,
  * in the scope's filtered counts.
  *
- * A scope has the user's filter in two forms: `scope.filter` is all of it, and `scope.exchanges` lacks the options for resources and
+ * A scope has the user's filter in two forms: `scope.filter` is all of it, and `scope.exchangeFilter` lacks the options for resources and
  * configs. Each request is seen twice: first as a call, which has only the headers, and then as a decoded exchange.
  */
 export class Matcher {
@@ -45,12 +45,15 @@ export class Matcher {
     this.#offsetHooks = hooksOf('offsets');
   }
 
-  /** Returns whether the filter admits a call. A request of an API without a schema is reported only as a call, never as an exchange. */
-  chooseCall(call: Call): boolean {
-    const { exchangeFilter: exchanges, matches, start } = this.#scope;
-    if (exchanges === null || !exchanges.admitsCall(call, start)) return false;
-    // The model keeps the position of a call only if it has no response.
-    if (call.response === null && exchanges.admitsUnanswered) matches.packets.add(call.first);
+  /**
+   * Returns whether the filter admits a call, and marks the packet of an unanswered one as matching. That can't be left to {@link
+   * markExchangeIfMatching}, because a request of an API without a schema is never reported as an exchange.
+   */
+  markCallIfMatching(call: Call): boolean {
+    const { exchangeFilter, matches, start } = this.#scope;
+    if (exchangeFilter === null || !exchangeFilter.admitsCall(call, start)) return false;
+    // Only packets that the model refers to need a mark, and the model refers to the packet of a call only if there is no response.
+    if (call.response === null && exchangeFilter.admitsUnanswered) matches.packets.add(call.first);
     return true;
   }
 
@@ -61,13 +64,13 @@ export class Matcher {
   }
 
   /**
-   * Returns whether the filter matches an exchange, and records its packets. Call this before the model reads the exchange, because a full
-   * store asks which packets matched.
+   * Returns whether the filter matches an exchange, and if so marks its packets as matching. Call this before the model reads the exchange,
+   * because a store of the model that has reached its limit uses the marks to decide what to keep.
    */
-  choose({ decoded }: ReadExchange): boolean {
-    const { exchangeFilter: exchanges, matches } = this.#scope;
-    if (exchanges === null) return true;
-    if (exchanges.apply(decoded) === null) return false;
+  markExchangeIfMatching({ decoded }: ReadExchange): boolean {
+    const { exchangeFilter, matches } = this.#scope;
+    if (exchangeFilter === null) return true;
+    if (exchangeFilter.apply(decoded) === null) return false;
 
     const { request, response } = decoded.exchange;
     matches.packets.add(request.first);
@@ -76,7 +79,7 @@ export class Matcher {
   }
 
   /** Call this after the model has read the exchange. */
-  countExchange(exchange: ReadExchange, isChosen: boolean): void {
+  countExchange(exchange: ReadExchange, isMatch: boolean): void {
     const { decoded, request, connectionState } = exchange;
     const filter = this.#filter;
 
@@ -84,8 +87,8 @@ export class Matcher {
     const countsOffsets = this.#offsetHooks.byApi.size > 0;
     if (countsOffsets && this.#scope.overlapsWindow(request.sentAt, null)) this.#offsetHooks.exchange(exchange);
 
-    // Records and bytes come from the exchanges that `scope.exchanges` matches.
-    if (!isChosen || filter === null) return;
+    // Records and bytes come from the exchanges that `scope.exchangeFilter` matches.
+    if (!isMatch || filter === null) return;
     this.#volumeHooks.exchange(exchange);
 
     // Requests and errors must match the options for resources and configs too.
@@ -94,6 +97,7 @@ export class Matcher {
     if (!filter.isHeadOnly) this.#countRequest(callOf(decoded.exchange), connectionState);
     this.#requestHooks.exchange(exchange);
 
+    // `namingPackets` marks the exchanges, other than Produce and Fetch, that name one of the selected resources or config keys.
     const selectsResources = filter.choosesRows;
     const isProduceOrFetch = exchange.requestOutline !== null;
     if (selectsResources && !isProduceOrFetch) {
@@ -101,7 +105,7 @@ export class Matcher {
       namingPackets.add(request.sentAt);
       if (decoded.exchange.response !== null) namingPackets.add(decoded.exchange.response.first);
     }
-    if (!filter.isTimeOnly) this.#noteResources(exchange);
+    if (!filter.isTimeOnly) this.#recordResources(exchange);
   }
 
   /**
@@ -117,6 +121,7 @@ export class Matcher {
 
     clients.ensure(connectionState.ensureClient(model.clients, clientId), present);
     servers.ensure(connectionState.server, present);
+    // The capture has this connection twice, before and after NAT or a proxy. The copy is stored under the endpoints of the original.
     if (connection.duplicateOf) duplicateConnections.set(`${connection.duplicateOf.client} ${connection.duplicateOf.server}`, connection);
   }
 
@@ -124,7 +129,7 @@ export class Matcher {
    * Records the topics and groups that the request names, or that a Produce or Fetch response names. Other responses don't count: a client
    * that lists all topics isn't using them.
    */
-  #noteResources({ request: requestInfo, decoded: { request, context }, requestOutline, responseOutline }: ReadExchange): void {
+  #recordResources({ request: requestInfo, decoded: { request, context }, requestOutline, responseOutline }: ReadExchange): void {
     const { topics, groups } = this.#scope.matches;
     if (requestOutline !== null) {
       for (const { topic } of requestOutline.topics) topics.ensure(topic, present);

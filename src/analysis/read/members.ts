@@ -4,7 +4,10 @@ import type { Member } from '../model/members.ts';
 
 const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
 export const [UNKNOWN_MEMBER_ID] = errorCodesOf('UNKNOWN_MEMBER_ID');
-/** Only a member that the coordinator still has gets this (`GroupMetadataManager.throwIfConsumerGroupMemberEpochIsInvalid`). */
+/**
+ * The coordinator sends this error only to a member that is still in the group, so it differs from a removal
+ * (`GroupMetadataManager.throwIfConsumerGroupMemberEpochIsInvalid`).
+ */
 const [FENCED_MEMBER_EPOCH] = errorCodesOf('FENCED_MEMBER_EPOCH');
 const [FENCED_INSTANCE_ID] = errorCodesOf('FENCED_INSTANCE_ID');
 

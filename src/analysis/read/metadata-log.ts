@@ -27,6 +27,7 @@ export const metadataLog: Handler = {
     const partition = responseOutline.topics[0]?.partitions[0];
     if (partition === undefined) return;
 
+    // For each cluster, this store has one entry, 'latest': the offset of the last record that was applied.
     const { logOffsets } = model.topics;
     // Every broker fetches every record, so most responses have nothing new.
     const isNew = (offset: number) => offset > (logOffsets.get(request.server, 'latest') ?? -1);
@@ -34,12 +35,15 @@ export const metadataLog: Handler = {
     if (!isNew(lastOffset)) return;
 
     for (const { record, meaning } of decoded.context?.internalRecords(decoded.response, partition.records) ?? []) {
+      // `asCaptured` gives the packet's time without any alignment of clocks. The age is negative if the controller's clock is ahead of the
+      // capture's clock.
       const ageMillis = asCaptured(request.answeredAt).seconds * 1000 - Number(record.timestamp);
       const isFresh = Math.abs(ageMillis) < FRESH_MILLIS;
-      if (!isFresh || !isNew(Number(record.offset)) || !meaning.value?.data) continue;
+      const decodedValue = meaning.value?.data;
+      if (!isFresh || !isNew(Number(record.offset)) || !decodedValue) continue;
 
       logOffsets.set(request.server, 'latest', Number(record.offset));
-      readRecord(meaning.value.data, request, model);
+      readRecord(decodedValue, request, model);
     }
   },
 };

@@ -57,6 +57,7 @@ export const names: Handler = {
     brokers.recordListeners(requestBody.listeners.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
   },
 
+  // A broker describes only its own configs, so the name of the resource is the server's node id.
   DescribeConfigs({ request, responseBody }, { brokers }) {
     for (const result of responseBody?.results ?? [])
       if (result.resourceType === BROKER && result.errorCode === 0) brokers.recordDescribedConfigs(request.server, result.resourceName);
@@ -93,6 +94,8 @@ export const partitionStates: Handler = {
       model.bootstraps.sharedAddresses.ensure(request.server, address, newEntry);
     }
 
+    // Metadata lists only the running brokers that have the listener to which the client is connected. The model adds the brokers that
+    // earlier responses listed for the same listener.
     const nodeIds = brokers.map(({ nodeId }) => nodeId);
     const nodesWithListener = brokers.length === 0 ? null : model.brokers.recordListedTogether([...byAddress.keys()], nodeIds);
     readTopics(exchange, nodesWithListener, model);
@@ -100,7 +103,9 @@ export const partitionStates: Handler = {
   },
 
   DescribeTopicPartitions(exchange, model) {
-    readTopics(exchange, null, model, exchange.responseBody?.nextCursor?.topicName);
+    // This response lists no brokers.
+    const nodesWithListener = null;
+    readTopics(exchange, nodesWithListener, model, exchange.responseBody?.nextCursor?.topicName);
   },
 
   LeaderAndIsr: readControllerRequest,
@@ -149,11 +154,13 @@ function readTopics(
   const listing = { ...request, apiVersion: exchange.decoded.exchange.apiVersion, withListener };
 
   for (const { name, topicId = NO_TOPIC_ID, errorCode, partitions } of exchange.responseBody?.topics ?? []) {
+    // A lagging broker may still list a topic under the id that it had before it was deleted and created again.
     if (name === null || topics.isFormerId(topicId, request)) continue;
     if (errorCode === UNKNOWN_TOPIC) topics.recordUnknownTopic(name, server);
 
     const previousStateOf = (partition: number) => topics.partition(name, partition, server);
     let partitionCount = 0;
+    // Every topic has a partition 0. Its leader epoch helps the model to compare two responses with different partition counts.
     let epochOfPartition0 = -1;
     for (const partition of partitions) {
       const { partitionIndex, leaderEpoch = -1 } = partition;

@@ -5,7 +5,7 @@ import type { Handler } from './handler.ts';
 /** Faster requests aren't kept. This is less than any delayed ACK or retransmission timeout. */
 const SLOW_MILLIS = 30;
 
-/** Which clients use each connection and path, and how long their Produce took. */
+/** Records which clients use each connection and each path (the network between two hosts), and the slowest Produce requests of a path. */
 export const pathUses: Handler = {
   requestFinished(call, connectionState, { network, clients, connections }) {
     const { connection, apiKey, first, response } = call;
@@ -17,6 +17,7 @@ export const pathUses: Handler = {
     const { use } = connectionState;
     if (apiKey !== PRODUCE) return;
     use.produces++;
+    // A request without a response gets 0 ms, and so is never slow.
     const millis = elapsed(first, response?.last ?? response?.first ?? first);
     if (millis >= SLOW_MILLIS && use.path.isAmongSlowest(millis))
       use.path.addSlowProduce(connectionState.requestInfo(clients, call, first), millis);

@@ -9,9 +9,15 @@ import type { LeaderSign } from '../model/leader-signs.ts';
 import type { Model } from '../model/model.ts';
 import type { ReplicationState } from '../model/partition-states.ts';
 
-/** The checks of a server, at first and after each long silence. They are enough to notice that it serves several leaders' partitions. */
-const LEADER_CHECKS = 32;
-/** How long a leader that a client was told is trusted. The client may learn of a newer one from a broker that isn't in the capture. */
+/**
+ * A server is no longer checked after this many checks, which are enough to notice if it serves the partitions of several leaders. The
+ * count starts again after a long silence of the server, during which another broker may have taken over its address.
+ */
+const MAX_CHECKS = 32;
+/**
+ * For this long after a response has told a client the leaders, they count as up to date. The time is limited because the client may learn
+ * of a newer leader from a broker that isn't in the capture.
+ */
 const TRUSTED_LEADER_MILLIS = 30_000;
 
 /** Infers a server's node id from a Produce response, or from a Fetch response to a follower. */
@@ -20,33 +26,42 @@ export function inferNodeId(request: RequestInfo, response: Outline | null, mode
   const { server } = request;
   const serverState = servers.ensure(server);
   const checksSinceSilence = serverState.leaderChecks - serverState.leaderChecksAtSilence;
-  if (response === null || checksSinceSilence >= LEADER_CHECKS) return;
+  if (response === null || checksSinceSilence >= MAX_CHECKS) return;
 
   brokers.markAsServingRecords(server);
+  // Several clusters may have a topic of the same name, so leaders can be looked up only if the server's cluster is known.
   const isClusterKnown = brokers.clusterIds.size === 1 || brokers.clusterOf(server) !== null;
   if (!isClusterKnown) return;
 
-  // All known leaders are trusted in the first checks, as long as no partition has changed and no server has redirected a client.
-  const areAllLeadersTrusted = serverState.leaderChecks < LEADER_CHECKS && topics.changes.size === 0 && servers.redirects.size === 0;
-
-  // If a message has stated the node id, later responses need no checks.
+  const isInFirstChecks = serverState.leaderChecks < MAX_CHECKS;
+  // A redirect is an error such as NOT_LEADER_OR_FOLLOWER.
+  const mayLeadersHaveMoved = topics.changes.size > 0 || servers.redirects.size > 0;
+  // The node id is "stated" if a message gives it directly, as Metadata does when it lists the server's address.
   const hasStatedNodeId = brokers.statedIdentityOf(server).nodeId !== null;
-  if (hasStatedNodeId) serverState.leaderChecks += LEADER_CHECKS;
 
-  if (areAllLeadersTrusted) {
-    serverState.leaderChecks += checkPartitions(request, response, null, model);
+  if (isInFirstChecks && !mayLeadersHaveMoved) {
+    // Nothing suggests that any known leader is out of date.
+    serverState.leaderChecks += checkPartitions(request, response, 'any-time', model);
   } else if (!hasStatedNodeId) {
-    // Only the leaders that this client was just told are trusted.
+    // Known leaders may be out of date, so the server is checked only if this client has just been told the leaders.
     const toldAt = recentLeaderUpdate(request, model);
     if (toldAt !== null) serverState.leaderChecks += checkPartitions(request, response, toldAt, model);
   }
+
+  // A stated node id needs no further evidence, so the server's remaining checks are written off.
+  if (hasStatedNodeId) serverState.leaderChecks += MAX_CHECKS;
 }
 
 /**
- * Records that the server acted as the leader of each partition in a response, up to the first one that failed or is unknown. With
- * `toldAt`, only the leaders that were known by then count. Returns the number of checks.
+ * Records the known leader of each partition in a response as evidence of the server's node id. Stops at the first partition that failed
+ * or is unknown, and ignores a leader that became known after `knownBy`. Returns the number of checks.
  */
-function checkPartitions({ server }: RequestInfo, response: Outline, toldAt: PacketPosition | null, { topics, brokers }: Model): number {
+function checkPartitions(
+  { server }: RequestInfo,
+  response: Outline,
+  knownBy: PacketPosition | 'any-time',
+  { topics, brokers }: Model,
+): number {
   let checks = 0;
   for (const { topic, partitions } of response.topics) {
     for (const { partition, errorCode } of partitions) {
@@ -54,7 +69,8 @@ function checkPartitions({ server }: RequestInfo, response: Outline, toldAt: Pac
       if (state === undefined) return checks;
 
       checks++;
-      const leader = toldAt === null ? state.leader : leaderAsOf(toldAt, state, topics.signsOf(topics.name(topic), partition, server));
+      const leader =
+        knownBy === 'any-time' ? state.leader : leaderAsOf(knownBy, state, topics.signsOf(topics.name(topic), partition, server));
       if (leader !== null) brokers.recordServedAsLeader(server, leader);
     }
   }
@@ -66,7 +82,8 @@ function recentLeaderUpdate({ client, server, sentAt }: RequestInfo, { servers, 
   const update = servers.leaderUpdates.get(client);
   if (update === undefined) return null;
 
-  // If the capture was taken on this server's host, it lacks what other brokers told the client afterwards.
+  // If the update came from this server's own host, the capture may have been taken on that host. Such a capture lacks whatever the other
+  // brokers told the client afterwards.
   const mayLackLaterUpdate = update.server.host === server.host && brokers.hasSeveralNodes;
   if (mayLackLaterUpdate) return null;
 
@@ -74,9 +91,12 @@ function recentLeaderUpdate({ client, server, sentAt }: RequestInfo, { servers, 
   return millis >= 0 && millis < TRUSTED_LEADER_MILLIS ? update.answeredAt : null;
 }
 
-/** A partition's latest known leader; null if it has none, or if that leader was first seen after `at`. */
+/**
+ * A partition's latest known leader; null if it has none, or if that leader was first seen after `at`. `signs` are the evidence about the
+ * leader from messages that don't list the partition's whole state.
+ */
 function leaderAsOf(at: PacketPosition, state: ReplicationState, signs: readonly LeaderSign[]): number | null {
-  // A message may have named a newer leader without listing the whole state, as some errors do (KIP-951).
+  // An error response may have named a newer leader than the one in `state` (KIP-951).
   const namedLeader = signs.findLast((sign) => sign.kind === 'named');
   const isNewer = namedLeader !== undefined && namedLeader.leaderEpoch > state.leaderEpoch;
 

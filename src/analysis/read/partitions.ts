@@ -10,6 +10,9 @@ import type { Fetched, PartitionEvent, Produced } from '../model/traffic-events.
 /** The `replicaId` in the requests of a client that is no follower. */
 export const CONSUMER_REPLICA_ID = -1;
 
+/** The offsets of a log, for a response that doesn't have them. */
+export const NO_WATERMARKS = { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1 };
+
 export interface ProducedPartition extends Produced {
   /** Whether `topic` is a topic id, and not a name. */
   readonly isId: boolean;
@@ -33,7 +36,9 @@ export interface FetchedPartition extends Fetched {
 /** The totals of the batches in a partition of a Produce request or a Fetch response. */
 export function batchesOf(decoded: DecodedExchange, side: MessageSide, { records }: PartitionOutline): Batches {
   const frame = side === 'request' ? decoded.exchange.request : decoded.exchange.response;
-  return batchesAt(side === 'request' ? decoded.request : decoded.response, records, Boolean(frame?.omittedBytes));
+  const message = side === 'request' ? decoded.request : decoded.response;
+  const hasOnlyBatchHeaders = Boolean(frame?.omittedBytes);
+  return batchesAt(message, records, hasOnlyBatchHeaders);
 }
 
 /** Reports batches that couldn't be counted, unless the frame is damaged, which has already been reported. */

@@ -6,12 +6,13 @@ import type { ServingPeriod } from '../model/leader-signs.ts';
 import type { Model } from '../model/model.ts';
 import type { AnnouncementKind } from '../model/servers.ts';
 import { ACKS_ALL } from '../model/traffic.ts';
-import type { Handler, ReadExchange } from './handler.ts';
+import { followerIdOf, type Handler, type ReadExchange } from './handler.ts';
 import { inferNodeId } from './node-ids.ts';
 
 /**
  * The client ids with which brokers call each other about transactions (`AddPartitionsToTxnManager`, `TransactionMarkerChannelManager`).
- * These requests have no node id of their own. Only brokers send AddPartitionsToTxn v4 and later (KIP-890), but tools send markers too.
+ * The number is the sender's node id, for which these requests have no field. The API alone doesn't always prove that the sender is a
+ * broker: only brokers send AddPartitionsToTxn v4 and later (KIP-890), but admin tools send WriteTxnMarkers too.
  */
 const TRANSACTION_CLIENT_ID = /^AddPartitionsManager-client-(\d+)$|^broker-(\d+)-txn-marker-sender$/;
 
@@ -26,7 +27,7 @@ export const replication: Handler = {
     if (decoded.response?.hasErrorCode && !decoded.isOfMetadataLog) readNamedLeaders(request, exchange.responseBody, model);
 
     const nodeId = followerOf(exchange);
-    if (nodeId < 0) return;
+    if (nodeId === null) return;
     request.client.nodeId = nodeId;
     if (decoded.isOfMetadataLog) {
       model.servers.ensure(request.server).isController = true;
@@ -40,6 +41,7 @@ export const replication: Handler = {
   AddPartitionsToTxn: identifyBroker,
   WriteTxnMarkers: identifyBroker,
 
+  // A broker announces a 'shutdown' until the controller confirms that its leaderships have been 'handed-over' to other brokers.
   BrokerHeartbeat({ request, requestBody, responseBody }, model) {
     if (responseBody?.errorCode === 0) model.servers.recordAcceptedHeartbeat(request);
     if (requestBody?.wantShutDown)
@@ -93,7 +95,7 @@ export const replication: Handler = {
 export const followerFetches: Handler = {
   Fetch(exchange, { servers }) {
     const nodeId = followerOf(exchange);
-    if (nodeId >= 0 && !exchange.decoded.isOfMetadataLog) servers.recordFollowerFetch(nodeId, exchange.request);
+    if (nodeId !== null && !exchange.decoded.isOfMetadataLog) servers.recordFollowerFetch(nodeId, exchange.request);
   },
 };
 
@@ -104,12 +106,15 @@ function identifyBroker({ request: { client } }: Pick<ReadExchange, 'request'>):
   if (match !== null) client.nodeId = Number(match[1] ?? match[2]);
 }
 
-/** The node id of the broker that sent a Fetch; negative for a consumer, and for an incomplete request. */
-function followerOf({ decoded, requestOutline }: ReadExchange<'Fetch'>): number {
-  return decoded.request?.error ? -1 : (requestOutline?.replicaId ?? -1);
+/** The node id of the broker that sent a Fetch; null for a consumer, and for an incomplete request. */
+function followerOf({ decoded, requestOutline }: ReadExchange<'Fetch'>): number | null {
+  return decoded.request?.error ? null : followerIdOf(requestOutline);
 }
 
-/** Only a leader accepts records and serves followers. Consumers may fetch from any replica (`FetchParams.fetchOnlyLeader`). */
+/**
+ * Records that the server was the leader of each partition that succeeded, since only a leader accepts records and serves followers. The
+ * Fetch of a consumer is no such evidence, because it may go to any replica (`FetchParams.fetchOnlyLeader`).
+ */
 function recordServedPartitions(
   request: RequestInfo,
   responseOutline: Outline | null,
@@ -163,7 +168,8 @@ function readNamedLeaders(request: RequestInfo, responseBody: Bodies['ProduceRes
   }
 
   for (const { nodeId, host, port } of responseBody.nodeEndpoints ?? []) {
-    // Only the new leaders are listed, so a node on the server's own host would wrongly seem to be the only one there.
+    // If only one node is known on a host, the model takes a server on that host to be that node. This list has only the new leaders, so a
+    // new leader on the same host as the responding server could be mistaken for that server.
     if (host === request.server.host) continue;
     brokers.recordListeners([{ clusterId: brokers.clusterOf(request.server), nodeId, host, port }]);
   }

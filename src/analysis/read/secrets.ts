@@ -30,7 +30,7 @@ export const exposedLogins: Handler = {
   secretToken(first, connectionState, { clients, connections }) {
     if (connectionState.connection.tls !== undefined) return;
     const client = connectionState.ensureClient(clients, connectionState.clientId);
-    // The login completes later, and the connection then has its principal.
+    // The principal is not known until the login completes. So the connection itself is stored, and its principal is read later.
     const sender = connectionState.connection;
     connections.exposures.push({ first: copyPosition(first), apiName: 'SASL token', path: 'token', key: null, client, sender });
   },

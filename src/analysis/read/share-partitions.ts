@@ -9,7 +9,7 @@ import type { Handler, ReadExchange } from './handler.ts';
 /** `RecordState.ARCHIVED` */
 const ARCHIVED = 4;
 /** A group's first member gets epoch 1 or 2, depending on the release. Each later join and leave raises the epoch. */
-const NEW_GROUP_EPOCH = 2;
+const MAX_FIRST_MEMBER_EPOCH = 2;
 
 /** The share session on each connection, and the epoch that its next request must have. */
 const openSessions = new WeakMap<ConnectionState, ShareSession & { nextEpoch: number }>();
@@ -21,11 +21,11 @@ export const sharePartitions: Handler = {
 
   ShareGroupHeartbeat({ request, requestBody, responseBody }, model) {
     const isAcceptedJoin = requestBody?.memberEpoch === 0 && responseBody?.errorCode === 0;
-    if (!isAcceptedJoin || responseBody.memberEpoch > NEW_GROUP_EPOCH) return;
+    if (!isAcceptedJoin || responseBody.memberEpoch > MAX_FIRST_MEMBER_EPOCH) return;
     model.sharePartitions.creations.ensure(request.server, requestBody.groupId, () => request);
   },
 
-  // A partition's leader sends the next two requests to the share coordinator, so only a capture at a broker has them.
+  // A partition's leader sends this request and WriteShareGroupState to the share coordinator, so only a capture at a broker has them.
   ReadShareGroupState({ request, requestBody, responseBody }, model) {
     if (requestBody === null) return;
     for (const { topicId: topic, partitions } of responseBody?.results ?? [])
@@ -88,6 +88,7 @@ function advanceSession(
   const isExpectedEpoch = epoch === openSession?.nextEpoch || epoch === FINAL_EPOCH;
   if (openSession?.memberId !== memberId || !isExpectedEpoch) endSession(connectionState, 'interrupted');
 
+  // The session is looked up again, because `endSession` may just have removed it.
   const session = openSessions.get(connectionState) ?? {
     memberId,
     lastRequest: request,
@@ -101,7 +102,10 @@ function advanceSession(
   return session;
 }
 
-/** Without `endSeconds`, the session is known only until its latest request. */
+/**
+ * Stops following a connection's session. 'interrupted' is any end that the member didn't choose, including requests that the capture
+ * lacks. `endSeconds` is the time of the end, in seconds since 1970. Without it, the session is known only until its latest request.
+ */
 function endSession(connectionState: ConnectionState, how: 'closed-by-member' | 'interrupted', endSeconds?: number): void {
   const session = openSessions.get(connectionState);
   if (session === undefined) return;

@@ -65,6 +65,7 @@ export class SingleClientHandler {
     const matchesClientId = this.#filter?.head.clientId;
     if (matchesClientId) return matchesClientId(client.id);
 
+    // The addresses of `--client` aren't compared here, so with that option all clients are read.
     const hasAddressFilter = Boolean(this.#filter?.head.client);
     if (hasAddressFilter) return true;
 

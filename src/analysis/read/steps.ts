@@ -49,6 +49,7 @@ export function contextHandler(isTraced: (client: Client) => boolean): Handler {
   const groupHooks = Object.entries(groupMembers).map(([api, hook]) => [api, ifTraced(hook as ExchangeHook)] as const);
 
   return {
+    // Later members replace earlier ones. In particular, `lifeCycles` replaces `closed`, the only group hook that takes no exchange.
     ...Object.fromEntries(groupHooks),
     ...lifeCycles,
     anyApi: ifTraced(lifeCycles.anyApi),

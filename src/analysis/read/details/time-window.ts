@@ -6,5 +6,6 @@ import type { Scope } from '../../scope/scope.ts';
  * because what happened before the window still applies in it.
  */
 export function isAfterWindow(scope: Scope, at: PacketTime): boolean {
+  // A null end is open, so this tests the whole span from `at` onwards.
   return !scope.overlapsWindow(at, null);
 }

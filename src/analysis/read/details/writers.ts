@@ -56,6 +56,7 @@ export function keySamples({ writers }: Details, _choice: SubjectChoice, scope: 
         writer.keys ??= new KeySample();
         writer.keys.countWritten(records);
 
+        // `offerBatch` advances a second schedule, of this writer, and returns whether that schedule picks the batch.
         const isSampledBatch = hasKeptRecords(exchange) && writer.keys.offerBatch();
         if (isSampledBatch) sampleFirstBatch(event, exchange, writer.keys, budget);
       },
@@ -75,7 +76,7 @@ function sampleFirstBatch(event: ProducedPartition, { decoded }: ReadExchange, s
   let uncompressedBytes = event.batches.bytes;
   let index = 0;
   for (const { decoded: record } of batch.records()) {
-    // The records of a compressed batch share the buffer into which it was decompressed.
+    // `record.bytes` is the buffer into which the whole batch was decompressed, so its length is the size of all records together.
     if (isCompressed) uncompressedBytes = record.bytes.length;
     if (isSampled(index, sampledShare)) digests.push(keyDigestOf(record));
     if (digests.length === SAMPLED_RECORDS_PER_BATCH) break;
