@@ -18,13 +18,16 @@ import {
 import type { Hole } from '../model/holes.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { type ResponseSilence, SILENCE_MILLIS } from '../model/servers.ts';
-import { type EpochInterval, IntervalIndex, interval, middleOf } from './intervals.ts';
+import { type EpochInterval, epochSeconds, IntervalIndex, interval, middleOf } from './intervals.ts';
 
-// Says what the capture would have shown, and what it may have missed. Three terms are used below:
+// Says what the capture would have shown, and what it may have missed. These terms are used below:
 //
 // - A hole is a period in which bytes of one connection are missing from the capture.
+// - A silence is a period in which the capture has no response from a server.
 // - A path is the traffic between one client host and one server.
 // - An extract is a capture that kafka-dissect wrote itself. It has selected messages, without the original TCP headers.
+//
+// The input may consist of several captures: rotated files that follow each other, or simultaneous captures from several hosts.
 
 /** A server or, if `endpoint` is set, one client connection to that server. A {@link RequestInfo} can be passed as its connection. */
 export interface ServerOrConnection {
@@ -46,18 +49,22 @@ const TOUCH_MILLIS = 0.001;
 export function wouldShowTraffic(model: Model, { server, endpoint }: ServerOrConnection, from: PacketTime, to: PacketTime | null): boolean {
   const span = interval(from, to ?? model.capture.end, -TOUCH_MILLIS, -TOUCH_MILLIS);
   const uncaptured = uncapturedPeriods(model).get(server);
+  // A server has no entry if none of its responses was captured. `findLast` looks for a period that overlaps the span.
   if (uncaptured === undefined || uncaptured.findLast(span) !== undefined) return false;
   return endpoint === undefined || !hasHole(model, endpoint, server, span);
 }
 
-/** Whether the capture would have shown the response to a request. Its size prefix is enough, so a short snapshot length doesn't matter. */
+/**
+ * Whether the capture would have shown the response to a request. Holes matter only if whole packets were lost: a packet that was truncated
+ * by a short snapshot length still has the size prefix, which shows that a response came.
+ */
 export function wouldShowResponse(model: Model, { server, endpoint, sentAt }: RequestInfo, to: PacketTime | null): boolean {
   return !lacksPackets(model) || !hasHole(model, endpoint, server, interval(sentAt, to));
 }
 
 /**
  * Whether the capture would show connections being closed. A Wireshark export of only the packets displayed as Kafka has no FIN or RST, so
- * every connection in it seems to stay open.
+ * every connection in it seems to stay open. Any segment without data (a bare segment) shows that the capture is no such export.
  */
 export const wouldShowClosing = memoized((model) => tcpConnections(model).some(({ hasBareSegment }) => hasBareSegment));
 
@@ -71,12 +78,11 @@ export const lacksPureAcks = memoized((model) => {
   if (!wouldShowClosing(model)) return true;
 
   // A completed handshake ends with a pure ACK, but a capture of failed attempts rightly has none.
-  const hasCompletedHandshake = ({ synCount: attempts, clientBytes, isOneWay }: CapturedConnection) =>
-    attempts > 0 && clientBytes > 0 && !isOneWay;
+  const hasCompletedHandshake = ({ synCount, clientBytes, isOneWay }: CapturedConnection) => synCount > 0 && clientBytes > 0 && !isOneWay;
   return connections.some(hasCompletedHandshake);
 });
 
-/** An extract has no headers of either direction. */
+/** False for an extract. A direction of a path `isSeen` if the capture has original TCP headers of that direction. */
 function hasTcpHeaders(model: Model): boolean {
   return pathFacts(model).some(({ toServer, toClient }) => toServer.isSeen || toClient.isSeen);
 }
@@ -139,7 +145,7 @@ export function capturedUntil(model: Model, server: Server): Instant | null {
 
 /**
  * How long a server had been captured before a time; NaN without timestamps. A rule asks this before it concludes that something was new,
- * since the capture's start is no event.
+ * since whatever appears right at the start of the capture may have begun earlier.
  */
 export function millisCapturedBefore(model: Model, server: Server, at: PacketTime): number {
   return elapsed(capturedSince(model, server), at);
@@ -201,8 +207,9 @@ export const uncapturedPeriods = memoized((model) => {
 });
 
 /**
- * If a long time without responses from a server contains a TCP gap, the capture missed that period (a rotated file may be missing, for
- * example). The exception is a request that waited through it for a late response, which proves that the server really was silent.
+ * Whether a long silence is due to the capture, as when a rotated file is missing. A hole shows that there was traffic meanwhile. But a
+ * request that waited through the silence for a late response proves that the server really was silent. Both are looked for at the middle
+ * of the silence, so that holes and waits that only touch its ends don't count.
  */
 function wasMissedByCapture(
   { capture }: Model,
@@ -216,18 +223,23 @@ function wasMissedByCapture(
   return isLong && holes.findLast(middle) !== undefined && waits.findLast(middle) === undefined;
 }
 
-/** The time until `SILENCE_MILLIS` before the capture of a server began, and the time from `SILENCE_MILLIS` after it ended. */
+/**
+ * The open-ended periods before and after the capture of a server. A capture may have run for a moment before its first packet and after
+ * its last, so a margin of SILENCE_MILLIS (4 s) is allowed: packets from 100 to 200 s give "until 96 s" and "from 204 s".
+ */
 function periodsOutsideCapture(model: Model, server: Server): EpochInterval[] {
   const span = capturedSpans(model).get(server);
   const periods: EpochInterval[] = [];
-  if (span?.first) periods.push(interval(null, span.first, 0, -SILENCE_MILLIS));
-  if (span?.last) periods.push(interval(span.last, null, -SILENCE_MILLIS, 0));
+  const marginSeconds = SILENCE_MILLIS / 1000;
+  if (span?.first) periods.push([Number.NEGATIVE_INFINITY, epochSeconds(span.first) - marginSeconds]);
+  if (span?.last) periods.push([epochSeconds(span.last) + marginSeconds, Number.POSITIVE_INFINITY]);
   return periods;
 }
 
 /**
- * For each server, the start and end of its capture. Each is null unless another capture was running at that time. That happens only with
- * captures from several hosts, since rotated files don't overlap.
+ * For each server, the start and end of the files that have its traffic. Each time is set only if a capture from another host was running
+ * then. Otherwise it is null, and the start or end of the whole input applies: a rotated file without the server's traffic still covers
+ * that server.
  */
 const capturedSpans = memoized((model) => {
   const { captureSpans } = model.connections;

@@ -12,7 +12,10 @@ export interface Timed {
   readonly millis: number;
 }
 
-/** Splits items that are sorted by time into runs, wherever the gap between them exceeds `pauseMillis`. */
+/**
+ * Splits items that are sorted by time into runs of items that follow each other closely. A new run begins with an item that starts more
+ * than `pauseMillis` after all earlier items have ended.
+ */
 export function runsBetweenPauses<Item extends Timed>(items: readonly Item[], pauseMillis: number): NonEmpty<Item>[] {
   const runs: NonEmpty<Item>[] = [];
   // Times are relative to the start of the first item.

@@ -1,5 +1,9 @@
-// Finds the breaks between capture files: pauses in which traffic went uncaptured, because the files are separate captures or because some
-// rotated files are missing. A pause between two files is no break if the traffic itself paused; connections then go on without a TCP gap.
+// Finds the breaks between capture files.
+//
+// - A pause is the time from the last packet of one file to the first packet of the next.
+// - A TCP gap, which the model calls a hole, is a range of a connection's bytes that the capture lacks.
+// - A break is a pause in which traffic went uncaptured, because the files are separate captures or some rotated files are missing. If the
+//   traffic itself paused, connections go on without a TCP gap, and the pause is no break.
 
 import { sumOf } from '../../base/collections.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';

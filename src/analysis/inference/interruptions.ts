@@ -1,7 +1,8 @@
-// Finds the periods in which capturing stopped and later resumed. A request's wait ends at such a period, since its response may lie in it.
+// Finds interruptions: the periods in which capturing stopped and later resumed. An unanswered request is known to have waited only until
+// the next interruption, since its response may have been sent while nothing was captured.
 //
-// A pause is a period without any packet. An interruption is proven if a TCP gap shows that traffic was missed. It is likely if
-// connections appear or vanish at a pause.
+// A pause is a period without any packet, which may also mean that there was no traffic. An interruption is proven if a TCP gap shows that
+// traffic was missed. It is likely if connections appear or vanish at a pause.
 
 import { countWhile, getOrCreate, unique } from '../../base/collections.ts';
 import type { Instant } from '../../contract/time.ts';
@@ -18,8 +19,8 @@ import { capturedUntil, ifDuringAnotherCapture, uncapturedPeriods, wouldShowClos
 import { ALL_TIME, type EpochInterval, epochSeconds, IntervalIndex, middleOf } from './intervals.ts';
 
 /**
- * Until when a request is known to have had no response. Only its own capture counts, since a simultaneous one may have another clock. If
- * the capture was interrupted after the connection's last packet, the response and the end of the connection may both be missing.
+ * Until when a request is known to have had no response: the first interruption after the last packet of its connection, or else the end of
+ * the capture. With captures from several hosts, whose clocks may differ, that is the end of the capture that contains the request.
  */
 export function pendingUntil(model: Model, request: RequestInfo): Instant | null {
   const { server, sentAt } = request;
@@ -31,7 +32,7 @@ export function pendingUntil(model: Model, request: RequestInfo): Instant | null
   return endsByCapture[sentAt.capture] ?? null;
 }
 
-/** By a connection's last packet, and then by capture. */
+/** A cache of {@link endOfWait}: by a connection's last packet, and then by the index of the capture file. */
 const endsOfWaits = memoized(() => new Map<PacketTime, (Instant | null)[]>());
 
 function endOfWait(model: Model, server: Server, lastSeen: PacketTime, capture: number): Instant | null {
@@ -96,9 +97,12 @@ const likelyInterruptions = memoized((model) => {
   return pauses.filter((pause) => suspectPauses.has(pause));
 });
 
-/** Several connections appear without a handshake right after the pause. A single one may have been idle since before the capture. */
+/**
+ * The pauses right after which several connections appear without a handshake. One such connection is not enough, since it may have been
+ * open and idle since before the capture.
+ */
 function pausesHidingHandshakes(model: Model): EpochInterval[] {
-  const withoutHandshake = tcpConnections(model).filter(({ synCount: attempts }) => attempts === 0);
+  const withoutHandshake = tcpConnections(model).filter(({ synCount }) => synCount === 0);
   const startTimes = withoutHandshake.map(({ first }) => epochSeconds(first)).sort((one, other) => one - other);
   const countBefore = (seconds: number) => countWhile(startTimes, (start) => start < seconds);
 
@@ -108,7 +112,10 @@ function pausesHidingHandshakes(model: Model): EpochInterval[] {
   });
 }
 
-/** Connections with requests in flight vanish at the pause, at several brokers that respond afterwards. A single broker may be at fault. */
+/**
+ * The pauses at which connections with requests in flight vanish, at several brokers that respond again afterwards. One broker is not
+ * enough, since a fault of that broker would look the same.
+ */
 function pausesHidingCloses(model: Model): EpochInterval[] {
   const { unanswered, watched } = model.connections;
   const inFlight = unanswered.all().filter(({ request }) => request.responseState === 'in-flight');
@@ -125,7 +132,7 @@ function pausesHidingCloses(model: Model): EpochInterval[] {
   return [...brokersByPause].filter(([, brokers]) => brokers.size > 1).map(([pause]) => pause);
 }
 
-/** A server that never responds again may be frozen, which also silences its clients. */
+/** Whether a server responds after a pause. If not, a frozen server and its waiting clients explain the pause without an interruption. */
 function respondsAfter({ servers }: Model, server: Server, [, to]: EpochInterval): boolean {
   return epochSeconds(servers.of(server).lastResponse) >= to;
 }

@@ -58,6 +58,7 @@ export class IntervalIndex<Item> {
     return found.reverse();
   }
 
+  /** Sets `maxEnd` throughout the subtree of the entries from `low` up to but excluding `high`, and returns that of its root. */
   #setMaxEnd(low: number, high: number): number {
     const middle = (low + high) >>> 1;
     const entry = low < high ? this.#entries[middle] : undefined;
@@ -68,6 +69,7 @@ export class IntervalIndex<Item> {
   }
 }
 
+/** The midpoint, as an interval of length zero that can be looked up in an {@link IntervalIndex}. */
 export function middleOf([from, to]: EpochInterval): EpochInterval {
   return [(from + to) / 2, (from + to) / 2];
 }

@@ -10,7 +10,8 @@ import { positionsOfGroup } from './partition-consumers.ts';
  * Explains why a group reads nothing from a topic that has records: its consumers all started within the capture, and resumed from earlier
  * commits that equal the log ends. `offsets` are those of one group in one topic.
  *
- * Returns the number of offsets that the logs have before these commits. Null if that is unknown or 0, or the explanation doesn't apply.
+ * Returns how many offsets the group had already passed, summed over the partitions: a log that starts at 100, with a commit at 130, adds
+ * 30. Returns null if the sum is unknown or 0, or if the explanation doesn't apply.
  */
 export function offsetsBeforeResumption(model: Model, offsets: readonly CommittedOffset[]): number | null {
   if (offsets[0] === undefined) return null;
@@ -29,6 +30,7 @@ export function offsetsBeforeResumption(model: Model, offsets: readonly Committe
   return count === 0 ? null : count;
 }
 
+/** Whether the first known commit equals the final log end, and each consumer began to fetch at that commit after the first join. */
 function hasResumedAtLogEnd(model: Model, offset: CommittedOffset, firstJoinAt: PacketPosition): boolean {
   const commit = offset.committed.first;
   if (commit === null || commit.value !== offset.log?.highWatermark.value) return false;

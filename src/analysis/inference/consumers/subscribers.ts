@@ -24,8 +24,8 @@ interface GroupTopics {
 }
 
 /**
- * Whether a group has members at the time `end`, and none of them subscribes to the topic of these offsets. A group without members is
- * left out, since its consumers may assign their own partitions. The offsets are those of one group and topic.
+ * Whether a group has members at the time `end`, and none of them subscribes to a topic. `offsets` are the group's offsets in that topic.
+ * False for a group without members, since consumers that assign their own partitions commit without joining.
  */
 export function isUnsubscribed(model: Model, offsets: readonly CommittedOffset[], end: Instant | null): boolean {
   const [first] = offsets;
@@ -41,15 +41,15 @@ export function isUnsubscribed(model: Model, offsets: readonly CommittedOffset[]
   return !offsets.some((offset) => wasCommittedAfter(offset, subscriptions.since));
 }
 
-function wasCommittedAfter({ committed, lastCommit: committer }: CommittedOffset, time: PacketPosition): boolean {
-  if (committer !== null && elapsed(time, committer.sentAt) > 0) return true;
+function wasCommittedAfter({ committed, lastCommit }: CommittedOffset, time: PacketPosition): boolean {
+  if (lastCommit !== null && elapsed(time, lastCommit.sentAt) > 0) return true;
 
   // An OffsetFetch may reveal a commit that the capture lacks.
   const hasMoved = committed.first?.value !== committed.value;
   return hasMoved && (committed.last?.time ?? 0) > secondsOf(time);
 }
 
-/** Whether the capture shows all present members of a group. One taken on a client's host may have only those on that host. */
+/** Whether the capture shows all present members of a group. A capture taken on a client's host may lack the members on other hosts. */
 export function showsAllMembers(model: Model, group: Group): boolean {
   if (currentDescription(model, group) !== undefined) return true;
   if (hasDroppedAtLimit(model, 'members')) return false;
@@ -62,9 +62,10 @@ export function showsAllMembers(model: Model, group: Group): boolean {
   return coordinator !== undefined && isCapturedAtServer(model, coordinator);
 }
 
+/** A cache of {@link topicsOfAllMembers}. */
 const topicsOfGroups = memoized(() => new Map<Group, GroupTopics | null>());
 
-/** Null unless the capture shows the subscription of each member. */
+/** Null unless the capture lists the topics of each member. A subscription by regular expression (`pattern`) doesn't list them. */
 function topicsOfAllMembers(model: Model, group: Group): GroupTopics | null {
   const members = describedMembers(model, group) ?? membersListedToLeader(model, group);
   const [first] = members;
@@ -77,7 +78,10 @@ function topicsOfAllMembers(model: Model, group: Group): GroupTopics | null {
   return { topics: new Set(members.flatMap(topicsOf)), since: first.request.answeredAt };
 }
 
-/** Undefined without a current description. Empty if the group is not stable, since its members are then about to change. */
+/**
+ * The members according to a response that describes the group, such as DescribeGroups. Undefined without a current description, so that
+ * the caller tries another source. Empty if the group is not stable: its members are about to change, so no source can be trusted.
+ */
 function describedMembers(model: Model, group: Group): MemberTopics[] | undefined {
   const description = currentDescription(model, group);
   if (description === undefined) return undefined;

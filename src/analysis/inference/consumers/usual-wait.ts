@@ -7,9 +7,12 @@ import { waitingSince } from './waiting-records.ts';
 
 // Estimates how long records usually wait until a consumer commits them. Times are seconds since 1970.
 //
-// The committed offset and the log end are time series, and an interval is the time between two neighbouring points of a series. In a long
-// capture, points are dropped to save memory. An interval then covers many changes, and its `dropped` member summarises them. So the length
-// of some waits is known only within bounds. A pause is a time of at least MIN_PAUSE_SECONDS in which a series does not change.
+// - The committed offset and the log end are time series. An interval is the time between two neighbouring points of a series.
+// - A pause is a time of at least MIN_PAUSE_SECONDS in which a series does not change.
+// - A wait is a time without a commit while the log had uncommitted records. A stall is a wait that is far longer than the others.
+//
+// In a long capture, points are dropped to save memory. An interval then covers many changes, and its `dropped` member has only the longest
+// time between two changes (`longestSeconds`) and the total time in pauses (`pausedSeconds`). So some waits are known only within bounds.
 
 /** Long waits are rare if they make up at most this share of the commits. */
 export const RARE_SHARE = 0.02;
@@ -17,7 +20,10 @@ export const RARE_SHARE = 0.02;
 const RARE_TIME_SHARE = 0.5;
 /** This many waits of known length are a sufficient sample. */
 const MIN_MEASURED_WAITS = 16;
-/** The share of pauses before which a prompt consumer has caught up. It is low, because a stored point may also lie within a burst. */
+/**
+ * A consumer is prompt if it had caught up at the start of this share of the intervals with a pause. The share is low because an interval
+ * with dropped points may start in the middle of a burst of writes, when even a prompt consumer has not caught up.
+ */
 const PROMPT_SHARE = 1 / 3;
 
 /** The longest time that records waited for a commit in one interval of the committed offset. */
@@ -39,15 +45,19 @@ interface WaitBounds {
  */
 export function longestUsualWait(offset: CommittedOffset, excludedSpan?: SecondsSpan): number {
   const bounds = offset.committed.intervals().map((interval) => boundsOfWait(interval, offset.log?.highWatermark));
+  // A wait counts as measured if its length is known within a factor of two.
   const measuredWaits = bounds.filter(({ minSeconds, maxSeconds }) => minSeconds >= maxSeconds / 2);
   const hasSufficientSample = measuredWaits.length >= MIN_MEASURED_WAITS;
   const hasUncertainWait = bounds.some(({ minSeconds, maxSeconds }) => minSeconds < maxSeconds);
   const pausesOnlyWhenIdle = hasUncertainWait && catchesUpPromptly(offset);
 
   const estimateSeconds = ({ minSeconds, maxSeconds }: WaitBounds) => {
+    // A pause in the commits counts in full, unless this consumer is known to pause only when it has nothing to read.
     if (maxSeconds >= MIN_PAUSE_SECONDS && !pausesOnlyWhenIdle) return maxSeconds;
+    // Enough measured waits show what is usual, so an uncertain wait contributes only its certain part.
     if (hasSufficientSample) return minSeconds;
-    // With few measurements, assume the longest wait that the bounds allow and that is not a pause.
+    // With few measurements, assume a wait of up to MIN_PAUSE_SECONDS (15 s), within the bounds. Bounds of 2 to 8 s give 8 s, 2 to 60 s
+    // give 15 s, and 20 to 60 s give 20 s.
     return Math.max(minSeconds, Math.min(maxSeconds, MIN_PAUSE_SECONDS));
   };
   const waits = bounds.map((each) => ({ interval: each.interval, seconds: estimateSeconds(each) }));
@@ -56,7 +66,8 @@ export function longestUsualWait(offset: CommittedOffset, excludedSpan?: Seconds
   const usualWaits = waits.filter((wait) => !stalls.has(wait) && !isExcluded(wait.interval, excludedSpan));
   const longestSeconds = maxOf(usualWaits, ({ seconds }) => seconds);
 
-  // If points were dropped around a stall, its interval also contains usual waits, whose length is unknown.
+  // An interval with dropped points shows only its longest wait. If that is a stall, the usual waits in that interval are unknown, and are
+  // assumed to last for MIN_PAUSE_SECONDS, as above.
   const mayHideUsualWaits = !hasSufficientSample && [...stalls].some(({ interval }) => interval.dropped !== null);
   return mayHideUsualWaits ? Math.max(longestSeconds, MIN_PAUSE_SECONDS) : longestSeconds;
 }
@@ -64,11 +75,13 @@ export function longestUsualWait(offset: CommittedOffset, excludedSpan?: Seconds
 function boundsOfWait(interval: GaugeInterval, logEnd: Gauge | undefined): WaitBounds {
   const { from, to, dropped } = interval;
   if (dropped !== null) {
-    // The longest time without a commit may have coincided with the longest time without a write.
+    // The longest time without a commit may have coincided with the longest time without a write. With 60 s and 45 s, records waited for
+    // between 15 and 60 s.
     const idleSeconds = maxOf(logEnd?.intervals(from.time, to.time) ?? [], longestUnchangedSeconds);
     return { interval, minSeconds: Math.max(0, dropped.longestSeconds - idleSeconds), maxSeconds: dropped.longestSeconds };
   }
 
+  // The interval lies between two successive commits. The wait began when a record was written beyond the first commit.
   const writtenAt = logEnd ? waitingSince(logEnd, from.value, from.time) : null;
   const minSeconds = Math.max(0, to.time - (writtenAt ?? from.time));
   const writeInterval = logEnd?.roseAboveIn(from.value);
@@ -96,7 +109,7 @@ function catchesUpPromptly({ committed, log }: CommittedOffset): boolean {
   return promptCommits.length >= Math.max(MIN_INTERVALS, PROMPT_SHARE * commitPauses.length);
 }
 
-/** The stalls among the waits, if they are rare. They must not count as usual, or each of them would hide the others. */
+/** The stalls among the waits; empty unless they are rare. If one stall counted as usual, no other stall of that length would stand out. */
 function rareStalls(waits: readonly CommitWait[], offset: CommittedOffset): CommitWait[] {
   const commonWait = longestCommonWait(waits, offset.committed.changes);
   if (commonWait === null) return [];
@@ -119,7 +132,10 @@ function longestCommonWait(waits: readonly CommitWait[], commitCount: number): C
   return null;
 }
 
-/** About how often a wait occurred in its interval. That is once, unless points were dropped. */
+/**
+ * About how often a wait occurred in its interval: once, unless points were dropped. Pauses of 120 s in total, the longest of 30 s, count
+ * as four waits. In an interval without pauses, its whole length is divided instead.
+ */
 function occurrencesOf({ interval }: CommitWait): number {
   const totalSeconds = interval.dropped?.pausedSeconds || secondsIn(interval);
   return totalSeconds === 0 ? 1 : totalSeconds / longestUnchangedSeconds(interval);
@@ -131,6 +147,7 @@ function occurrencesOf({ interval }: CommitWait): number {
  */
 function isRepeated({ seconds }: CommitWait, index: number, waits: readonly CommitWait[]): boolean {
   const waitAndNeighbours = waits.slice(Math.max(0, index - 1), index + 2);
+  // A neighbour is similar if this wait is no stall in comparison, and long waits take up most of the neighbour's interval.
   const similarWaits = waitAndNeighbours.filter((wait) => STALL_FACTOR * wait.seconds >= seconds && isMostlyPaused(wait.interval));
   return sumOf(similarWaits, occurrencesOf) >= MIN_INTERVALS;
 }

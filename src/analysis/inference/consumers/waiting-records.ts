@@ -2,16 +2,20 @@ import { type CommittedOffset, knownSince } from '../../entities/offsets.ts';
 import type { Gauge } from '../../model/gauge.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsOf } from '../../model/series.ts';
-import { errorIn } from '../../model/thinning.ts';
+import { errorIn, type GaugeInterval } from '../../model/thinning.ts';
 import { lengthOf, type SecondsSpan } from './commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from './consumers.ts';
 
 // Estimates how many records were waiting beyond a committed offset, and since when. Times are seconds since 1970.
 //
-// The log end is a time series, from which points are dropped in a long capture. Between two points that remain, `dropped.longestSeconds`
-// is the longest time from one write to the next. The estimates then err towards fewer records and shorter waits.
+// The log end is a time series with a point for each write, and an interval is the time between two neighbouring points. In a long capture,
+// some points are dropped to save memory, and values within such an interval are interpolated. Its `dropped.longestSeconds` is the longest
+// time from one write to the next. The estimates then err towards fewer records and shorter waits, so as not to blame a healthy consumer.
 
-/** The part of a span in which records beyond `offset` were waiting; null if it is shorter than MIN_STALL_SECONDS. */
+/**
+ * Given a span in which a group stayed at `offset`, returns the part in which records were waiting; null if that part is too short for a
+ * stall. The first MAX_UNSEEN_MARKERS offsets don't count, because they may be transaction markers and not records.
+ */
 export function spanWithWaitingRecords(committedOffset: CommittedOffset, offset: number, span: SecondsSpan): SecondsSpan | null {
   const logEnd = committedOffset.log?.highWatermark;
   if (logEnd === undefined || lengthOf(span) < MIN_STALL_SECONDS) return null;
@@ -24,26 +28,45 @@ export function spanWithWaitingRecords(committedOffset: CommittedOffset, offset:
 }
 
 /** The number of records beyond `offset` at the end of a span in which the group stayed at that offset. */
-export function countWaitingRecords({ log, pauses }: CommittedOffset, offset: number, { from, to }: SecondsSpan): number {
-  const estimatedLogEnd = log?.highWatermark.at(to) ?? offset;
-  const interval = log?.highWatermark.intervals(to, to)[0];
+export function countWaitingRecords(committedOffset: CommittedOffset, offset: number, span: SecondsSpan): number {
+  const logEnd = committedOffset.log?.highWatermark;
+  if (logEnd === undefined) return 0;
+
+  const estimatedLogEnd = logEnd.at(span.to) ?? offset;
+  const interval = intervalContaining(logEnd, span.to);
   if (!interval?.dropped) return estimatedLogEnd - offset;
 
-  // The exact log end was dropped, so take the best of three lower bounds. First, the log had all records that were committed next.
-  const boundByCommit = pauses.find(({ endedBy }) => secondsOf(endedBy.answeredAt) === to)?.nextOffset ?? offset;
+  // The exact log end was dropped, so take the highest of three lower bounds.
+  // First, if the span ended with a commit, the log had reached the committed offset by then.
+  const boundByCommit = offsetCommittedAt(committedOffset, span.to) ?? offset;
 
-  // Second, each write added at least one record.
-  const minWrites = Math.floor((to - Math.max(from, interval.from.time)) / interval.dropped.longestSeconds);
-  const boundByWrites = Math.min(interval.to.value, Math.max(offset, interval.from.value) + minWrites);
+  // Second, each write added at least one record: 60 s with at most 10 s between writes added at least 6. The log end still can't have
+  // exceeded its value at the end of the interval.
+  const overlapSeconds = span.to - Math.max(span.from, interval.from.time);
+  const minWrites = Math.floor(overlapSeconds / interval.dropped.longestSeconds);
+  const minLogEndBeforeWrites = Math.max(offset, interval.from.value);
+  const boundByWrites = Math.min(interval.to.value, minLogEndBeforeWrites + minWrites);
 
-  // Third, the error of the interpolation is limited.
+  // Third, the interpolated value is too high by at most the interval's known error.
   const boundByEstimate = Math.ceil(estimatedLogEnd - errorIn(interval));
   return Math.max(boundByCommit, boundByWrites, boundByEstimate) - offset;
 }
 
+function intervalContaining(series: Gauge, time: number): GaugeInterval | undefined {
+  return series.intervals(time, time)[0];
+}
+
 /**
- * The time from which more than `ignoredRecords` were waiting beyond `offset`, which the consumer reached at `reachedAt`. Null if the
- * capture doesn't show the log end passing that point.
+ * The offset that was committed at exactly this time, if that commit ended one of the `pauses`. These are selected long periods in which
+ * the committed offset didn't change, and are stored apart from the time series.
+ */
+function offsetCommittedAt({ pauses }: CommittedOffset, time: number): number | undefined {
+  return pauses.find(({ endedBy }) => secondsOf(endedBy.answeredAt) === time)?.nextOffset;
+}
+
+/**
+ * The time from which more than `ignoredRecords` were waiting beyond `offset`. That is never before `reachedAt`, when the consumer reached
+ * `offset`. Null if the capture doesn't show the log end rising above `offset + ignoredRecords`.
  */
 export function waitingSince(logEnd: Gauge, offset: number, reachedAt: number, ignoredRecords = 0): number | null {
   const interval = logEnd.roseAboveIn(offset + ignoredRecords);
@@ -53,10 +76,18 @@ export function waitingSince(logEnd: Gauge, offset: number, reachedAt: number, i
   const estimatedTime = logEnd.roseAboveAt(offset + ignoredRecords) ?? to.time;
   if (dropped === null) return Math.max(reachedAt, estimatedTime);
 
-  // The log may have been idle for `longestSeconds` before each write. Keep the estimate between the deadline of the first write and that
-  // of the first write that is not ignored.
-  const start = Math.max(reachedAt, from.time);
-  const deadlineOfWrite = (ordinal: number) => Math.min(to.time, start + ordinal * dropped.longestSeconds);
-  const writtenAt = Math.max(deadlineOfWrite(1), Math.min(estimatedTime, deadlineOfWrite(1 + ignoredRecords)));
+  // The time of the write was dropped, and `estimatedTime` assumes evenly spaced writes, so it is kept within two limits. Suppose that the
+  // consumer reached the offset at 100 s, writes were at most 20 s apart, and 2 records are ignored:
+  //
+  // - The consumer may have emptied the log at 100 s, and had nothing to read until 120 s. An earlier result could count idle time as a
+  //   wait.
+  // - By 160 s, three more writes had certainly added more than 2 records. A later result would be wrong.
+  //
+  // Neither limit exceeds the end of the interval, where a stored point proves that the records existed.
+  const idleFrom = Math.max(reachedAt, from.time);
+  const latestTimeOfWrite = (ordinal: number) => Math.min(to.time, idleFrom + ordinal * dropped.longestSeconds);
+  const lowerLimit = latestTimeOfWrite(1);
+  const upperLimit = latestTimeOfWrite(1 + ignoredRecords);
+  const writtenAt = Math.max(lowerLimit, Math.min(estimatedTime, upperLimit));
   return Math.max(reachedAt, writtenAt);
 }

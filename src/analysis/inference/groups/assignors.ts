@@ -19,7 +19,7 @@ export function latestAssignor(model: Model, group: Group, until: Instant | null
   return choices.findLast(({ request }) => !isTooLate(request.answeredAt))?.assignor ?? null;
 }
 
-/** The assignor that the coordinator last chose for a group before `at` or, if there is none, the first that it chose afterwards. */
+/** Like {@link latestAssignor}, but if the capture shows no choice until `at`, falls back to the first later one, and sets `isLater`. */
 export function assignorOf(model: Model, group: Group, at: PacketPosition): { name: string; isLater: boolean } | null {
   const choices = choicesByGroup(model).get(group) ?? [];
   const earlierChoice = choices.findLast(({ request }) => !isAfter(request.answeredAt, at));

@@ -4,7 +4,7 @@ import { assignedPartitions } from '../../entities/assignments.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { membersOf } from '../../entities/memberships.ts';
 import type { Partition } from '../../entities/topics.ts';
-import type { Member } from '../../model/members.ts';
+import { type Member, NO_GENERATION } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { wouldShowTraffic } from '../coverage.ts';
 import { type Rebalance, rebalancesOf } from './rebalances.ts';
@@ -21,11 +21,12 @@ export interface Expiry {
   readonly partitions: readonly Partition[];
 }
 
+/** A member that stopped sending requests while it had partitions. */
 type SilentOwner = Pick<Expiry, 'member' | 'partitions'>;
 
 /**
- * The members that the coordinator removed after their session timeout, by rebalance. No message states that. Members that a rebalance
- * waited for are not included: they are in its `absent`.
+ * The members that the coordinator removed after their session timeout, by the rebalance that followed. No message reports such a removal,
+ * so it is inferred. Members that expired while a rebalance was already waiting for them are in {@link Rebalance.absent} instead.
  */
 export const expiriesOf = memoized((model): ReadonlyMap<Rebalance, readonly Expiry[]> => {
   const awaitedMembers = new Set(rebalancesOf(model).flatMap((rebalance) => rebalance.absent));
@@ -60,13 +61,17 @@ function completedRebalances(model: Model): Rebalance[] {
 function fellSilentBefore({ end, generation, lastRequest }: Member, rebalance: Rebalance | undefined): boolean {
   if (rebalance === undefined || end !== null) return false;
 
-  const isOfEarlierGeneration = generation > 0 && generation < (rebalance.generation ?? 0);
+  const isOfEarlierGeneration = generation > NO_GENERATION && generation < (rebalance.generation ?? NO_GENERATION);
   return isOfEarlierGeneration && isAfter(rebalance.first, lastRequest.answeredAt);
 }
 
 /**
- * Finds the rebalance that removed each silent member. In a consumer or Streams group, no request states the session timeout, so it is
- * the rebalance that reassigned the member's partitions. Otherwise it is the first one after the session timeout.
+ * Finds the rebalance that removed each silent member:
+ *
+ * - In a consumer or Streams group, no request has the session timeout. So if the member's partitions are known, this takes the rebalance
+ *   that reassigned them.
+ * - A member that is known to have had no partitions is skipped. Its silence left nothing unread.
+ * - For any other member, this takes the first rebalance after its session timeout.
  */
 function possibleExpiries(model: Model, silentMembers: readonly Member[], rebalances: readonly Rebalance[]): Expiry[] {
   const latestFirst = rebalances.toReversed();
@@ -86,7 +91,7 @@ function possibleExpiries(model: Model, silentMembers: readonly Member[], rebala
   return [...expiriesByTimeout, ...expiriesByReassignment(model, silentOwners, rebalances)];
 }
 
-/** A member of a share group has none, because several members may read one partition. */
+/** The partitions that only this member reads. In a share group there are none, because several members may read one partition. */
 function exclusivePartitionsOf(model: Model, member: Member): readonly Partition[] {
   if (member.protocol === 'share') return [];
 
@@ -102,7 +107,8 @@ function firstRebalanceAfterTimeout(model: Model, member: Member, latestFirst: r
   const statedTimeout = sessionTimeoutOf(model, member);
   if (statedTimeout !== null) return firstAfterSilenceOf(statedTimeout.millis);
 
-  // The broker's timeout may be shorter than the default. So an earlier rebalance counts too, unless something else explains it.
+  // Outside the classic protocol, the broker sets the timeout, perhaps below the default. So a rebalance before the default timeout counts
+  // too, unless another member's join or leave explains that rebalance.
   if (member.protocol !== 'classic') {
     const earliestPossible = firstAfterSilenceOf(shortestSessionMillis(model, member));
     if (earliestPossible !== undefined && !hasJoinOrLeave(earliestPossible)) return earliestPossible;
@@ -146,7 +152,8 @@ function expiriesByReassignment(model: Model, owners: readonly SilentOwner[], re
 
 /** Leaves out the members that may have gone on sending heartbeats that the capture lacks. */
 function certainExpiries(model: Model, rebalance: Rebalance, expiries: readonly Expiry[]): Expiry[] {
-  // Without a member that was there before, the group may have been empty for any time.
+  // At least one participant must be known to have been in the group before (`isNew` is undefined if that is unknown). Otherwise the group
+  // may have been empty for a long time, and the rebalance says nothing about when a session expired.
   if (!rebalance.participants.some(({ isNew }) => isNew === false)) return [];
 
   const remainingIds = new Set(rebalance.participants.map(({ memberId }) => memberId));

@@ -17,7 +17,7 @@ export interface PollGap {
   readonly millis: number;
 }
 
-/** The times until `end` from when the member last got records, and from when it got its partitions, as far as they are known. */
+/** Up to two gaps that last until `end`: first the one since the member last got records, then the one since it got its partitions. */
 export function pollGapsUntil({ fetchedAt, assignment, firstRequest, isNew }: Member, end: PacketPosition): PollGap[] {
   const gaps: PollGap[] = [];
   if (fetchedAt !== null) {
@@ -25,12 +25,16 @@ export function pollGapsUntil({ fetchedAt, assignment, firstRequest, isNew }: Me
     if (!belongsToPreviousMembership) gaps.push({ since: 'fetch', millis: elapsed(fetchedAt, end) });
   }
 
+  // If the assignment is unknown, the response to a new member's join stands in for it.
   if (assignment !== null) gaps.push({ since: 'assignment', millis: elapsed(assignment.since, end) });
   else if (isNew) gaps.push({ since: 'assignment', millis: elapsed(firstRequest.answeredAt, end) });
   return gaps;
 }
 
-/** The time from the member's last progress until it left. The commit that a consumer sends as it gives up its partitions doesn't count. */
+/**
+ * The time from the member's last commit that advanced an offset until the member left; null without such a commit. A consumer also commits
+ * as it gives up its partitions, which shows no poll. So a commit just before the leave is skipped in favour of the previous one.
+ */
 export function gapSinceCommit(member: Member, leftAt: PacketPosition): PollGap | null {
   const { advancedAt: lastCommitAt, advancedBefore: previousCommitAt } = member;
   for (const committedAt of [lastCommitAt, previousCommitAt]) {
@@ -53,7 +57,7 @@ interface TimeoutEvidence {
   readonly hasStatedReason: boolean;
 }
 
-/** The rebalance timeout of a join, if the client library sends its poll interval in that field; otherwise null. */
+/** A member's `max.poll.interval.ms`; null if unknown. Most libraries send it as the rebalance timeout of a join, but not all do. */
 export function pollIntervalOf(model: Model, member: Member, { gaps, hasStatedReason }: TimeoutEvidence): number | null {
   const source = timeoutSourceOf(model, member);
   if (source === undefined) return null;
@@ -70,10 +74,12 @@ export function pollIntervalOf(model: Model, member: Member, { gaps, hasStatedRe
 }
 
 /**
- * The poll interval of a member whose heartbeats stopped about that long after it got records or partitions; otherwise null. A static
- * member doesn't leave after a poll timeout (KIP-345), and librdkafka with KIP-848 leaves only at the next poll, so their sessions expire.
+ * If a poll timeout explains why a member's session expired, returns the member's poll interval; otherwise null. The evidence is that the
+ * heartbeats stopped about one poll interval after the member got records or partitions.
  */
 export function pollIntervalCausingRemoval(model: Model, { member, first: lastRequestAt, timeout }: Removal): number | null {
+  // After a poll timeout, most members leave the group at once, so their sessions don't expire. There are two exceptions: a static member
+  // doesn't leave (KIP-345), and librdkafka with the consumer protocol (KIP-848) leaves only at the next poll.
   const wouldHaveLeft = member.instanceId === null && member.protocol !== 'consumer';
   if (wouldHaveLeft || pollLimitOf(model, member) !== POLL_KEY) return null;
 
@@ -81,7 +87,8 @@ export function pollIntervalCausingRemoval(model: Model, { member, first: lastRe
   const intervalMillis = pollIntervalOf(model, member, { gaps, hasStatedReason: false });
   if (intervalMillis === null) return null;
 
-  // The last heartbeat comes up to one heartbeat interval before the poll interval expires.
+  // The last heartbeat comes up to one heartbeat interval before the poll interval expires. With a poll interval of 300 s and a heartbeat
+  // every 5 s, it comes 295 to 300 s after the last poll. An unknown heartbeat interval is estimated from the session timeout.
   const heartbeatMillis = member.heartbeatIntervalMillis ?? (timeout?.millis ?? 0) / HEARTBEATS_PER_SESSION;
   const minMillis = intervalMillis - heartbeatMillis - POLL_TOLERANCE_MILLIS;
   const maxMillis = intervalMillis + POLL_TOLERANCE_MILLIS;

@@ -17,8 +17,8 @@ import { pollLimitOf, sendsPollInterval, successorOf, WORKER_POLL_KEY } from './
 // again with the next poll. Only some clients state that reason (KIP-800). For the others, the process must have kept running: it
 // joined again on the same connection, or kept that connection open. A timeout is then:
 //
-// - certain, if it left one poll interval after it got records or partitions;
-// - probable, if it left later than that, while records were waiting and its commits had stopped advancing.
+// - certain, if the consumer left one poll interval after it got records or partitions;
+// - probable, if the consumer left later than that, while records were waiting and its commits had stopped advancing.
 //   librdkafka fetches in the background, so its Fetch requests don't show when the application polled.
 
 /** A consumer that is being closed disconnects within this time after it left. */
@@ -29,7 +29,7 @@ export interface PollTimeout {
   readonly member: Member;
   /** The request with which it left. */
   readonly request: RequestInfo;
-  /** The value of its poll limit; null if the capture doesn't show it. */
+  /** The time that it may take between two polls, usually `max.poll.interval.ms`; null if the capture doesn't show it. */
   readonly intervalMillis: number | null;
   /** The time until it left, from the event that is the best estimate of its last poll; null if the capture has none. */
   readonly gap: PollGap | null;
@@ -54,8 +54,10 @@ export function pollTimeoutsOf(model: Model, { group, members }: Membership): Po
   const last = candidates.at(-1);
   if (first === undefined || last === undefined) return [];
 
-  // The log end offset is out of date while a consumer doesn't fetch, so it is enough that records were waiting at the first or last leave.
-  if (!wasGroupIdle(model, offsets, first) || !wasGroupIdle(model, offsets, last)) return candidates;
+  // A probable timeout requires waiting records. The capture may not show them at every leave, because the known log end is out of date
+  // while the consumer doesn't fetch. So records that were waiting at the first or the last leave count for all leaves.
+  const isIdleGroup = wasGroupIdle(model, offsets, first) && wasGroupIdle(model, offsets, last);
+  if (!isIdleGroup) return candidates;
 
   // In an idle group, a probable timeout counts only if the same client also had a certain one.
   const certainClients = new Set(candidates.filter(({ isCertain }) => isCertain).map(({ request }) => request.client));
@@ -82,6 +84,7 @@ function pollTimeoutOf(model: Model, member: Member, offsets: readonly Committed
   const exactGap = gaps.find((gap) => intervalMillis !== null && equalsInterval(gap, intervalMillis));
   if (exactGap !== undefined) return { ...timeout, gap: exactGap, isCertain: true };
 
+  // If the poll interval is unknown, the default commit interval serves as a heuristic minimum for a long gap.
   const minLongMillis = (intervalMillis ?? AUTO_COMMIT_MILLIS) - POLL_TOLERANCE_MILLIS;
   const longGap = gaps.find(({ millis }) => millis >= minLongMillis) ?? null;
   const inactivity = { intervalMillis, longGap, commitGap: gapSinceCommit(member, request.sentAt) };
@@ -104,21 +107,27 @@ function hasRejoined(model: Model, member: Member): boolean {
 function isProbableTimeout(model: Model, member: Member, inactivity: Inactivity, offsets: readonly CommittedOffset[]): boolean {
   if (hasCommittedRecently(inactivity) || !hasRejoined(model, member)) return false;
 
-  // Without a long gap, the last poll must have been before the capture, which is impossible for a member that joined in it.
+  // The last poll must have been at least one interval before the leave. If the capture shows no event that early, the poll can only have
+  // preceded the capture, and so the member must have joined before the capture too.
   const { intervalMillis, longGap } = inactivity;
   if (longGap === null) return !member.isNew;
 
   const hasConsumed = offsets.length > 0 || member.fetchedAt !== null;
   if (hasConsumed) return true;
 
-  // Without any record or commit, the only evidence is a membership that lasted little more than one poll interval.
+  // Without any record or commit, the only evidence is a membership that ended within two poll intervals (a heuristic limit).
   return intervalMillis !== null && longGap.millis <= 2 * intervalMillis;
 }
 
-/** An automatic commit may come up to one `auto.commit.interval.ms` after the last poll. A later commit proves another poll. */
+/** Whether a commit shows that the application still polled within the last poll interval, which rules out a timeout. */
 function hasCommittedRecently({ intervalMillis, commitGap }: Inactivity): boolean {
   if (commitGap === null) return false;
-  if (commitGap.millis <= 2 * POLL_TOLERANCE_MILLIS) return true;
+
+  const advancedUntilLeave = commitGap.millis <= 2 * POLL_TOLERANCE_MILLIS;
+  if (advancedUntilLeave) return true;
+
+  // An automatic commit may come up to 5 s after the last poll. With a poll interval of 30 s, a member that timed out has therefore not
+  // advanced an offset in the 25 s before it left.
   return intervalMillis !== null && commitGap.millis <= intervalMillis - AUTO_COMMIT_MILLIS - POLL_TOLERANCE_MILLIS;
 }
 
@@ -137,7 +146,8 @@ function wasGroupIdle(model: Model, offsets: readonly CommittedOffset[], { membe
   const hasLagAt = (time: number) => maxOf(offsetsWithKnownLag, (offset) => lagAt(offset, time)) > MAX_UNSEEN_MARKERS;
   if (offsetsWithKnownLag.length === 0 || hasLagAt(secondsOf(request.sentAt))) return false;
 
-  // If the consumer was back soon, the records that it then found count too: most of them were written before it left.
+  // Records that were written while the consumer didn't fetch become visible only just after it rejoins. They count if it was back soon.
+  // For example, if it last fetched 60 s before the leave and rejoined 10 s after it, most of them were probably written before the leave.
   const rejoinedAt = successorOf(model, member)?.firstRequest.answeredAt;
   const isBackSoon = rejoinedAt !== undefined && gap?.since === 'fetch' && elapsed(request.sentAt, rejoinedAt) < gap.millis / 2;
   if (!isBackSoon) return true;

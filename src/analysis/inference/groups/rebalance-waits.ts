@@ -17,7 +17,7 @@ import { type Rebalance, rebalancesOf } from './rebalances.ts';
 // Finds out what each slow rebalance waited for. A rebalance begins at `first`, its JoinGroup phase ends at `joinedAt`, and its SyncGroup
 // phase at `syncedAt`.
 
-/** Members learn of a rebalance by their next heartbeat, within 3 to 5 s by default. */
+/** A wait of this length is slow. Members normally learn of a rebalance by their next heartbeat, within 3 to 5 s by default. */
 const SLOW_MILLIS = 10_000;
 
 /** What a rebalance waited for. */
@@ -102,12 +102,14 @@ function waitForCoordinator(model: Model, rebalance: Rebalance): RebalanceWait |
   const hasOldMember = participants.some(({ isNew }) => isNew === false);
   if (!hasOldMember) return { ...wait, reason: 'only-new-members' };
 
-  // A capture at the coordinator lacks only the members that fell silent before it began.
+  // The coordinator is blamed only if it can't have waited for a member that the capture lacks. Even a capture at the coordinator lacks a
+  // member that fell silent before capturing began, and such a member stays in the group for up to one session timeout.
   const sessionMillis = maxOf(participants, ({ member }) => member?.assumedSessionTimeoutMillis ?? 0);
   const mayLackMember = !isCapturedAtServer(model, server) || elapsed(model.capture.start, first) < sessionMillis;
   return { ...wait, reason: mayLackMember ? 'unseen-member' : 'coordinator' };
 }
 
+/** In the consumer protocol (KIP-848), a partition is reassigned only after its old owner confirms that it has given the partition up. */
 function waitForRevocation(rebalance: Rebalance): RebalanceWait | null {
   const millis = maxOf(rebalance.participants, ({ revocationMillis }) => revocationMillis ?? 0);
   const slowestParticipants = rebalance.participants.filter(({ revocationMillis }) => revocationMillis === millis);
@@ -135,7 +137,10 @@ function waitForSync(model: Model, rebalance: Rebalance): RebalanceWait | null {
   return { ...wait, reason: 'leader-slow', millis: assignmentMillis };
 }
 
-/** Until when the other members waited for a leader that never sent its SyncGroup. */
+/**
+ * Until when the other members waited for a leader that never sent its SyncGroup. If one of their SyncGroups is unanswered and no later
+ * generation was formed, they were still waiting at the group's last request.
+ */
 function followersWaitedUntil(model: Model, { group, generation, participants, last }: Rebalance): Instant {
   const { members, lastRequest } = memberships(model).get(group) as Membership;
   const hasUnansweredSync = participants.some(({ sync }) => sync !== undefined && wasLeftWaiting(sync.responseState));

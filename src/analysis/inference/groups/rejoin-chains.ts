@@ -8,8 +8,8 @@ import { wouldShowTraffic } from '../coverage.ts';
 
 // A consumer that joins its group again becomes a new member. This file works out which members were the same consumer.
 
-/** Joins further apart are separate events: three times the default `max.poll.interval.ms`. */
-const CYCLE_MILLIS = 900_000;
+/** Two joins that are further apart than this are not linked. It is three times the default `max.poll.interval.ms`. */
+const MAX_MILLIS_BETWEEN_JOINS = 900_000;
 /** The most ended memberships to remember. The limit keeps the search for a member's predecessor linear. */
 const MAX_ENDED_MEMBERS = 256;
 
@@ -40,7 +40,7 @@ export function rejoinChainsOf(model: Model, members: readonly Member[]): Rejoin
     }
 
     const predecessor = takePredecessor(endedMembers, member);
-    if (predecessor === undefined || elapsed(predecessor.firstRequest.sentAt, at) > CYCLE_MILLIS) continue;
+    if (predecessor === undefined || elapsed(predecessor.firstRequest.sentAt, at) > MAX_MILLIS_BETWEEN_JOINS) continue;
 
     const chain = chainsByLastMember.get(predecessor) ?? [];
     chain.push({
@@ -81,7 +81,7 @@ function isCertainlyGone(model: Model, member: Member): boolean {
  * for each consumer instead of one long chain.
  */
 function takePredecessor(endedMembers: Member[], newMember: Member): Member | undefined {
-  const index = endedMembers.findLastIndex(({ firstRequest: request }) => request.client === newMember.firstRequest.client);
+  const index = endedMembers.findLastIndex(({ firstRequest }) => firstRequest.client === newMember.firstRequest.client);
   return index === -1 ? endedMembers.pop() : endedMembers.splice(index, 1)[0];
 }
 

@@ -41,7 +41,7 @@ export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => bo
 }
 
 function loopsOf(model: Model, membership: Membership): RejoinLoop[] {
-  const chains = groupByFields(membership.members, ({ firstRequest: request }) => request.client.host)
+  const chains = groupByFields(membership.members, ({ firstRequest }) => firstRequest.client.host)
     .flatMap((hostMembers) => rejoinChainsOf(model, hostMembers))
     .filter((chain) => countMemberships(chain) >= MIN_MEMBERSHIPS)
     .sort((one, other) => other.length - one.length);
@@ -54,7 +54,10 @@ function loopsOf(model: Model, membership: Membership): RejoinLoop[] {
   });
 }
 
-/** Each rejoin starts a membership. The one before the first rejoin counts too, unless it is another process from before the capture. */
+/**
+ * Each rejoin starts a membership. The membership before the first rejoin counts too if the capture shows its join, or if the same process
+ * rejoined. Otherwise it may have been a long-running consumer that was simply replaced.
+ */
 function countMemberships(chain: readonly Rejoin[]): number {
   const [firstRejoin] = chain;
   return firstRejoin?.before.isNew || firstRejoin?.isSameProcess ? chain.length + 1 : chain.length;
@@ -68,7 +71,8 @@ function lastRejoinOf(chain: readonly Rejoin[]): Rejoin {
 function commitVerdictsOf(model: Model, { group, members }: Membership, rejoins: readonly Rejoin[]): Map<Rejoin, boolean | null> {
   const verdicts = new Map<Rejoin, boolean | null>();
 
-  // If other members stay in the group, they do the work of the failing one, and each of its rejoins interrupts them.
+  // If another member stays in the group, that member takes over the partitions. The group's commits then don't show that the rejoining
+  // consumer did its work, and each rejoin interrupts the staying member.
   const joins = indexJoins(members);
   for (const rejoin of rejoins) {
     if (hasStayingMember(joins, rejoin)) verdicts.set(rejoin, false);
@@ -94,11 +98,10 @@ interface IndexedJoin {
 function indexJoins(members: readonly Member[]): IndexedJoin[] {
   const joins: IndexedJoin[] = [];
   let activeUntil: PacketPosition | null = null;
-  for (const { firstRequest: request, lastRequest } of members.toSorted((one, other) =>
-    compareTimes(one.firstRequest.sentAt, other.firstRequest.sentAt),
-  )) {
+  const membersByJoinTime = members.toSorted((one, other) => compareTimes(one.firstRequest.sentAt, other.firstRequest.sentAt));
+  for (const { firstRequest, lastRequest } of membersByJoinTime) {
     if (activeUntil === null || !isAfter(activeUntil, lastRequest.answeredAt)) activeUntil = lastRequest.answeredAt;
-    joins.push({ joinedAt: request.sentAt, activeUntil });
+    joins.push({ joinedAt: firstRequest.sentAt, activeUntil });
   }
   return joins;
 }
@@ -117,6 +120,7 @@ function hasCommittedAllRecords(offsets: readonly CommittedOffset[], rejoins: re
   return offsets.every(({ log, committed }) => {
     const initialLogEnd = log?.highWatermark.at(secondsOf(period.first)) ?? 0;
     const finalOffset = committed.at(secondsOf(period.last));
+    // The last few offsets of a log may be transaction markers, which a consumer need not commit.
     return finalOffset === null || finalOffset >= initialLogEnd - MAX_UNSEEN_MARKERS;
   });
 }

@@ -19,7 +19,7 @@ export interface Removal extends Span {
   readonly millis: number;
   /** Null if the capture doesn't show the session timeout. */
   readonly timeout: Timeout | null;
-  /** The member had been refused before this silence, so the one that ended its session is not known. */
+  /** The coordinator had already refused the member before this silence. So an earlier, unknown silence ended the session. */
   readonly wasAlreadyRemoved: boolean;
 }
 
@@ -37,11 +37,12 @@ export function removalOf(model: Model, member: Member): Removal | null {
   return { member, ...silence, millis, timeout, wasAlreadyRemoved: isRemovedAt(member, first) };
 }
 
-/** Whether the coordinator had refused a request that the member sent up to this packet, because it had removed the member. */
+/** Whether a member is known to have been removed by `at`: the request that revealed its removal was sent no later than that. */
 export function isRemovedAt({ end }: Member, at: PacketPosition): boolean {
   return end?.how === 'removed' && !isAfter(end.request.sentAt, at);
 }
 
+/** The time without requests that may have ended a member's session, and the request that shows that the session had ended. */
 function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'request'>) | null {
   const { end, silence, lastRequest, generation, hasLostCoordinator } = member;
   if (end?.how === 'removed' && silence !== null) return { ...silence, request: end.request };
@@ -54,7 +55,10 @@ function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'request
   return rejoin ? { first: lastRequest.answeredAt, last: rejoin.sentAt, request: rejoin } : null;
 }
 
-/** The first packet of each request that was refused because of a removal, or that ended its silence. */
+/**
+ * Identifies, by their first packets, the requests with which removed members came back. Each removal has up to two: the request that ended
+ * the silence (`last`), and the one that revealed the removal.
+ */
 const refusedRequests = memoized((model) => {
   const removals = [...model.groups.members()].flatMap((member) => removalOf(model, member) ?? []);
   return new Set(removals.flatMap(({ request, last }) => [request.sentAt, last]));

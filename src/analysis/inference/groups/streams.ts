@@ -46,7 +46,10 @@ export function isForAwaitedInternalTopic(model: Model, { code, request, topic }
   return [...topicSets].some((topics) => topics.has(topic.name));
 }
 
-/** Kafka Streams appends these to its `client.id` (`ClientUtils`). With the first version of exactly-once, each task has a producer. */
+/**
+ * The suffixes that Kafka Streams appends to its `client.id` (`ClientUtils`), as in `app-StreamThread-1-consumer`. With the first version
+ * of exactly-once, each task has a producer, whose id includes the task id: `app-StreamThread-1-0_3-producer`.
+ */
 const STREAMS_CLIENT_ID = /-StreamThread-\d+-(consumer|(\d+_\d+-)?producer)$/;
 
 export function isStreamsClient({ id }: Client): boolean {

@@ -1,7 +1,7 @@
 import { groupBy, lastWhere } from '../../../base/collections.ts';
 import { BROKER, GROUP } from '../../../protocol/schema/enums.ts';
 import { isAfter } from '../../../request/instants.ts';
-import type { Client } from '../../../request/request-info.ts';
+import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { keyInLibrary, libraryOf } from '../../../wording/client-libraries.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { groupOfMember, memberships } from '../../entities/memberships.ts';
@@ -9,8 +9,8 @@ import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { finalRequestOf } from './rejoin-chains.ts';
 
-// Which timeouts a member has depends on its protocol and its library. Only a join states their values, so for a member that joined before
-// the capture they come from a later join.
+// Finds a member's timeouts, which depend on its protocol and its library. Only a join request states (contains) their values. For a member
+// that joined before the capture, they are taken from another member whose join was captured, called the source.
 
 /** The default of `group.min.session.timeout.ms`. */
 const MIN_SESSION_MILLIS = 6000;
@@ -34,7 +34,7 @@ export interface Timeout {
 const timeoutSourcesByGroup = memoized((model) => {
   const entries = Array.from(memberships(model).values(), ({ group, members }) => {
     const sources = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
-    return [group, { first: sources[0], byClient: groupBy(sources, ({ firstRequest: request }) => request.client) }] as const;
+    return [group, { first: sources[0], byClient: groupBy(sources, ({ firstRequest }) => firstRequest.client) }] as const;
   });
   return new Map(entries);
 });
@@ -48,7 +48,7 @@ export function timeoutSourceOf(model: Model, member: Member): Member | undefine
   return successorOf(model, member) ?? memberOfSameClient ?? sources?.first;
 }
 
-/** Null if the capture doesn't show it. Only classic members state it; for the others the broker sets it (KIP-848). */
+/** A member's session timeout; null if no join shows it. Only classic members send one. For the others, the broker sets it (KIP-848). */
 export function sessionTimeoutOf(model: Model, member: Member): Timeout | null {
   const source = timeoutSourceOf(model, member);
   if (source?.protocol !== 'classic' || !mayBeClassic(member)) return null;
@@ -71,6 +71,7 @@ export function shortestSessionMillis(model: Model, member: Member): number {
   const configuredMillis = configuredSessionMillis(model, member);
   if (configuredMillis !== null) return configuredMillis;
 
+  // A heartbeat interval below the default minimum shows that the broker's limits were lowered, so its session limit may be lower too.
   const hasBrokerLoweredMinimums = heartbeatMillis < HEARTBEAT_INTERVAL_MILLIS;
   return hasBrokerLoweredMinimums ? shortestPlausibleMillis : MIN_BROKER_SESSION_MILLIS;
 }
@@ -94,7 +95,7 @@ export function kindOfMember(model: Model, member: Member): Member['kind'] {
   return member.end?.reason?.startsWith('worker poll') ? 'connect' : 'consumer';
 }
 
-/** The config that limits the time between a member's polls; null if it has none. An unknown library may have one. */
+/** The config that limits the time between a member's polls; null if it has none. An unknown library is assumed to have one. */
 export function pollLimitOf(model: Model, member: Member): typeof POLL_KEY | typeof WORKER_POLL_KEY | null {
   const kind = kindOfMember(model, member);
   if (kind === 'connect') return WORKER_POLL_KEY;
@@ -112,6 +113,7 @@ export function libraryOfClient(model: Model, client: Client): ReturnType<typeof
 export function sendsPollInterval(model: Model, client: Client): boolean | null {
   const identity = identityOf(model, client);
   if (libraryOf(identity) === null) return null;
+  // `keyInLibrary` returns the library's name for a Java config. It returns the Java name unless the library is known to use another.
   return keyInLibrary(identity, POLL_KEY) === POLL_KEY;
 }
 
@@ -123,17 +125,17 @@ function identityOf({ profiles }: Model, client: Client) {
 /** The members that joined on each connection, the latest first. */
 const joinsByConnection = memoized((model) => {
   const joined = [...model.groups.members()].filter(({ isNew }) => isNew);
-  return groupBy(joined.reverse(), connectionKey);
+  return groupBy(joined.reverse(), ({ groupId, firstRequest }) => connectionKey(groupId, firstRequest));
 });
 
 /** The next membership on the same connection, which shows that the process kept running. */
 export function successorOf(model: Model, member: Member): Member | undefined {
   const request = finalRequestOf(member);
-  const latestFirst = joinsByConnection(model).get(connectionKey({ groupId: member.groupId, firstRequest: request })) ?? [];
+  const latestFirst = joinsByConnection(model).get(connectionKey(member.groupId, request)) ?? [];
   // This is a binary search. The list is reversed, so its last match is the earliest in time.
   return lastWhere(latestFirst, (each) => isAfter(each.firstRequest.sentAt, request.sentAt));
 }
 
-function connectionKey({ groupId, firstRequest: request }: Pick<Member, 'groupId' | 'firstRequest'>): string {
+function connectionKey(groupId: string, request: RequestInfo): string {
   return `${request.endpoint} ${request.server} ${groupId}`;
 }

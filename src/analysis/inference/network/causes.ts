@@ -4,8 +4,11 @@ import { bothWays, type NetworkPath } from './paths.ts';
 
 // Decides what caused a TCP stall, or an episode (a series of short delays). pipeline/tcp/ only records observations and names no cause.
 //
-// SIGNS is a table of observations, each with the causes that it supports and those that it rules out. A cause is named only if a sign
-// supports it and no sign rules it out. path-faults.ts groups stalls and episodes into faults, and consults this table for each.
+// A sign is an observation that supports some causes or rules them out, and SIGNS is the table of all signs. A cause is named only if a
+// sign supports it and no sign rules it out. path-faults.ts groups stalls and episodes into faults, and consults this table for each.
+//
+// A stall is a wait of seconds for an ACK. A path is the network between one client host and one server. A hole is a range of bytes that a
+// receiver lacks although it has later ones.
 //
 // A packet that is absent proves nothing, since the capture may have missed it. Data counts as lost only if an endpoint reacts,
 // for example with a retransmission or a SACK. Sequence numbers reveal what the capture lacks: a FIN that acknowledges one byte more than
@@ -85,6 +88,7 @@ export const SIGNS = {
   lastingHole: {
     shows: 'The data was dropped before the capture point, and its receiver waited for it.',
     supports: ['cut', 'loss'],
+    // The count is null exactly when the data was dropped before the capture point, where retransmissions can't be seen.
     inStalls: ({ failedRetransmissions }) => failedRetransmissions === null,
   },
   heavyLoss: {
@@ -112,6 +116,7 @@ export const SIGNS = {
     shows: 'A smaller segment arrived behind the lost full-size one, and no full-size retransmission ever did.',
     supports: ['mtu'],
     rulesOut: ['cut', 'host-down', 'loss'],
+    // `sackedBytes` is at least 1 whenever a hole was reported, even if only a FIN arrived. So only a higher value shows a data segment.
     inStalls: ({ lostBytes, sackedBytes, recoveryBytes }) =>
       lostBytes >= FULL_SIZE_BYTES && sackedBytes > 1 && sackedBytes < lostBytes && recoveryBytes < lostBytes,
   },
@@ -174,7 +179,8 @@ export const SIGNS = {
     inEpisode: ({ kind, bursts, first, last }) => kind === 'loss' && (bursts < MIN_BURSTS || elapsed(first, last) < MIN_LOSS_MILLIS),
   },
   reordering: {
-    // A receiver reports only some of the duplicates that reordering causes.
+    // The missing segments are the lost plus the late ones, so `lost < 2 * late` means that over a third were late. A third is enough,
+    // because a receiver reports only some of the duplicates that reordering causes.
     shows: 'D-SACKs show that more than a third of the missing segments were only late.',
     rulesOut: ['loss'],
     inEpisode: ({ kind, amount: lostSegments, contradicted: lateSegments }) => kind === 'loss' && lostSegments < 2 * lateSegments,

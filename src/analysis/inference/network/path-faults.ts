@@ -16,8 +16,8 @@ import { extent, groupSimultaneous, isExplainedByLoss, longestOf, stallCaseOf } 
 // Groups the TCP stalls and episodes of each path (a client host and a server) into faults, and asks causes.ts for their causes. A stall is
 // one wait of seconds on one connection. An episode is a series of short delays, such as those of packet loss.
 //
-// - A stall ends at its last evidence. `Stall.millis` is the duration that packets prove, and findings report that. `presumedMillis`
-//   extends to when the next retransmission was due, and is used to link symptoms to the fault.
+// - A stall has two durations. `millis` lasts until the last packet that proves the stall, and findings report that. `presumedMillis`
+//   extends to when the next retransmission was due, and is used to decide which slow requests the fault explains.
 // - Capture files that overlap in time are different capture points (`Packet.tap`), and never share TCP state. A path is described by
 //   the capture point that saw most of it. Bytes are counted once, by sequence number.
 // - A broker is blamed only for waits that the network doesn't explain. `waits` in brokers/waits.ts leaves out those for which
@@ -67,6 +67,7 @@ interface JudgedEpisode extends Episode {
 /** All faults, sorted by time. */
 export const pathFaults = memoized((model): PathFault[] => {
   const faults = [...paths(model).values()].flatMap((path) => faultsOn(model, path));
+  // First, one server's faults with several client hosts become one. Then the faults of several servers with the same hosts become one.
   const mergedByServer = mergeFaults(faults, (fault) => fault.paths[0].server);
   const mergedByClientHosts = mergeFaults(mergedByServer, (fault) => fault.paths.map(({ host }) => host).sort());
   return inOrder(mergedByClientHosts);
@@ -100,7 +101,10 @@ function faultsOn(model: Model, path: NetworkPath): PathFault[] {
   return [...stallFaults, ...resetAndWindowFaults(path), ...episodes.map((episode) => episodeFault(model, path, episode))];
 }
 
-/** These stalls show their cause directly, and need no verdict. */
+/**
+ * The faults whose packets show the cause directly: a reset that came from neither endpoint, or a zero window. A zero window belongs to the
+ * receiver, so a server that can't send is waiting for the client's window.
+ */
 function* resetAndWindowFaults(path: NetworkPath): Generator<PathFault> {
   for (const stall of path.stalls) {
     if (stall.kind === 'foreign-reset') yield faultOf(stall.idleMillis >= STALL_MILLIS ? 'idle-reset' : 'reset', path, [stall]);
@@ -162,7 +166,10 @@ function asOneFault(faults: NonEmpty<PathFault>): PathFault {
   };
 }
 
-/** The network fault that explains at least half of a wait for a response; null if the broker is responsible. */
+/**
+ * The network fault that explains at least half of a wait for a response; null if the broker is responsible. For a wait from 0 to 10 s, the
+ * fault must have begun by 5 s, and have lasted for 5 s of the wait. A fault from -4 to 3 s covers only 3 s.
+ */
 export function faultBehind(
   model: Model,
   { endpoint, server }: Pick<RequestInfo, 'endpoint' | 'server'>,
@@ -171,8 +178,10 @@ export function faultBehind(
 ): PathFault | null {
   const beganByMiddleOfWait = ({ first }: Timed) => elapsed(first, waitEnd) >= waitMillis / 2;
   const coversHalfOfWait = ({ first, millis }: Timed) => {
-    const millisAfterWaitBegan = millis - elapsed(first, waitEnd) + waitMillis;
-    return Math.min(millis, millisAfterWaitBegan) >= waitMillis / 2;
+    const waitEndToFaultEnd = millis - elapsed(first, waitEnd);
+    const waitStartToFaultEnd = waitEndToFaultEnd + waitMillis;
+    // The minimum leaves out any part of the fault that preceded the wait.
+    return Math.min(millis, waitStartToFaultEnd) >= waitMillis / 2;
   };
 
   // A stall that never recovered lasted for the rest of the wait.
@@ -184,6 +193,7 @@ export function faultBehind(
   const blockedPeriod = lastWhere(blockedPeriodsByPath(model).get(key) ?? [], beganByMiddleOfWait);
   if (blockedPeriod !== undefined && coversHalfOfWait(blockedPeriod)) return blockedPeriod.fault;
 
+  // Packet loss delays only some segments, so it explains no wait that is longer than the longest delay it was seen to cause.
   const loss = lastWhere(lossesByPath(model).get(key) ?? [], ({ fault }) => beganByMiddleOfWait(fault));
   if (loss !== undefined && coversHalfOfWait(loss.fault) && waitMillis <= loss.longestDelayMillis) return loss.fault;
   return null;
@@ -205,8 +215,9 @@ const blockedPeriodsByPath = memoized((model) => {
   const blockingStalls = delayingStalls(model).filter(({ fault }) => fault.causes.includes('mtu') || fault.causes.includes('cut'));
 
   const periodsByPath = new Map<string, (Timed & { readonly fault: PathFault })[]>();
+  const maxGapMillis = 0;
   for (const [key, stalls] of groupBy(blockingStalls, pathKey)) {
-    const periods = runsBetweenPauses(stalls, 0).map((run) => ({ ...extent(run), fault: run[0].fault }));
+    const periods = runsBetweenPauses(stalls, maxGapMillis).map((run) => ({ ...extent(run), fault: run[0].fault }));
     periodsByPath.set(key, periods);
   }
   return periodsByPath;

@@ -36,7 +36,7 @@ export function pathKey({ client, server }: Pick<TcpStall, 'client' | 'server'>)
   return `${peerHost({ client })} ${server.address}`;
 }
 
-/** The stalls of connections that may carry Kafka, sorted by time. */
+/** The stalls (waits of seconds at the TCP level) of connections that may carry Kafka, sorted by time. */
 export const stalls = memoized((model): TcpStall[] => {
   const orientedStalls = model.connections.watched.stalls().flatMap((stall) => {
     if (!isReversed(model, stall)) return stall;
@@ -114,6 +114,7 @@ function withoutAcks(facts: PathFacts): PathFacts {
 }
 
 function combinedDirection(parts: readonly DirectionFacts[]): PathDirection {
+  // `ackMillis` is the shortest time from a segment to its ACK, and `isAckBare` describes that same ACK. So both come from one part.
   const [fastest] = parts
     .filter(({ ackMillis }) => ackMillis !== null)
     .sort((one, other) => Number(one.ackMillis) - Number(other.ackMillis));
@@ -131,7 +132,7 @@ function combinedDirection(parts: readonly DirectionFacts[]): PathDirection {
     isAckBare: fastest?.isAckBare ?? false,
     isQueueing: parts.some(({ isQueueing }) => isQueueing),
     mtu: mtus.length === 0 ? null : Math.min(...mtus),
-    // `flatMap` would reserve 16 more slots in each of these many short arrays.
+    // `filter` and `map` save memory here: V8 gives each result of `flatMap` 16 spare slots, and a capture can have very many paths.
     counters: meters.map(({ counter }) => counter),
   };
 }

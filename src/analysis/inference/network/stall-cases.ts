@@ -8,9 +8,10 @@ import { runsBetweenPauses, type Timed } from '../episodes.ts';
 import type { StallCase } from './causes.ts';
 import { hasDataWithin, type NetworkPath, stalls } from './paths.ts';
 
-// Collects the circumstances of stalls with unacknowledged data, from which causes.ts decides what caused them.
+// Collects the circumstances of stalls, from which causes.ts decides what caused them. Here a stall is a wait of seconds in which a
+// connection's data was not acknowledged. A path is the network between one client host and one server.
 
-/** If random loss would produce fewer stalls of some length than this per episode, a stall of that length has another cause. */
+/** Random loss explains a stall if it would produce one of that length in at least about one of 100 such episodes. */
 const MIN_EXPECTED_STALLS = 0.01;
 
 /** `simultaneousStalls` are on one path, and sorted by time. */
@@ -48,7 +49,10 @@ const activeFailures = memoized((model) => {
 /** For each key, the periods that its stalls cover. Stalls that overlap form one period. */
 function periodsBy(sortedStalls: readonly TcpStall[], keyOf: (stall: TcpStall) => string): Map<string, Timed[]> {
   const periods = new Map<string, Timed[]>();
-  for (const [key, group] of groupBy(sortedStalls, keyOf)) periods.set(key, runsBetweenPauses(group.map(presumedSpan), 0).map(extent));
+  const maxGapMillis = 0;
+  for (const [key, group] of groupBy(sortedStalls, keyOf)) {
+    periods.set(key, runsBetweenPauses(group.map(presumedSpan), maxGapMillis).map(extent));
+  }
   return periods;
 }
 
@@ -60,10 +64,13 @@ function overlapsAny(span: Timed, periods: readonly Timed[]): boolean {
 
 /** Whether an episode of random packet loss is likely to have produced a stall of this length. */
 export function isExplainedByLoss(stall: TcpStall, episode: Episode): boolean {
+  // The stall must begin within the episode, or less than STALL_MILLIS before or after it.
   const isDuringEpisode = elapsed(stall.first, episode.first) < STALL_MILLIS && elapsed(episode.last, stall.first) < STALL_MILLIS;
   if (episode.kind !== 'loss' || !isDuringEpisode) return false;
 
-  // Each retransmission timeout doubles the wait, and happens if either the segment or its ACK is lost.
+  // Each retransmission timeout (RTO) doubles the wait, so a stall of 3.2 s takes about log2(3200 / 200) = 4 timeouts in a row. A timeout
+  // happens if either the segment or its ACK is lost, which is about twice as likely as one loss. If 50 of 1000 segments were lost, that
+  // probability is 0.1, and 1000 * 0.1 ** 4 = 0.1 such stalls are expected.
   const { amount: lostSegments, chances: sentSegments } = episode;
   const timeoutsInARow = Math.log2(stall.presumedMillis / MIN_RTO_MILLIS);
   const timeoutProbability = (2 * lostSegments) / sentSegments;
@@ -71,7 +78,7 @@ export function isExplainedByLoss(stall: TcpStall, episode: Episode): boolean {
   return expectedStalls >= MIN_EXPECTED_STALLS;
 }
 
-/** Groups the stalls that may have overlapped. `stalls` must be sorted by time. */
+/** Groups the stalls that overlap or are at most STALL_MILLIS apart. `stalls` must be sorted by time. */
 export function groupSimultaneous(stalls: readonly TcpStall[]): NonEmpty<TcpStall>[] {
   const spans = stalls.map((stall) => ({ ...presumedSpan(stall), stall }));
   return runsBetweenPauses(spans, STALL_MILLIS).map((run) => run.map(({ stall }) => stall) as NonEmpty<TcpStall>);

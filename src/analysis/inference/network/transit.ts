@@ -14,8 +14,9 @@ export const pathsWithUnknownTransit = memoized((model): ReadonlySet<NetworkPath
 });
 
 /**
- * A server sends an ACK without data if its response takes longer than the ACK delay. So if even its fastest ACK took longer than that and
- * came with a response, the server is far away, and no ACK shows the round trip without the processing time.
+ * Whether the server is far from the capture point, and the round trip to it can't be measured. `ackMillis` is the time until the server's
+ * fastest ACK. A nearby server acknowledges within ACK_DELAY_MILLIS even if its response is not ready, so a longer time shows distance. If
+ * that ACK came with a response and not on its own (bare), its time also includes an unknown amount of processing.
  */
 function isFarAtUnknownDistance({ toServer: { isAckBare, ackMillis } }: NetworkPath): boolean {
   return !isAckBare && ackMillis !== null && ackMillis > ACK_DELAY_MILLIS;

@@ -20,12 +20,14 @@ export function addedPartitionsInUse(model: Model, operation: AdminOperation): P
   if (operation.kind !== 'partitions-added') return [];
 
   const { topic, count, request } = operation;
+  // Whether a response listed the partition before the operation. A partition has one history for each time that its topic was created.
   const wasListedBefore = (partition: Partition) => {
     const firstListedAt = historiesOf(model, partition).at(-1)?.states[0]?.since;
     return firstListedAt !== undefined && isAfter(request.sentAt, firstListedAt);
   };
 
-  // The request has only the new total. Without an earlier listing, only the last partition is known to be new.
+  // The request has only the new total, `count`. Every topic has a partition 0, so an earlier listing of that partition means that the old
+  // partitions are known. Without such a listing, only the last partition is certainly new.
   const isOldCountKnown = wasListedBefore(topic.partition(0));
   return writtenPartitions(model, topic, 0, count).filter(
     (partition) => partition.index === count - 1 || (isOldCountKnown && !wasListedBefore(partition)),

@@ -27,12 +27,13 @@ export interface GroupEvidence {
   readonly partitionCount: number;
 }
 
+/** What each group fetched. A flow sums up a client's traffic in one topic. */
 const readsByGroup = memoized((model) => {
   const reads = flowsOf(model).filter(({ role }) => role === 'consumer');
   return groupBy(reads, ({ group }) => group);
 });
 
-/** Finds the evidence about any group, in the stores as they were at the end of a time window. */
+/** Finds the evidence about any group. `stores` has the model's offsets and traffic as they were at the end of the examined time window. */
 export class EvidenceIndex {
   readonly #model: Model;
   readonly #offsets: ReadonlyMap<Group, readonly CommittedOffset[]>;
@@ -84,17 +85,21 @@ export class EvidenceIndex {
     const logs = committedTopics.flatMap(growingLogsOf).filter(({ partition }) => !partitionsWithOffset.has(partition));
     if (isCapturedAtCoordinator(this.#model, anyOffset)) return logs;
 
-    // Members outside the capture may commit the others, so keep only the logs that this group was seen to fetch.
+    // Away from the coordinator, the capture may lack other members and their commits. So keep only the logs that this group was seen to
+    // fetch: somebody fetched from the log, and no other group reads its topic.
     return logs.filter((log) => log.bytesConsumed && topicsWithOneReader(this.#model).has(log.topic));
   }
 }
 
-/** Whether the offset is known at a time: no transaction leaves it in doubt, and the capture would show each commit until then. */
+/** Whether a committed offset is known at a time. It is in doubt if it was committed in transactions whose outcome the capture lacks. */
 function isKnownAt(model: Model, offset: CommittedOffset, time: number): boolean {
-  return offset.committed.value !== null && !isInDoubt(offset) && commitsSeenUntil(model, offset, time) === null;
+  if (offset.committed.value === null || isInDoubt(offset)) return false;
+
+  const wouldShowAllCommits = commitsSeenUntil(model, offset, time) === null;
+  return wouldShowAllCommits;
 }
 
-/** If a group has only one member, that member has all partitions. */
+/** The consumer of the partitions that have no commit. It is known only if the group has one member, which then has all partitions. */
 function soleConsumerOf(members: readonly Member[], partitions: readonly PartitionProgress[]): Consumer {
   if (members.length !== 1) return UNKNOWN_CONSUMER;
   return partitions.find(({ consumer }) => consumer.member === members[0])?.consumer ?? UNKNOWN_CONSUMER;
@@ -115,7 +120,7 @@ export function isShareGroup(model: Model, group: Group): boolean {
   return reads.some(({ shareGroup }) => shareGroup !== null) || membersOf(model, group).some(({ protocol }) => protocol === 'share');
 }
 
-/** The records that were fetched from these topics can have gone to only one group. */
+/** The topics that only one group fetches from. */
 const topicsWithOneReader = memoized((model) => {
   const groupCounts = new Map<Topic, number>();
   for (const reads of readsByGroup(model).values()) {

@@ -27,6 +27,7 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
   const endsEarly = to < secondsAt(model.capture.end);
   if (endsEarly || model.limits.dropped.has(STORE_NAMES.fetchers)) return 'unknown';
 
+  // A fetcher is a connection that sent Fetch requests. A flow sums up a client's traffic in one topic.
   const fetchers = fetchersByClient(model).get(client) ?? [];
   const reads = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'consumer');
   if (fetchers.length === 0 && reads.length === 0) {
@@ -40,6 +41,7 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
   const activeFetchers = fetchers.filter(({ latest }) => to - secondsOf(latest.request.answeredAt) < MIN_STALL_SECONDS);
   if (activeFetchers.length === 0) return 'unknown';
 
+  // A flow's `uncounted` says that some of its records could not be counted, so the client may have got records unnoticed.
   const mayHaveRecords = secondsAt(model.fetchers.lastRecordsAt(client)) >= from || reads.some(({ uncounted }) => uncounted > 0);
   return !mayHaveRecords && activeFetchers.every(({ isEmpty }) => isEmpty) ? 'empty' : 'active';
 }
@@ -54,7 +56,8 @@ export const isCapturedAtClient = memoized((model) => {
   const [host, otherHost] = unique(requests, ({ client }) => client.host);
   if (host === undefined || otherHost !== undefined || isLoopback(host)) return false;
 
-  // A capture at a broker that only this host uses looks similar, but lacks the requests to the other brokers.
+  // A capture at a broker with a single client host also shows just one host. Requests to several broker hosts rule that out. With only one
+  // broker, the two capture points can't be told apart, and both show all of the client's requests.
   return brokerCount(model) <= 1 || unique(requests, ({ server }) => server.host).length > 1;
 });
 

@@ -13,19 +13,19 @@ const STEADY_SECONDS = 120;
 
 /** Why a group's progress is unknown. */
 export type Obstacle =
-  | 'incomplete'
-  | 'share-group'
-  | 'never-commits'
+  | 'incomplete' // The capture has no timestamps, or commits were dropped at a memory limit.
+  | 'share-group' // A share group commits no offsets.
+  | 'never-commits' // The group has no offsets, even after a whole poll interval.
   | 'no-members'
-  | 'transactions-unseen'
-  | 'no-offset'
-  | 'coordinator-unseen'
-  | 'captured-at-client'
-  | 'leaders-unseen'
-  | 'topic-unnamed'
-  | 'may-be-long-batch'
-  | 'steady-lag'
-  | 'too-short';
+  | 'transactions-unseen' // The group commits in transactions whose outcome the capture lacks.
+  | 'no-offset' // None of the group's partitions has a known committed offset.
+  | 'coordinator-unseen' // The commits go to a broker that was not captured.
+  | 'captured-at-client' // Log ends are missing, because the capture has only one client host.
+  | 'leaders-unseen' // Log ends are missing, because some brokers were not captured.
+  | 'topic-unnamed' // Commits and log ends can't be matched, because a topic id has no known name.
+  | 'may-be-long-batch' // No offset advanced, but the consumer may still be processing the records of one poll.
+  | 'steady-lag' // The group is behind, and its lag neither grows nor shrinks.
+  | 'too-short'; // A longer capture may show the progress.
 
 /** The first reason that applies. `advance` has the group's commits and the writes over time, if those could be measured. */
 export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advance | null): Obstacle {
@@ -57,7 +57,7 @@ export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advan
 function lacksCoordinator({ members, offsets, partitions }: GroupEvidence): boolean {
   if (offsets.length === 0) return members.every(({ hasLostCoordinator }) => hasLostCoordinator);
 
-  // `partitions` has only those of the offsets whose latest commits the capture would show.
+  // An offset appears in `partitions` only if the capture would show its latest commits. If none does, the coordinator was not captured.
   return partitions.every(({ committed }) => committed === null);
 }
 

@@ -11,7 +11,8 @@ import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS, ownerOf } from '../consumers/consumers.ts';
 import { type FetchActivity, fetchActivityOf } from './fetch-activity.ts';
 
-// How far a group has got in each of its partitions. Times are seconds since 1970.
+// How far a group has got in each of its partitions. Times are seconds since 1970, and `end` is the end of the examined time window.
+// A `Gauge` is an offset over time. It may interpolate, and its `error` says how far off the interpolated value can be.
 
 /** A lag, or a change of it, of up to this many offsets is within what a few batches cause. */
 export const FEW_OFFSETS = 20;
@@ -42,7 +43,10 @@ export interface PartitionProgress {
   /** The last commit, whether or not it changed the offset; null if the capture has none. */
   readonly committedAt: number | null;
   readonly logEnd: Gauge | null;
-  /** The oldest uncommitted record. Without `committed`, it is the first log end in the capture, which is an upper bound. */
+  /**
+   * The offset of the oldest uncommitted record. Without `committed`, this is the first log end in the capture: the records from there on
+   * are certainly uncommitted, and older ones may be.
+   */
   readonly offset: number;
   /** `behind`: a record has waited for {@link MIN_STALL_SECONDS}, or may have. `unknown`: the lag is unknown or out of date. */
   readonly status: 'up-to-date' | 'behind' | 'unknown';
@@ -60,8 +64,8 @@ export function committedPartitions(model: Model, offsets: readonly CommittedOff
 }
 
 function committedPartition(committedOffset: CommittedOffset, consumer: Consumer, end: number): PartitionProgress {
-  const { partition, committed, lastCommit: committer, log } = committedOffset;
-  const committedAt = committer ? secondsAt(committer.answeredAt) : null;
+  const { partition, committed, lastCommit, log } = committedOffset;
+  const committedAt = lastCommit ? secondsAt(lastCommit.answeredAt) : null;
   const offset = firstUncommittedOffset(committedOffset);
   const logEnd = log?.highWatermark.first ? log.highWatermark : null;
 
@@ -92,7 +96,7 @@ export function hasWaitedSince(
   return minLogEnd - offset > markers;
 }
 
-/** Whether even one record has waited longer than is normal. That is too little for `behind`, but rules out that the group keeps up. */
+/** Whether a record has waited for NORMAL_WAIT_SECONDS. Such a wait may be too short for `behind`, but the group doesn't keep up. */
 export function hasLateRecord({ partition: { log }, consumer, committed, logEnd, offset }: PartitionProgress, end: number): boolean {
   if (committed === null) return false;
 
@@ -125,6 +129,7 @@ export function commitTimesFrom(offsets: readonly { readonly committed: Gauge | 
   return [...times].sort((one, other) => one - other);
 }
 
+/** The member that is assigned the partition or, if that is unknown, the member that committed the offset. */
 function memberOf(model: Model, offset: CommittedOffset): Member | null {
   return ownerOf(model, offset) ?? offset.member;
 }
@@ -152,16 +157,21 @@ function intervalsBetween(times: readonly number[]): number[] {
   return intervals;
 }
 
-/** A consumer that commits rarely, such as a sink, is judged at its last commit until the next one is due. */
+/**
+ * The time at which to measure a consumer's lag: its last commit while the next one is not yet due, and otherwise `end`. A sink that
+ * commits every 60 s always has old uncommitted records 50 s after a commit, so it is judged as of that commit until 75 s have passed.
+ */
 function judgedAt({ advancedAt, usualSeconds }: Consumer, end: number): number {
   return advancedAt !== null && end - advancedAt <= DUE_FACTOR * usualSeconds ? advancedAt : end;
 }
 
 function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number): PartitionProgress['status'] {
+  // Records that were written by this time should have been committed.
   const dueAt = judgedAt(consumer, end) - MIN_STALL_SECONDS;
   if (hasWaitedSince({ logEnd, offset }, dueAt)) return 'behind';
 
-  // The records that a log had when it was first seen may be of any age.
+  // The records that a log had when it was first seen may be of any age. If many of them are still uncommitted, they count as a backlog. A
+  // few leave the status open, unless they are so few that they may all be transaction markers.
   const recordsOfUnknownAge = (logEnd.first?.value ?? 0) - offset;
   if (recordsOfUnknownAge > FEW_OFFSETS) return 'behind';
   if (recordsOfUnknownAge > MAX_UNSEEN_MARKERS) return 'unknown';
@@ -171,6 +181,7 @@ function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number
 
   // In a fetch session, responses omit a partition without new records (KIP-227). So an old log end holds while the consumer fetches.
   const wouldShowRecords = consumer.fetches === 'empty' || consumer.fetches === 'active';
+  // A commit beyond the known log end shows that the capture missed records after all.
   const isLogEndStale = offset > (logEnd.value ?? 0);
   return wouldShowRecords && !isLogEndStale ? 'up-to-date' : 'unknown';
 }

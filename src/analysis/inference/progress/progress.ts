@@ -80,7 +80,7 @@ export class GroupProgress {
 
 function decide(model: Model, evidence: GroupEvidence): Verdict & Pick<ProgressResult, 'advance'> {
   const { partitions, offsets, span } = evidence;
-  // A group without any offset may store its positions outside Kafka.
+  // A group without any offset may store its positions outside Kafka, so its lack of commits is no stall.
   const stalled = offsets.length > 0 ? stalledPartitions(partitions, span.to, hasUnreadTraffic(model)) : [];
   if (stalled.length > 0) return { state: 'no-progress', stalled, advance: null };
 
@@ -88,6 +88,7 @@ function decide(model: Model, evidence: GroupEvidence): Verdict & Pick<ProgressR
   if (!hasAdvanced && isIdle(model, evidence)) return { state: 'idle', advance: null };
 
   const trend = trendOf(partitions, span, evidence.partitionCount);
+  // A group whose members have all gone no longer catches up, even if its lag shrank before.
   const isOutdated = trend?.direction === 'catches-up' && hasStopped(model, evidence);
   if (trend !== null && !isOutdated) return { state: trend.direction, advance: trend.advance };
 
@@ -117,11 +118,12 @@ function keepsUp(model: Model, evidence: GroupEvidence, advance: Advance | null)
   const hasLag = ({ logEnd, offset }: PartitionProgress) => (logEnd?.value ?? 0) > offset;
   if (hasStopped(model, evidence) && partitions.some(hasLag)) return false;
 
-  // If the capture has all fetches but no log end, the committed records were fetched before it began. So they are a backlog.
+  // Each Fetch response with records shows the log end. If the capture would show all fetches, but a partition has commits and no log end,
+  // the consumer is still working on records that it fetched before the capture. So it has a backlog.
   const advancing = partitions.filter(({ committed }) => (changedAt(committed) ?? 0) > span.from);
   if (showsAllFetches(model) && advancing.some(({ logEnd }) => logEnd === null)) return false;
 
-  // A single commit shows progress too, if it includes records that were written during the capture.
+  // An offset that was seen only once shows no change. It still proves progress if it lies beyond the log end at the start of the span.
   const withNewRecords = partitions.filter(({ logEnd, offset }) => {
     const initialLogEnd = logEnd?.at(span.from) ?? logEnd?.first?.value;
     return initialLogEnd !== undefined && offset > initialLogEnd;

@@ -5,31 +5,38 @@ import { secondsAt } from '../../model/series.ts';
 import { lengthOf, middleOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { commitTimesFrom, FEW_OFFSETS, type PartitionProgress, rewindsAmong } from './partitions.ts';
 
-// Compares a group's commits with the writes. All partitions are measured over one span, because a consumer with a backlog commits one
-// partition at a time. The span goes from a commit to a commit, because any lag rises between two commits.
-// Times are seconds since 1970.
+// Compares how fast a group commits with how fast records are written. Times are seconds since 1970.
+//
+// All partitions are measured over the same span, because a consumer with a backlog commits one partition at a time. The span begins and
+// ends at a commit: even a healthy consumer's lag rises between two commits, so other ends would distort the comparison.
 
 export const COMMIT_SECONDS = AUTO_COMMIT_MILLIS / 1000;
 /** Commits and writes that differ by less than this share count as equal. */
 export const RATE_TOLERANCE = 0.15;
+/** The ratio between two counts that lie about one tolerance above and below the same value. */
+const MAX_SIMILAR_RATIO = 1 + 2 * RATE_TOLERANCE;
+/** A shorter span gives no rate. */
 const MIN_RATE_SECONDS = 2;
 
 /** By how many offsets the commits and the log ends of some partitions advanced in a span. */
 export interface Advance extends SecondsSpan {
   readonly partitions: readonly PartitionProgress[];
   readonly committed: number;
-  /** A log end that is seen rarely gives only bounds. Without one, they are 0 and infinite. */
+  /** The writes are known only within bounds if a log end is seen rarely. An unknown log end contributes bounds of 0 and infinity. */
   readonly writtenAtLeast: number;
   readonly writtenAtMost: number;
 }
 
-/** The commits of a group, with the writes if those are known for most of the time. Null without two commits that differ. */
+/**
+ * The advance of a whole group; null without two commits that differ. Log ends may be known for fewer partitions and a shorter time than
+ * commits. The measurement is narrowed to those if that shows the writes and keeps at least half of the time.
+ */
 export function groupAdvance(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
   const withCommits = partitions.filter(({ committed }) => committed !== null);
   const commitsOnly = advanceBetweenCommits(withCommits, span, ({ committed }) => risingSince(committed));
   if (commitsOnly === null) return null;
 
-  // Some partitions can represent the whole group only if none of them has a backlog.
+  // If the lag of some partitions is unknown, the remaining partitions represent the group only if none of them has a backlog.
   const withKnownLag = withCommits.filter(({ status }) => status !== 'unknown');
   const isRepresentative = withKnownLag.length === withCommits.length || withKnownLag.every(({ status }) => status === 'up-to-date');
   if (!isRepresentative) return commitsOnly;
@@ -41,12 +48,15 @@ export function groupAdvance(partitions: readonly PartitionProgress[], span: Sec
 
 /** Whether the bounds of the writes are close enough to be given as one rate. */
 export function showsWrites({ writtenAtLeast, writtenAtMost }: Advance): boolean {
-  return writtenAtMost <= (1 + 2 * RATE_TOLERANCE) * writtenAtLeast;
+  return writtenAtMost <= MAX_SIMILAR_RATIO * writtenAtLeast;
 }
 
-/** Whether far more was written than committed, even if that is too little, or for too short a time, to be a trend. */
+/**
+ * Whether far more was written than committed, however short the span. The added offsets are a heuristic margin for small counts: 100
+ * committed offsets are outpaced by more than 130 + 10 written ones.
+ */
 export function isOutpaced({ committed, writtenAtLeast }: Advance): boolean {
-  return writtenAtLeast > (1 + 2 * RATE_TOLERANCE) * committed + FEW_OFFSETS / 2;
+  return writtenAtLeast > MAX_SIMILAR_RATIO * committed + FEW_OFFSETS / 2;
 }
 
 /** The advance in the part of a span in which both the commits and the log ends are known. */
@@ -60,7 +70,8 @@ function advanceBetweenCommits(
   span: SecondsSpan,
   knownFrom: (partition: PartitionProgress) => number,
 ): Advance | null {
-  // A partition with few records appears late, and would leave no span for the others. It is left out if it is up to date.
+  // The measurement starts only when all partitions are known, so a quiet partition that first appears near the end would leave almost no
+  // time. A partition that appears in the second half is therefore left out, provided that it is up to date.
   const firstKnownAt = candidates.reduce((time, partition) => Math.min(time, knownFrom(partition)), span.to);
   const halfway = middleOf({ from: Math.max(firstKnownAt, span.from), to: span.to });
   const partitions = candidates.filter((partition) => partition.status !== 'up-to-date' || knownFrom(partition) <= halfway);
@@ -95,12 +106,16 @@ export function advanceIn(partitions: readonly PartitionProgress[], { from, to }
   };
 }
 
-/** A consumer with a backlog fetches rarely, so the log end lies between the values that were seen before and after a time. */
+/**
+ * Bounds for the log end at a time. A consumer that is up to date fetches each write at once, so the value is exact. One with a backlog
+ * fetches rarely: if it saw a log end of 100 before that time and of 500 afterwards, the bounds are 100 and 500.
+ */
 function logEndAt({ logEnd, status }: PartitionProgress, time: number): { atLeast: number; atMost: number } {
   const atLeast = logEnd?.at(time) ?? null;
   if (logEnd === null || atLeast === null || status === 'unknown') return { atLeast: 0, atMost: Number.POSITIVE_INFINITY };
   if (status === 'up-to-date') return { atLeast, atMost: atLeast };
 
+  // The two stored points of the log end that surround the time.
   const [interval] = logEnd.intervals(time, time);
   if (interval === undefined) {
     // There is no later value, and the last one holds only for a short time.
@@ -108,6 +123,7 @@ function logEndAt({ logEnd, status }: PartitionProgress, time: number): { atLeas
     return { atLeast, atMost: isCurrent ? atLeast : Number.POSITIVE_INFINITY };
   }
 
+  // Where points were dropped to save memory, `atLeast` is interpolated, and is off by at most `error`.
   const isInterpolated = interval.dropped !== null;
   return { atLeast, atMost: isInterpolated ? atLeast + logEnd.error(time) : interval.to.value };
 }
