@@ -23,6 +23,7 @@ export function senderKeyOf(model: Model, { server, by, resource }: Pick<ConfigC
 
 /** Groups changes by request, and then merges similar requests into batches. Sorted by time. */
 export function batches(model: Model, changes: readonly ConfigChange[]): Batch[] {
+  // `by` is the request that made a change. A change whose request was not captured forms a group of its own.
   const requests = groupBy(changes, (change) => change.by ?? change).values();
   const bySenderAndKeys = groupByFields(requests, (requestChanges) => {
     const [first] = requestChanges;
@@ -38,6 +39,7 @@ function splitByValues(requests: NonEmpty<Changes>): Batch[] {
   return variants.map((variant) => ({ changes: concatenate(variant), changesOfOneRequest: variant[0] }));
 }
 
+/** The fields that must be equal for two changes to count as the same. The values of secrets are not compared. */
 function valueIdentityOf({ from, to, edit, isSecret }: ConfigChange): unknown[] {
   if (isSecret) return [to.isSet];
   // If the resulting value is unknown, as it can be after an APPEND, the requested edit stands for it.
@@ -48,12 +50,12 @@ function concatenate([first, ...others]: NonEmpty<Changes>): Changes {
   return [...first, ...others.flat()];
 }
 
-/** Batches without a time keep their order. */
+/** Earliest first. `elapsed` is NaN for packets without a time, and such batches keep their order. */
 function compareStarts(one: Batch, other: Batch): number {
   return elapsed(other.changes[0].at, one.changes[0].at) || 0;
 }
 
-/** Whether a change deletes a key that may never have been set. A reconciler deletes all keys that are not in its desired state. */
+/** Whether a change deletes a key that may never have been set. Config management tools delete all keys that they don't want set. */
 export function isBlindDelete({ op, effect }: ConfigChange): boolean {
   return op === 'DELETE' && effect === 'unknown';
 }

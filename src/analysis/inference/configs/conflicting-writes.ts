@@ -5,6 +5,8 @@ import { memoized } from '../../model/model.ts';
 import { alterations } from './alterations.ts';
 import type { Changes } from './batches.ts';
 
+// A change's `by` is the request that made it (null if that was not captured), and `next` is the following change of the same config.
+
 /** Two clients that undo each other's change only once may have coordinated that. */
 const MIN_CONFLICTING_CHANGES = 4;
 
@@ -24,7 +26,7 @@ export const conflictingWrites = memoized((model): Changes[] => {
   return conflicts;
 });
 
-/** The changes of a config from `first` on, for as long as their senders go A, B, A, B. A new topic ends the series. */
+/** The changes of a config from `first` on, for as long as their senders go A, B, A, B. Recreating the topic ends the series. */
 function alternatingSeriesFrom(first: ConfigChange): Changes {
   const series: NonEmpty<ConfigChange> = [first];
   for (let change = first.next; change?.by && change.op !== 'CREATE'; change = change.next) {

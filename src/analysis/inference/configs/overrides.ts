@@ -19,6 +19,9 @@ const KAFKA_TOPICS: ReadonlySet<string> = new Set([
   '__remote_log_metadata',
 ]);
 
+/** As the time argument of `valueAt`, selects the end of the capture. */
+const CAPTURE_END = undefined;
+
 /** A broker's or topic's own value, which takes precedence over a default. */
 export interface Override {
   readonly resource: Resource;
@@ -28,8 +31,9 @@ export interface Override {
 }
 
 /**
- * The values that hid a write to a broker default when it was made, and still do at the end of the capture: one list for the brokers, and
- * one for the topics. Empty lists are left out.
+ * The overrides that keep a change of a broker default from applying, as a topic's own `retention.ms` hides a new `log.retention.ms`. An
+ * override must exist both at the change and at the end of the capture. The result has one list for the brokers and one for the topics, and
+ * leaves out empty lists.
  */
 export function overridesOf(change: ConfigChange, model: Model): NonEmpty<Override>[] {
   if (!isLastingWriteToDefault(change)) return [];
@@ -42,6 +46,7 @@ export function overridesOf(change: ConfigChange, model: Model): NonEmpty<Overri
 
 /** Whether a change deleted a broker config or set it to a visible value, and is still in effect. */
 function isLastingWriteToDefault({ resource, inherited, to, op, effect, next, isSecret, isUndo }: ConfigChange): boolean {
+  // `inherited` is not empty if the config was not written itself, but followed a change of its default.
   const isWriteToBrokers = resource.type === BROKER && inherited.length === 0;
   const isInEffect = next === null && effect !== 'not-applied';
   if (!isWriteToBrokers || !isInEffect || isSecret || isUndo) return false;
@@ -50,7 +55,10 @@ function isLastingWriteToDefault({ resource, inherited, to, op, effect, next, is
   return setsValue || op === 'DELETE';
 }
 
-/** A reconciler deletes all keys that are not in its desired state, and doesn't mean to change any topic by that. */
+/**
+ * Whether a deletion looks routine: its request has other keys too, and it is not known to have changed a value. Config management tools
+ * delete all keys that are not in their desired state, and don't mean to change any topic by that.
+ */
 function isCleanUp({ op, effect, by }: ConfigChange): boolean {
   const isOnlyKeyOfRequest = by?.edits.length === 1;
   return op === 'DELETE' && effect !== 'changed' && !isOnlyKeyOfRequest;
@@ -63,7 +71,7 @@ function overridesHiding(change: ConfigChange, resourceType: number, key: string
   for (const resource of configs.resources(resourceType)) {
     if (isClusterDefault(resource) || KAFKA_TOPICS.has(resource.name)) continue;
 
-    const stateAtEnd = configs.valueAt(resource, key, undefined, server);
+    const stateAtEnd = configs.valueAt(resource, key, CAPTURE_END, server);
     if (!stateAtEnd?.isSet || isSameValue(stateAtEnd.value, to.value)) continue;
 
     const stateAtChange = configs.valueAt(resource, key, changedAt, server);

@@ -15,7 +15,10 @@ export function hasKnownOverrides({ resource, sentAt, server }: ConfigWrite, { c
   return [describedAt, replacedAt].some((at) => at !== undefined && isAfter(sentAt, at));
 }
 
-/** The accepted alterations that are known to have changed nothing. */
+/**
+ * The accepted requests to alter configs that are known to have changed nothing. The set never contains null. Its type allows null so that
+ * callers can look up a change's request (`by`), which is null if it was not captured.
+ */
 export const redundantWrites = memoized((model): ReadonlySet<ConfigWrite | null> => {
   const changes = model.configs.changes();
   const writes = new Set<ConfigWrite | null>();

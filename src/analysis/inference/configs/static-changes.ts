@@ -12,7 +12,7 @@ import type { Changes } from './batches.ts';
 /** A new value in the properties files of some brokers. */
 export interface StaticChange {
   readonly brokers: readonly Broker[];
-  /** The configs that showed it: first those of the brokers themselves, then those of the topics and groups that inherit it. */
+  /** The changes that revealed the new value: first in the brokers' own configs, then in the topics and groups that inherit them. */
   readonly changes: Changes;
 }
 
@@ -30,19 +30,22 @@ export const staticChanges = memoized((model): StaticChange[] => {
 
 function isNewStaticValue(change: ConfigChange, { configs }: Model): boolean {
   const { resource, from, to, server, isSecret, by, inherited } = change;
+  // `by` is a request that wrote this config, and `inherited` has the requests that changed its default.
   const isCausedByRequest = by !== null || inherited.length > 0;
   if (isCausedByRequest || !isStaticChange(change)) return false;
 
   const areValuesKnown = !isSecret && from.value !== null && to.value !== null;
   if (!areValuesKnown || isSameValue(from.value, to.value) || alternates(change)) return false;
 
-  // An address without a known node may lead to several brokers, each with its own file.
+  // Both values must come from one broker: either the resource names the broker, or the server's node id is known. An address without a
+  // known node may lead to several brokers, each with its own properties file.
   return isOneBroker(resource) || configs.history.servers.of(server).nodeId !== null;
 }
 
 /** A change of `log.retention.hours` also shows as a change of a key in milliseconds. If both were seen, only the latter is kept. */
 function withoutCoarserUnits(changes: Changes): readonly ConfigChange[] {
   const brokerKey = brokerKeyOf(changes[0]);
+  // Only brokers have keys in hours or minutes, so the changes of topics and groups are all kept.
   const changesInMillis = changes.filter(({ resource, key }) => resource.type !== BROKER || key === brokerKey);
   return changesInMillis.length > 0 ? changesInMillis : changes;
 }

@@ -1,14 +1,14 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { type CapturedConnection, connectionOf } from '../../entities/connections.ts';
-import type { Member } from '../../model/members.ts';
+import { type Member, NO_GENERATION } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { lacksPackets } from '../coverage.ts';
 
 /** The time that a closing client may take from its first close to its LeaveGroup. */
 const SHUTDOWN_MILLIS = 2000;
 
-/** A member that went away without leaving its group, which keeps its partitions until its session times out. */
+/** A member that went away without leaving its group. Its partitions stay assigned to it until its session times out. */
 export interface Departure {
   readonly member: Member;
   /** The connection of the member's last request, which the client closed. */
@@ -31,7 +31,9 @@ export const departuresWithoutLeaving = memoized((model) => {
 
 /** A static member stays in its group on purpose (KIP-345), and a member without a coordinator can't leave. */
 function isExpectedToLeave({ end, generation, instanceId, hasLostCoordinator }: Member): boolean {
-  return end === null && generation > 0 && instanceId === null && !hasLostCoordinator;
+  const isInGroup = end === null && generation > NO_GENERATION;
+  const isStatic = instanceId !== null;
+  return isInGroup && !isStatic && !hasLostCoordinator;
 }
 
 function wouldShowLeaving(model: Model, { lastRequest }: Member, closedAt: PacketPosition): boolean {
@@ -39,6 +41,8 @@ function wouldShowLeaving(model: Model, { lastRequest }: Member, closedAt: Packe
   if (lifeCycle === undefined) return false;
 
   const { mayHaveLeftAfter, lastDisconnect } = lifeCycle;
+  // After the packet `mayHaveLeftAfter`, the client sent bytes that the capture lacks, or a LeaveGroup of unknown effect. A later request
+  // of the member proves that the member did not leave then.
   const mayHaveMissedLeave = mayHaveLeftAfter !== null && !isAfter(lastRequest.sentAt, mayHaveLeftAfter);
   if (mayHaveMissedLeave) return false;
 

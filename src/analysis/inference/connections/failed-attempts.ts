@@ -18,7 +18,10 @@ import { bytesAfterHello, isHandshakeUnfinished } from './short-connections.ts';
 
 /** A server that shows no sign of Kafka counts only if the hosts of brokers or clients failed to reach it this often. */
 const MIN_ATTEMPTS_AT_UNKNOWN_PORT = 3;
-/** Just under the shortest default timeout, which is 1 s in KafkaJS. Clients close their spare bootstrap connections sooner. */
+/**
+ * Just under the shortest default connection timeout of any client, which is 1 s in KafkaJS. An earlier close is no timeout: for example,
+ * clients close the spare connections that they opened to bootstrap.
+ */
 export const SHORTEST_TIMEOUT_MILLIS = 900;
 
 /**
@@ -55,14 +58,16 @@ function isClosedWithoutReply({ network }: Model, { outcome, synCount, serverByt
   return isClosed && synCount > 0 && serverBytes === 0 && !hasKafkaRequest;
 }
 
-/** Whether the client closed the connection after waiting for a reply to its ClientHello. Its timeout also covers the TCP handshake. */
+/** Whether the client timed out and closed the connection while waiting for a reply to its ClientHello. */
 export function isHelloGivenUp(connection: CapturedConnection): boolean {
   const { endedBy, first, ended, lastData } = connection;
   const closedWhileWaiting = endedBy === 'client' && lastData?.sender === 'client';
   if (!closedWhileWaiting || !isHandshakeUnfinished(connection)) return false;
 
-  // A reply may still arrive after the close. The client then sends nothing beyond its ClientHello.
+  // The server's bytes may have arrived only after the close. That shows in the client sending nothing beyond its ClientHello.
   const isUnanswered = connection.serverBytes === 0 || bytesAfterHello(connection) === 0;
+  // The client's timeout also covers the TCP handshake, so it is measured from the first packet. As a heuristic, at least half of the
+  // shortest timeout must have passed after the ClientHello.
   const hasTimedOut = elapsed(first, ended) >= SHORTEST_TIMEOUT_MILLIS && lastData.millisBeforeEnd >= SHORTEST_TIMEOUT_MILLIS / 2;
   return isUnanswered && hasTimedOut;
 }

@@ -16,8 +16,9 @@ export const failedLookups = memoized((model) => {
 });
 
 /**
- * The failed lookup that keeps a client from its brokers, if any. A host may send DNS queries from another address than its Kafka requests.
- * `isStuck` means that the client's own requests show that it doesn't reach the brokers.
+ * The failed lookup that keeps a client from its brokers, if any. `bootstrap` has the client's request and the broker addresses that were
+ * advertised in response. Only the first address is checked. `isStuck` means that the client's own requests show that it doesn't reach the
+ * brokers.
  */
 export function lookupOf(model: Model, bootstrap: Bootstrap, { isStuck }: { readonly isStuck: boolean }): FailedLookup | null {
   const { host } = bootstrap.request.client;
@@ -26,20 +27,21 @@ export function lookupOf(model: Model, bootstrap: Bootstrap, { isStuck }: { read
   const lookupOfHost = model.bootstraps.lookups.failures.get(`${host} ${name}`);
   if (lookupOfHost !== undefined) return lookupOfHost;
 
-  // The other addresses of a loopback client are unknown, so any lookup of the name may be its own.
-  const unassignedLookup = unassignedLookups(model).get(name);
-  if (isLoopback(host)) return unassignedLookup ?? lookupsByName(model).get(name)?.[0] ?? null;
-  if (unassignedLookup === undefined) return null;
+  // A machine may send its DNS queries from another address than its Kafka requests, so lookups from other addresses may be the client's.
+  const unattributedLookup = unattributedLookups(model).get(name);
+  // The other addresses of a client on loopback are unknown, so any lookup of the name may be this client's.
+  if (isLoopback(host)) return unattributedLookup ?? lookupsByName(model).get(name)?.[0] ?? null;
+  if (unattributedLookup === undefined) return null;
 
   // A lookup from another real address may be another machine's, so it counts only for a client that is evidently stuck.
-  return isLoopback(unassignedLookup.host) || isStuck ? unassignedLookup : null;
+  return isLoopback(unattributedLookup.host) || isStuck ? unattributedLookup : null;
 }
 
 /** The addresses from which Kafka requests came. */
 export const clientHosts = memoized(({ profiles }) => new Set(Array.from(profiles.all(), ({ client }) => client.host)));
 
 /** For each name, a failed lookup from an address that may be any client's: a loopback address, or one without Kafka clients. */
-const unassignedLookups = memoized((model) => {
+const unattributedLookups = memoized((model) => {
   const lookups = failedLookups(model).filter(({ host }) => isLoopback(host) || !clientHosts(model).has(host));
   return new Map(lookups.map((lookup) => [lookup.name, lookup]));
 });

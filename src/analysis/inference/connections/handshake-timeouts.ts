@@ -8,7 +8,7 @@ import { failedConnections, isHelloGivenUp } from './failed-attempts.ts';
 import { proxyFailures } from './proxy-failures.ts';
 import { bytesAfterHello } from './short-connections.ts';
 
-/** Two timeouts in a row may be one short pause of the server, unless they last as long as {@link RECOVERY_MILLIS}. */
+/** This many timeouts in a row count however short they are, if no reply follows. Two may be due to one short pause of the server. */
 const MIN_ATTEMPTS = 3;
 
 /**
@@ -18,14 +18,20 @@ const MIN_ATTEMPTS = 3;
 export function handshakeTimeouts(model: Model): CapturedConnection[] {
   const connections = hellos(model).filter((each) => !outageConnections(model).has(each) && !proxyFailures(model).has(each));
 
-  // Without a client id, there are three ways to guess which connections are one client's retries. The size of its ClientHello tells it
-  // from other clients on its host that do connect. It may retry at one server, or try each of its bootstrap servers in turn.
-  const byHelloSize = groupByFields(connections, (each) => [each.host, `${each.server}`, each.clientBytes - bytesAfterHello(each)]);
+  // TLS hides the client id, so there are three guesses at which connections are one client's retries. Any guess may find timeouts.
+  // 1. The same host, server and size of ClientHello. The size tells a failing client from others on its host that do connect.
+  // 2. The same host and server, for a client that retries at one server.
+  // 3. The same host, for a client that tries each of its bootstrap servers in turn.
+  const byHelloSize = groupByFields(connections, (each) => [each.host, `${each.server}`, helloBytesOf(each)]);
   const byHostAndServer = groupByFields(connections, ({ host, server }) => [host, `${server}`]);
   const byHost = groupByFields(connections, ({ host }) => host);
 
   const timeouts = new Set([...byHelloSize, ...byHostAndServer, ...byHost].flatMap(lastingTimeouts));
   return connections.filter((each) => timeouts.has(each));
+}
+
+function helloBytesOf(connection: CapturedConnection): number {
+  return connection.clientBytes - bytesAfterHello(connection);
 }
 
 /** The connections whose ClientHello either timed out or got a reply, in order of time. */
@@ -37,7 +43,10 @@ const hellos = memoized((model) => {
   return inOrder(tlsConnections.filter(hasKnownResult));
 });
 
-/** Splits a client's connections into runs of timeouts, each ended by a reply, and keeps the runs that are more than a short pause. */
+/**
+ * A run is a series of timeouts with no answered ClientHello between them. Returns the connections of the runs that lasted too long to be a
+ * short pause of the server.
+ */
 function lastingTimeouts(connections: readonly CapturedConnection[]): CapturedConnection[] {
   const lastingRuns: CapturedConnection[][] = [];
   let run: CapturedConnection[] = [];
@@ -71,8 +80,9 @@ function successiveAttempts(run: readonly CapturedConnection[]): CapturedConnect
   return attempts;
 }
 
-/** Whether each host of these timeouts at one server got a reply from it after its last one. */
+/** Whether every client host got a reply to a ClientHello after that host's last timeout. All `timeouts` are at one server. */
 export function isAnsweredLater(model: Model, timeouts: NonEmpty<CapturedConnection>): boolean {
+  // The connections are in order of time, so the map keeps the last one of each host.
   const lastStartByHost = (connections: readonly CapturedConnection[]) => new Map(connections.map(({ host, first }) => [host, first]));
   const lastTimeouts = lastStartByHost(timeouts);
   const lastSuccesses = lastStartByHost(answeredByServer(model).get(timeouts[0].server) ?? []);

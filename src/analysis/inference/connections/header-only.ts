@@ -16,7 +16,10 @@ import { mayBeOnlyLogin } from './short-connections.ts';
 const UNUSUAL_RATIO = 4;
 /** A silence in which only one connection waits is usually a JoinGroup. It counts only if the server has at least this many silences. */
 const MIN_LONE_SILENCES = 3;
-/** This many reply times are enough for a median. It is a prime, so that the same reply isn't drawn from each of many equal connections. */
+/**
+ * This many reply times are enough for a median. The number is a prime so that the step between draws doesn't line up with connections of
+ * equal length: 1,000 draws from 1,000 connections with 10 replies each would always take the sixth reply.
+ */
 const MAX_DRAWN = 1009;
 
 /** The established connections without a readable request, at the addresses where such connections carry most of the bytes. */
@@ -36,7 +39,8 @@ function headerOnlyAmong(model: Model, connections: NonEmpty<CapturedConnection>
   const hasReadableKafka = Boolean(model.capture.record?.connections.kafka);
   if (!hasReadableKafka) return unreadConnections;
 
-  // Beside readable traffic, unread connections are failed logins, health checks or a proxy's copies, unless TLS hides real requests.
+  // The capture has readable Kafka traffic too. Unreadable connections are then usually failed logins, health checks or a proxy's copies of
+  // readable ones. They count only if the address has undecrypted TLS, and some connection carried more than a login.
   const hidesRequests = undecryptedAddresses(model).has(server.address) && !unreadConnections.every(mayBeOnlyLogin);
   return hidesRequests ? unreadConnections : [];
 }
@@ -55,7 +59,7 @@ const undecryptedAddresses = memoized((model) => {
   return new Set(undecrypted.map(({ facts }) => withCorrectSides(model, facts).server));
 });
 
-/** Null for a connection with too few replies. */
+/** The statistics of a connection's reply times; null if the server responded too few times for them to be meaningful. */
 export function repliesOf({ responses, replies }: CapturedConnection): Replies | null {
   return responses >= MIN_RESPONSES ? replies : null;
 }
@@ -83,8 +87,11 @@ function unusualWaits(model: Model, connection: CapturedConnection): Silence[] {
 }
 
 /**
- * The median reply time of several connections. Each keeps only a sample of its reply times, which must be weighted by its number of
- * replies. So this steps evenly through the replies of all connections, and takes the corresponding sample value at each step.
+ * The median reply time of several connections. Each connection keeps only a sample of its reply times, which must be weighted by its
+ * number of replies. So this steps evenly through the replies of all connections, and draws the corresponding sample value at each step.
+ *
+ * For example, with 10,000 replies on one connection and 90 on another, the step is 10. Replies 5, 15, 25 and so on are drawn, which gives
+ * 1,000 values from the first connection's sample and 9 from the second's.
  */
 export function medianMillis(repliesByConnection: readonly Replies[]): number {
   const totalReplies = sumOf(repliesByConnection, ({ count }) => count);

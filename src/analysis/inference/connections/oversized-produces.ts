@@ -2,6 +2,9 @@ import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
+// A Produce with acks=0 gets no response, so a broker can report an error only by closing the connection. If only unusually large requests
+// were followed by a close, their size is the likely error.
+
 /** A smaller difference in size may be a coincidence. */
 const MIN_FACTOR = 2;
 
@@ -31,10 +34,13 @@ export function oversizedProduces(model: Model, requestsBeforeClose: readonly Re
     maxOf(lastProduces, ({ earlierBytes }) => earlierBytes),
   );
   const areOversized = sizes.every((bytes) => bytes >= MIN_FACTOR * largestOtherBytes);
-  return areOversized ? { sizes, otherCount: otherCount, largestOtherBytes } : null;
+  return areOversized ? { sizes, otherCount, largestOtherBytes } : null;
 }
 
-/** The last Produce with acks=0 of each connection. Of the earlier ones, only their number and their largest size are kept. */
+/**
+ * The last Produce with acks=0 of each connection, with the number (`earlier`) and the largest size (`earlierBytes`) of the connection's
+ * earlier ones.
+ */
 const lastProducesByClient = memoized(({ connections }) => {
   const lastProduces = [...connections.closeTriggers.values()].filter((each) => each.kind === 'acks-0');
   return groupBy(lastProduces, ({ request }) => request.client);

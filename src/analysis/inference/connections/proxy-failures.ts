@@ -40,13 +40,14 @@ export const proxyFailures = memoized((model): ReadonlyMap<CapturedConnection, C
 function mayBeClosedByProxy(model: Model, connection: CapturedConnection): boolean {
   const { synCount, outcome, serverBytes, stream, server } = connection;
   const isClosedWithoutData = synCount > 0 && outcome === 'closed-by-server' && serverBytes === 0;
-  if (!endsOnCapturedHost(connection) || !isClosedWithoutData) return false;
+  if (!goesToCapturedHost(connection) || !isClosedWithoutData) return false;
 
   const hasKafkaRequest = model.network.byStream.has(stream);
   return hasKafkaRequest || isExpectedToBeKafka(model, server);
 }
 
-function endsOnCapturedHost({ server, isRedirected }: CapturedConnection): boolean {
+/** `isRedirected` means that the captured host diverts the connection, so a local process may accept it in place of `server`. */
+function goesToCapturedHost({ server, isRedirected }: CapturedConnection): boolean {
   return server.isLoopback || isRedirected;
 }
 
@@ -54,13 +55,15 @@ function isFailedAttemptAtBroker(model: Model, attempt: CapturedConnection): boo
   const { synCount, answer, clientBytes, server } = attempt;
   // One SYN without a reply counts too: a proxy may give up before the first retransmission, or get an ICMP error.
   const hasFailed = synCount > 0 && answer !== 'accepted' && clientBytes === 0;
-  if (endsOnCapturedHost(attempt) || !hasFailed) return false;
+  if (goesToCapturedHost(attempt) || !hasFailed) return false;
   return isLikelyBroker(model, server) || isExpectedToBeKafka(model, server);
 }
 
 /**
- * Pairs twice. A process that retries on its own makes many more attempts than those that coincide with a closed connection. The trial
- * pairing reveals the paths (source host and server) of such processes, and the final one leaves them out.
+ * Pairs connections with attempts, but leaves out the attempts of unrelated processes, which may coincide with a connection by chance.
+ *
+ * A trial pairing reveals such processes, because a proxy makes at most MAX_TRIES attempts for each connection. For example, if a path
+ * (source host and server) has 100 attempts and 3 of them get paired, a proxy explains at most 12. The final pairing ignores that path.
  */
 function pairWithProxyAttempts(
   model: Model,
@@ -98,6 +101,7 @@ function pairUp(
   let firstFreeIndex = 0;
 
   for (const connection of connections) {
+    // Skip the attempts that began before this connection, and then those that are already paired.
     const earlierAttemptCount = countWhile(attempts, ({ first }) => !isAfter(first, connection.first));
     firstFreeIndex = Math.max(firstFreeIndex, earlierAttemptCount);
     while (takenAttempts.has(attempts[firstFreeIndex])) firstFreeIndex++;
@@ -124,12 +128,16 @@ function mayBeAttemptFor(model: Model, connection: CapturedConnection, attempt: 
   const { first, server } = connection;
   const followsPromptly = attempt.first.capture === first.capture && elapsed(first, attempt.first) < CONNECT_MILLIS;
   if (!followsPromptly) return false;
+  // An attempt at another port than the client used needs evidence that it goes to a broker.
   if (attempt.server.port !== server.port && !isLikelyBroker(model, attempt.server)) return false;
+  // The client of a redirected connection and its proxy are on one host, so the attempt must have the same source address.
   if (connection.isRedirected) return peerHost(attempt) === peerHost(connection);
 
-  // A proxy can only pass on responses. If this server ever responded, the attempt's destination must have responded too.
+  // A proxy can only pass on responses. So if the supposed proxy ever sent data to a client, the broker must have sent data on the
+  // attempt's path at some time.
   const { addresses, pathKeys } = whereServersSentData(model);
-  return !addresses.has(server.address) || pathKeys.has(pathKey(attempt));
+  const hasProxyResponded = addresses.has(server.address);
+  return !hasProxyResponded || pathKeys.has(pathKey(attempt));
 }
 
 const whereServersSentData = memoized((model) => {
@@ -137,7 +145,7 @@ const whereServersSentData = memoized((model) => {
   return { addresses: new Set(servedConnections.map(({ server }) => server.address)), pathKeys: new Set(servedConnections.map(pathKey)) };
 });
 
-/** Stricter than `isForKafka`, which accepts any address if no broker responded. */
+/** Stricter than {@link isExpectedToBeKafka}, which accepts nearly any address in a capture without Kafka traffic. */
 function isLikelyBroker(model: Model, server: Server): boolean {
   return hasKafkaPort(server.address) || model.servers.of(server).lastResponse !== null || forwardingTargets(model).has(server);
 }
@@ -158,6 +166,7 @@ function isClosedOnFailure(
   // Without a refusal, no packet shows when the proxy gave up.
   if (attempt.outcome !== 'refused') return true;
 
+  // The last attempt on the path that began before the connection was closed.
   const lastRetry = lastWhere(attemptsOnPath, ({ first }) => isAfter(ended, first)) ?? attempt;
   return elapsed(lastRetry.last, ended) < CLOSE_MILLIS;
 }

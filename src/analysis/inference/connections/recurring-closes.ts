@@ -21,7 +21,12 @@ const MIN_SHORT_LIVES_OF_CLIENT = 10;
 export interface TimedClose {
   readonly connection: CapturedConnection;
   readonly closer: CapturedConnection['endedBy'];
-  /** Where `millis` begins. `idle`: at the server's last data. `unanswered`: at the client's, which got no reply. `age`: at the SYN. */
+  /**
+   * What `millis` measures, up to the close:
+   * - `idle`: the time since the last data, which the server sent.
+   * - `unanswered`: the time since the last data, which the client sent.
+   * - `age`: the time since the SYN.
+   */
   readonly measure: 'idle' | 'unanswered' | 'age';
   readonly millis: number;
 }
@@ -60,7 +65,7 @@ function patternAmong(model: Model, connections: NonEmpty<CapturedConnection>): 
   // Among many closes, a few have the same time by chance. So a pattern must cover half of the connections of known age.
   const isPattern = (closes: readonly TimedClose[]) => closes.length >= ages.length / 2 && countOccasions(closes) >= MIN_OCCASIONS;
 
-  const closesAfterSameTime = [idleTimes, waits, ages].map(withSameTime).sort(largestFirst).find(isPattern);
+  const closesAfterSameTime = [idleTimes, waits, ages].map(withSameDuration).sort(largestFirst).find(isPattern);
   if (closesAfterSameTime) return closesAfterSameTime;
 
   // Where requests can't be read, many short connections are worth stating even if their ages differ.
@@ -96,8 +101,11 @@ function millisOf({ synCount, first, ended, lastData }: CapturedConnection, meas
   }
 }
 
-/** The largest subset with nearly equal times, found by sliding a window over the sorted times. */
-function withSameTime(closes: readonly TimedClose[]): TimedClose[] {
+/**
+ * The largest subset with nearly equal durations, found by sliding a window over the sorted durations. Of 5, 30, 31, 33 and 60 s, that is
+ * 30, 31 and 33 s. Durations that are too short for a timeout are left out.
+ */
+function withSameDuration(closes: readonly TimedClose[]): TimedClose[] {
   const sorted = closes.filter(({ millis }) => millis >= SHORTEST_TIMEOUT_MILLIS).sort((one, other) => one.millis - other.millis);
 
   let widest = { start: 0, length: 0 };
@@ -110,6 +118,7 @@ function withSameTime(closes: readonly TimedClose[]): TimedClose[] {
   return sorted.slice(widest.start, widest.start + widest.length);
 }
 
+/** Closes that follow the first close of an occasion sooner than any timeout belong to it: 0 s, 0.2 s and 30 s are two occasions. */
 function countOccasions(closes: readonly TimedClose[]): number {
   let occasionStart: PacketPosition | null = null;
   let count = 0;

@@ -14,7 +14,7 @@ const servingOnlyNames = memoized(({ connections }) => {
   return addresses;
 });
 
-/** Whether a connection's ClientHello had no server name, unlike all those that its address accepted. */
+/** Whether a connection's ClientHello had no server name (SNI), while every ClientHello that the server answered had one. */
 export function lacksUsualServerName(model: Model, { stream, server }: Pick<CapturedConnection, 'stream' | 'server'>): boolean {
   return model.network.withoutServerName.has(stream) && servingOnlyNames(model).has(server.address);
 }

@@ -18,11 +18,17 @@ import { isFrequent } from '../episodes.ts';
 import { proxyFailures } from './proxy-failures.ts';
 import { lacksUsualServerName } from './server-names.ts';
 
+// Classifies connections that ended within seconds, and finds the endings that repeat. A connection's "peer" is the host that opened it,
+// which is the client's host or a proxy.
+
 /** Fewer connections may have ended in the same way by coincidence. */
 const MIN_REPEATS = 3;
 /** When an address exceeds its connection creation rate, the broker closes the connection after a second at most (KIP-612). */
 const REJECTION_MILLIS = 1500;
-/** A server that refuses logins is the first to close in about half of the connections. Below this share, it is not refusing them. */
+/**
+ * After a refused login, both sides close, and the server is first in about half of the connections. If the server is first in less than
+ * this share, the connections are not refused logins.
+ */
 const MIN_SHARE_CLOSED_BY_SERVER = 0.2;
 /** A health check ends right after the TLS handshake, with at most this many responses. */
 const MAX_HEALTH_CHECK_RESPONSES = 3;
@@ -31,6 +37,8 @@ const TLS_RECORD_LENGTH_OFFSET = 3;
 /** The sizes of an encrypted alert and of a Finished with SHA-256, including their record headers (RFC 8446, sections 4.4.4 and 5.2). */
 const ALERT_BYTES = 24;
 const FINISHED_BYTES = 58;
+/** A heuristic: two logins look alike if the server's bytes differ by no more than one small TLS record. */
+const SIMILAR_SIZE_BYTES = FINISHED_BYTES;
 /** The most bytes that a client sends to log in, allowing for a certificate chain or a Kerberos ticket. */
 const MAX_LOGIN_BYTES = 16 * 1024;
 
@@ -62,7 +70,7 @@ export function unexplainedTls(model: Model, ending: Ending): CapturedConnection
     .flat();
 }
 
-/** A rare ending counts only if all connections of that peer had it, as with an hourly job that can never log in. */
+/** An ending must recur within a short time, unless all the peer's connections had it, as with an hourly job that can never log in. */
 function isRepeated(group: readonly CapturedConnection[], connectionCount: number): boolean {
   return group.length >= MIN_REPEATS && (group.length === connectionCount || isFrequent(group, MIN_REPEATS));
 }
@@ -78,6 +86,7 @@ const classifiedPaths = memoized((model) => {
 /** `connections` are those of one TCP peer and server, in order of time. */
 function classify(model: Model, connections: readonly CapturedConnection[]): ByEnding {
   const byEnding: ByEnding = { rejected: [], 'handshake-aborted': [], 'login-refused': [], completed: [] };
+  // Of the connections so far on which the server sent data, the one that ends last.
   let longestKept: CapturedConnection | null = null;
   for (const connection of connections) {
     const ending = endingOf(model, connection, longestKept);
@@ -101,7 +110,7 @@ function withRefusedLoginsCorrected(byEnding: ByEnding): ByEnding {
   const [example] = closedByServer;
   if (example === undefined || closedByServer.length < MIN_REPEATS) return byEnding;
 
-  const hasSimilarSize = ({ serverBytes }: CapturedConnection) => Math.abs(serverBytes - example.serverBytes) <= FINISHED_BYTES;
+  const hasSimilarSize = ({ serverBytes }: CapturedConnection) => Math.abs(serverBytes - example.serverBytes) <= SIMILAR_SIZE_BYTES;
   const refusals = [...closedByServer, ...completed.filter(hasSimilarSize)];
   if (closedByServer.length < MIN_SHARE_CLOSED_BY_SERVER * refusals.length) return { ...byEnding, 'login-refused': [] };
   return { ...byEnding, 'login-refused': refusals, completed: completed.filter((each) => !hasSimilarSize(each)) };
@@ -122,16 +131,19 @@ function endingOf(model: Model, connection: CapturedConnection, older: CapturedC
 
 function isShort(model: Model, { synCount, answer, first, last, ended, clientFirstBytes }: CapturedConnection): boolean {
   const isStartCaptured = synCount > 0 || isTls(clientFirstBytes);
-  // In an export without FINs, the last packet stands for the end. That is enough to find aborted handshakes.
+  // A capture that was filtered on export may have no FINs. The last packet then stands for the end, which is enough to find aborted
+  // handshakes.
   const end = wouldShowClosing(model) ? ended : last;
   return isStartCaptured && answer === 'accepted' && elapsed(first, end) < TIMEOUT_MILLIS;
 }
 
+/** Whether the server closed a valid new connection at once while it kept the `older` one open, as it does at a connection limit. */
 function isRejected(model: Model, connection: CapturedConnection, older: CapturedConnection): boolean {
   const { first, ended, outcome } = connection;
   const isClosedAtOnce = outcome === 'closed-by-server' && elapsed(first, ended) < REJECTION_MILLIS;
 
-  // A server that is shutting down closes the older connections soon afterwards.
+  // A server that is shutting down also closes new connections, but closes the older ones soon afterwards. So if the server closed the
+  // older connection, that must have been much later. Otherwise, the older connection only has to outlast the new one.
   const minKeptMillis = older.outcome === 'closed-by-server' ? TIMEOUT_MILLIS : 0;
   const isOlderKept = older.ended === null || elapsed(ended, older.ended) > minKeptMillis;
   return isClosedAtOnce && isOlderKept && beginsValidly(model, connection, older);
@@ -143,8 +155,9 @@ function beginsValidly(model: Model, connection: CapturedConnection, older: Capt
   if (clientBytes === 0) return true;
   if (!speaksPlaintextKafka(model, server)) return isTls(clientFirstBytes) && !lacksUsualServerName(model, connection);
 
-  // A broker before Kafka 0.10 closes the connection when it receives ApiVersions. So it must have answered one, unless the capture lacks
-  // the start of the older connection, where that would show.
+  // Clients begin with ApiVersions, but a broker before Kafka 0.10 closes the connection on that request. To rule this out, the broker must
+  // have answered an ApiVersions request. That is not required if the capture lacks the start of the older connection, where the answer
+  // would have been.
   const hasAnsweredApiVersions = model.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
   const lacksOlderStart = older.synCount === 0;
   return isApiVersionsRequest(clientFirstBytes) && (hasAnsweredApiVersions || lacksOlderStart);
@@ -156,6 +169,7 @@ function isApiVersionsRequest(bytes: Uint8Array): boolean {
 }
 
 function encryptedEnding(connection: CapturedConnection): Ending | null {
+  // A client aborts a handshake with an alert. So after its ClientHello it sent enough bytes for an alert, but too few for a Finished.
   if (isHandshakeUnfinished(connection)) return bytesAfterHello(connection) >= ALERT_BYTES ? 'handshake-aborted' : null;
 
   const closedBy = tlsCloser(connection);

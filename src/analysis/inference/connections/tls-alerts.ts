@@ -24,8 +24,12 @@ export function alertedHandshakes(model: Model): AlertedHandshakes[] {
   return groupByFields(handshakes, ({ host, server, alert }) => [host, server.address, alert.from, alert.name]).flatMap(withPartialJoined);
 }
 
-/** Merges the groups into the one whose ClientHello was captured. If several have one, it is unknown where the others belong. */
+/**
+ * Merges items with the same hosts and alert into the one item whose ClientHello was captured. If several items have a ClientHello, nothing
+ * is merged, because it is unknown to which of them the items without one belong.
+ */
 function withPartialJoined(groups: readonly AlertedHandshakes[]): readonly AlertedHandshakes[] {
+  // A captured ClientHello either gives a server name, or is known to lack one.
   const hasClientHello = ({ serverName, lacksServerName }: AlertedHandshakes) => serverName !== null || lacksServerName;
   const [complete, ...otherComplete] = groups.filter(hasClientHello);
   if (complete === undefined || otherComplete.length > 0) return groups;

@@ -40,7 +40,7 @@ export interface CommitStall extends PartitionStall {
   readonly isFetching: boolean;
   /** Whether some of the partitions were stalled for much less time than the longest. */
   readonly hasShorter: boolean;
-  /** For a stall that is over, how many others of its partition are known to have ended. */
+  /** For a stall that is over, the number of other stalls in the same partition that are over too. Otherwise 0. */
   readonly otherStalls: number;
 }
 
@@ -55,7 +55,7 @@ function* stallsOfGroup(model: Model, groupOffsets: NonEmpty<CommittedOffset>): 
   const group = stateOfGroup(model, groupOffsets);
   for (const [memberOrEndpoint, consumerOffsets] of offsetsByConsumer(model, groupOffsets)) {
     const owner = ownerOf(model, consumerOffsets[0]);
-    // Offsets without a known consumer may belong to any, so the progress of the whole group counts for them.
+    // Offsets without a known consumer may belong to any member, so the progress of the whole group counts for them.
     const progress = progressOf(memberOrEndpoint === undefined ? groupOffsets : consumerOffsets);
     const consumer = { group, owner, ...progress };
 
@@ -83,19 +83,21 @@ function stateOfGroup(model: Model, offsets: NonEmpty<CommittedOffset>): Stalled
     isEmpty,
     isCertainlyEmpty: isEmpty && wouldShowAllMembers(model, offsets),
     rebalancedAt: secondsAt(memberships(model).get(group)?.rebalances?.last),
+    // A member with an unknown assignment may read any topic for which the group commits, or any topic at all if no commit was captured.
     mayRead: (topic) => hasUnknownAssignment && (committedTopics.size === 0 || committedTopics.has(topic)),
   };
 }
 
 /** Whether a member got its assignment before the capture, and stayed long enough for a stall. */
-function mayHaveUnknownPartitions({ isNew, assignment, firstRequest: request, lastRequest }: Member): boolean {
-  const presentSeconds = secondsOf(lastRequest.answeredAt) - secondsOf(request.sentAt);
+function mayHaveUnknownPartitions({ isNew, assignment, firstRequest, lastRequest }: Member): boolean {
+  const presentSeconds = secondsOf(lastRequest.answeredAt) - secondsOf(firstRequest.sentAt);
   return !isNew && assignment === null && presentSeconds >= MIN_STALL_SECONDS;
 }
 
 function progressOf(offsets: readonly CommittedOffset[]): Pick<StalledConsumer, 'advancedAt' | 'newestWrittenAt'> {
   const movedOffsets = offsets.filter(({ committed }) => committed.first?.value !== committed.value);
   const newestWrittenAt = maxOf(movedOffsets, ({ log, committed }) => {
+    // A committed offset names the next record to read. A record was written when the high watermark rose above its offset.
     const lastCommittedRecord = (committed.value ?? 0) - 1;
     return log?.highWatermark.roseAboveAt(lastCommittedRecord) ?? 0;
   });
@@ -103,8 +105,8 @@ function progressOf(offsets: readonly CommittedOffset[]): Pick<StalledConsumer, 
 }
 
 /**
- * Combines those stalls of one state that are much longer than their consumer's usual commit interval; null if they don't prove a fault.
- * `topicOffsets` are all offsets of the consumer in the topic.
+ * Combines the stalls of a consumer's partitions in one topic, which all have the same `state`. Only stalls that are much longer than the
+ * usual wait for a commit count. Null if they don't prove a fault. `topicOffsets` are all offsets of the consumer in the topic.
  */
 function combineStalls(
   model: Model,
@@ -116,8 +118,10 @@ function combineStalls(
   const isOver = longest.state === 'resumed';
   const isFetching = !isOver && isGroupFetching(model, longest.committedOffset, longest);
 
-  // A consumer that still fetches may be a sink that commits each full file. Its other partitions then have other intervals.
+  // The usual wait is normally taken from all the consumer's partitions of the topic. But a consumer that still fetches may be a sink that
+  // commits a partition whenever its output file is full. Each partition then has its own interval, so only the stalled ones are used.
   const baselineOffsets = isFetching ? stalls.map(({ committedOffset }) => committedOffset) : topicOffsets;
+  // A stall that is over is itself an interval between two commits, and must not count as a usual one.
   const excludedSpan = isOver ? longest : undefined;
   const usualSeconds = maxOf(baselineOffsets, (offset) => longestUsualWait(offset, excludedSpan));
   const isUsualKnown = baselineOffsets.some(showsUsualInterval);

@@ -9,6 +9,9 @@ import type { Flow, Topic } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { adminOperations } from '../requests/operations.ts';
 
+/** In an index key, stands for all topics of which the capture has the name but not the id. */
+const ANY_TOPIC_WITHOUT_ID = null;
+
 /** The first commit of each client that is not a member of the group: a consumer that calls `assign()`, or a tool that resets offsets. */
 export const commitsWithoutJoining = memoized((model) => {
   const resets = new Set<RequestInfo>(adminOperations(model).map(({ request }) => request));
@@ -16,8 +19,8 @@ export const commitsWithoutJoining = memoized((model) => {
 });
 
 /**
- * The groups in which a consumer reads a topic, as a member or without joining. A Fetch names no group, so there are several if processes
- * with one client id on one host are in different groups.
+ * The groups in which a consumer reads a topic, as a member or without joining. A flow is one client's traffic in one topic. A Fetch names
+ * no group, so there are several groups if processes with one client id on one host are in different groups.
  */
 export function groupsOfFlow(model: Model, { role, request, topic, group }: Flow): Group[] {
   const groups = new Set(group ? [group] : []);
@@ -28,19 +31,19 @@ export function groupsOfFlow(model: Model, { role, request, topic, group }: Flow
   if (groups.size > 0 || !topic.isUnnamed) return [...groups];
 
   // The capture has only the id of this topic, so it may be any of the topics of which the capture has only the name.
-  return [...(index.get(keyOf(request.client, null)) ?? [])];
+  return [...(index.get(keyOf(request.client, ANY_TOPIC_WITHOUT_ID)) ?? [])];
 }
 
-/** A `topic` of null stands for all topics whose id is unknown. */
-function keyOf(client: Client, topic: Topic | null): string {
+function keyOf(client: Client, topic: Topic | typeof ANY_TOPIC_WITHOUT_ID): string {
   return `${client.serial} ${topic?.serial}`;
 }
 
+/** The groups of each client and topic (see {@link keyOf}), as subscriptions, assignments and commits show them. */
 const groupsByConsumer = memoized((model) => {
   const groups = new Map<string, Set<Group>>();
   const add = (client: Client, group: Group, topics: readonly Topic[]) => {
     for (const topic of topics) getOrCreate(groups, keyOf(client, topic), () => new Set()).add(group);
-    if (topics.some(({ id }) => id === null)) getOrCreate(groups, keyOf(client, null), () => new Set()).add(group);
+    if (topics.some(({ id }) => id === null)) getOrCreate(groups, keyOf(client, ANY_TOPIC_WITHOUT_ID), () => new Set()).add(group);
   };
 
   for (const member of model.groups.members()) {

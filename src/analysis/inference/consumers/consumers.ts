@@ -15,7 +15,10 @@ import { middleThirdOf, type SecondsSpan } from './commit-rhythm.ts';
 
 /** A consumer that is back within this time was just restarted or redeployed. */
 export const RESTART_SECONDS = 60;
-/** The number of offsets to allow for transaction markers, which the capture shows only if they are fetched. */
+/**
+ * A consumer that has read every record may still be this many offsets short of the log end. Transaction markers take up offsets, and the
+ * capture shows them only if they are fetched.
+ */
 export const MAX_UNSEEN_MARKERS = 2;
 
 /** A key for one client in one partition. It is the same on all connections of that client. */
@@ -30,11 +33,12 @@ export function ownerOf(model: Model, offset: CommittedOffset): Member | null {
   const { member: committingMember, lastCommit, group, partition } = offset;
   const assignees = getOrCreate(assigneesByGroup(model), group, () => assigneesOf(model, group));
   const assignee = assignees.get(partition);
+  // An assignment is out of date if the member that committed the offset has reached a later generation than the assignee.
   const isAssignmentCurrent = assignee !== undefined && assignee.generation >= (committingMember?.generation ?? 0);
   if (isAssignmentCurrent) return assignee;
   if (committingMember === null) return null;
 
-  // A commit shows ownership only until the member rebalances or reconnects.
+  // A commit shows ownership only until the member rebalances or reconnects, which it last did at `steadySince`.
   const isCommitCurrent = secondsOf(committingMember.steadySince) <= secondsAt(lastCommit?.answeredAt);
   return isCommitCurrent ? committingMember : null;
 }
@@ -55,14 +59,19 @@ export function offsetsByConsumer(model: Model, offsets: readonly CommittedOffse
   return groupBy(offsets, (offset) => ownerOf(model, offset) ?? offset.lastCommit?.endpoint);
 }
 
-/** When a consumer last got records of a partition, in seconds since 1970; 0 if it never did. Each such response updates `behind`. */
-export function lastRecordsTime({ fetchLag: behind }: FetchPosition): number {
-  return secondsAt(behind?.lastSeenAt);
+/** When a consumer last got records of a partition, in seconds since 1970; 0 if it never did. */
+export function lastRecordsTime({ fetchLag }: FetchPosition): number {
+  // The lag is measured at each Fetch response that has records, and at no other time.
+  return secondsAt(fetchLag?.lastSeenAt);
 }
 
 /**
- * Whether the log grew, in the middle third of a span, at the broker that a consumer fetched it from. If so, the consumer had no reason
- * to switch to another broker.
+ * Whether a partition's log grew during a span at the broker from which a consumer had been fetching it. Callers ask this when the
+ * consumer's fetches have stopped. If the log grew there, that broker still served the partition, so the consumer had no reason to move to
+ * a broker outside the capture.
+ *
+ * As a heuristic, only the middle third of the span counts. Growth near either end would not show that the broker served the partition in
+ * between.
  */
 export function hasLogGrownAtBroker({ request, partition }: FetchPosition, span: SecondsSpan): boolean {
   const { from, to } = middleThirdOf(span);
@@ -75,7 +84,7 @@ export function hasLogGrownAtBroker({ request, partition }: FetchPosition, span:
 /** The members that have the same client id as another member of their group. */
 export const membersWithSharedId = memoized((model) => {
   const membersPerId = [...memberships(model).values()].flatMap(({ members }) =>
-    groupByFields(members, ({ firstRequest: request }) => request.client.id),
+    groupByFields(members, ({ firstRequest }) => firstRequest.client.id),
   );
   return new Set(membersPerId.filter((members) => members.length > 1).flat());
 });

@@ -21,9 +21,10 @@ const MIN_GROWTH_SECONDS = 3;
 const MIN_GROWTH_RECORDS = 10;
 /**
  * In a long capture, the lowest and the highest lag of a healthy consumer can look like the ends of a slow rise. So lag must also grow by
- * this share of the produced records, until it has grown by more than a pause explains (the default `max.poll.interval.ms`).
+ * this share of the records that were produced during the rise.
  */
 const MIN_GROWTH_SHARE = 0.05;
+/** Caps what MIN_GROWTH_SHARE demands: a healthy consumer never stops polling for longer than the default `max.poll.interval.ms`. */
 const MAX_PAUSE_SECONDS = POLL_INTERVAL_MILLIS / 1000;
 /** A consumer that keeps up may still be processing one poll and have the next one prefetched. */
 const BUFFERED_POLLS = 2;
@@ -50,13 +51,15 @@ export function lagGrowthOf({ partitions }: TopicLag): LagGrowth | null {
     if (!exceedsInterpolationError(rise, interpolationErrorOf(partitions, rise))) continue;
     if (!exceedsJitter(rise, producedIn(partitions, rise), trend)) continue;
 
-    // The consumer may never have had the lag of that sum. So the trend gives only the times, and the actual lag must have grown too.
+    // The trend adds up measurements that were taken at different times, so the consumer may never have had that total lag. The trend
+    // therefore gives only the times of the rise, and the actual lag at those times must have grown too.
     const growth = actualGrowthDuring(partitions, rise);
     if (exceedsJitter(growth, growth.produced, trend)) return growth;
   }
   return null;
 }
 
+/** By how many records the total lag may be off, because the time series of a long capture drop points and interpolate them. */
 function interpolationErrorOf(partitions: readonly PartitionLag[], { from, peak }: Rise): number {
   return sumOf(partitions, ({ sources }) => maxOf(sources, (source) => source?.error(from.time, peak.time) ?? 0));
 }
@@ -65,21 +68,29 @@ function producedIn(partitions: readonly PartitionLag[], { from, peak }: Rise): 
   return sumOf(partitions, ({ log }) => recordsWrittenBetween(log, from.time, peak.time));
 }
 
+/**
+ * Whether the lag grew by more than that of a healthy consumer varies. There are three allowances, each in seconds' worth of produced
+ * records, and the largest applies.
+ *
+ * For example, a rise of 100 s with 20 measurements (one for each poll) allows the minimum of 3 s, 10 s for two buffered polls, and 5 s as
+ * a share of the rise. At 50 records per second, the lag must grow by 10 * 50 = 500 records.
+ */
 function exceedsJitter({ from, peak }: Rise, produced: number, measurements: readonly Point[]): boolean {
   if (produced <= 0) return false;
 
   const riseSeconds = peak.time - from.time;
   const pollCount = measurements.filter(({ time }) => time > from.time && time <= peak.time).length;
   const bufferedSeconds = BUFFERED_POLLS * (riseSeconds / pollCount);
-  const pauseSeconds = Math.min(MIN_GROWTH_SHARE * riseSeconds, MAX_PAUSE_SECONDS);
+  const shareOfRiseSeconds = Math.min(MIN_GROWTH_SHARE * riseSeconds, MAX_PAUSE_SECONDS);
 
   const recordsPerSecond = produced / riseSeconds;
-  const jitterRecords = Math.max(MIN_GROWTH_SECONDS, bufferedSeconds, pauseSeconds) * recordsPerSecond;
+  const jitterRecords = Math.max(MIN_GROWTH_SECONDS, bufferedSeconds, shareOfRiseSeconds) * recordsPerSecond;
   return peak.value - from.value >= Math.max(MIN_GROWTH_RECORDS, jitterRecords);
 }
 
 function actualGrowthDuring(allPartitions: readonly PartitionLag[], rise: Rise): LagGrowth {
-  // A partition that becomes known only in the second half would leave too little of the rise.
+  // The total can start only when the lag of all its partitions is known (`since`). Partitions that become known in the second half of the
+  // rise are left out, so that at least half of the rise remains.
   const partitions = allPartitions.filter(({ since }) => since <= (rise.from.time + rise.peak.time) / 2);
   const allKnownFrom = maxOf(partitions, ({ since }) => since);
 
@@ -112,13 +123,14 @@ export function delayMillisExplaining(model: Model, requests: readonly RequestIn
     .filter(({ request }) => Math.abs(secondsOf(request.answeredAt) - peak.time) * 1000 <= RECOVERY_MILLIS);
   const delayMillis = maxOf(waitsNearPeak, ({ millis }) => millis);
 
-  // Express the growth as the time that the producers took to write that many records.
+  // Express the growth as the time that the producers took to write that many records: a growth of 200, of 1,000 records produced in 30 s,
+  // is 6 s. One delay is allowed for each buffered poll, so a delay of 3 s explains that growth.
   const unreadShare = (peak.value - from.value) / produced;
   const growthMillis = unreadShare * (peak.time - from.time) * 1000;
   return growthMillis <= BUFFERED_POLLS * delayMillis ? delayMillis : null;
 }
 
-/** The late responses to consumers that no outage explains. Such waits have only their server as a cause. */
+/** The late responses to consumers that no outage explains. `waitsByCause` lists such waits under their `Server`. */
 const lateResponsesByClient = memoized((model) => {
   const unexplainedWaits = [...waitsByCause(model)].flatMap(([cause, waits]) => (cause instanceof Server ? waits : []));
   const latePolls = unexplainedWaits.filter(({ outcome, request }) => outcome === 'late' && POLL_APIS.has(request.apiKey));

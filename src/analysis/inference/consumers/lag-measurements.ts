@@ -19,6 +19,7 @@ import { committedOffsetsOfConsumer } from './partition-consumers.ts';
 
 /** The lag of one group, or of one consumer, in one topic. */
 export interface TopicLag {
+  /** Requests that identify the consumers: the last commit of each partition, or a Fetch. */
   readonly requests: NonEmpty<RequestInfo>;
   readonly group: Group | null;
   readonly topic: Topic;
@@ -27,11 +28,11 @@ export interface TopicLag {
 
 export interface PartitionLag {
   readonly log: PartitionLog | undefined;
-  /** Those of different partitions are taken at different times. */
+  /** The lag at each commit or Fetch response. Each partition is measured at its own times. */
   readonly measurements: readonly Point[];
   /** The series that the measurements come from. */
   readonly sources: readonly (Gauge | null | undefined)[];
-  /** The time from which {@link at} is known. */
+  /** The time from which {@link at} is known; 0 if it gives a value for any time. */
   readonly since: number;
   /** The lag at any time, also between two measurements. */
   at(time: number): number;
@@ -63,7 +64,7 @@ function* lagsFromCommits(model: Model): Generator<TopicLag> {
   );
   for (const groupOffsets of offsetsPerTopicAndGroup) {
     const [{ group, topic }] = groupOffsets;
-    const requests = groupOffsets.flatMap(({ lastCommit: committer }) => committer ?? []);
+    const requests = groupOffsets.flatMap(({ lastCommit }) => lastCommit ?? []);
     if (isNonEmpty(requests)) yield { requests, group, topic, partitions: groupOffsets.map((offset) => lagOfOffset(model, offset)) };
   }
 }
@@ -82,10 +83,10 @@ function lagOfOffset(model: Model, offset: CommittedOffset): PartitionLag {
 
 /**
  * Measures lag at each Fetch, for consumers without captured commits. A capture at one broker has the commits of only those groups that the
- * broker coordinates. A position describes one partition on one connection, and its `behind` is the lag at each response with records.
+ * broker coordinates. A position describes one partition on one connection, and its `fetchLag` is the lag at each response with records.
  */
 function* lagsFromFetches(model: Model): Generator<TopicLag> {
-  const withChangingLag = positionsOf(model).filter(({ fetchLag: behind }) => behind?.first?.time !== behind?.last?.time);
+  const withChangingLag = positionsOf(model).filter(({ fetchLag }) => fetchLag?.first?.time !== fetchLag?.last?.time);
   const positionsPerTopicAndClient = groupByFieldsWithin(
     withChangingLag,
     ({ topic }) => topic,
@@ -106,7 +107,10 @@ function* lagsFromFetches(model: Model): Generator<TopicLag> {
   }
 }
 
-/** Connections that read the same partition at the same time are processes that share a client id. */
+/**
+ * Splits the positions of one client id and host into processes. If two connections read a partition at the same time, several processes
+ * share the client id, and each connection (`endpoint`) counts as one.
+ */
 function splitByProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosition>[] {
   const hasSeveralProcesses = groupByFields(positions, ({ partition }) => partition).some(overlapInTime);
   return hasSeveralProcesses ? groupByFields(positions, ({ request }) => request.endpoint) : [positions];
@@ -114,17 +118,17 @@ function splitByProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosit
 
 /** Whether a connection still got records after the next one had begun to fetch. */
 function overlapInTime(positions: readonly FetchPosition[]): boolean {
-  return positions.some(({ fetchLag: behind }, index) => {
+  return positions.some(({ fetchLag }, index) => {
     const next = positions[index + 1];
-    return next !== undefined && behind !== null && elapsed(next.request.sentAt, behind.lastSeenAt) > 0;
+    return next !== undefined && fetchLag !== null && elapsed(next.request.sentAt, fetchLag.lastSeenAt) > 0;
   });
 }
 
 /** The time from the first Fetch to the last response with records. */
 function readingMillisOf(positions: readonly FetchPosition[]): number {
-  const spans = positions.map(({ request, fetchLag: behind }) => ({
+  const spans = positions.map(({ request, fetchLag }) => ({
     first: request.sentAt,
-    last: behind?.lastSeenAt ?? request.answeredAt,
+    last: fetchLag?.lastSeenAt ?? request.answeredAt,
   }));
   const { first, last } = spanOf(spans);
   return elapsed(first, last);
@@ -137,23 +141,24 @@ function lagOfConsumer(positions: NonEmpty<FetchPosition>): PartitionLag {
   const lastResponseAt = maxOf(positions, lastRecordsTime);
 
   const at = (time: number) => {
-    // Before a measurement, the lag was lower by the records that had yet to be written.
+    // Work back from the next measurement: if it found a lag of 100, and 30 records were written between `time` and then, the lag was 70.
     const next = measurements.find((point) => point.time >= time);
     if (next !== undefined) return Math.max(0, next.value - recordsWrittenBetween(log, time, next.time));
 
     const lastLag = measurements.at(-1)?.value ?? 0;
     if (time <= lastResponseAt) return lastLag;
 
-    // After its last response the partition may have gone to another consumer, so the lag doesn't grow further.
+    // After the consumer's last response with records, the partition may have gone to another consumer. So the lag is the number of records
+    // that were not delivered to this consumer, but never more than the last measured lag.
     const unreadRecords = Math.max(0, logEndAt(log, time) - maxOf(positions, ({ deliveredTo }) => deliveredTo));
     return Math.min(lastLag, unreadRecords);
   };
-  return { log, measurements, sources: positions.map(({ fetchLag: behind }) => behind), since: 0, at };
+  return { log, measurements, sources: positions.map(({ fetchLag }) => fetchLag), since: 0, at };
 }
 
 /** The lag at each response with records. If the first response was empty, the lag was 0 at that time. */
-function lagAtFetches({ request, fetchLag: behind }: FetchPosition): Point[] {
-  const points = behind?.samples() ?? [];
+function lagAtFetches({ request, fetchLag }: FetchPosition): Point[] {
+  const points = fetchLag?.samples() ?? [];
   const firstResponseAt = secondsOf(request.answeredAt);
   const wasFirstResponseEmpty = isNonEmpty(points) && firstResponseAt < points[0].time;
   return wasFirstResponseEmpty ? [{ time: firstResponseAt, value: 0 }, ...points] : points;
@@ -167,12 +172,15 @@ function logEndAt(log: PartitionLog | undefined, time: number): number {
   return log?.highWatermark.at(time) ?? log?.highWatermark.first?.value ?? 0;
 }
 
-/** The offsets of a topic that was created again have nothing to do with those of the old one. */
+/**
+ * Splits the measurements wherever the topic was replaced, that is, deleted and created again. The new topic's offsets have nothing to do
+ * with the old one's.
+ */
 function splitAtReplacements(model: Model, topicLag: TopicLag): TopicLag[] {
   const replacements = replacementsOf(model, topicLag.topic);
   if (replacements.length === 0) return [topicLag];
 
-  // Each version of the topic lasts from the end of one replacement to the start of the next.
+  // A replacement happened at some time between its `first` and `last`. One from second 40 to 45 gives the periods 0 to 40, and 45 onward.
   const starts = [0, ...replacements.map(({ last }) => secondsOf(last))].sort((one, other) => one - other);
   const ends = replacements.map(({ first }) => secondsOf(first)).sort((one, other) => one - other);
 

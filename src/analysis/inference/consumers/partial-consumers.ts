@@ -13,6 +13,8 @@ import { isCapturedAtServer, wouldShowAllBrokers } from '../capture-point.ts';
 import { wouldShowTraffic } from '../coverage.ts';
 import { groupsOfFlow } from './consumer-groups.ts';
 
+// A `Flow` sums up one client's reads from one topic. A `Fetcher` is one connection that sends Fetch requests.
+
 /** A consumer that has just started may not have found the offsets of all its partitions yet. */
 const STARTUP_SECONDS = 5;
 
@@ -26,8 +28,9 @@ const positionsByTopic = memoized((model) => groupBy(positionsOf(model), ({ topi
 const cache = memoized(() => new Map<Topic, ReadonlyMap<Client, PartialConsumer>>());
 
 /**
- * The clients that leave out some partitions of a topic. That is normal for the members of a group. Clients whose group is unknown may be
- * members too, so one of them counts only if it leaves out a partition that none of the others has taken.
+ * The clients that leave out some partitions of a topic. Known group members don't count, because they normally share the partitions. The
+ * remaining clients may be members of a group that the capture doesn't show. So a client counts only if it leaves out a partition that no
+ * other such partial reader fetches. If A reads only partition 0 and B only partition 1, they count only if there is a partition 2.
  */
 export function partialConsumersOf(model: Model, topic: Topic): ReadonlyMap<Client, PartialConsumer> {
   return getOrCreate(cache(model), topic, () => findPartialConsumers(model, topic));
@@ -59,7 +62,8 @@ function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partit
 
   const fetchers = fetchersByClient(model).get(lastFetch.client) ?? [];
   const fetchersByBroker = groupBy(fetchers, ({ latest }) => brokerAt(model, latest.request.server));
-  // A capture at one broker has requests to the other brokers too, but only those of its followers.
+  // A capture at one broker can seem to show all brokers, because that broker fetches from the others as a follower. So it must be ruled
+  // out separately.
   const isCapturedAtClient = wouldShowAllBrokers(model) && !isCapturedAtServer(model, lastFetch.server);
 
   const partitions = Array.from({ length: topic.partitionCount ?? 0 }, (_, index) => topic.partition(index));
@@ -70,7 +74,7 @@ function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partit
     const leaderFetchers = fetchersByBroker.get(leader);
     if (leaderFetchers !== undefined) return leaderFetchers.every((fetcher) => wouldNamePartition(model, flow, fetcher, partition));
 
-    // The client has no connection to the leader. That proves something only if the capture was taken at one of the two.
+    // The client has no connection to the leader. That proves something only if the capture was taken at the client or the leader.
     return isCapturedAtClient || leader.servers.some((server) => isCapturedAtServer(model, server));
   });
 }
@@ -80,7 +84,9 @@ function wouldNamePartition(model: Model, flow: Flow, { latest, reusesSessions }
   if (!wouldShowTraffic(model, latest.request, flow.first, flow.request.answeredAt)) return false;
   if (!reusesSessions) return true;
 
-  // After the first Fetch of a session, messages name only the partitions that have changed (KIP-227).
+  // After the first Fetch of a session, messages name only the partitions that have changed (KIP-227). So the capture must either have the
+  // connection from its start, including that first Fetch, or the partition must have got new records. Records of the last few seconds
+  // don't count, because the client may not have fetched them yet.
   const hasTcpHandshake = (connectionOf(model, latest.request)?.synCount ?? 0) > 0;
   return hasTcpHandshake || hasCertainlyGrown(partition, secondsOf(flow.first), secondsOf(flow.request.answeredAt) - STARTUP_SECONDS);
 }
@@ -91,5 +97,6 @@ function hasCertainlyGrown({ log }: Partition, from: number, to: number): boolea
 
   const offsetBefore = logEnd.at(from) ?? logEnd.first.value;
   const offsetAfter = logEnd.at(to) ?? 0;
+  // `at` interpolates where a long capture's points were dropped, and so can show growth in a period that had none.
   return offsetAfter > offsetBefore && !logEnd.mayBeUnchanged(from, to);
 }

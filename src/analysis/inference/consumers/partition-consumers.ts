@@ -13,7 +13,7 @@ import { MAX_SCANNED_ITEMS } from '../../model/small-index.ts';
 // their fetches. A Fetch names no group, so only the client (its id and host) relates the two.
 //
 // A partition may have 10,000 groups and a group 10,000 members, so no lookup may scan all groups or all members. Lists of up to
-// MOST_LISTED items are scanned, and longer ones are searched through an index if that takes fewer steps.
+// MAX_SCANNED_ITEMS items are scanned, and longer ones are searched through an index if that takes fewer steps.
 
 const positionsByPartition = memoized((model) => groupBy(positionsOf(model), ({ partition }) => partition));
 const offsetsByPartition = memoized((model) => groupBy(committedOffsetsOf(model), ({ partition }) => partition));
@@ -25,7 +25,7 @@ export function positionsOfConsumer(model: Model, { request, partition }: Consum
   return positionsOfClientIn(model, partition, request.client);
 }
 
-/** The positions of the connections that may fetch for a group. */
+/** The fetch positions, in the offset's partition, of the connections that may fetch for the offset's group. */
 export function positionsOfGroup(model: Model, offset: CommittedOffset): FetchPosition[] {
   const { group, partition } = offset;
   let candidates: readonly FetchPosition[] = positionsByPartition(model).get(partition) ?? [];
@@ -48,8 +48,8 @@ export function committedOffsetsOfConsumer(model: Model, { request: { client }, 
   return candidates.filter((offset) => mayFetchFor(model, client, offset));
 }
 
-function mayFetchFor(model: Model, client: Client, { group, lastCommit: committer }: CommittedOffset): boolean {
-  return committer?.client === client || isMemberOf(model, client, group);
+function mayFetchFor(model: Model, client: Client, { group, lastCommit }: CommittedOffset): boolean {
+  return lastCommit?.client === client || isMemberOf(model, client, group);
 }
 
 /** Each pair of a group and a client that is its member or commits for it. */
@@ -58,14 +58,14 @@ const groupClients = memoized((model) => {
   const add = (group: Group, client: Client) => pairs.set(`${client.serial} ${group.serial}`, { group, client });
 
   for (const { group, members } of memberships(model).values()) {
-    for (const { firstRequest: request, lastRequest } of members) {
-      add(group, request.client);
+    for (const { firstRequest, lastRequest } of members) {
+      add(group, firstRequest.client);
       // A static member may have moved to another host.
       add(group, lastRequest.client);
     }
   }
-  for (const { group, lastCommit: committer } of committedOffsetsOf(model)) {
-    if (committer !== null) add(group, committer.client);
+  for (const { group, lastCommit } of committedOffsetsOf(model)) {
+    if (lastCommit !== null) add(group, lastCommit.client);
   }
 
   return { byGroup: groupBy(pairs.values(), ({ group }) => group), byClient: groupBy(pairs.values(), ({ client }) => client) };

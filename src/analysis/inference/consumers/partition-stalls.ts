@@ -13,6 +13,10 @@ import { spanWithWaitingRecords } from './waiting-records.ts';
 
 // Decides whether the committed offset of one partition stalled, that is, did not advance although records were waiting. Times are seconds
 // since 1970. test/analysis/rules/consumers/progress.slow.test.ts has a capture for each case.
+//
+// A "pause" is a period in which the committed offset did not advance. A "wait" is the part of a pause in which there were records to
+// commit, and a stall is an unusually long wait. The "owner" is the group member that is assigned the partition. Several checks compare a
+// time with the middle of a wait, as a heuristic for "well after the wait began".
 
 /** A period in which the committed offset of one partition did not advance. */
 export interface PartitionStall extends SecondsSpan {
@@ -70,30 +74,33 @@ export function mayStillBeStalled({ capture }: Model, offset: CommittedOffset): 
 /** The stall of an offset that did not move again before the capture ended, and that passes {@link mayStillBeStalled}. */
 export function currentStall(model: Model, committedOffset: CommittedOffset, consumer: StalledConsumer): PartitionStall | null {
   const { group, owner } = consumer;
-  // Groups keep the offsets of topics that they no longer read.
+  // Groups keep the offsets of topics that they no longer read. So there must be an owner, regular commits, or a possible owner.
   const isStillRead = owner !== null || committedOffset.commits > MIN_INTERVALS || group.mayRead(committedOffset.topic);
   if (!isStillRead) return null;
 
-  const position = { committedOffset, offset: firstUncommittedOffset(committedOffset) };
+  const stalledOffset = { committedOffset, offset: firstUncommittedOffset(committedOffset) };
   const unchangedUntil = confirmedUntil(model, committedOffset, owner);
 
-  // Nobody confirms the offset of an abandoned partition, so only this kind of stall may extend beyond `unchangedUntil`.
+  // Case 1: the consumer is gone. No requests of it can confirm the offset any more, so only this kind of stall may extend beyond
+  // `unchangedUntil`. It is unconfirmed if the offset is known for less than half of the stall, and the group may have other members.
   const abandonment = abandonedSpan(model, committedOffset, consumer);
   if (abandonment !== null) {
     const isUnconfirmed = unchangedUntil < middleOf(abandonment) && !group.isCertainlyEmpty;
-    return { ...abandonment, ...position, state: hasLeft(owner) ? 'left' : 'silent', isUnconfirmed };
+    return { ...abandonment, ...stalledOffset, state: hasLeft(owner) ? 'left' : 'silent', isUnconfirmed };
   }
 
+  // Case 2: this partition waits while the consumer commits much newer records of other partitions, so a backlog is not the reason.
   const partitionWait = currentWait(committedOffset, { from: movedAt(committedOffset), to: unchangedUntil });
   const isOvertaken = partitionWait !== null && consumer.newestWrittenAt > middleOf(partitionWait);
-  if (isOvertaken && !hasLeft(owner)) return { ...partitionWait, ...position, state: 'overtaken' };
+  if (isOvertaken && !hasLeft(owner)) return { ...partitionWait, ...stalledOffset, state: 'overtaken' };
 
+  // Case 3: the consumer advances none of its partitions.
   const consumerWait = currentWait(committedOffset, { from: idleSince(committedOffset, consumer), to: unchangedUntil });
   if (consumerWait === null) return null;
-  if (hasLeft(owner)) return { ...consumerWait, ...position, state: 'left' };
+  if (hasLeft(owner)) return { ...consumerWait, ...stalledOffset, state: 'left' };
 
   const isSilent = owner !== null && isAbsent(model, committedOffset, owner);
-  return { ...consumerWait, ...position, state: isSilent ? 'silent' : 'present' };
+  return { ...consumerWait, ...stalledOffset, state: isSilent ? 'silent' : 'present' };
 }
 
 /** The part of a span in which the records that are still uncommitted were waiting; null if it is too short for a stall. */
@@ -104,6 +111,7 @@ function currentWait(offset: CommittedOffset, span: SecondsSpan): SecondsSpan | 
 /** The time in which records waited after the consumer was gone. Null if it is still there, or if another one may have taken over. */
 function abandonedSpan(model: Model, offset: CommittedOffset, consumer: StalledConsumer): SecondsSpan | null {
   const { group, owner } = consumer;
+  // A rebalance after the consumer's last request may have given the partition to one of the remaining members.
   const hasRebalanced = !group.isEmpty && group.rebalancedAt > lastRequestTime(offset, owner);
   if (hasRebalanced || !isAbsent(model, offset, owner)) return null;
 
@@ -121,6 +129,7 @@ function abandonedSpan(model: Model, offset: CommittedOffset, consumer: StalledC
 
 /** Whether the consumer has left or has stopped sending requests, and the capture would show further ones. */
 function isAbsent(model: Model, offset: CommittedOffset, owner: Member | null): boolean {
+  // The silence is measured up to the last time at which the capture showed the partition's log end.
   const silentSeconds = secondsAt(offset.log?.highWatermark.lastSeenAt) - lastRequestTime(offset, owner);
   return (hasLeft(owner) || silentSeconds >= MIN_STALL_SECONDS) && wouldShowRequests(model, offset, owner);
 }
@@ -129,8 +138,8 @@ function hasLeft(owner: Member | null): boolean {
   return owner?.end?.how === 'left';
 }
 
-function lastRequestTime({ lastCommit: committer }: CommittedOffset, owner: Member | null): number {
-  const lastRequest = owner?.lastRequest ?? committer;
+function lastRequestTime({ lastCommit }: CommittedOffset, owner: Member | null): number {
+  const lastRequest = owner?.lastRequest ?? lastCommit;
   return secondsAt(lastRequest?.answeredAt);
 }
 
@@ -165,7 +174,9 @@ export function pastWaits(model: Model, committedOffset: CommittedOffset): PastW
     const wholeSpan = spanWithWaitingRecords(committedOffset, offset, { from, to: secondsOf(endedBy.answeredAt) });
     if (wholeSpan === null) continue;
 
-    // If one member had the partition throughout, any commit would have been on its connection.
+    // `confirmed` is when the old offset was last seen, and `endedBy` is the commit that advanced it. If one member had the partition
+    // between the two, any other commit would have been on the connection of `endedBy`. The offset is then known to be unchanged for as
+    // long as that connection is fully captured.
     const unchangedUntil = isOneMember ? completeUntil(model, [endedBy], confirmed, endedBy.answeredAt) : secondsOf(confirmed);
     const span = spanWithWaitingRecords(committedOffset, offset, { from, to: unchangedUntil });
     if (span !== null) waits.push({ ...span, pause, wholeSpan });

@@ -15,6 +15,9 @@ import { committedOffsetsOfConsumer, positionsOfConsumer } from './partition-con
 
 // Finds consumers that read the same offset again and again, because they seek back to it or keep restarting there. A `FetchPosition`
 // describes the reads of one partition on one connection.
+//
+// A `Reread` says that one `offset` was read `count` times, from `first` to `last`. A position keeps its latest one (`reread`), and the
+// most often repeated one before that (`longestReread`).
 
 /** Rebalances and ordinary retries read the same offset fewer times than this, or for a shorter time. */
 const MIN_READS = 5;
@@ -53,9 +56,13 @@ function seekLoops(model: Model): RereadLoop[] {
     .flatMap((processRereads) => seekLoopOf(model, processRereads) ?? []);
 }
 
-/** Consecutive connections are assumed to be one consumer. Overlapping ones are processes that share a client id. */
+/**
+ * Sorts the rereads by time, in place, and returns one list for each process. Consecutive connections are assumed to be one process. If any
+ * overlap, several processes share a client id, and each reread counts as a process of its own.
+ */
 function splitByProcess(rereads: NonEmpty<ConnectionReread>): NonEmpty<ConnectionReread>[] {
   rereads.sort((one, other) => compareTimes(one.first, other.first));
+
   const hasOverlap = rereads.some(({ last }, index) => {
     const next = rereads[index + 1];
     return next !== undefined && isAfter(last, next.first);
@@ -77,7 +84,9 @@ function seekLoopOf(model: Model, rereads: NonEmpty<ConnectionReread>): RereadLo
   const group = committedOffset?.group ?? position.group;
 
   // A consumer that keeps asking for the log start, as `seekToBeginning` does, reloads the topic on purpose, unless rebalances cause that.
-  const isReload = model.fetchers.timesListed(position.request.client, position.partition.index, offset) >= count / 3;
+  // As a heuristic, ListOffsets must have returned this offset as the log start at least once for every three reads.
+  const logStartLookups = model.fetchers.timesListed(position.request.client, position.partition.index, offset);
+  const isReload = logStartLookups >= count / 3;
   if (isReload && !isExplainedByRebalances(model, group, count)) return null;
 
   return { ...loop, group, isRestart: false, isOver: hasMovedOn(model, loop, committedOffset) };
@@ -133,7 +142,8 @@ function* restartLoops(model: Model): Generator<RereadLoop> {
 
 /** Each list has the connections that began at the same offset of one partition, and got records. */
 function repeatedStarts(model: Model): NonEmpty<FetchPosition>[] {
-  const positionsWithRecords = positionsOf(model).filter(({ fetchLag: behind, firstOffset }) => behind !== null && firstOffset >= 0);
+  // `fetchLag` is null until a response has records. `firstOffset` is -1 if the capture lacks the request for the first offset.
+  const positionsWithRecords = positionsOf(model).filter(({ fetchLag, firstOffset }) => fetchLag !== null && firstOffset >= 0);
   const hasEnoughStarts = (positions: readonly FetchPosition[]) => positions.length >= MIN_STARTS;
 
   return [...groupBy(positionsWithRecords, ({ topic }) => topic).values()]
@@ -148,16 +158,18 @@ function restartLoopOf(model: Model, committedOffset: CommittedOffset, starts: N
   if (count < MIN_STARTS) return null;
   if (count < MIN_READS && !advancedOnlyElsewhere(model, committedOffset, span)) return null;
 
-  const { group, committed, lastCommit: committer, log } = committedOffset;
+  const { group, committed, lastCommit, log } = committedOffset;
   const position = starts.at(-1) ?? starts[0];
   const offset = position.firstOffset;
   const isOver = committed.value !== offset;
+  // `nextRecord` skips offsets that an application never sees, such as transaction markers. A consumer can't crash on those.
   const deliveredCount = position.deliveredTo - nextRecord(log?.skipped, offset);
   if (deliveredCount <= 0) return null;
 
-  // A consumer that commits the offset of its last record, instead of the next, gets that record at each start. It is not stuck on it.
+  // A consumer that commits the offset of its last record, instead of the next offset, gets that one record again at each start. If it
+  // repeats the commit after a restart, it has processed the record and is not stuck.
   const secondStart = starts[1] ?? position;
-  const isCommittedAgain = !isOver && committer !== null && isAfter(committer.sentAt, secondStart.request.answeredAt);
+  const isCommittedAgain = !isOver && lastCommit !== null && isAfter(lastCommit.sentAt, secondStart.request.answeredAt);
   if (deliveredCount === 1 && isCommittedAgain) return null;
 
   return { offset, count, ...span, position, group, isRestart: true, isOver };
