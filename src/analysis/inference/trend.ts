@@ -4,7 +4,10 @@ import type { Point } from '../model/thinning.ts';
 
 /** A shorter rise is a burst. */
 export const MIN_RISE_SECONDS = 10;
-/** Points within this fraction of the rise's height from its lowest or highest value count as its bottom or top. */
+/**
+ * Values within this fraction of a rise's height from its lowest or highest value count as its bottom or top. In a rise from 0 to 100, the
+ * bottom is up to 10, the top is from 90 on, and the points in between are the slope. All fractions in this file are heuristics.
+ */
 const MARGIN = 0.1;
 /** How many sudden jumps are skipped at most. The limit keeps the search linear. */
 const MAX_JUMPS = 3;
@@ -17,6 +20,7 @@ export interface Rise {
   readonly peak: Point;
   /** The first point at which the series was back at the bottom; null if it never was. */
   readonly end: Point | null;
+  /** The last point of the whole series. */
   readonly latest: Point;
 }
 
@@ -30,11 +34,11 @@ export function exceedsInterpolationError(rise: Rise, error: number): boolean {
 }
 
 /**
- * The rises that `find` sees in a whole series and in its windows. Windows are needed because, over hours, the lowest and the highest point
+ * The rises that `findRise` sees in a whole series and in its windows. Windows are needed because, over hours, the lowest and the highest point
  * often have nothing to do with a rise of a few minutes. Rises that have not ended come first, and higher ones before lower ones.
  */
-export function risesIn(points: readonly Point[], find: (points: readonly Point[]) => Rise | null = riseOf): Rise[] {
-  const overallRise = find(points);
+export function risesIn(points: readonly Point[], findRise: (points: readonly Point[]) => Rise | null = riseOf): Rise[] {
+  const overallRise = findRise(points);
   const rises = overallRise === null ? [] : [overallRise];
 
   const first = points[0];
@@ -42,7 +46,7 @@ export function risesIn(points: readonly Point[], find: (points: readonly Point[
   if (first === undefined || latest === undefined || latest.time - first.time <= WINDOW_SECONDS) return rises;
 
   for (const window of overlappingWindows(points, latest)) {
-    const rise = find(window);
+    const rise = findRise(window);
     if (rise !== null) rises.push({ ...rise, end: rise.end ?? endAfterWindow(rise, points), latest });
   }
 
@@ -78,7 +82,8 @@ export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | 
   const bottom = lowestValue + margin;
   const top = peak.value - margin;
 
-  // The rise starts at the last point that was still very close to the lowest value.
+  // The rise starts at the last point within a quarter of the margin from the lowest value, so that a flat stretch before the rise doesn't
+  // count. If the peak is the first point, there is no such point, and the rise lasts 0 s.
   const startIndex = beforePeak.findLastIndex(({ value }) => value <= lowestValue + margin / 4);
   const from = beforePeak[startIndex] ?? peak;
   const riseSeconds = peak.time - from.time;
@@ -94,8 +99,8 @@ export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | 
 }
 
 /**
- * `slope` has the points between the bottom and the top of a rise, of which a jump has hardly any. In a gradual rise, they cover at least
- * a fifth of its duration, and climb by at least two margins.
+ * `slope` has the points between the bottom and the top of a rise. A jump has hardly any such points. In a gradual rise, they cover at
+ * least a fifth of the duration and a fifth of the height (two margins).
  */
 function isGradual(slope: readonly Point[], riseSeconds: number, margin: number): boolean {
   const first = slope[0];

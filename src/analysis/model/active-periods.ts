@@ -1,3 +1,5 @@
+const KEEP_ALL_GAPS = Number.POSITIVE_INFINITY;
+
 interface Period {
   readonly from: number;
   readonly to: number;
@@ -20,7 +22,7 @@ export class ActivePeriods {
     for (const { innerGapSeconds } of parts) union.innerGapSeconds = Math.max(union.innerGapSeconds, innerGapSeconds);
 
     const periods = parts.flatMap((part) => part.periods()).sort((one, other) => one.from - other.from);
-    for (const { from, to } of periods) union.add(from, to, Number.POSITIVE_INFINITY);
+    for (const { from, to } of periods) union.add(from, to, KEEP_ALL_GAPS);
     return union;
   }
 
@@ -36,7 +38,10 @@ export class ActivePeriods {
     return gaps;
   }
 
-  /** Adds a period, unless it ends before the latest event. Beyond `maxGaps`, the closest periods are joined. */
+  /**
+   * Adds a period, or a single event if `from` equals `to`. Add them in order of time: a period that ends before the latest event has no
+   * effect. If there are then more than `maxGaps` gaps, the closest periods are joined.
+   */
   add(from: number, to: number, maxGaps: number): void {
     const lastEnd = this.#edges.at(-1);
     const continuesLastPeriod = lastEnd !== undefined && from - lastEnd <= this.innerGapSeconds;
@@ -55,6 +60,7 @@ export class ActivePeriods {
 
     // Both times lie between the same two edges. An edge with an odd index is the end of a period.
     const isInPeriod = next % 2 === 1;
+    // Within a period, events are at most `innerGapSeconds` apart, so any span of that length contains one.
     return isInPeriod && to - from >= this.innerGapSeconds;
   }
 

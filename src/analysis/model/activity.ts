@@ -14,12 +14,14 @@ export const OTHERS = Symbol('others');
 class LatencySeries {
   /** By the start of the bucket, in seconds. */
   buckets = new Map<number, CoarseLatency>();
+  /** The initial width is that of a `Counter`. Widths are powers of two, so the buckets of all series line up. */
   #bucketSeconds = 1 / 256;
 
   add(time: number, nanos: number): void {
     const start = this.#startOf(time);
     if (!this.buckets.has(start)) this.buckets.set(start, new CoarseLatency());
     this.buckets.get(start)?.add(nanos);
+    // A span of N intervals touches N + 1 buckets if it doesn't begin at the start of a bucket.
     while (this.buckets.size > AXIS_INTERVALS + 1) this.#widen();
   }
 

@@ -8,7 +8,7 @@ import type { PartitionEvent } from './traffic-events.ts';
  * harm if a slot is overwritten before its batch is fetched.
  */
 const SLOTS = 4096;
-/** `Topic.MAX_NAME_LENGTH` */
+/** Kafka allows no longer topic name (`Topic.MAX_NAME_LENGTH`). */
 const LONGEST_NAME = 249;
 const ALWAYS_SAMPLED_BATCHES = 256;
 
@@ -16,9 +16,9 @@ const ALWAYS_SAMPLED_BATCHES = 256;
  * Samples the first batches that a client writes to or reads from a topic, and after that one in sixteen. The checksum decides, so that
  * the same batches are sampled for the producer and for the consumer.
  */
-export function isSampled(batchesOfFlow: number, checksum: number): boolean {
+export function isSampled(batchesSoFar: number, checksum: number): boolean {
   const topFourBits = checksum >>> 28;
-  return topFourBits === 0 || batchesOfFlow < ALWAYS_SAMPLED_BATCHES;
+  return topFourBits === 0 || batchesSoFar < ALWAYS_SAMPLED_BATCHES;
 }
 
 /** The latest batch whose checksum fell into a slot, with the topic name and the topic id under which it has appeared. */
@@ -48,7 +48,7 @@ export class BatchNames extends Store {
     this.#isKnown = isKnown;
   }
 
-  /** Records a batch that a broker appended (Produce) or returned (Fetch). */
+  /** Records a batch that a broker appended (Produce) or returned (Fetch). `isId` says that `topic` is a topic id instead of a name. */
   recordBatch({ topic, partition, request: { server } }: PartitionEvent, isId: boolean, offset: number, checksum: number): void {
     if (topic.length > LONGEST_NAME) return;
 
@@ -56,7 +56,8 @@ export class BatchNames extends Store {
     const previousTopic = isId ? slot.id : slot.name;
     if (previousTopic === topic) return;
 
-    // A producer that writes each record to two topics sends identical batches to both, so neither topic can be matched.
+    // The same batch has appeared under two names, or two ids, as when a producer writes each record to two topics. Batches can't tell
+    // these topics apart, so both are marked as ambiguous.
     if (previousTopic !== null) {
       const matches = isId ? this.#namesById : this.#idsByName;
       matches.set(previousTopic, null);

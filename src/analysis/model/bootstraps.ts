@@ -13,15 +13,16 @@ export interface AdvertisedAddress extends Pick<Server, 'address' | 'host' | 'po
   readonly isName: boolean;
 }
 
-/** A client that has sent only bootstrap requests so far (`preparingApis`). */
+/** A client that has sent only bootstrap requests so far, such as ApiVersions, SASL and Metadata. */
 export interface Bootstrap {
   readonly request: RequestInfo;
   /** The first few broker addresses that were advertised to the client; empty if the server has no Metadata API. */
   readonly advertised: readonly AdvertisedAddress[];
   /** The client runs on another host than the server. */
   readonly isRemote: boolean;
-  /** The number of its Metadata requests that got no error, and whether any of them named a topic. */
+  /** The number of the client's Metadata requests that got no error. */
   requests: number;
+  /** Whether any of those requests named a topic. */
   namesTopics: boolean;
   last: PacketPosition;
 }
@@ -56,7 +57,7 @@ class Identities<Key> extends BoundedMap<Key, SeenIds> {
       if (seenIds.latest !== id) seenIds.alternates = true;
       seenIds.latest = id;
     } else if (seenIds.ids.length < MAX_LISTED_PER_CLIENT) {
-      // The value is replaced instead of changed, so that the map counts the additional text.
+      // The value is replaced instead of changed, because the map measures the memory of a value only in `set`.
       this.set(key, { ...seenIds, ids: seenIds.ids.concat({ id, request }), latest: id });
     }
   }
@@ -72,9 +73,10 @@ export class Bootstraps extends PerClusterStore {
   );
   /** Servers to which a client on another host sent more than bootstrap requests. */
   readonly reached = this.map<Server, true>('servers', MAX_BROKER_ADDRESSES);
+  /** For the memory limit, each node id counts as one character of text. */
   readonly sharedAddresses = this.perCluster<string, SharedAddress>('listeners', MAX_BROKER_ADDRESSES, ({ nodeIds }) => nodeIds.length);
   readonly lookups = new Lookups(this.limits);
-  /** The brokers whose own configs each server returned. */
+  /** The ids of the brokers whose configs each server returned. A broker describes only itself, so one id is expected. */
   readonly brokersAt = new Identities<Server>(this.limits);
   /** The cluster ids in the Metadata responses of each server. */
   readonly clustersAt = new Identities<Server>(this.limits);

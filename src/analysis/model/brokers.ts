@@ -1,21 +1,22 @@
-import { isIP } from '../../base/platform/node.ts';
-import { hostOf, portOf } from '../../contract/address.ts';
+import { portOf } from '../../contract/address.ts';
 import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
 import { Server } from '../../request/server.ts';
 import type { BrokerIdentity, Topology } from '../../request/topology.ts';
-import { BoundedMap, Limits, Store, textLength } from './bounded.ts';
+import {
+  AdvertisedListeners,
+  type BrokerListener,
+  endpointOf,
+  ipAddressesOf,
+  isSameListener,
+  LOCALHOST,
+  mayBeSame,
+  nodeOf,
+  nodeTextLength,
+} from './advertised-listeners.ts';
+import { Store, textLength } from './bounded.ts';
 import { LocalProxies } from './local-proxies.ts';
 
-const LOCALHOST = ['127.0.0.1', '::1'];
-
-/** A listener as Metadata, DescribeCluster or the controller advertises it. */
-export interface BrokerListener {
-  /** Null in Metadata 0 and 1. */
-  readonly clusterId: string | null;
-  readonly nodeId: number;
-  readonly host: string;
-  readonly port: number;
-}
+export { type BrokerListener, endpointOf, mayBeSame } from './advertised-listeners.ts';
 
 /**
  * Which address belongs to which broker and cluster. Host names are never resolved, except `localhost`.
@@ -38,30 +39,18 @@ export class Brokers extends Store implements Topology {
 
   // What messages state.
 
-  /** Listeners that are advertised by IP address, by `address:port`. */
-  readonly #byAddress = this.map<string, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES, textOf);
-  /** Listeners that are advertised by host name, by `node:port`. */
-  readonly #byNodeAndPort = this.map<string, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES, textOf);
-  /** Listeners that are advertised by host name, by `name:port`; null if several nodes advertise the same name and port. */
-  readonly #byName = this.map<string, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES, textOf);
+  readonly #advertised = new AdvertisedListeners(this.limits);
   /** The listeners of controllers, by address and by `node:port`. They don't count as advertised: no client is sent to them. */
-  readonly #controllers = this.map<string, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES, textOf);
+  readonly #controllers = this.map<string, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES, nodeTextLength);
   /** Servers that returned the configs of a node in DescribeConfigs, and so are that node. */
   readonly #byDescribedConfigs = this.map<Server, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES);
-  /** Hosts of the listeners that are advertised by address, by `node host`. */
-  readonly #byNodeAndHost = this.map<string, BrokerIdentity>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
-  /** By host, the only node that is advertised on it; null if there are several. */
-  readonly #soleNodeByHost = this.map<string, BrokerIdentity | null>('hosts of brokers', MAX_BROKER_ADDRESSES, textOf);
-  /** By a node's identity and a port, the IP address that it advertised last. Evictions are reported by {@link #byAddress}. */
-  readonly #latestAddresses = new BoundedMap<string, string>(new Limits(), '', MAX_BROKER_ADDRESSES);
-
   // What Produce and Fetch requests imply.
 
   /**
    * The servers that accepted or served records, and so are not controllers. The value is the first node that was advertised at the
-   * server's address while it did so; null if there was none.
+   * server's address while the server handled records; null as long as there is none.
    */
-  readonly #recordServers = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES, textOf);
+  readonly #recordServers = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES, nodeTextLength);
   /** The node id of the leader of the partitions that each server served; null if they had several leaders. */
   readonly #leaderIdByServer = this.map<Server, number | null>('listeners', MAX_BROKER_ADDRESSES);
   /** The servers that were identified as leaders, by `node host`. */
@@ -69,9 +58,6 @@ export class Brokers extends Store implements Topology {
   /** Like `#leaderIdByServer`, but also null if that leader advertises neither the server's port nor its host. */
   readonly #leaderByServer = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES);
 
-  /** By address, the nodes that Metadata responses have listed together with it, and that therefore have a listener of the same name. */
-  readonly #listedWith = this.map<string, Set<number>>('listeners', MAX_BROKER_ADDRESSES);
-  readonly #listedBudget = this.budget('listeners', MAX_BROKER_ADDRESSES);
   #lastAdvertised: readonly BrokerListener[] = [];
   #firstNodeId: number | undefined;
   /** Whether more than one node id was advertised. */
@@ -86,36 +72,17 @@ export class Brokers extends Store implements Topology {
     for (const listener of listeners) this.#addListener(listener);
   }
 
-  #addListener({ clusterId, nodeId, host, port }: BrokerListener): void {
+  #addListener(listener: BrokerListener): void {
+    const { clusterId, nodeId } = listener;
     if (clusterId !== null) this.clusterIds.set(clusterId, true);
     this.#firstNodeId ??= nodeId;
     this.hasSeveralNodes ||= nodeId !== this.#firstNodeId;
-
-    const isHostName = isIP(host) === 0;
-    const node = nodeOf(clusterId, nodeId);
-    if (isHostName) {
-      setNode(this.#byNodeAndPort, `${nodeId}:${port}`, node);
-      setSoleNode(this.#byName, `${host.toLowerCase()}:${port}`, node);
-    } else {
-      this.#latestAddresses.set(`${node.id}:${port}`, endpointOf(host, port));
-    }
-
-    for (const ip of ipAddressesOf(host)) {
-      const endpoint = endpointOf(ip, port);
-      const normalizedIp = hostOf(endpoint);
-      setNode(this.#byAddress, endpoint, node);
-      setNode(this.#byNodeAndHost, `${nodeId} ${normalizedIp}`, node);
-      setSoleNode(this.#soleNodeByHost, normalizedIp, node);
-    }
+    this.#advertised.add(listener);
   }
 
   /** Records the brokers of a Metadata response, and returns all nodes that are known to have the listener on which it was sent. */
   recordListedTogether(addresses: readonly string[], nodeIds: readonly number[]): ReadonlySet<number> {
-    // Addresses that are listed together share one set.
-    const listedNodeIds = addresses.map((address) => this.#listedWith.get(address)).find(Boolean) ?? new Set<number>();
-    for (const address of addresses) if (this.#listedWith.get(address) !== listedNodeIds) this.#listedWith.set(address, listedNodeIds);
-    for (const nodeId of nodeIds) if (!listedNodeIds.has(nodeId) && this.#listedBudget.take()) listedNodeIds.add(nodeId);
-    return listedNodeIds;
+    return this.#advertised.recordListedTogether(addresses, nodeIds);
   }
 
   /** Records a controller that DescribeCluster lists (KIP-919). */
@@ -139,7 +106,10 @@ export class Brokers extends Store implements Topology {
     return this.#clusterIdByServer.get(server) ?? null;
   }
 
-  /** A server as it was while it reported a cluster id. A forwarded port may lead to one cluster, and later to another. */
+  /**
+   * A forwarded port may lead to one cluster, and later to another. Returns the server itself if `clusterId` is its latest cluster or is
+   * unknown. Otherwise finds or creates a stand-in with the same address, which belongs to the earlier cluster.
+   */
   inCluster(server: Server, clusterId: string | null): Server {
     if (clusterId === null || clusterId === this.reportedClusterOf(server)) return server;
 
@@ -163,36 +133,30 @@ export class Brokers extends Store implements Topology {
 
   /** Records that a server returned the configs of a broker. A broker describes only its own configs (`ConfigHelper`). */
   recordDescribedConfigs(server: Server, nodeId: string): void {
-    const node = this.#byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#controllers.get(`${nodeId}:${server.port}`);
+    const node = this.#advertised.byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#controllers.get(`${nodeId}:${server.port}`);
     if (node !== undefined && !this.#byDescribedConfigs.has(server)) this.#byDescribedConfigs.set(server, node);
   }
 
-  /** The stated node of a server. Later messages may change the answer, so call this in queries, not while reading. */
+  /** The stated node of a server. Later messages may change the answer, so call this only after the capture has been read. */
   statedIdentityOf(server: Server): BrokerIdentity {
     const node = this.#statedNode(server);
     if (node === undefined) return unidentified(server);
     if (node.clusterId !== null) return node;
 
     // UpdateMetadata has no cluster id, but another listener of the node may have been advertised with one.
-    return this.#byNodeAndHost.get(`${node.nodeId} ${server.host}`) ?? node;
+    return this.#advertised.byNodeAndHost.get(`${node.nodeId} ${server.host}`) ?? node;
   }
 
   markAsServingRecords(server: Server): void {
     const recordedNode = this.#recordServers.get(server);
-    const node = recordedNode ?? this.#byAddress.get(server.address) ?? null;
+    const node = recordedNode ?? this.#advertised.byAddress.get(server.address) ?? null;
+    // For a new server, `recordedNode` is undefined, so even a null is stored.
     if (node !== recordedNode) this.#recordServers.set(server, node);
   }
 
-  /** The address that has replaced an advertised IP address, or else that address itself. Null if it was never advertised. */
-  latestAddressOf({ address, port }: Server): string | null {
-    const node = this.#byAddress.get(address);
-    if (node === undefined) return null;
-
-    const latestAddress = this.#latestAddresses.get(`${node.id}:${port}`) ?? address;
-    // An internal and an external listener may have the same port, but their addresses are never listed with the same other brokers.
-    const listedNodeIds = this.#listedWith.get(address);
-    const isOfSameListener = listedNodeIds !== undefined && listedNodeIds === this.#listedWith.get(latestAddress);
-    return isOfSameListener ? latestAddress : address;
+  /** If the node that advertised an IP address has moved, its new address; otherwise the given address. Null if no node advertised it. */
+  latestAddressOf(server: Server): string | null {
+    return this.#advertised.latestAddressOf(server);
   }
 
   /** Whether a server served records for several nodes, as a proxy does, or an address that passed from one broker to another. */
@@ -218,19 +182,22 @@ export class Brokers extends Store implements Topology {
 
   /** The node with this id, if it advertises the server's port under a host name, or any port on the server's host. */
   #nodeAdvertisingPortOrHost(server: Server, nodeId: number): BrokerIdentity | null {
-    const node = this.#byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#byNodeAndHost.get(`${nodeId} ${server.host}`);
+    const node =
+      this.#advertised.byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#advertised.byNodeAndHost.get(`${nodeId} ${server.host}`);
     if (node === undefined) return null;
     // Several clusters may advertise the same node id and port, so the cluster id that the server itself reported takes precedence.
     return nodeOf(this.#clusterIdByServer.get(server) ?? node.clusterId, nodeId);
   }
 
-  /** Like {@link statedIdentityOf}, but also infers the broker from the Produce and Fetch requests that the server handled, and through a local proxy. */
+  /** Like {@link statedIdentityOf}, but also uses the inferred node, and the node behind a local proxy. */
   identify(server: Server): BrokerIdentity {
     const identity = this.#identifyWithoutProxy(server);
     if (identity.nodeId !== null) return identity;
 
+    // The first address is that of the real server, and any others are those of local proxies that forward to it.
     const addresses = this.proxies.addressesOf(server);
-    if (addresses.length === 1) return identity;
+    const hasProxy = addresses.length > 1;
+    if (!hasProxy) return identity;
     return addresses.map((each) => this.#identifyWithoutProxy(each)).find(({ nodeId }) => nodeId !== null) ?? unidentified(addresses[0]);
   }
 
@@ -246,17 +213,17 @@ export class Brokers extends Store implements Topology {
 
   /** The listeners that are advertised by address. */
   addresses(): Iterable<string> {
-    return this.#byAddress.keys();
+    return this.#advertised.byAddress.keys();
   }
 
   /** The ports of all advertised listeners. */
   ports(): string[] {
-    return [...this.#byAddress.keys(), ...this.#byNodeAndPort.keys()].map(portOf);
+    return [...this.#advertised.byAddress.keys(), ...this.#advertised.byNodeAndPort.keys()].map(portOf);
   }
 
   /** The ids of the nodes that were advertised, in any cluster. */
   nodeIds(): Set<number | null> {
-    return new Set([...this.#byAddress.values(), ...this.#byNodeAndPort.values()].map(({ nodeId }) => nodeId));
+    return new Set([...this.#advertised.byAddress.values(), ...this.#advertised.byNodeAndPort.values()].map(({ nodeId }) => nodeId));
   }
 
   /** False only if the servers are known to be of two clusters. */
@@ -273,7 +240,7 @@ export class Brokers extends Store implements Topology {
   /** The node that is advertised at a server's address or under its TLS name, or whose configs it described. */
   #statedNode(server: Server): BrokerIdentity | undefined {
     return (
-      this.#byAddress.get(server.address) ??
+      this.#advertised.byAddress.get(server.address) ??
       this.#nodeByTlsName(server) ??
       this.#controllers.get(server.address) ??
       this.#byDescribedConfigs.get(server)
@@ -283,10 +250,12 @@ export class Brokers extends Store implements Topology {
   #nodeByTlsName(server: Server): BrokerIdentity | null {
     if (server.name === null) return null;
 
-    // Connections whose handshake the capture lacks may have gone to other brokers behind the same address.
+    // A load balancer may route one address to several brokers by TLS name. If the capture shows several names, each gets a `Server` of its
+    // own (`isShared`). Otherwise this server also has the connections whose handshake the capture lacks, which may have gone to other
+    // brokers. So the name is not trusted if the partitions that the server served don't point to a single node.
     const mayServeOtherBrokers = !server.isShared && this.#leaderByServer.get(server) === null;
     if (mayServeOtherBrokers) return null;
-    return this.#byName.get(`${server.name}:${server.port}`) ?? null;
+    return this.#advertised.byName.get(`${server.name}:${server.port}`) ?? null;
   }
 
   /** Whether a server served records for one node, which then moved and left the address to another node of its cluster. */
@@ -294,11 +263,11 @@ export class Brokers extends Store implements Topology {
     const firstNode = this.#recordServers.get(server);
     if (!firstNode) return false;
 
-    const latestNode = this.#byAddress.get(server.address);
+    const latestNode = this.#advertised.byAddress.get(server.address);
     if (latestNode === undefined) return false;
     if (latestNode.nodeId === firstNode.nodeId || latestNode.clusterId !== firstNode.clusterId) return false;
 
-    const addressOfFirstNode = this.#latestAddresses.get(`${firstNode.id}:${server.port}`);
+    const addressOfFirstNode = this.#advertised.latestAddresses.get(`${firstNode.id}:${server.port}`);
     return addressOfFirstNode !== undefined && addressOfFirstNode !== server.address;
   }
 
@@ -312,14 +281,18 @@ export class Brokers extends Store implements Topology {
     const canInferFromHost = this.#recordServers.has(server) && !LOCALHOST.includes(server.host);
     if (!canInferFromHost) return leader ?? null;
 
-    const soleNode = this.#soleNodeByHost.get(server.host);
+    const soleNode = this.#advertised.soleNodeByHost.get(server.host);
     if (soleNode && this.#mayBeInClusterOf(server, soleNode)) return soleNode;
 
-    if (leader === undefined) return null;
+    const hasServedAsLeader = leader !== undefined;
+    if (!hasServedAsLeader) return null;
     return leader ?? this.#leaderAtOtherPort(server);
   }
 
-  /** No node advertises the port behind a Kubernetes NodePort, but another port of the host may have been identified as the same leader. */
+  /**
+   * Identifies a server whose port its node doesn't advertise, such as the port behind a Kubernetes NodePort. If another port of the same
+   * host served partitions of the same leader and has been identified, this server is the same node.
+   */
   #leaderAtOtherPort(server: Server): BrokerIdentity | null {
     const otherServer = this.#leaderServers.get(`${this.#leaderIdByServer.get(server)} ${server.host}`);
     if (otherServer === undefined) return null;
@@ -333,50 +306,6 @@ export class Brokers extends Store implements Topology {
   }
 }
 
-/** Stores the node of a key. A node without a cluster id doesn't replace an existing entry, which may have one. */
-function setNode(nodes: Map<string, BrokerIdentity>, key: string, node: BrokerIdentity): void {
-  if (node.clusterId !== null || !nodes.has(key)) nodes.set(key, node);
-}
-
-/** Stores the first node of a key, and replaces it with null once a different node has the same key. */
-function setSoleNode(nodes: BoundedMap<string, BrokerIdentity | null>, key: string, node: BrokerIdentity): void {
-  const firstNode = nodes.ensure(key, () => node);
-  const isSameNode = firstNode !== null && firstNode.nodeId === node.nodeId && mayBeSame(firstNode.clusterId, node.clusterId);
-  if (!isSameNode) nodes.set(key, null);
-}
-
-/** The IP addresses of an advertised host, as far as they are known without DNS. */
-function ipAddressesOf(host: string): readonly string[] {
-  if (host === 'localhost') return LOCALHOST;
-  return isIP(host) === 0 ? [] : [host];
-}
-
 function unidentified(server: Server): BrokerIdentity {
   return { id: String(server), name: server.address, nodeId: null, clusterId: null };
-}
-
-function textOf(node: BrokerIdentity | null): number {
-  return textLength(node?.clusterId);
-}
-
-function isSameListener(one: BrokerListener, other: BrokerListener): boolean {
-  return one.nodeId === other.nodeId && one.host === other.host && one.port === other.port && one.clusterId === other.clusterId;
-}
-
-/** False only if both cluster ids are known, and differ. */
-export function mayBeSame(oneId: string | null, otherId: string | null): boolean {
-  return oneId === null || otherId === null || oneId === otherId;
-}
-
-function nodeOf(clusterId: string | null, nodeId: number): BrokerIdentity {
-  return { id: `${clusterId ?? ''} ${nodeId}`, name: String(nodeId), nodeId, clusterId };
-}
-
-/** A host and port as connections are written: IPv6 in its shortest form, in brackets, without a zone. */
-export function endpointOf(host: string, port: number): string {
-  if (isIP(host) !== 6) return `${host}:${port}`;
-
-  const withoutZone = host.split('%')[0];
-  const { hostname } = new URL(`http://[${withoutZone}]`);
-  return `${hostname}:${port}`;
 }

@@ -9,16 +9,16 @@ const MIN_EXPIRED_TO_COMPACT = 1024;
 /** Finds the highest number of events in any sliding window of a given length. Events must be added nearly in order. */
 export class BusiestWindow {
   readonly #spanMicros: number;
-  readonly #limit: number;
+  readonly #maxTimes: number;
   /** Sorted times in microseconds. The first `#expiredCount` of them are too old for any further window, even that of a late event. */
   #times: number[] = [];
   #expiredCount = 0;
   #most = 0;
 
-  /** Keeps at most `limit` times, so a window with more events counts as having `limit`. */
-  constructor(spanSeconds: number, limit: number) {
+  /** Keeps at most `maxTimes` times, so a window with more events counts as having `maxTimes`. */
+  constructor(spanSeconds: number, maxTimes: number) {
     this.#spanMicros = spanSeconds * MICROS_PER_SECOND;
-    this.#limit = limit;
+    this.#maxTimes = maxTimes;
   }
 
   /** Events without a time aren't counted. */
@@ -28,7 +28,7 @@ export class BusiestWindow {
 
     // A late event also counts in the windows that end with the events after it.
     for (let end = index; end < this.#times.length; end++) {
-      const count = Math.min(this.#limit, this.#countUntil(end));
+      const count = Math.min(this.#maxTimes, this.#countUntil(end));
       this.#most = Math.max(this.#most, count);
     }
     this.#expireOldTimes();
@@ -67,7 +67,8 @@ export class BusiestWindow {
   #expireOldTimes(): void {
     const times = this.#times;
     const expiredUntil = (times.at(-1) as number) - this.#spanMicros - LATE_SECONDS * MICROS_PER_SECOND;
-    while ((times[this.#expiredCount] as number) <= expiredUntil || times.length - this.#expiredCount > this.#limit) this.#expiredCount++;
+    while ((times[this.#expiredCount] as number) <= expiredUntil || times.length - this.#expiredCount > this.#maxTimes)
+      this.#expiredCount++;
 
     const isWorthCompacting = this.#expiredCount >= MIN_EXPIRED_TO_COMPACT && this.#expiredCount * 2 >= times.length;
     if (!isWorthCompacting) return;

@@ -6,9 +6,12 @@ import { foldedId } from '../../wording/variable-parts.ts';
 import { isConnected, type Limits, Store, textLength } from './bounded.ts';
 import { secondsOf } from './series.ts';
 
-/** A client that has connected this often keeps returning. Twice proves nothing: a short-lived one may disconnect after its bootstrap. */
-const MIN_REGULAR_PERIODS = 4;
-/** This many ended clients of one service on a host show that each run or request gets a new id. */
+/**
+ * A connected period begins when a client without any open connection connects. A client with this many keeps returning. Two prove nothing,
+ * because a short-lived client may close its bootstrap connection before it opens the next one.
+ */
+const MIN_CONNECTED_PERIODS = 4;
+/** If this many clients of a host have gone, and their ids differ only in a variable part, their service keeps making up new ids. */
 const MIN_ENDED_IDS = 25;
 
 /** The number of characters from the capture that a `RequestInfo` keeps in memory. */
@@ -18,12 +21,12 @@ export function senderTextLength({ client, principal }: RequestInfo): number {
 
 /** Whether a client is connected, or keeps returning. */
 export function isLongLived(client: Client): boolean {
-  return isConnected(client) || client.connectedPeriods >= MIN_REGULAR_PERIODS;
+  return isConnected(client) || client.connectedPeriods >= MIN_CONNECTED_PERIODS;
 }
 
 /**
- * Chooses what a full store drops: of the items whose clients have disconnected, the quarter that has been unused longest. Items that match
- * the user's filter are never chosen.
+ * Selects what a full store drops: of the items whose clients have disconnected, the quarter that has been unused longest. Items that match
+ * the user's filter (priority `chosen`) are never dropped.
  */
 export function oldestEndedQuarter<Item>(
   limits: Limits,
@@ -48,7 +51,7 @@ export class Clients extends Store {
   #nextSerial = 0;
   /** The services whose ids may be folded, each as the `clientIdentity` of its folded id and its host. */
   #foldable = new Set<string>();
-  /** Updating `#foldable` reads all clients, so it is repeated only after many new ones. */
+  /** Updating `#foldable` reads all clients. So after an update with 1,000 stored clients, the next one waits for 500 new clients. */
   #serialOfNextSearch = 0;
 
   all(): Iterable<Client> {
@@ -83,6 +86,7 @@ export class Clients extends Store {
 
     this.limits.countDropped('client ids of further connections');
     const client = this.#ensure(folded, host);
+    // This object stands for several clients, so a count of clients that includes it is only a lower bound.
     client.hasUncountedPeers = true;
     return client;
   }

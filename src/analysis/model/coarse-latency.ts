@@ -2,14 +2,16 @@ import type { Percentiles } from '../../contract/rows.ts';
 
 /** Latencies are rounded up to steps on a logarithmic scale. With 16 steps for each doubling, a percentile is at most 4.4 % too high. */
 const STEPS_PER_DOUBLING = 16;
-/** Shorter arrays are copied to grow, because V8 would reserve room that most flows never use. */
+/** A shorter array grows by being copied. Growing it in place would make V8 reserve spare room that most histograms never use. */
 const MAX_COPIED_LENGTH = 64;
 /** Marks an empty histogram. It is compared by identity, and never written. */
 const NO_VALUE: number[] = [];
-/** Likewise marks a histogram whose only value is `#maxMicros`. In a large cluster, this saves an array for many flows. */
+/** Likewise marks a histogram whose only value is `#maxMicros`. In a large cluster, this saves an array for many histograms. */
 const ONE_VALUE: number[] = [];
 
-/** A histogram of latencies small enough for each of 100,000 flows: an HdrHistogram takes tens of kilobytes. */
+/**
+ * A latency histogram that is small enough to keep for each of 100,000 pairs of client and topic. An HdrHistogram takes tens of kilobytes.
+ */
 export class CoarseLatency {
   /** `[step, count, step, count, …]`, sorted by step. */
   #data = NO_VALUE;
@@ -26,6 +28,7 @@ export class CoarseLatency {
     const micros = Math.round(nanos / 1000);
     if (this.#data === NO_VALUE) this.#data = ONE_VALUE;
     else this.addToStep(stepOf(micros), 1);
+    // This must come last: in the state ONE_VALUE, `addToStep` reads the earlier value from `#maxMicros`.
     if (micros > this.#maxMicros) this.#maxMicros = micros;
   }
 
@@ -51,6 +54,7 @@ export class CoarseLatency {
 
     const millisAt = (share: number) => {
       const step = stepAtRank(data, share * total);
+      // A step is rounded up, but no percentile can exceed the maximum, which is exact.
       return Math.min(this.#maxMicros, microsOf(step)) / 1000;
     };
     return { p50: millisAt(0.5), p95: millisAt(0.95), p99: millisAt(0.99), max: this.#maxMicros / 1000 };
@@ -94,6 +98,7 @@ function indexOfStep(pairs: readonly number[], step: number): number {
   return 2 * low;
 }
 
+/** For example, 1,000 µs is in step 160, which reaches up to 2^(160/16) = 1,024 µs. `| 0` lets V8 store the step as an integer. */
 function stepOf(micros: number): number {
   return Math.ceil(Math.log2(Math.max(1, micros)) * STEPS_PER_DOUBLING) | 0;
 }

@@ -21,17 +21,19 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { Capacity, type Limits, type Priority, textLength } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
-import { senderTextLength } from './clients.ts';
+import { BYTES, bytesOfWrite, textOfWrite } from './config-sizes.ts';
+import { contradicts, type DescribeResult, isSameResult } from './describe-results.ts';
+import { MAX_COPIED_LENGTH } from './resolution.ts';
 import type { Topics } from './topics.ts';
 import { COPY_TESTS, mergeIfCopy } from './write-copies.ts';
 
-/** Reads and changes have separate limits, so that a UI which describes all topics can't displace a config change. */
+/**
+ * There are two pools of memory, so that a UI which describes all topics can't displace a config change. A pool's name is also the noun
+ * under which its dropped entries are reported.
+ */
 const READS = 'described resources';
 const CHANGES = 'alterations and metadata records';
-type Store = typeof READS | typeof CHANGES;
-
-/** What one DescribeConfigs result says about a resource. */
-type DescribeResult = Pick<ResourceDescription, 'configs' | 'isComplete' | 'absentKeys'>;
+type Pool = typeof READS | typeof CHANGES;
 
 interface StoredLog extends MetadataLog {
   /** The records that were stored: by offset, or by resource and key for those of a snapshot, which have no offset. */
@@ -40,24 +42,19 @@ interface StoredLog extends MetadataLog {
 
 type FetchedRecord = Pick<LogRecord, 'key' | 'value' | 'isOfCreation' | 'offset' | 'at'>;
 
-/** Heap bytes besides texts, measured on Node 20. */
-const BYTES = {
-  resource: 184,
-  description: 128,
-  key: 32,
-  client: 64,
-  clientMap: 128,
-  write: 456,
-  edit: 96,
-  change: 280,
-  record: 320,
-} as const;
-/** How many earlier descriptions of a resource are searched for one that a new result repeats. */
+/** How many earlier descriptions of a resource are searched for one that a new result repeats. The limit only bounds the work. */
 const SEARCHED_DESCRIPTIONS = 4 * LOOK_BACK;
-/** Shared by all lists that are still empty; see {@link appended}. */
-const NONE: never[] = [];
+/** Shared by all lists that are still empty. It is never written, because {@link appended} copies short lists. */
+const EMPTY_LIST: never[] = [];
 
-/** Stores what responses, requests and the metadata log say about configs, within the memory limits. configs/ derives the rest. */
+/**
+ * Stores the facts about the configs of each resource, within the memory limits. `ConfigHistory` derives values and changes from them. A
+ * fact is one of:
+ *
+ * - a description: a DescribeConfigs result, together with its identical repetitions;
+ * - a write: a request that alters configs, or that creates or deletes a topic;
+ * - a record of the KRaft metadata log.
+ */
 export class Configs {
   readonly sets = new ConfigSets((bytes, text) => this.#reserve(READS, bytes, text));
   readonly #limits: Limits;
@@ -70,8 +67,8 @@ export class Configs {
   readonly #logs = new Map<string | null, StoredLog>();
   /** By cluster id, the newest run of its metadata log: a range of offsets that the capture has without a gap. */
   readonly #runs = new Map<string | null, LogRun>();
-  readonly #capacities: Record<Store, { bytes: Capacity; text: Capacity }>;
-  #priority: Priority = 'context';
+  readonly #capacities: Record<Pool, { bytes: Capacity; text: Capacity }>;
+  #currentPriority: Priority = 'context';
   #history: ConfigHistory | null = null;
   /** How many changes of topic ids were known when the history was derived. */
   #idChangeCount = 0;
@@ -80,21 +77,28 @@ export class Configs {
     this.#limits = limits;
     this.#brokers = brokers;
     this.#topics = topics;
-    const capacity = () => ({ bytes: new Capacity(limits, MAX_CONFIG_BYTES, 1), text: new Capacity(limits, MAX_CONFIG_TEXT, 1) });
+    const unitBytes = 1;
+    const capacity = () => ({
+      bytes: new Capacity(limits, MAX_CONFIG_BYTES, unitBytes),
+      text: new Capacity(limits, MAX_CONFIG_TEXT, unitBytes),
+    });
     this.#capacities = { [READS]: capacity(), [CHANGES]: capacity() };
   }
 
-  /** Sets the resource of the facts and sets that are stored next. A full store still admits those that match the filter. */
+  /**
+   * Call this before recording a fact or adding to `sets`. It decides the priority of everything that is stored until the next call: when
+   * memory is full, facts about a resource that matches the user's filter are still admitted.
+   */
   setCurrentResource(resource: Resource, request: RequestInfo): void {
-    this.#priority = this.#limits.priorityOf({ resource, request });
+    this.#currentPriority = this.#limits.priorityOf({ resource, request });
   }
 
   /**
-   * Records a successful DescribeConfigs result. It is merged into an identical earlier one, unless a query must tell the two times apart:
-   * `mayExtend` decides that from the last packet of the earlier one.
+   * Records a successful DescribeConfigs result, or counts it as a repetition of an identical earlier description. `mayExtend` gets the
+   * last packet of that description, and returns false to keep the two apart, as when only one lies in the user's time window.
    */
   recordDescription(resourceId: Resource, result: DescribeResult, request: RequestInfo, mayExtend: (at: PacketPosition) => boolean): void {
-    const resource = this.#ensure(resourceId, READS);
+    const resource = this.#resourceForNewFact(resourceId, READS);
     if (resource === null) return;
 
     const candidates = this.#mergeCandidates(resource, request.server);
@@ -154,15 +158,18 @@ export class Configs {
     });
   }
 
-  /** Records a write, even a rejected one. Its copies, in Envelopes or from another capture point, are merged into it in any order. */
+  /**
+   * Records a write, even a rejected one. A capture may have copies of a write: a broker forwards it to the controller in an Envelope, or
+   * it is captured at two points. Copies are merged into the original, whichever of them is recorded first.
+   */
   recordWrite(write: ConfigWrite): void {
-    const resource = this.#ensure(write.resource, CHANGES);
+    const resource = this.#resourceForNewFact(write.resource, CHANGES);
     if (resource === null) return;
     closeDescriptions(resource);
 
     const isDeletion = write.apiKey === DELETE_TOPICS;
     const isCopy = this.#mergeCopies(write, isDeletion ? resource.deletions : resource.writes);
-    if (isCopy || !this.#reserve(CHANGES, bytesOf(write), textOf(write))) return;
+    if (isCopy || !this.#reserve(CHANGES, bytesOfWrite(write), textOfWrite(write))) return;
 
     if (isDeletion) {
       resource.deletions = appended(resource.deletions, write);
@@ -177,6 +184,7 @@ export class Configs {
    * new one are merged into it and removed.
    */
   #mergeCopies(write: ConfigWrite, storedWrites: ConfigWrite[]): boolean {
+    // Each test recognises one kind of copy, and the most certain test comes first.
     for (const copyTest of COPY_TESTS) {
       for (const stored of storedWrites.slice(-LOOK_BACK)) {
         const isCopyOfStored = mergeIfCopy(stored, write, copyTest, this.#brokers);
@@ -186,7 +194,7 @@ export class Configs {
         if (isOriginalOfStored) {
           storedWrites.splice(storedWrites.lastIndexOf(stored), 1);
           this.#writes.delete(stored);
-          this.#reserve(CHANGES, -bytesOf(stored), -textOf(stored));
+          this.#reserve(CHANGES, -bytesOfWrite(stored), -textOfWrite(stored));
         }
       }
     }
@@ -200,6 +208,7 @@ export class Configs {
     { answeredAt }: RequestInfo,
   ): void {
     const run = this.#runs.get(clusterId);
+    // Memory is reserved only for a cluster's first run, since each later run replaces the previous one in the map.
     if (run === undefined && !this.#reserve(CHANGES, BYTES.record, textLength(clusterId))) return;
 
     const beginsNewRun = run === undefined || firstOffset > run.nextOffset;
@@ -219,16 +228,20 @@ export class Configs {
     const recordId = offset ?? JSON.stringify([resourceId.type, resourceId.name, key]);
     if (log.recordIds.has(recordId)) return;
 
-    const resource = this.#ensure(resourceId, CHANGES);
+    const resource = this.#resourceForNewFact(resourceId, CHANGES);
     const text = textLength(key, value, clusterId, client.id);
+    // Memory is also reserved for the change that the history will derive from the record.
     if (resource === null || !this.#reserve(CHANGES, BYTES.record + BYTES.change, text)) return;
 
     this.#logs.set(clusterId, log);
     log.recordIds.add(recordId);
+    // `at` is the record's timestamp, by the controller's clock. The shortest time from a timestamp to the captured response has the least
+    // delay in it, and so best estimates how far the capture's clock is ahead of the controller's.
     log.skewMillis = Math.min(log.skewMillis, elapsed(at, answeredAt));
 
     closeDescriptions(resource);
     const run = this.#runContaining(offset, clusterId);
+    // `request` and `edit` stay null until the record is matched with the write that caused it.
     resource.records = appended(resource.records, { log, key, value, isOfCreation, offset, at, fetch, run, request: null, edit: null });
   }
 
@@ -276,7 +289,10 @@ export class Configs {
     return inOrder([...this.#writes]);
   }
 
-  /** Derived from the facts so far, and cached until the next fact is added. */
+  /**
+   * Derived from the facts so far, and cached until a fact is added or a topic's id changes. Deriving it first updates the stored resources
+   * with what is now known about recreated topics and about clusters.
+   */
   get history(): ConfigHistory {
     if (this.#history !== null && this.#idChangeCount === this.#topics.idChanges.size) return this.#history;
 
@@ -323,32 +339,33 @@ export class Configs {
       resource.recreations = changes
         // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.
         .filter(({ from }) => from.apiKey !== CREATE_TOPICS)
+        // A change is refuted if the former id came back. And two clusters may each have a topic of this name, with different ids.
         .filter(({ from, to, isRefuted }) => !isRefuted && this.#brokers.isOneCluster(from.server, to.server))
         .map(({ from, to }) => ({ first: from.answeredAt, last: to.answeredAt, server: to.server }));
     }
   }
 
   /** Finds or creates the resource for a new fact, and discards the cached history. Null if there is no room. */
-  #ensure({ type, name }: Resource, store: Store): ConfigResource | null {
+  #resourceForNewFact({ type, name }: Resource, pool: Pool): ConfigResource | null {
     this.#history = null;
     const existing = this.get(type, name);
     if (existing !== undefined) return existing;
-    if (!this.#reserve(store, BYTES.resource, name.length)) return null;
+    if (!this.#reserve(pool, BYTES.resource, name.length)) return null;
 
-    const resource = { type, name, descriptions: NONE, openFrom: 0, writes: NONE, deletions: NONE, records: NONE };
+    const resource = { type, name, descriptions: EMPTY_LIST, openFrom: 0, writes: EMPTY_LIST, deletions: EMPTY_LIST, records: EMPTY_LIST };
     this.#resources.set(type, (this.#resources.get(type) ?? new Map()).set(name, resource));
     return resource;
   }
 
-  /** Takes heap bytes and characters from a store's capacity, and returns whether they fit. Negative amounts are given back. */
-  #reserve(store: Store, bytes: number, text: number): boolean {
-    const capacity = this.#capacities[store];
-    const priority = this.#priority;
+  /** Takes heap bytes and characters from a pool, and returns whether they fit. Negative amounts are given back. */
+  #reserve(pool: Pool, bytes: number, text: number): boolean {
+    const capacity = this.#capacities[pool];
+    const priority = this.#currentPriority;
     const fits = capacity.bytes.fits(bytes, priority) && capacity.text.fits(text, priority);
     if (fits) {
       capacity.bytes.take(bytes, priority);
       capacity.text.take(text, priority);
-    } else if (priority !== 'unrelated') this.#limits.countDropped(store);
+    } else if (priority !== 'unrelated') this.#limits.countDropped(pool);
     return fits;
   }
 }
@@ -358,36 +375,9 @@ function closeDescriptions(resource: ConfigResource): void {
   resource.openFrom = resource.descriptions.length;
 }
 
-function isSameResult(one: DescribeResult, other: DescribeResult): boolean {
-  return one.configs === other.configs && one.isComplete === other.isComplete && one.absentKeys.join() === other.absentKeys.join();
-}
-
-/** Whether two results differ in a key that both have, or in whether a key is listed. */
-function contradicts(one: DescribeResult, other: DescribeResult): boolean {
-  if (one.configs.conflicts(other.configs)) return true;
-  return lacksKeyOf(one, other) || lacksKeyOf(other, one);
-}
-
-/** Whether a result shows the absence of a key that the other one lists. */
-function lacksKeyOf(result: DescribeResult, other: DescribeResult): boolean {
-  if (result.absentKeys.some((key) => other.configs.get(key))) return true;
-  if (!result.isComplete || result.configs === other.configs) return false;
-  return other.configs.entries.some(({ key }) => !result.configs.get(key));
-}
-
-/** Short lists are copied, because V8 reserves 17 slots at the first `push`. */
+/** Returns the list with the item added. A short list is copied, because at the first `push` V8 reserves 17 slots, which most never use. */
 function appended<Item>(list: Item[], item: Item): Item[] {
-  if (list.length < 16) return list.concat([item]);
+  if (list.length < MAX_COPIED_LENGTH) return list.concat([item]);
   list.push(item);
   return list;
-}
-
-/** The memory to reserve for a write. With many keys, the changes that queries derive from it take more than the write itself. */
-function bytesOf({ edits: { length } }: ConfigWrite): number {
-  return Math.max(BYTES.write + length * BYTES.edit, length * BYTES.change);
-}
-
-function textOf(write: ConfigWrite): number {
-  const lengthWithoutEdits = senderTextLength(write) + textLength(write.resource.name, write.errorMessage, write.forwarder);
-  return write.edits.reduce((sum, { key, value }) => sum + textLength(key, value), lengthWithoutEdits);
 }

@@ -23,13 +23,14 @@ export interface SlowPeriod {
   last: PacketPosition;
   readonly delays: CoarseLatency;
   slowCount: number;
+  /** The number of prompt confirmations since the last slow one. */
   promptInRow: number;
 }
 
 /** One follower at one listener of a leader, over all its connections. */
 export interface ReplicationLink {
   readonly nodeId: number;
-  /** Its first Fetch that returned uncommitted records. */
+  /** The follower's first Fetch that returned records above the high watermark. */
   readonly request: RequestInfo;
   readonly delays: CoarseLatency;
   /** The slow period that the follower is in; null while it is prompt. */
@@ -70,6 +71,7 @@ export class Confirmations extends Store {
       period.last = confirmedAt;
       period.promptInRow = 0;
       period.slowCount++;
+      // The period is stored once. Later confirmations go on updating the stored object.
       if (period.slowCount === MIN_SLOW) this.slowPeriods.push(period);
     } else {
       period.promptInRow++;

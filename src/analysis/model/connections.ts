@@ -33,16 +33,18 @@ export interface Unanswered {
   allowedWait: AllowedWait;
   /** How long after the request its response was due: see `OverdueRequests`. */
   dueAfterMillis: number;
-  /** The pipeline marked its exchange as overdue. Unlike `requestsOverdue`, this doesn't consider whether the capture was interrupted. */
+  /** The response didn't arrive by its due time. This is true even if an interruption of the capture may have hidden the response. */
   isOverdue: boolean;
-  /** The oldest request on the connection without a response, if that is another one. */
+  /** The oldest unanswered request on the connection, behind which this one waits; null if this one is the oldest. */
   readonly behind: Unanswered | null;
-  /** The last response on the connection. */
+  /** The last response to any other request on the connection; null if there was none. */
   readonly answeredAt: PacketPosition | null;
   /**
-   * `missing`: the connection was captured from its start, didn't use SASL, and got no response to a request that needs a login. `expired`:
-   * the SASL session's lifetime had run out. `lifetime-unknown`: the client logged in without SaslAuthenticate version 1 or later, so
-   * the broker could not tell it the lifetime.
+   * A problem with the SASL login that may explain the lack of a response; null if there is none.
+   *
+   * - `missing`: the connection was captured from its start, didn't use SASL, and got no response to a request that needs a login.
+   * - `expired`: the SASL session's lifetime had run out.
+   * - `lifetime-unknown`: the client logged in without SaslAuthenticate version 1 or later, so the broker could not tell it the lifetime.
    */
   readonly login: 'missing' | 'expired' | 'lifetime-unknown' | null;
   /** The server doesn't list this API version, or, if its ApiVersions wasn't captured, the version is newer than any that we know. */
@@ -51,7 +53,7 @@ export interface Unanswered {
   readonly isUnnegotiated: boolean;
 }
 
-/** A response with a delay of LATE_MILLIS or more. It is also slow if the server's part of the delay is that long. */
+/** A response is "late" if its delay is at least `LATE_MILLIS` (1 s), and also "slow" if the server's part alone is that long. */
 export interface LateResponse {
   readonly request: RequestInfo;
   readonly delayMillis: number;
@@ -60,7 +62,7 @@ export interface LateResponse {
   readonly needsIsr: boolean;
   /** The response's last packet, or its first if it was cut short. */
   readonly until: PacketPosition;
-  /** The request of the slow response that made this one late: its own, or one that it queued behind. Null if there is none. */
+  /** This request if its response is slow, or else an earlier one with a slow response behind which it queued. Null if there is neither. */
   readonly slowRequest: RequestInfo | null;
 }
 
@@ -79,6 +81,7 @@ type CloseTrigger = { readonly request: RequestInfo } & (
       readonly at: PacketPosition;
       readonly bytes: number;
       readonly maxBytes: number | null;
+      /** The response was cut short. */
       readonly isCut: boolean;
     }
 );
@@ -90,6 +93,7 @@ interface TlsGroup {
   decrypted: number;
   /** When the latest connection began. */
   last: PacketPosition;
+  /** Some connection came from another client host than that of `facts`. */
   hasOtherHosts: boolean;
 }
 
@@ -98,7 +102,7 @@ export interface Exposure extends SecretField {
   readonly first: PacketPosition;
   readonly apiName: string;
   readonly client: Client;
-  /** Read this only in queries: after a SASL login without Kafka headers, the principal becomes known later than the secret. */
+  /** Read this only once the capture has been read: after a SASL login without Kafka headers, the principal becomes known later than the secret. */
   readonly sender: { readonly principal?: string | null };
 }
 
@@ -138,7 +142,7 @@ export class Connections extends Store {
 
   readonly unanswered = this.list<Unanswered>('unanswered requests', MAX_CONNECTION_EVENTS, textOf);
   readonly late = this.list<LateResponse>('late responses', MAX_CONNECTION_EVENTS, textOf);
-  /** Maps the first and last packet of a response to the first packet of its request, if it took more than {@link QUICK_MILLIS}. */
+  /** Maps the first and last packet of a response to the first packet of its request, for exchanges over {@link QUICK_MILLIS}. */
   readonly requestOfSlowResponse = new WeakMap<PacketTime, PacketTime>();
   readonly overtaken = this.list<Overtaken>('responses out of order', MAX_SUMMARY_ROWS, textOf);
   /** The latest possible trigger of a close on each connection, by stream number. */

@@ -24,7 +24,10 @@ export interface Bucket {
 export class Counter {
   /** The buckets that aren't empty, in order of time. */
   #data = NO_POINTS;
-  /** When something was added. Null while the buckets are narrow enough to show that themselves. */
+  /**
+   * The periods in which `add` was called, in whole seconds. Null while the buckets are at most {@link PRECISION_SECONDS} (1 s) wide,
+   * because until then the buckets themselves show those periods.
+   */
   #periods: ActivePeriods | null = null;
   #resolution: Resolution;
 
@@ -54,7 +57,8 @@ export class Counter {
 
   /**
    * Adds the bytes to `parts`, which divide the time from `start` to `end` equally. A bucket is spread evenly over the parts that it
-   * overlaps.
+   * overlaps. For example, with parts of 10 s from time 0, a bucket of 800 bytes from 8 s to 16 s lies at the positions 0.8 to 1.6. It adds
+   * 200 bytes to part 0, and 600 to part 1.
    */
   addBytesTo(parts: Float64Array, start: number, end: number): void {
     const data = this.#data;
@@ -81,6 +85,8 @@ export class Counter {
 
   /** Whether something was certainly added between two times. */
   hasAddedWithin(from: number, to: number): boolean {
+    // The times in `#periods` are rounded down: an event stored as 9 may have been at 9.9. So it is certainly before `to` only if its
+    // stored time is a whole second earlier.
     if (this.#periods?.hasEventWithin(from, to - PRECISION_SECONDS)) return true;
 
     // Otherwise a whole bucket must lie between the two times.
@@ -103,7 +109,7 @@ export class Counter {
 
   private widenToFit(): void {
     while (this.#resolution.isExceeded(this.#data.length / BUCKET_LENGTH)) {
-      // Wider buckets would hide the pauses, so from here on the active periods are stored separately.
+      // Wider buckets would hide the gaps in the traffic, so from here on the active periods are stored separately.
       if (this.#resolution.seconds === PRECISION_SECONDS) this.#periods = this.activePeriods();
       this.#resolution = this.#resolution.wider;
       this.mergeBuckets();
@@ -113,6 +119,7 @@ export class Counter {
   /** Merges, in place, the buckets that have the same start at the current resolution. */
   private mergeBuckets(): void {
     const data = this.#data;
+    // `target` is the index of the merged bucket that is being filled. It starts before the array, and never overtakes `at`.
     let target = -BUCKET_LENGTH;
     for (let at = 0; at < data.length; at += BUCKET_LENGTH) {
       const start = this.#resolution.bucketOf(data[at] as number);
@@ -141,6 +148,7 @@ export class Counter {
       return false;
     }
 
+    // A short array is copied, because growing it in place makes V8 reserve spare room. This also leaves the shared NO_POINTS empty.
     if (data.length < MAX_COPIED_LENGTH) this.#data = data.toSpliced(next, 0, start, records, bytes);
     else if (next < data.length) data.splice(next, 0, start, records, bytes);
     else data.push(start, records, bytes);

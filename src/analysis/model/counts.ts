@@ -6,8 +6,8 @@ import { Shares } from './shares.ts';
 import { Traffic } from './traffic.ts';
 
 /**
- * The stores that hold sums or latest values, which can't be filtered afterwards. The model has them for all exchanges. A
- * filter needs its own, in which the matching exchanges are counted a second time.
+ * The stores that hold sums or latest values, which can't be filtered afterwards. The model's stores count all exchanges. So a user's
+ * filter needs a second set of these stores, which counts only the exchanges that match.
  */
 export type CountingStores = Pick<Model, 'limits' | 'requests' | 'errors' | 'traffic' | 'offsets' | 'shares'>;
 

@@ -16,9 +16,13 @@ import { type Consumer, changedAt, hasWaitedSince, type PartitionProgress, rewin
 //   backlog                      the consumer commits old records of another partition, one partition at a time
 //   long batch, or rare commits  the offset is not committed again, and the wait is usual for this consumer
 
+/** A partition is starved if its records wait this long while its consumer keeps up with another partition. This is a heuristic. */
 const STARVED_SECONDS = 2 * MIN_STALL_SECONDS;
 
-/** The partitions in which a group makes no progress at the time `end`. With `mayLackCommits`, the absence of a commit proves nothing. */
+/**
+ * The partitions in which a group makes no progress at the time `end`. `mayLackCommits` says that the capture has traffic that could not be
+ * decoded, which may hide commits.
+ */
 export function stalledPartitions(partitions: readonly PartitionProgress[], end: number, mayLackCommits: boolean): PartitionProgress[] {
   const partitionsByConsumer = groupBy(partitions, ({ consumer }) => consumer);
   const stalled = new Map<Partition, PartitionProgress>();
@@ -39,38 +43,44 @@ function stalledAtConsumer(
   end: number,
   mayLackCommits: boolean,
 ): PartitionProgress[] {
-  const isAdvancing = consumer.advancedAt !== null && end - consumer.advancedAt <= longestNormalPause(consumer);
+  const isAdvancing = consumer.advancedAt !== null && end - consumer.advancedAt <= longestNormalCommitGap(consumer);
   if (isAdvancing) return starvedPartitions(partitions, end);
 
-  const deadlineSeconds = commitDeadline(consumer, end, mayLackCommits);
-  const isOverdue = (partition: PartitionProgress) => deadlineSeconds !== null && isStalledSince(partition, end - deadlineSeconds);
+  const maxSeconds = maxSecondsWithoutCommit(consumer, end, mayLackCommits);
+  const isOverdue = (partition: PartitionProgress) => maxSeconds !== null && isStalledSince(partition, end - maxSeconds);
   return partitions.filter((partition) => repeatsItsCommit(partition) || isOverdue(partition));
 }
 
-function longestNormalPause({ intervals }: Consumer): number {
+/** In seconds: a multiple of the longest interval between two commits of the consumer that changed an offset. */
+function longestNormalCommitGap({ intervals }: Consumer): number {
   return Math.max(MIN_STALL_SECONDS, STALL_FACTOR * maxOf(intervals, (seconds) => seconds));
 }
 
-/** After how many seconds without any commit a consumer makes no progress. Null if no length of time would show that. */
-function commitDeadline(consumer: Consumer, end: number, mayLackCommits: boolean): number | null {
+/** After how many seconds without any commit a consumer counts as stalled. Null if no length of time would prove a stall. */
+function maxSecondsWithoutCommit(consumer: Consumer, end: number, mayLackCommits: boolean): number | null {
   const { member, intervals, fetches } = consumer;
+  // If a member's recent requests to its coordinator were decoded, its commits would have been too. Without a member, the time is NaN and
+  // the comparison is false.
   const hasRecentRequest = end - secondsAt(member?.lastRequest.answeredAt) < MIN_STALL_SECONDS;
   if (mayLackCommits && !hasRecentRequest) return null;
 
+  // A member that has left is not working on a long batch. For other consumers, a few intervals are needed to know what is normal.
   const hasLeft = Boolean(member?.end);
-  if (hasLeft || intervals.length >= MIN_INTERVALS) return longestNormalPause(consumer);
+  if (hasLeft || intervals.length >= MIN_INTERVALS) return longestNormalCommitGap(consumer);
 
-  // A sink may go on fetching for an hour before it commits, but no batch may last longer than `max.poll.interval.ms`.
+  // The usual commit interval is unknown. A consumer that still gets records may be a sink connector that commits once an hour. A consumer
+  // that gets none may be processing a batch, which must not take longer than `max.poll.interval.ms`.
   return fetches === 'active' ? null : pollSecondsOf(member);
 }
 
+/** The `max.poll.interval.ms` that is assumed for a member, in seconds. */
 export function pollSecondsOf(member: Member | null): number {
   return (member?.assumedPollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000;
 }
 
 /**
- * A consumer that seeks back to a failing record may auto-commit its position in between, so that its offset goes up and down. Returns
- * the partition with the offset to which it keeps returning, or else null.
+ * A consumer that seeks back to a failing record may auto-commit its position in between, so that its offset goes up and down, as in 150,
+ * 100, 150, 100. If the last two rewinds went to the same offset (100), returns a copy of the partition with that offset; otherwise null.
  */
 function atRetriedOffset(partition: PartitionProgress, end: number): PartitionProgress | null {
   const points = partition.committed?.points() ?? [];
@@ -106,6 +116,7 @@ function repeatsItsCommit(partition: PartitionProgress): boolean {
 /** The partitions of one consumer whose old records wait, while it commits newer records of another. */
 function starvedPartitions(partitions: readonly PartitionProgress[], end: number): PartitionProgress[] {
   const since = end - STARVED_SECONDS;
+  // An offset beyond the log end at the time `since` shows that the consumer has committed records that were written after that time.
   const commitsNewRecords = ({ status, offset, logEnd }: PartitionProgress) =>
     status === 'up-to-date' && offset > (logEnd?.at(since) ?? offset) + MAX_UNSEEN_MARKERS;
   const worksOnBacklog = ({ status, committed }: PartitionProgress) => status === 'behind' && (changedAt(committed) ?? 0) > since;

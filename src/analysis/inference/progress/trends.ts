@@ -18,11 +18,12 @@ export interface Trend {
 }
 
 /**
- * Null if the lag neither grows nor shrinks for certain. If the direction has changed, as after a repair, the later one counts.
+ * Null if the lag neither grows nor shrinks for certain. If the direction has changed, as after a repair, the recent trend counts.
  * `partitionCount` includes the group's partitions of which the capture shows nothing.
  */
 export function trendOf(partitions: readonly PartitionProgress[], span: SecondsSpan, partitionCount: number): Trend | null {
   const overallTrend = trendIn(partitions, span);
+  // As a heuristic, "recent" is the last third of the span, but at least long enough for several commits.
   const recentSeconds = Math.max(lengthOf(span) / 3, 2 * MIN_STALL_SECONDS);
   const recentTrend = trendIn(partitions, { from: span.to - recentSeconds, to: span.to });
 
@@ -50,6 +51,7 @@ function trendIn(partitions: readonly PartitionProgress[], span: SecondsSpan): T
   return hasLagGrownBack ? null : { direction, advance };
 }
 
+/** Whether a partition has no backlog, and about as many offsets were committed as written. */
 function isSteady(partition: PartitionProgress, span: SecondsSpan): boolean {
   if (partition.status !== 'up-to-date') return false;
 
@@ -72,17 +74,21 @@ function directionOf(advance: Advance): Trend['direction'] | null {
   return null;
 }
 
-/** By how many offsets the commits may differ from the writes by chance. */
+/**
+ * By how many offsets the commits may differ from the writes by chance. For example, a single consumer commits 6,000 offsets in 60 s. A
+ * tolerance of 15 % is 9 s, which at 100 offsets a second gives a `timingError` of 900 offsets.
+ */
 function marginOf(advance: Advance): number {
   const seconds = lengthOf(advance);
   const consumers = unique(advance.partitions, ({ consumer }) => consumer);
 
   // Several consumers don't commit at the same times, so each may be up to one interval behind at an end of the span.
   const skewSeconds = consumers.length > 1 ? maxOf(consumers, ({ usualSeconds }) => usualSeconds) : 0;
+  // The tolerance is capped, so that a long capture can't hide a lag that has grown by more than MIN_STALL_SECONDS.
   const toleranceSeconds = Math.min(RATE_TOLERANCE * seconds, MIN_STALL_SECONDS);
   const timingError = (advance.committed * Math.max(skewSeconds, toleranceSeconds)) / seconds;
 
-  // In a long capture, the offsets at the start of the span are interpolated.
+  // A long series keeps only some of its points. `error` is how far the interpolated offset at the start of the span may be off.
   const samplingError = sumOf(
     advance.partitions,
     ({ committed, logEnd }) => (committed?.error(advance.from) ?? 0) + (logEnd?.error(advance.from) ?? 0),
@@ -97,12 +103,13 @@ function marginOf(advance: Advance): number {
 function mayBeBalancedElsewhere({ direction, advance }: Trend, partitions: readonly PartitionProgress[], partitionCount: number): boolean {
   const consumers = new Set(advance.partitions.map(({ consumer }) => consumer));
   const partitionsWithUnknownLag = partitions.filter(({ status, consumer }) => status === 'unknown' && consumers.has(consumer));
-  // A partition without any commit may be waiting for its turn, which can only make the lag worse.
+  // A partition without any commit may be waiting for the consumer to get to it. Its lag can only grow, so it may cancel `catches-up`, but
+  // not `falls-behind`.
   const uncommittedCount = direction === 'catches-up' ? partitionCount - partitions.length : 0;
   const unknownCount = partitionsWithUnknownLag.length + uncommittedCount;
   if (unknownCount === 0) return false;
 
-  // Assume that those partitions get as many records as the others.
+  // Assume that each unknown partition gets as many records as a measured one. With 2 measured and 4 unknown, the writes are tripled.
   const scale = 1 + unknownCount / advance.partitions.length;
   const extrapolatedAdvance = {
     ...advance,

@@ -10,6 +10,10 @@ import type { AdminOperation } from '../../entities/operations.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { hadAccess } from './earlier-use.ts';
 
+// Works out which ACL a refused request lacked, and whether an ACL change caused the refusal. An `Access` is what the authorizer decides
+// on: a principal on a host performs an operation on a resource. The outcome is `allowed` or `denied` if an ALLOW or a DENY matches,
+// `unmatched` if the resource has ACLs but none matches, and `no-acls` if the resource has none.
+
 /** How an ACL change removed access: a DENY was created, an ALLOW was deleted, or an open resource got its first ACL. */
 export type AclEffect = 'denied' | 'revoked' | 'first-acl';
 
@@ -51,7 +55,13 @@ export function missingAcl(model: Model, failure: Failure): MissingAcl | null {
   return { operation, typeName, name: namesInRequest[typeName] };
 }
 
-/** The same API requires another ACL if it creates a topic automatically, or if a follower sends it. */
+/**
+ * For three APIs, the required ACL depends on the circumstance. `requiredAcl` ignores the circumstance for all others.
+ *
+ * - `auto-create`: a Metadata request that would create a topic. Its sender may describe the topic, and so must lack CREATE.
+ * - `follower`: the sender is a broker, whose Fetch requires CLUSTER_ACTION.
+ * - `operator`: the sender is not a broker, so its WriteTxnMarkers requires ALTER.
+ */
 function circumstanceOf(model: Model, failure: Failure) {
   if (failure.details.mayCreate && toldTopicIsUnknown(model).has(requesterAndTopic(failure))) return 'auto-create';
   const isBroker = failure.request.client.nodeId !== null;
@@ -66,7 +76,7 @@ export function refusedAccess(model: Model, failure: Failure): Access | null {
   return { operation, typeName, name, principal: principalOf(model, failure.request), host: failure.request.client.host };
 }
 
-/** Whether a failure is that of an idempotent producer which may write to no topic. */
+/** Whether an idempotent producer was refused a producer id, for which WRITE on any one topic would have been enough (KIP-679). */
 export function needsAnyTopic({ request, code }: Failure): boolean {
   return request.apiKey === INIT_PRODUCER_ID && code === CLUSTER_AUTHORIZATION_FAILED;
 }
@@ -87,7 +97,7 @@ function alternativeAccesses(model: Model, failure: Failure, acls: readonly Acl[
   return missingAcl(model, failure)?.operation === 'CREATE' ? [onCluster('CREATE')] : [];
 }
 
-/** Whether the capture has all ACLs that cover a resource, because a listing included them all and no change was dropped. */
+/** Whether all ACLs on a resource are known: a response listed them all, and the model has dropped no change at its memory limit. */
 export function showsAllAclsOn(model: Model, server: Server, resource: Access): boolean {
   return (
     model.operations.hasAllChanges &&
@@ -109,6 +119,7 @@ export function aclEffect(model: Model, change: AclChange, failure: Failure): Ac
     if (isAllowedInAnotherWay(model, change, failure, access.principal)) return null;
     if (change.kind === 'acl-deleted') return 'revoked';
 
+    // The change created a DENY. That made no difference to a client that certainly had no ALLOW and had never succeeded.
     const wasRefusedAnyway = outcomeBefore === 'unmatched' && knowsAllAcls && !workedBefore(model, change, failure, access);
     return wasRefusedAnyway ? null : 'denied';
   }
@@ -116,8 +127,9 @@ export function aclEffect(model: Model, change: AclChange, failure: Failure): Ac
   const isFirstAcl = change.kind === 'acl-created' && outcomeBefore === 'no-acls';
   if (!isFirstAcl) return null;
 
-  // With `allow.everyone.if.no.acl.found`, a resource is open until it gets an ACL. Brokers don't describe that config's value, so only the
-  // client's earlier success reveals it. If the resource certainly had no ACL, any success is enough, and each one implies DESCRIBE.
+  // With `allow.everyone.if.no.acl.found`, a resource is open until it gets an ACL. Brokers don't describe that config's value, so only an
+  // earlier success of the client shows that the resource was open. If the resource certainly had no ACL, a success of any operation shows
+  // that. Asking for DESCRIBE finds such a success, because READ and WRITE both imply DESCRIBE.
   const provingAccess = knowsAllAcls ? { ...access, operation: 'DESCRIBE' } : access;
   return workedBefore(model, change, failure, provingAccess) ? 'first-acl' : null;
 }
@@ -131,7 +143,8 @@ function affectedAccess(model: Model, change: AclChange, failure: Failure): Acce
   const access = candidates.find((candidate) => coversResource(acl, candidate));
   if (access === undefined) return null;
 
-  // If the capture lacks the login of a client that stops working, assume that it is the principal that the ACL names.
+  // The principal is unknown if the capture lacks the client's login. If the client worked until the restriction, assume that its principal
+  // is the one that the ACL names.
   const isPrincipalAssumed = access.principal === null && isRestriction(change) && workedBefore(model, change, failure, access);
   return isPrincipalAssumed ? { ...access, principal: acl.principal } : access;
 }

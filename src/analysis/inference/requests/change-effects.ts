@@ -10,10 +10,14 @@ import type { Model } from '../../model/model.ts';
 import { aclEffect } from './acl-decisions.ts';
 import { loweredQuota } from './quota-decisions.ts';
 
-/** Errors must begin within this time after a change to count as immediate. A quota is measured over 11 s (`quota.window.num`). */
+/**
+ * Errors must begin within this time after a change to count as immediate. It allows for a lowered quota, which may take 11 s to show,
+ * because brokers measure rates over that time (`quota.window.num`).
+ */
 export const ONSET_MILLIS = 15_000;
 /** Fewer errors after the deletion of a topic may be those of a client that was about to stop anyway. */
 const MIN_UNKNOWN_TOPIC_ERRORS = 3;
+const DEFAULT_MIN_ISR = 1;
 
 export const minIsrErrors = errorCodesOf('NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND');
 const loginErrors = errorCodesOf('SASL_AUTHENTICATION_FAILED');
@@ -28,11 +32,11 @@ interface Mechanism {
 
 const timestampLimit: Mechanism = { errors: errorCodesOf('INVALID_TIMESTAMP'), breaks: mayBeLowered };
 
-/** By the key of the topic config (`UnifiedLog`, `LogValidator`, `Partition`). */
+/** By the key of the topic config. Kafka makes these checks in its classes `UnifiedLog`, `LogValidator` and `Partition`. */
 const mechanisms = new Map<string, Mechanism>([
   ['max.message.bytes', { errors: errorCodesOf('MESSAGE_TOO_LARGE'), breaks: newLimitExcludesBatch }],
   ['segment.bytes', { errors: errorCodesOf('RECORD_LIST_TOO_LARGE'), breaks: newLimitExcludesBatch }],
-  ['min.insync.replicas', { errors: minIsrErrors, breaks: (oldValue, newValue) => Number(newValue) > Number(oldValue ?? 1) }],
+  ['min.insync.replicas', { errors: minIsrErrors, breaks: (oldValue, newValue) => Number(newValue) > Number(oldValue ?? DEFAULT_MIN_ISR) }],
   ['cleanup.policy', { errors: errorCodesOf('INVALID_RECORD'), breaks: compactionRefusesRecord }],
   ['message.timestamp.before.max.ms', timestampLimit],
   ['message.timestamp.after.max.ms', timestampLimit],
@@ -82,12 +86,13 @@ function newValueCauses({ from, to, at, isUndo }: ConfigChange, key: string, fai
   const mechanism = mechanisms.get(key);
   if (!mechanism?.errors.has(failure.effectiveCode) || to.value === null) return false;
 
-  // A redacted extract has pseudonyms instead of values, which can't be compared. There the errors must begin right after the change.
+  // A redacted capture has pseudonyms instead of values, so it doesn't show whether a limit went up or down. The change is then blamed if
+  // the errors began right after it, unless it only restored an earlier value.
   if (isPseudonym(to.value, 'value')) return !isUndo && elapsed(at, failure.first) < ONSET_MILLIS;
   return mechanism.breaks(from.value, to.value, failure);
 }
 
-/** `brokerName` is a node id, or empty for the default of all brokers. */
+/** Whether a broker config governed the failed request. `brokerName` is a node id, or empty for the default of all brokers. */
 function brokerValueApplies(model: Model, brokerName: string, key: string, failure: Failure): boolean {
   const { nodeId } = failure.broker;
   const mayBeRefusingBroker = brokerName === '' || nodeId === null || brokerName === String(nodeId);

@@ -12,7 +12,9 @@ import { type Flow, flowsByClient } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 
-const writersById = memoized(({ transactions }) => groupBy(transactions.writers.values(), ({ transactionalId }) => transactionalId));
+const writersByTransactionalId = memoized(({ transactions }) =>
+  groupBy(transactions.writers.values(), ({ transactionalId }) => transactionalId),
+);
 const creationsByClient = memoized(({ configs }) =>
   groupBy(
     configs.writes().filter((write) => isCreation(write) && isAccepted(write)),
@@ -35,6 +37,7 @@ export function hadAccess(model: Model, requester: RequestInfo, access: Access, 
     return flowsBefore(model, requester, before).length > 0 && usesTransactionalId(model, requester, name);
 
   const flows = flowsBefore(model, requester, before).filter(({ role }) => provesOperation(role, operation));
+  // Committing an offset requires READ on the group and the topic, so a commit proves as much as consuming does.
   const commits = provesOperation('consumer', operation) ? commitsBefore(model, requester, before) : [];
   const uses = [...commits, ...flows];
   return typeName === 'GROUP' ? uses.some(({ group }) => group?.id === name) : uses.some(({ topic }) => topic.name === name);
@@ -46,17 +49,21 @@ function createdTopicBefore(model: Model, { client, server }: RequestInfo, befor
 }
 
 function usesTransactionalId(model: Model, { client, server }: RequestInfo, transactionalId: string): boolean {
-  const writers = writersById(model).get(transactionalId) ?? [];
+  const writers = writersByTransactionalId(model).get(transactionalId) ?? [];
   return writers.some(({ request }) => request.client === client && mayBeOneCluster(model, request.server, server));
 }
 
-/** Whether successful traffic in a role shows that an operation was allowed. */
+/**
+ * Whether successful traffic in a role counts as a use of an operation. Consuming doesn't count for WRITE, nor producing for READ. Any
+ * traffic counts for the other operations, such as DESCRIBE, which both READ and WRITE imply.
+ */
 function provesOperation(role: Flow['role'], operation: string): boolean {
   if (operation === 'WRITE') return role !== 'consumer';
   if (operation === 'READ') return role !== 'producer';
   return true;
 }
 
+/** The group offsets that the client commits, and that already had a value at the given time. */
 function commitsBefore(model: Model, { client, server }: RequestInfo, before: PacketPosition) {
   const offsets = offsetsByCommitter(model).get(client) ?? [];
   return offsets.filter((offset) => mayBeOneCluster(model, offset.server, server) && offset.committed.at(secondsOf(before)) !== null);
@@ -72,7 +79,8 @@ function describedConfigsBefore(model: Model, { client, server }: RequestInfo, a
   return descriptions.some((description) => {
     if (!isAfter(before, description.first) || !mayBeOneCluster(model, description.server, server)) return false;
 
-    // A description has only the ids of its clients, and other hosts may use the same id. So this client must also have used the API.
+    // A stored DescribeConfigs result has only the client ids that asked for it, and other hosts may use the same id. So also check that
+    // this very client has sent DescribeConfigs to that server.
     const hasClientId = description.clientId === client.id || description.otherClients?.has(client.id);
     return hasClientId && apisByServer?.get(description.server)?.has(DESCRIBE_CONFIGS);
   });

@@ -12,6 +12,10 @@ import { isAfterSessionTimeout } from '../groups/removals.ts';
 import { causingChanges, remedies } from './blame.ts';
 import { unknownTopicErrors } from './change-effects.ts';
 
+// A `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource. Its `recovered` is the
+// first success after the last error, or null. `longestCount` and `longestMillis` measure its longest series of errors without a success in
+// between.
+
 /** How serious a failure is. A `minor` one gets no finding of its own. */
 export type ErrorVerdict = 'minor' | 'notable' | 'harmful';
 
@@ -54,15 +58,17 @@ export const dataPathApis = apiKeysOf(
 export const configWriteApis = apiKeysOf('CreateTopics', 'AlterConfigs', 'IncrementalAlterConfigs');
 
 export function verdictOf(model: Model, failure: Failure): ErrorVerdict {
+  // The producer split the refused batches and sent all their records again, so nothing was lost.
   if (failure.isResent) return 'notable';
   if (causingChanges(model).has(failure)) return 'harmful';
 
-  // The rule `clients-fenced` reports these.
+  // A refused EndTxn may only have repeated a commit that had already succeeded. The rule `clients-fenced` reports that case.
   if ([failure.request, failure.lastRequest].every((request) => model.exclusiveIds.repeatedCommits.has(request))) return 'minor';
   if (sequenceErrors.has(failure.code) && isFatalToProducer(model, failure)) return 'harmful';
 
-  // An error that somebody had to end by changing a config would have gone on.
+  // If somebody had to change a config to end the error, the client would not have recovered by itself. Judge it as if it had not.
   const verdict = verdictByError(remedies(model).has(failure) ? { ...failure, recovered: null } : failure);
+  // An otherwise routine error is notable if it told a member that the group had removed it after its session timeout.
   return verdict === 'minor' && isAfterSessionTimeout(model, failure) ? 'notable' : verdict;
 }
 
@@ -88,7 +94,10 @@ function verdictByError(failure: Failure): ErrorVerdict {
   return isRepeated && notFoundErrors.has(code) ? 'notable' : 'minor';
 }
 
-/** Brokers retry all their requests to each other, until a session or an election has timed out. So a few such failures do no harm. */
+/**
+ * A request that failed for good is harmful, except between brokers. They retry all their requests to each other until a session or an
+ * election has timed out, so a few failures do no harm there, unless an ACL is missing.
+ */
 function verdictOnFailedRequest({ request, longestCount, effectiveCode }: Failure): ErrorVerdict {
   const mayPassOnRetry = isBetweenBrokers(request) && longestCount < MIN_FAILED_RETRIES && !isAuthorizationError(effectiveCode);
   return mayPassOnRetry ? 'notable' : 'harmful';
@@ -112,7 +121,8 @@ export function isFatalToProducer(model: Model, failure: Failure): boolean {
   if (request.apiKey !== PRODUCE || recovered !== null) return false;
   if (!sequenceErrors.has(code)) return errorFacts(PRODUCE, code).kind === 'failure';
 
-  // If another error came with it, the producer may have retried at a new leader that isn't captured.
+  // If the producer also got another error for the topic, such as NOT_LEADER_OR_FOLLOWER, it may have retried at a new leader that isn't
+  // captured.
   const hasOtherError = (produceFailures(model).get(request.client) ?? []).some(
     (other) => other.topic === topic && !sequenceErrors.has(other.code) && other.recovered === null,
   );

@@ -2,10 +2,10 @@ import { sumOf } from '../../../base/collections.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import type { RequestCounts } from '../../model/requests.ts';
 
-/** Fewer requests may be those with which a client starts. */
+/** An API with fewer requests is ignored, because the client may have sent them all while it started up. */
 const MIN_REQUESTS = 20;
 const recordApis = apiKeysOf('Produce', 'Fetch', 'ShareFetch');
-/** A consumer sends these all the time, often to a broker other than those it fetches from. */
+/** These are ignored. A normal consumer sends them all the time, and its fetches often go to another broker, which may not be captured. */
 const memberApis = apiKeysOf(
   ...['Heartbeat', 'ConsumerGroupHeartbeat', 'ShareGroupHeartbeat', 'StreamsGroupHeartbeat'],
   ...['OffsetCommit', 'ShareAcknowledge'],

@@ -19,6 +19,7 @@ export const adminOperations = memoized((model) => {
     if (operation.kind === 'partitions-added') return [{ ...operation, countBefore: countBefore(model, operation) }];
     if (operation.kind !== 'offsets-set') return [operation];
 
+    // If the model has no details about the committer, the operation is kept, since nothing shows that it is not a reset.
     const committer = model.offsets.nonMember(operation.request.client, operation.group.id, operation.request.server);
     if (committer === undefined) return [{ ...operation, moved: null }];
 
@@ -40,24 +41,29 @@ function isReset(model: Model, commit: NonMemberCommit, committer: NonMemberClie
   const { client, endpoint } = commit.request;
   if (!isMemberOf(model, client, commit.group) && commitsWhatItRead(model, commit, committer)) return false;
 
-  const actsLikeTool = !committer.isRegular && (committer.hasDescribed || committer.moved?.back);
+  // `isRegular` means that the client committed more than once on one connection.
+  const hasRewound = committer.moved !== null && committer.moved.back > 0;
+  const actsLikeTool = !committer.isRegular && (committer.hasDescribed || hasRewound);
   if (actsLikeTool) return true;
 
   // Any other commit is a reset only if the group has members, and the committer is none of them.
   const members = membersOf(model, commit.group);
   if (members.length === 0) return false;
-  if (committer.isRegular) return members.every(({ firstRequest: request }) => request.client !== client);
+  if (committer.isRegular) return members.every(({ firstRequest }) => firstRequest.client !== client);
+  // A one-off committer may have the client id and host of a member, so it counts as that member only on the member's own connection.
   return members.every(({ lastRequest }) => lastRequest.endpoint !== endpoint);
 }
 
+/** Whether the committer acts like a consumer that assigns its own partitions: it had fetched the records that it commits. */
 function commitsWhatItRead(model: Model, { request, topics }: NonMemberCommit, { moved, isRegular }: NonMemberClient): boolean {
+  // A position tracks a client's fetches from one partition. Its `furthestOffset` is -1 until records are delivered.
   const earlierReads = (positionsByClient(model).get(request.client) ?? [])
     .filter((position) => topics.includes(position.topic) && position.furthestOffset >= 0)
     .filter((position) => isAfter(request.sentAt, position.request.sentAt));
   if (isRegular || moved === null) return earlierReads.length > 0;
 
-  // A script that resets offsets may fetch too. But it commits only once, and not an offset that it has read up to.
-  return earlierReads.some(({ firstOffset, furthestOffset: furthest }) => firstOffset < moved.to && moved.to <= furthest);
+  // A script that resets offsets may fetch too. So after a single commit, the new offset (`moved.to`) must lie in the fetched range.
+  return earlierReads.some(({ firstOffset, furthestOffset }) => firstOffset < moved.to && moved.to <= furthestOffset);
 }
 
 /** The CreateTopics operations of each topic. */
@@ -86,6 +92,7 @@ export const adjacentOperations = memoized((model) => {
   return neighbors;
 });
 
+/** A grouping key for the quota, password, ACL or topic that an operation changes; null for other operations. */
 function targetOf(operation: AdminOperation): unknown {
   if (operation.kind === 'quota') return [operation.entity, operation.key];
   if ('user' in operation) return [operation.user, operation.mechanism];

@@ -12,7 +12,10 @@ export interface PartitionIncrease extends Omit<CountIncrease, 'topic'> {
   readonly isRequested: boolean;
 }
 
-/** By topic, without the topics that were deleted or created in between. */
+/**
+ * `from` and `to` are the responses with the old and the new count. If the topic was deleted or created between the two, the counts belong
+ * to different topics of the same name, and are no increase.
+ */
 const increasesByTopic = memoized((model) => {
   const increases = model.topics.countIncreases.all().flatMap(({ topic: name, from, to }): PartitionIncrease[] => {
     const topic = topicAt(model, name, to.request.server);
@@ -29,12 +32,12 @@ const increasesByTopic = memoized((model) => {
 
 const operationsByTopic = memoized((model) => groupBy(operationsOf(model), (operation) => ('topic' in operation ? operation.topic : null)));
 
-/** The increases that only responses show. The others are admin operations. */
+/** The increases whose CreatePartitions request is not in the capture. Those with a request are reported as admin operations. */
 export function unrequestedIncreases(model: Model): PartitionIncrease[] {
   return [...increasesByTopic(model).values()].flat().filter(({ isRequested }) => !isRequested);
 }
 
-/** The partition count before a CreatePartitions request, which has only the new total. Null unless responses show both. */
+/** The partition count before a CreatePartitions request, which has only the new total. Null unless responses show both counts. */
 export function countBefore(model: Model, { topic, count, request }: Extract<AdminOperation, { kind: 'partitions-added' }>): number | null {
   const increases = increasesByTopic(model).get(topic) ?? [];
   const increase = increases.find(({ to }) => to.count === count && isAfter(to.request.answeredAt, request.sentAt));

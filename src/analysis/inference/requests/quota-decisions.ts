@@ -21,10 +21,13 @@ const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEED
 /** A broker measures a rate over 10 to 11 s (`quota.window.num`). */
 const WINDOW_SECONDS = 11;
 /** Producers that sent less than this fraction of a quota can't have caused the throttling. */
-const FAR_BELOW = 0.1;
+const FAR_BELOW_FRACTION = 0.1;
 /** Producers whose traffic may have been a single burst can't have caused the throttling if it fits into this fraction of the quota. */
 const MAX_BURST_FRACTION = 0.8;
-/** No quota has this user (`ClientQuotaControlManager.validateEntity`), so only a listing of all users includes it. */
+/**
+ * Stands in for an unknown user. Kafka allows no quota for the empty name (`ClientQuotaControlManager.validateEntity`). So `entryAt` knows
+ * about this user only if the capture lists the quotas of all users.
+ */
 const UNNAMED_USER = '';
 
 /** The user is the principal without its type: `alice` for `User:alice`. */
@@ -75,8 +78,8 @@ export function showsAllOverridingQuotas(model: Model, request: RequestInfo, key
 }
 
 /**
- * The quota that applied to a throttled client as a result of a change. Null unless it is lower than the previous one, and still applied
- * when the client was throttled.
+ * The quota that applied to a throttled client as a result of a change. Null if the change didn't lower the client's quota, or if another
+ * quota applied by the time of the throttling.
  */
 export function loweredQuota(model: Model, change: Extract<AdminOperation, { kind: 'quota' }>, failure: Failure): Quota | null {
   const { key, value, request } = change;
@@ -101,14 +104,17 @@ export function loweredQuota(model: Model, change: Extract<AdminOperation, { kin
   return oldQuota === undefined || newQuota.value < oldQuota.value ? newQuota : null;
 }
 
-/** Whether the changed entity matches a client, and is not overridden by the quota that applies to it. */
+/** Whether the changed entity matches a client, and has at least the precedence of the quota that applies after the change. */
 function affectsClient({ entity: changedEntity, key }: Pick<Quota, 'entity' | 'key'>, client: QuotaClient, effectiveQuota: Quota): boolean {
   const idsByPrecedence = quotaEntitiesOf(client).map((entity) => quotaId({ entity, key }));
   const changedIndex = idsByPrecedence.indexOf(quotaId({ entity: changedEntity, key }));
   const effectiveIndex = idsByPrecedence.indexOf(quotaId({ entity: effectiveQuota.entity, key }));
+  // Index 0 has the highest precedence. The indexes are equal if the change set the effective quota. `changedIndex` is lower if the change
+  // removed a quota that had overridden the effective one.
   return changedIndex >= 0 && changedIndex <= effectiveIndex;
 }
 
+/** A producer's flow is what one client wrote to one topic. */
 const producerFlows = memoized((model) => flowsOf(model).filter(({ role }) => role === 'producer'));
 
 /** Whether the captured producers that may share a quota sent far too little to exceed it, before one of them was throttled. */
@@ -119,7 +125,8 @@ export function sentFarLessThan(model: Model, { entity, key, value }: Quota, { r
   const windowEnd = secondsOf(first);
   const capturedSeconds = Math.min(WINDOW_SECONDS, elapsed(model.capture.start, first) / 1000);
 
-  let bytesLeft = FAR_BELOW * value * capturedSeconds;
+  // For a quota of 1 MB/s and a fully captured window, the threshold is 0.1 × 1 MB/s × 11 s = 1.1 MB.
+  let bytesBelowThreshold = FAR_BELOW_FRACTION * value * capturedSeconds;
   for (const { request: produce, principal, volume } of producerFlows(model)) {
     const sharesQuota = isByClientId ? produce.client.id === request.client.id : principal === request.principal;
     if (!sharesQuota || !mayBeOneCluster(model, produce.server, request.server)) continue;
@@ -127,18 +134,22 @@ export function sentFarLessThan(model: Model, { entity, key, value }: Quota, { r
     const windowStart = volume.resolution.bucketOf(windowEnd - WINDOW_SECONDS);
     const weight = bucketWeight(volume.resolution.seconds);
     for (const { time, bytes } of volume.buckets()) {
-      if (time >= windowStart && time <= windowEnd) bytesLeft -= weight * bytes;
+      if (time >= windowStart && time <= windowEnd) bytesBelowThreshold -= weight * bytes;
     }
-    if (bytesLeft <= 0) break;
+    if (bytesBelowThreshold <= 0) break;
   }
-  return bytesLeft > 0;
+  return bytesBelowThreshold > 0;
 }
 
 /**
- * Traffic is known only as sums over buckets of time, and a bucket that is wider than the window counts in proportion. But its bytes may
- * have been one burst. With the minimum weight, a bucket that holds MAX_BURST_FRACTION of the quota counts as FAR_BELOW of it.
+ * The share of a time bucket's bytes that counts as sent within the quota window. A bucket that is wider than the window counts in
+ * proportion: one of 32 s has the weight 11/32.
+ *
+ * But all the bytes of a very wide bucket may have been one burst within the window, so the weight is at least 0.1 / 0.8 = 1/8. For
+ * example, a quota of 1 MB/s allows 11 MB in a window. A bucket with 80 % of that, 8.8 MB, then counts as at least 1.1 MB, which just
+ * reaches the threshold of {@link sentFarLessThan}.
  */
 function bucketWeight(bucketSeconds: number): number {
   const fractionInWindow = Math.min(1, WINDOW_SECONDS / bucketSeconds);
-  return Math.max(FAR_BELOW / MAX_BURST_FRACTION, fractionInWindow);
+  return Math.max(FAR_BELOW_FRACTION / MAX_BURST_FRACTION, fractionInWindow);
 }

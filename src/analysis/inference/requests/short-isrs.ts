@@ -10,12 +10,12 @@ import { minIsrErrors } from './change-effects.ts';
 /** For each NOT_ENOUGH_REPLICAS, the replicas of its topic that were out of sync at the refusing leader. */
 export const shortIsrs = memoized((model): ReadonlyMap<Failure, OutOfSyncPeriod[]> => {
   const failures = failuresOf(model).filter(({ effectiveCode }) => minIsrErrors.has(effectiveCode));
-  return new Map(failures.map((failure) => [failure, periodsBehind(model, failure)]));
+  return new Map(failures.map((failure) => [failure, periodsThatMayExplain(model, failure)]));
 });
 
 const periodsByTopic = memoized((model) => groupBy(outOfSyncPeriods(model), ({ partition }) => partition.topic));
 
-function periodsBehind(model: Model, failure: Failure): OutOfSyncPeriod[] {
+function periodsThatMayExplain(model: Model, failure: Failure): OutOfSyncPeriod[] {
   if (failure.topic === null) return [];
 
   const periods = periodsByTopic(model).get(failure.topic) ?? [];
@@ -23,8 +23,9 @@ function periodsBehind(model: Model, failure: Failure): OutOfSyncPeriod[] {
 }
 
 /**
- * The ISR is known only when a response lists it, so a replica may have left it at any time since the previous listing. If there was none,
- * it may have left before the capture began.
+ * Whether a replica may have been out of sync during a failure. The ISR is known only when a response lists it: `period.before` is the last
+ * state with the replica in the ISR, and `period.state` the first without. The replica may have left at any time in between, or before the
+ * capture if `before` is null. A listing may be out of date by up to PROPAGATION_MILLIS.
  */
 function mayCoincide(period: OutOfSyncPeriod, failure: Failure): boolean {
   if (hadRejoinedBefore(period, failure.first)) return false;
@@ -34,6 +35,7 @@ function mayCoincide(period: OutOfSyncPeriod, failure: Failure): boolean {
   return !wasInSyncAfterErrors && !leftAfterRecovery;
 }
 
+/** Whether the partition's leader may have returned the error because this ISR was smaller than `min.insync.replicas`. */
 function mayBeTooShort(model: Model, { partition, state }: OutOfSyncPeriod, failure: Failure): boolean {
   const mayBeFromLeader = brokersThatReturned(model, [failure]).some(({ nodeId }) => nodeId === null || nodeId === state.leader);
   if (!mayBeFromLeader) return false;
@@ -42,9 +44,10 @@ function mayBeTooShort(model: Model, { partition, state }: OutOfSyncPeriod, fail
   const configValue = model.configs.undisputedValueAt(topic, 'min.insync.replicas', failure.first, state.server)?.value ?? null;
   const minIsr = Number(configValue);
   const isMinIsrUnknown = configValue === null || Number.isNaN(minIsr);
+  // Without the config, trust the error code, unless the leader may have sent it in place of an error of the transaction coordinator.
   if (isMinIsrUnknown) return !mayBeCoordinatorError(failure);
 
-  // If min.insync.replicas exceeds the replication factor, a full ISR would not have helped.
+  // If min.insync.replicas exceeds the replication factor, a full ISR would not have helped. Empty `replicas` mean an unknown factor.
   const hasTooFewReplicas = state.replicas.length > 0 && state.replicas.length < minIsr;
   return state.isr.length < minIsr && !hasTooFewReplicas;
 }

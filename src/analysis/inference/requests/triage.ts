@@ -17,6 +17,9 @@ import { unknownTopicErrors } from './change-effects.ts';
 import { MIN_FAILED_RETRIES, verdictOf } from './error-verdicts.ts';
 import { creations } from './operations.ts';
 
+// Sorts failures into those that get a finding (reported), those that are not even listed (routine), and the rest, which are only listed. A
+// `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource.
+
 /** The number of findings that the table of `summary` shows. */
 const MAX_GROUPS = 20;
 
@@ -65,13 +68,14 @@ export const reportedErrors = memoized((model): ReportableError[] =>
 export const reportedFailures = memoized((model): ReadonlySet<Failure> => new Set(reportedErrors(model).map(({ failure }) => failure)));
 
 /**
- * The only failures that `summary` and the pages don't list: the client's retry soon succeeded, and the error didn't go on. Codes that
- * are a step of the protocol, such as MEMBER_ID_REQUIRED, are no failures at all (`isProtocolStep`).
+ * The failures that `summary` and the pages don't list. Either the error is expected in normal operation, or it was rare and a retry soon
+ * succeeded. Codes that are a step of the protocol, such as MEMBER_ID_REQUIRED, are no failures at all (`isProtocolStep`).
  */
 export const routineFailures = memoized((model): ReadonlySet<Failure> => {
   const unreportedFailures = failuresOf(model).filter((failure) => !reportedFailures(model).has(failure));
   return new Set(
     groupEpisodesByError(unreportedFailures).flatMap((recurrences) => {
+      // An error is frequent if this many of its episodes began within one window of `REPETITION_MILLIS`.
       const isRare = !isFrequent(recurrences, MIN_FAILED_RETRIES);
       return recurrences.filter((failure) => isExpected(model, failure) || (isRare && recoveredEasily(failure)));
     }),
@@ -106,17 +110,18 @@ function familyOf({ code, request: { apiKey } }: Failure): ReportableError['fami
   return apiKey === PRODUCE ? 'records' : 'request';
 }
 
+/** The broker outage that may explain a failure. */
 export function outageBehindFailure(model: Model, failure: Failure): Outage | undefined {
   const { code, effectiveCode, request, topic, first, longestSince } = failure;
   if (!outageErrors.has(code)) return undefined;
 
-  // Only the outage of a replica explains an error for a topic's records. But `effectiveCode` differs from `code` if the leader passed on
-  // an error of the transaction coordinator, and that need not host the topic.
+  // An error for a topic's records is explained only by the outage of a broker that hosts the topic. The exception is an error that the
+  // leader passed on from the transaction coordinator, which can be any broker. For such an error, `effectiveCode` differs from `code`.
   const isAboutReplicas = topic !== null && recordApis.has(request.apiKey) && effectiveCode === code;
   const mayBeCause = (outage: Outage) => !isAboutReplicas || mayHost(outage, topic);
   const causeAt = (at: Instant) => outageAt(model, request.server, at, mayBeCause);
 
-  // The start of the longest run of errors is tried first.
+  // Prefer an outage at the start of the longest unbroken series of errors, then at the first error, then at the first failed request.
   return causeAt(longestSince) ?? causeAt(first) ?? causeAt(request.sentAt);
 }
 

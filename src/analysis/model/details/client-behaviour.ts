@@ -14,8 +14,12 @@ export class ClientBehaviour {
   readonly waits = new Map<number, WaitingTime>();
   /** By API key. */
   readonly intervals = new Map<number, RequestIntervals>();
-  /** The connections that carried both Produce requests and Fetch requests that the broker held, and the longest of those waits. */
+  /**
+   * The number of connections that carried both Produce requests and long-polling Fetch requests. A broker handles the requests of a
+   * connection one at a time, so a waiting Fetch delays a Produce.
+   */
   sharedConnections = 0;
+  /** The longest wait of a Fetch on those connections. */
   sharedWaitMillis = 0;
   /** The Produce requests that were sent during such a Fetch, and those within {@link RIGHT_AFTER_MILLIS} after its response. */
   producesDuringFetch = 0;

@@ -1,4 +1,5 @@
-// The facts that only pages and the body of `summary` print. They are kept apart from the model, so that other commands don't pay for them.
+// The facts that only the body of `summary` and the pages (the views of one broker, topic, group or client) print. They are kept apart from
+// the model, so that other commands don't pay for them.
 // All of them are limited to the time window of `--since` and `--until`.
 
 import { MAX_CLIENTS, MAX_GROUP_MEMBERS, MAX_TOPIC_NAMES } from '../../../limits.ts';
@@ -31,7 +32,7 @@ export interface ListedTopic {
 export interface Coordinator {
   readonly group: string;
   readonly nodeId: number;
-  /** The server that named it. */
+  /** The server that sent the FindCoordinator response. */
   readonly server: Server;
 }
 

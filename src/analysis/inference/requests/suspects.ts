@@ -1,0 +1,106 @@
+import { groupBy } from '../../../base/collections.ts';
+import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { compareTimes } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
+import type { Failure } from '../../entities/failures.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
+import { topicOfConfig } from '../../entities/resources.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { canBreakRequests, configCauses, operationCauses } from './change-effects.ts';
+import { adjacentOperations } from './operations.ts';
+
+/** At most this many of the latest changes are examined for one failure. */
+const MAX_SUSPECTS = 1000;
+
+/** A change that can make requests fail. Until it is blamed for a failure, it is called a suspect. */
+export interface CausingChange {
+  readonly change: ConfigChange | AdminOperation;
+  /** Null where its request isn't in the capture. */
+  readonly request: RequestInfo | null;
+  /** A server of the cluster that was changed. */
+  readonly server: Server;
+  readonly at: PacketPosition;
+  /** The next change to the same config, ACL, quota, password or topic. */
+  next?: CausingChange | undefined;
+  /** Whether, according to Kafka's source code, the state after this change produces this error for this resource and principal. */
+  causes(failure: Failure): boolean;
+}
+
+/** All changes that can make requests fail, in order of time. */
+export const allSuspects = memoized((model): CausingChange[] => {
+  const suspects = [...configSuspects(model), ...operationSuspects(model)];
+
+  const suspectByChange = new Map(suspects.map((suspect) => [suspect.change, suspect]));
+  for (const suspect of suspects) {
+    const nextChange = isConfigChange(suspect.change) ? suspect.change.next : adjacentOperations(model).get(suspect.change)?.next;
+    if (nextChange) suspect.next = suspectByChange.get(nextChange);
+  }
+  return suspects.sort((one, other) => compareTimes(one.at, other.at));
+});
+
+/** Leaves out the initial configs of new topics, and values that changed only because the default that they inherit was changed. */
+function configSuspects(model: Model): CausingChange[] {
+  return model.configs
+    .changes()
+    .filter((change) => canBreakRequests(change) && change.inherited.length === 0 && change.op !== 'CREATE' && mayHaveEffect(change))
+    .map((change) => ({
+      change,
+      request: change.by,
+      server: change.server,
+      // If the request isn't in the capture, use the earliest time at which the change may have happened.
+      at: change.by ? change.at : change.notBefore,
+      causes: (failure) => configCauses(model, change, failure),
+    }));
+}
+
+/** The keys of `adjacentOperations` are all operations that create, change or delete a topic, ACL, quota or password. */
+function operationSuspects(model: Model): CausingChange[] {
+  return Array.from(adjacentOperations(model).keys(), (change) => ({
+    change,
+    request: change.request,
+    server: change.request.server,
+    at: change.request.sentAt,
+    causes: (failure) => operationCauses(model, change, failure),
+  }));
+}
+
+export const aclSuspects = memoized((model) =>
+  allSuspects(model)
+    .filter(({ change }) => 'acl' in change)
+    .slice(-MAX_SUSPECTS),
+);
+
+/** By topic name. The key null has the changes that are not limited to one topic. */
+const suspectsByTopic = memoized((model) => groupBy(allSuspects(model), ({ change }) => topicOfChange(change)));
+
+/** The changes that are not limited to one topic, followed by those to the topic of a failure. */
+export function suspectsForTopicOf(model: Model, { topic }: Failure): CausingChange[] {
+  const topicNames = topic === null ? [null] : [null, topic.name];
+  return topicNames.flatMap((name) => suspectsByTopic(model).get(name)?.slice(-MAX_SUSPECTS) ?? []);
+}
+
+/** Changes to topics whose ids are unknown. A request that has only a topic id may refer to any of them. */
+export const suspectsWithUnknownIds = memoized((model) => {
+  const suspects = [...suspectsByTopic(model)].flatMap(([name, suspectsOfTopic]) => {
+    if (name === null) return [];
+    return suspectsOfTopic.filter(({ server }) => topicOfConfig(model, { resource: { type: TOPIC, name }, server }).id === null);
+  });
+  return suspects.slice(-MAX_SUSPECTS);
+});
+
+/** Null if the change is not limited to one topic. */
+export function topicOfChange(change: ConfigChange | AdminOperation): string | null {
+  if (isConfigChange(change)) return change.resource.type === TOPIC ? change.resource.name : null;
+  if ('acl' in change) {
+    const { typeName, isPrefixed, name } = change.acl;
+    return typeName === 'TOPIC' && !isPrefixed && name !== '*' ? name : null;
+  }
+  return 'topic' in change ? change.topic.name : null;
+}
+
+export function isConfigChange(change: ConfigChange | AdminOperation): change is ConfigChange {
+  return 'resource' in change;
+}

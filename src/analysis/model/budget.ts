@@ -1,0 +1,90 @@
+import { ENTRY_BYTES, StoreSize } from './heap-budget.ts';
+import type { Limits, Priority } from './store-limits.ts';
+
+/**
+ * A cleanup (`dropEnded`) reads all entries, and may free nothing. So a full budget cleans up again only after this share of its size has
+ * been requested: a budget of 6,400 entries does so once for every 100 new entries.
+ */
+const CLEANUP_INTERVAL_SHARE = 1 / 64;
+
+/**
+ * The capacity of a store that refuses new entries when it is full. Entries that match the user's filter (priority `chosen`) are refused
+ * only once they alone have used the whole capacity, so the store may grow to twice its size.
+ */
+export class Capacity {
+  readonly #allEntries: StoreSize;
+  readonly #chosenEntries: StoreSize;
+
+  /** `size` is in the store's own unit, such as entries or characters. `unitBytes` is the estimated memory of one unit. */
+  constructor({ heap }: Limits, size: number, unitBytes: number) {
+    this.#allEntries = new StoreSize(heap, size, unitBytes);
+    this.#chosenEntries = new StoreSize(heap, size, unitBytes);
+  }
+
+  get used(): number {
+    return this.#allEntries.used;
+  }
+
+  fits(size: number, priority: Priority): boolean {
+    return size <= this.#allEntries.left || (priority === 'chosen' && size <= this.#chosenEntries.left);
+  }
+
+  take(size: number, priority: Priority): void {
+    this.#allEntries.take(size);
+    // Unlike `take`, `count` doesn't charge the heap budget, which the line above has already done.
+    if (priority === 'chosen') this.#chosenEntries.count(size);
+  }
+}
+
+/**
+ * The capacity of a store whose entries differ in size. Once it is used up, new entries are refused and counted in {@link Limits}. The last
+ * entry may exceed it.
+ */
+export class Budget {
+  readonly #limits: Limits;
+  readonly #what: string;
+  readonly #capacity: Capacity;
+  readonly #dropEnded: (() => void) | undefined;
+  #costUntilCleanup = 0;
+
+  /**
+   * `what` is the plural noun under which drops are reported. `dropEnded` is called to make room before an entry is refused. It should drop
+   * entries that are no longer active, such as those of disconnected clients, and release their cost.
+   */
+  constructor(limits: Limits, what: string, size: number, unitBytes = ENTRY_BYTES, dropEnded?: () => void) {
+    this.#limits = limits;
+    this.#what = what;
+    this.#capacity = new Capacity(limits, size, unitBytes);
+    this.#dropEnded = dropEnded;
+  }
+
+  get isUsedUp(): boolean {
+    return !this.#capacity.fits(1, 'context');
+  }
+
+  /** Charges the cost of a new entry if there is room, and returns whether the entry may be stored. */
+  take(cost = 1, priority: Priority = 'context'): boolean {
+    this.#costUntilCleanup -= cost;
+    if (this.#costUntilCleanup <= 0 && this.isUsedUp && priority !== 'unrelated') {
+      this.#costUntilCleanup = CLEANUP_INTERVAL_SHARE * this.#capacity.used;
+      this.#dropEnded?.();
+    }
+
+    // One free unit is enough, whatever the entry costs.
+    const fits = this.#capacity.fits(1, priority);
+    if (fits) this.#capacity.take(cost, priority);
+    else if (priority !== 'unrelated') this.#limits.countDropped(this.#what);
+    return fits;
+  }
+
+  /** Gives a cost back to the room for all entries. The separate count of `chosen` entries is not lowered. */
+  release(cost = 1): void {
+    this.#capacity.take(-cost, 'context');
+  }
+
+  /** Releases the total `cost` of `count` dropped entries, and counts them for the report to the user. */
+  releaseDropped(cost: number, count = 1, priority: Priority = 'context'): void {
+    this.release(cost);
+    if (priority !== 'unrelated' && count > 0) this.#limits.countDropped(this.#what, count);
+  }
+}
