@@ -61,8 +61,9 @@ function consumersOfUnnamedTopics(model: Model): Consumer[] {
   const consumerFlows = unnamedTopics.flatMap(({ flows }) => itemsOf(flows)).filter(({ role }) => role === 'consumer');
   if (consumerFlows.length === 0) return [];
 
-  // In a transaction, a producer commits for the member.
-  const commitsByClient = groupBy(offsets.all(), ({ member, lastCommit: committer }) => (member?.lastRequest ?? committer)?.client);
+  // A commit belongs to the client of its group member, if it has one. The sender may be another client: in a transaction, a producer sends
+  // the consumer's commits.
+  const commitsByClient = groupBy(offsets.all(), ({ member, lastCommit }) => (member?.lastRequest ?? lastCommit)?.client);
   const membersByClient = groupBy(groups.members(), ({ lastRequest }) => lastRequest.client);
 
   const consumers: Consumer[] = [];
@@ -87,10 +88,14 @@ function isNameWithoutId({ offsets, topics }: Model, nameOrId: string, server: S
 function refutedPairs({ traffic }: Model, consumer: Consumer): Pair[] {
   return pairsWhere(consumer, (flow, { index, committed }) => {
     const watermarks = traffic.logsOf(flow.nameOrId, index).map(({ highWatermark }) => highWatermark);
-    const logEnds = watermarks.flatMap(({ value, lastSeenAt: seen }) => (seen ? [{ offset: value ?? 0, time: secondsOf(seen) }] : []));
+    const logEnds = watermarks.flatMap(({ value, lastSeenAt }) =>
+      lastSeenAt ? [{ offset: value ?? 0, time: secondsOf(lastSeenAt) }] : [],
+    );
     if (logEnds.length === 0) return false;
 
-    // The log may have grown since its end was last seen, so the committed offset is taken from that time.
+    // The log may have grown since its end was last seen, so the end is compared with the offset that was committed at that time, or else
+    // with the first known commit. That offset may be interpolated: an estimate of 120 with an error of 15 refutes a log end of 100, but
+    // not one of 110.
     const lastSeenTime = maxOf(logEnds, ({ time }) => time);
     const estimatedCommit = committed.at(lastSeenTime) ?? committed.first?.value ?? 0;
     const lowestPossibleCommit = estimatedCommit - committed.error(lastSeenTime);
@@ -117,6 +122,7 @@ function pairsWhere({ flows, commits }: Consumer, test: (flow: StoredFlow, commi
   return pairs;
 }
 
+/** Pairs a consumer's only unnamed id with its only name that lacks an id; null if it doesn't have exactly one of each. */
 function pairByElimination({ fetchedRanges }: Model, { flows, commits, subscribedNames }: Consumer): Pair | null {
   const names = new Set([...commits.map(({ nameOrId }) => nameOrId), ...subscribedNames]);
   if (flows.length > 1 || names.size > 1) return null;
@@ -128,11 +134,12 @@ function pairByElimination({ fetchedRanges }: Model, { flows, commits, subscribe
   const pair = { id: flow.nameOrId, name };
   if (subscribedNames.length > 0) return pair;
 
-  // librdkafka commits only the offsets that have advanced, so its commits may all be of another topic, which it reads from another broker.
-  // Without a subscription, the client must therefore have committed in a partition after it got records from it.
+  // Commits alone are weaker evidence than a subscription. librdkafka commits only offsets that have advanced, so the client may be
+  // fetching an idle topic here, and committing another topic that it reads from a broker outside the capture. So the client must have got
+  // records from a partition of the id, and afterwards have committed the same partition number under the name.
   for (const { partition, since } of fetchedRanges.of(flow)) {
     const partitionCommits = commits.filter(({ index }) => index === partition);
-    if (partitionCommits.some(({ lastCommit: committer }) => committer !== null && elapsed(since, committer.sentAt) > 0)) return pair;
+    if (partitionCommits.some(({ lastCommit }) => lastCommit !== null && elapsed(since, lastCommit.sentAt) > 0)) return pair;
   }
   return null;
 }

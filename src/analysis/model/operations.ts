@@ -37,7 +37,7 @@ export class Operations extends PerClusterStore {
     MAX_SUMMARY_ROWS,
     ({ action, request }) => textLength(JSON.stringify(action), request.client.id),
   );
-  /** By client id and action. */
+  /** The latest entry of `#operations` for each client id and action. Both collections hold the same object. */
   readonly #latest = this.perCluster<string, { request: RequestInfo }>('admin operations', MAX_SUMMARY_ROWS);
   /** The periodic actions that have been recorded, by client and action. */
   readonly #periodic = this.perCluster<string, true>('admin operations', MAX_SUMMARY_ROWS);
@@ -56,8 +56,9 @@ export class Operations extends PerClusterStore {
 
     const key = JSON.stringify([request.client.id, action]);
     const previous = this.#latest.get(request.server, key);
-    // A request begins before, and completes after, the copy that a broker or a proxy forwards. So the copy is recorded first, possibly
-    // with another host, and the original replaces it here.
+    // If a broker or a proxy forwards a request, the capture has the action twice, in this order: original sent, copy sent, copy answered,
+    // original answered. Actions are recorded when they are answered. So if this request was sent no later than the recorded one, it is the
+    // original, and replaces the copy, whose host is that of the forwarder.
     const isOriginalOfPrevious = previous !== undefined && elapsed(request.sentAt, previous.request.sentAt) >= 0;
     if (isOriginalOfPrevious) {
       previous.request = { ...request, principal: request.principal ?? previous.request.principal };

@@ -30,6 +30,7 @@ type CountVerdict =
   | 'current'
   /** The count is from a broker whose metadata lags. */
   | 'stale'
+  /** The count is lower, and is either from a broker whose metadata lags or of a new topic. */
   | 'maybe-stale';
 
 /**
@@ -49,7 +50,7 @@ export function compareCounts(highest: ListedCount, listed: ListedCount): CountV
 
   // A lower leader epoch suggests a new topic, which was created with more partitions.
   const hasEpochStartedOver = listed.leaderEpoch >= 0 && listed.leaderEpoch < highest.leaderEpoch;
-  // An exchange that follows a gap in the TCP stream is reported late.
+  // A gap in a TCP stream delays decoding, so `listed` may be the older of the two responses. Its higher count is then no increase.
   const isLate = isAfter(highest.request.answeredAt, listed.request.answeredAt);
   return hasEpochStartedOver || isLate ? 'current' : 'increased';
 }

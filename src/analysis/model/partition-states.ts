@@ -31,7 +31,7 @@ export interface ReplicationState {
 export interface ListedState extends ReplicationState {
   /** When it was last seen. */
   readonly seen: PacketPosition;
-  /** When it was last seen before `--until`, or else `since`. */
+  /** When it was last seen before the time of the option `--until`. It equals `since` if the state wasn't repeated before that time. */
   readonly seenInWindow: PacketPosition;
   /** The states that this one replaced, which a lagging broker may still list. See {@link leaderAndIsr}. Empty for the first state. */
   readonly replaced: readonly string[];
@@ -44,14 +44,17 @@ export type StateSource = 'controller' | 'broker';
 
 /** Creates listed states. Most partitions of one response are in one of a few states, so they share these objects to save memory. */
 export class StatePool {
-  /** The key of a new state is the text of its fields, and that of a repeated state is the object that it replaces. */
+  /**
+   * The objects that were created for the current response. {@link newState} finds them by a string of their fields, and {@link
+   * repeatedState} by the previous object, of which they are an updated copy.
+   */
   readonly #states = new Map<string | ListedState, ListedState>();
   #responseAt: PacketPosition | null = null;
 
   /** The object for a partition's first state, or for one that differs from `previous`. */
-  newState(state: ReplicationState, previous: ListedState | undefined): ListedState {
+  newState(state: ReplicationState, previous?: ListedState): ListedState {
     const { leader, leaderEpoch, isr, replicas, offlineReplicas, since, server } = state;
-    this.#limitToResponse(since);
+    this.#clearForNewResponse(since);
 
     const replaced = previous === undefined ? NO_ITEMS : replacedStates(previous, since);
     const key = `${leader} ${leaderEpoch} ${isr} ${replicas} ${offlineReplicas} ${replaced.join(';')}`;
@@ -73,11 +76,12 @@ export class StatePool {
   /** A copy of `previous`, which `state` repeats. It has the new time, and the fields that earlier messages lacked. */
   repeatedState(state: ReplicationState, previous: ListedState, isInWindow: (at: PacketPosition) => boolean): ListedState {
     const seen = state.since;
-    this.#limitToResponse(seen);
+    this.#clearForNewResponse(seen);
 
     const pooledCopy = this.#states.get(previous);
     if (pooledCopy !== undefined && isSameState(pooledCopy, state)) return pooledCopy;
 
+    // `isStale` needs `confirmedBy` only while a change is still spreading among the brokers, so servers are added only in that time.
     const isRecentChange = previous.replaced.length > 0 && isPropagating(previous, seen);
     const isNewConfirmation = isRecentChange && !hasListed(state.server, previous);
     // The members are in the same order as in `newState`, so that V8 gives all states one hidden class. A spread would not.
@@ -99,7 +103,7 @@ export class StatePool {
   }
 
   /** States contain the time of their response, so the pool is emptied for each new response. */
-  #limitToResponse(at: PacketPosition): void {
+  #clearForNewResponse(at: PacketPosition): void {
     if (at !== this.#responseAt || this.#states.size > MAX_POOLED_STATES) this.#states.clear();
     this.#responseAt = at;
   }
@@ -110,17 +114,25 @@ export function isStale(state: ReplicationState, current: ListedState, source: S
   const haveEpochs = state.leaderEpoch >= 0 && current.leaderEpoch >= 0;
   if (haveEpochs && state.leaderEpoch !== current.leaderEpoch) return state.leaderEpoch < current.leaderEpoch;
 
+  // The current state came from a message without a list of replicas, and the new listing merely completes it.
   const onlyAddsReplicas = current.replicas.length === 0 && leaderAndIsr(state) === leaderAndIsr(current);
   if (onlyAddsReplicas) return false;
 
-  // Neither the controller's decisions nor one broker's metadata go back.
+  // The controller decides the state, so it can't lag.
   if (source === 'controller') return false;
+
+  // A broker's metadata only moves forward, so what it lists after the current state is newer. That holds only if the server is known
+  // to be one node, since an address may also lead to several brokers.
   if (hasListed(state.server, current) && brokers.nodeAt(state.server) !== null) return false;
 
+  // Otherwise the listing is stale if the current state is recent, and the listing shows one of the states before it.
   return isPropagating(current, state.since) && current.replaced.includes(leaderAndIsr(state));
 }
 
-/** A field that only one message has makes no difference. The order of the replicas does, since the first is the preferred leader. */
+/**
+ * The leader epoch and the offline replicas are compared only if both messages have them. The order of the replicas matters, since the
+ * first is the preferred leader.
+ */
 export function isSameState(one: ReplicationState, other: ReplicationState): boolean {
   if (one.leader !== other.leader) return false;
   if (one.leaderEpoch >= 0 && other.leaderEpoch >= 0 && one.leaderEpoch !== other.leaderEpoch) return false;
@@ -151,7 +163,10 @@ function isPropagating({ since }: ListedState, now: PacketPosition): boolean {
   return elapsed(since, now) < STALE_MILLIS;
 }
 
-/** Identifies a state. All brokers list an ISR in the controller's order, so the same ISR in another order is not a stale listing. */
+/**
+ * Identifies a state, as in "1 1,2,3". The ISR isn't sorted, because all brokers list it in the controller's order. If it goes from 1,2,3
+ * to 1,3 and then to 1,3,2, node 2 has rejoined: a lagging broker would list 1,2,3.
+ */
 function leaderAndIsr({ leader, isr }: ReplicationState): string {
   return `${leader} ${isr}`;
 }

@@ -8,7 +8,9 @@ interface Entry<Value> {
   readonly value: Value;
   /** The server that the value came from. */
   readonly server: Server | undefined;
-  /** While that server's cluster is unknown, the entry belongs to the first known cluster that used it. */
+  /**
+   * Used while the cluster of `server` is unknown: the cluster of the first other server that updated the entry and had a known cluster.
+   */
   assumedClusterId: string | null;
 }
 
@@ -22,7 +24,8 @@ type Entries<Value> = Entry<Value> | Entry<Value>[];
  * and clusters are compared at each lookup:
  *
  * 1. A server gets the value of its own cluster. All servers whose cluster is unknown share one value.
- * 2. Failing that, it gets a value that may be of its cluster, because one of the two clusters is unknown, provided that there is only one.
+ * 2. Failing that, it gets the only value that could be of its cluster, or none if several could. For a server of an unknown cluster, any
+ *    value could. For a server of a known cluster, only a value of an unknown cluster could.
  *
  * Passing `undefined` as the server means that the cluster is unknown.
  */
@@ -31,14 +34,16 @@ export class PerCluster<Key, Value> {
   readonly #brokers: Brokers;
   readonly #reportDrop: () => void;
 
-  /** The other parameters are those of {@link BoundedMap}. */
+  /** `what` names the values in the report of a reached limit. `textOf` counts the characters that a value keeps in memory. */
   constructor(brokers: Brokers, limits: Limits, what: string, maxKeys: number, textOf: (value: Value) => number = () => 0) {
     const textOfAll = (entries: Entries<Value>) => {
       if (!Array.isArray(entries)) return textOf(entries.value);
       // The map counts each key only once, so the memory of the entries in an array is counted as text.
       return sumOf(entries, ({ value }) => CHARACTERS_PER_ENTRY + textOf(value));
     };
-    this.#entries = new BoundedMap(limits, what, maxKeys, textOfAll, (entries) => listOf(entries)[0]?.value);
+    // When the map is full, the first value of a key decides how soon that key is evicted.
+    const firstValueOf = (entries: Entries<Value>) => listOf(entries)[0]?.value;
+    this.#entries = new BoundedMap(limits, what, maxKeys, textOfAll, firstValueOf);
     this.#brokers = brokers;
     this.#reportDrop = () => limits.countDropped(what);
   }
@@ -56,14 +61,14 @@ export class PerCluster<Key, Value> {
   /** The value of a key, which `create` makes if there is none. */
   ensure(server: Server | undefined, key: Key, create: () => Value): Value {
     const entry = this.#find(server, key);
-    if (entry === undefined) return this.#replace(key, undefined, { value: create(), server, assumedClusterId: null });
+    if (entry === undefined) return this.#store(key, { value: create(), server, assumedClusterId: null });
     if (entry.server !== server) entry.assumedClusterId ??= this.#clusterOfServer(server);
     return entry.value;
   }
 
   set(server: Server | undefined, key: Key, value: Value): void {
     const entry = this.#find(server, key);
-    this.#replace(key, entry, { value, server, assumedClusterId: entry ? this.#clusterOfEntry(entry) : null });
+    this.#store(key, { value, server, assumedClusterId: entry ? this.#clusterOfEntry(entry) : null }, entry);
   }
 
   delete(server: Server | undefined, key: Key): void {
@@ -107,8 +112,8 @@ export class PerCluster<Key, Value> {
     return possibleMatches.length === 1 ? possibleMatches[0] : undefined;
   }
 
-  #replace(key: Key, old: Entry<Value> | undefined, entry: Entry<Value>): Value {
-    const others = this.#without(key, old);
+  #store(key: Key, entry: Entry<Value>, replacedEntry?: Entry<Value>): Value {
+    const others = this.#without(key, replacedEntry);
     if (others.length >= MAX_CLUSTERS_PER_NAME) {
       others.shift();
       this.#reportDrop();

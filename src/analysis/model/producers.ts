@@ -16,13 +16,17 @@ import type { PartitionEvent, Produced } from './traffic-events.ts';
 /** Ages are rounded to this, so that the series of a healthy producer hardly changes. */
 const AGE_STEP_MILLIS = 100;
 const WAITED_STEP_MILLIS = 1000;
-/** The default of `message.timestamp.after.max.ms` since Kafka 4.0 (KIP-1030). */
+/**
+ * A record's timestamp is "skewed" if it is further ahead of the capture's clock, or further behind it, than these two limits. The first is
+ * the default of `message.timestamp.after.max.ms` since Kafka 4.0 (KIP-1030).
+ */
 const MAX_AHEAD_MILLIS = 3_600_000;
 /** Stream processors pass on the timestamps of their input, and may lag by hours. */
 const MAX_BEHIND_MILLIS = 86_400_000;
 
 /** The accepted Produce requests of one connection. */
 export interface ProducingConnection {
+  /** The first accepted request. */
   readonly request: RequestInfo;
   /** The age of the first record of each request over time, in milliseconds: see {@link ageWhenSentMillis}. */
   readonly age: Gauge;
@@ -30,6 +34,7 @@ export interface ProducingConnection {
   waitedMillis: number;
   /** That sum over time, in steps of {@link WAITED_STEP_MILLIS}; null before the first step. */
   waited: Gauge | null;
+  /** The highest record timestamp among the batches that were considered for `age`. */
   newestTimestamp: number;
   lastRequest: RequestInfo | null;
 }
@@ -68,6 +73,7 @@ export function isSkewed(request: RequestInfo, timestamp: number): boolean {
 
 /** What rules need to know of producers besides their volume: their backlog, skewed timestamps and duplicated batches. */
 export class Producers extends PerClusterStore {
+  /** By the number of the connection. */
   readonly senders = this.map<number, ProducingConnection>('producing connections', MAX_PRODUCERS, ({ request }) =>
     senderTextLength(request),
   );
@@ -91,6 +97,7 @@ export class Producers extends PerClusterStore {
     const { maxTimestamp } = event.batches;
     this.#recordIfResent(stream, event);
 
+    // With acks=0 the broker sends no response, so the batch is assumed to be written.
     const isWritten = errorCode === 0 || acks === 0;
     if (isWritten && maxTimestamp > 0 && isSkewed(request, maxTimestamp)) this.#recordSkewedBatch(event);
     if (errorCode !== 0) return;
@@ -122,6 +129,7 @@ export class Producers extends PerClusterStore {
   }
 
   #recordAge(sender: ProducingConnection, { request, batches }: Produced): void {
+    // Only a batch with newer records than all before it is measured. That leaves out repeated batches, and those without timestamps (-1).
     if (batches.maxTimestamp <= sender.newestTimestamp) return;
     sender.newestTimestamp = batches.maxTimestamp;
 
@@ -153,7 +161,8 @@ export class Producers extends PerClusterStore {
   #recordIfResent(stream: number, event: Produced): void {
     const { request, topic, partition, acks, errorCode, baseOffset } = event;
     const { checksum, maxTimestamp, producerId } = event.batches;
-    // Without timestamps, identical batches may simply hold identical values and be no retry.
+    // Three kinds of batches are skipped. A broker discards the duplicates of an idempotent producer. Without timestamps, identical batches
+    // may simply hold identical values. And with acks=0, a producer gets no response that would make it retry.
     if (producerId >= 0 || maxTimestamp <= 0 || acks === 0) return;
 
     const resend = this.#resends.check({
@@ -161,7 +170,8 @@ export class Producers extends PerClusterStore {
       stream,
       topic,
       partition,
-      // The topic is mixed into the checksum: the same batch in another topic or cluster is no retry, and must not displace this one.
+      // `Resends` remembers batches by their checksum. Mixing in the topic's serial number keeps identical batches for different topics or
+      // clusters apart, since those are no retries.
       checksum: checksum ^ this.#topics.ensureSerial(topic, request.server),
       maxTimestamp,
       errorCode,

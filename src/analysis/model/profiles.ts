@@ -15,12 +15,19 @@ import { ConnectionTimer, type RequestTimeBreakdown } from './time-breakdown.ts'
  * a client id.
  */
 export const LISTED_VALUES = 4;
-/** This many characters count as one detail, so that all profiles together hold no more text than `MAX_STORE_TEXT`. */
+/**
+ * A "detail" is one value in a list or map of a profile, and the unit of their memory budget. Text costs one more detail for this many
+ * characters, so that all profiles together hold no more text than `MAX_STORE_TEXT`.
+ */
 const CHARACTERS_PER_DETAIL = 16;
-/** The estimated heap sizes of a detail (one value in a list or map of a profile), and of a profile without details. */
+/** The estimated heap sizes of a detail and of a profile without details. */
 const DETAIL_BYTES = 80;
 const PROFILE_BYTES = 2500;
+/** What each profile takes of the budget of {@link MAX_PROFILES}. */
+const PROFILE_COST = 1;
 
+/** The number of characters in a detail without text. */
+const NO_TEXT = 0;
 const NO_TOPICS: readonly string[] = [];
 
 /** The commits that a client sent for one topic. */
@@ -82,8 +89,9 @@ export class ProfiledConnection {
   acks: number | null = null;
   fetchMinBytes: number | null = null;
   fetchMaxWaitMs: number | null = null;
-  /** The settings that only a produced batch, or only a fetched partition, can show have been read. */
+  /** Whether the settings that only a produced batch shows have been read on this connection. */
   hasShownBatch = false;
+  /** Likewise for the settings that only a partition in a Fetch shows. */
   hasShownPartition = false;
   principal: string | null = null;
   software: Software | null = null;
@@ -94,8 +102,8 @@ export class ProfiledConnection {
 }
 
 /**
- * The profiles of clients. At a limit those of ended clients are dropped, or else new ones are refused. Such a client gets none later, so
- * that a profile never lacks its beginning.
+ * The profiles of clients. At a memory limit, the profiles of clients that have ended are dropped, or else new profiles are refused. A
+ * client whose profile was dropped or refused never gets another one, which would lack its first requests.
  */
 export class Profiles extends Store {
   readonly #profiles = new Map<Client, Profile>();
@@ -125,7 +133,8 @@ export class Profiles extends Store {
       const { profile } = connection;
       profile.served ??= new Map();
       connection.served = profile.served.get(server) ?? new SmallMap();
-      if (!profile.served.has(server) && this.#reserveDetail(profile, 0)) profile.served.set(server, connection.served);
+      // If the profile has no room, the map stays with the connection only, and is discarded with it.
+      if (!profile.served.has(server) && this.#reserveDetail(profile, NO_TEXT)) profile.served.set(server, connection.served);
     }
     connection.served.set(apiKey, apiVersion);
   }
@@ -151,6 +160,7 @@ export class Profiles extends Store {
     if (values.includes(value)) return;
 
     if (values.length === LISTED_VALUES && typeof value === 'number') {
+      // One value must go. Any but the least and the greatest would do.
       const sortedValues = [...values, value].sort((one, other) => Number(one) - Number(other));
       const withoutSecondLeast = sortedValues.toSpliced(1, 1);
       profile.settings.set(key, withoutSecondLeast);
@@ -175,14 +185,14 @@ export class Profiles extends Store {
 
   #add(request: RequestInfo): Profile | null {
     const { client } = request;
-    if (this.#refused.has(client) || !this.#profileBudget.take()) {
+    if (this.#refused.has(client) || !this.#profileBudget.take(PROFILE_COST)) {
       this.#refused.add(client);
       return null;
     }
 
     const profile = new Profile(request);
     if (!this.#reserveDetail(profile, textLength(client.id))) {
-      this.#profileBudget.releaseDropped(1);
+      this.#profileBudget.releaseDropped(PROFILE_COST);
       this.#refused.add(client);
       return null;
     }
@@ -197,7 +207,7 @@ export class Profiles extends Store {
     for (const { client, cost } of oldestProfiles) {
       this.#profiles.delete(client);
       this.#refused.add(client);
-      this.#profileBudget.releaseDropped(1);
+      this.#profileBudget.releaseDropped(PROFILE_COST);
       this.#detailBudget.release(cost);
     }
   }

@@ -4,7 +4,8 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import { secondsOf } from './series.ts';
 
 /**
- * Removes and returns the connections whose last activity was long before that of another connection between the same client and server.
+ * Removes and returns the entries of connections that a client seems to have replaced: the client was still active on another connection to
+ * the same server long after it last used them. `byStream` has one entry for each connection, by TCP stream number.
  */
 export function takeReplaced<Item>(byStream: Map<number, Item>, latestOf: (item: Item) => RequestInfo): Item[] {
   const connections = Array.from(byStream, ([stream, item]) => ({ stream, item, request: latestOf(item) }));

@@ -21,7 +21,10 @@ import { PerClusterStore } from './per-cluster.ts';
 import { TimeHistogram } from './percentiles.ts';
 import { SmallMap } from './small-map.ts';
 
-/** The thresholds of a DescribeConfigs storm. They are part of the output contract. */
+/**
+ * A client id causes a DescribeConfigs "storm" if it sends at least 100 requests within 60 seconds, and asks for all config keys of at
+ * least 90 % of the resources. These thresholds are part of the output contract.
+ */
 const STORM_SECONDS = 60;
 const STORM_REQUESTS = 100;
 const STORM_ALL_KEYS_SHARE = 0.9;
@@ -44,6 +47,7 @@ export function countCall(counts: RequestCounts, { requestBytes, response, respo
   if (responseState === 'answered') counts.answered++;
 }
 
+/** For each state of a request without a whole response, the member of {@link ResponseCounts} that counts it. */
 const counterOf = {
   'cut-short': 'unanswered',
   unanswered: 'unanswered',
@@ -66,7 +70,10 @@ export class ResponseCounts extends RequestCounts {
   }
 }
 
-/** The counts to print: `overdue` of the requests in flight count as unanswered. */
+/**
+ * The counts to print. `overdue` is the number of requests that were in flight when the capture ended, but had already waited too long.
+ * They are moved from `inFlight` to `unanswered`.
+ */
 export function missingResponses(
   { unanswered, inFlight, notCaptured }: Pick<ResponseCounts, 'unanswered' | 'inFlight' | 'notCaptured'>,
   overdue: number,
@@ -88,6 +95,7 @@ export interface ApiTimes {
 
 class ApiStatistics extends ResponseCounts {
   errors = 0;
+  /** The part of `errors` in which every error code is a normal step of the protocol. */
   routineErrors = 0;
   readonly throttled = { responses: 0, maxMs: 0 };
   /** Null if the API isn't timed. */
@@ -149,6 +157,7 @@ interface RequestOfVersion {
 
 /** What the report of a limit calls the values in the lists of a `ConfigClient`. */
 const LISTED_VALUES_NAME = 'addresses, principals and software of clients';
+const BYTES_PER_CHARACTER = 1;
 
 /** Counts of requests: by API, by client, by client id for DescribeConfigs, and for API versions that brokers reject. */
 export class Requests extends PerClusterStore {
@@ -174,7 +183,7 @@ export class Requests extends PerClusterStore {
   );
   /** By API key: a version that Kafka 4 rejects, and that a client used because its broker offered no higher one. */
   readonly oldBrokerMaximums = new Map<number, number>();
-  readonly #listedText = this.budget(LISTED_VALUES_NAME, MAX_STORE_TEXT, 1);
+  readonly #listedText = this.budget(LISTED_VALUES_NAME, MAX_STORE_TEXT, BYTES_PER_CHARACTER);
 
   ensureApi(apiKey: number): ApiStatistics {
     let api = this.apis.get(apiKey);

@@ -1,24 +1,29 @@
-// What the two kinds of time series, Counter and Gauge, have in common: they lower their resolution to limit memory.
+// A time series is a Counter (records and bytes over time) or a Gauge (a value over time, such as an offset). It stores at most one point
+// for each time bucket, and limits its memory in two stages:
+//
+// 1. When it has too many points, it doubles the width of its buckets, which merges neighbouring points.
+// 2. At a width of PRECISION_SECONDS, a gauge stops widening, and is "thinned" instead: it drops its least important points. A counter goes
+//    on widening. Wide buckets would hide its "pauses", the periods without traffic, so it stores some of those separately.
 
 import { MAX_SERIES_POINTS } from '../../limits.ts';
 
 /** The initial width of a time bucket. Widths are powers of two, so the buckets of all series line up. */
 const FINEST_SECONDS = 1 / 256;
-/**
- * Rules need times to this precision. So instead of widening its buckets further, a gauge drops its least important points. A counter does
- * widen them, but then stores its pauses separately.
- */
+/** The precision to which the rules that diagnose problems need times. */
 export const PRECISION_SECONDS = 1;
 /** A series with more points than this widens its buckets. */
-const MOST_POINTS = 512;
-/** A series with up to this many points never widens its buckets. One with fewer doesn't count against the shared budget. */
-const FEWEST_POINTS = 4;
-/** The range of {@link Resolution.capacity}. The least has room for the first and the last point, one pause, and new points. */
+const MAX_POINTS_BEFORE_WIDENING = 512;
+/** A series starts to share the budget when it reaches this many points, and may have to widen its buckets once it has more. */
+const SMALL_SERIES_POINTS = 4;
+/** The range of {@link Resolution.capacity}. Six points are a gauge's first and last point, both ends of one pause, and two new points. */
 const MIN_CAPACITY = 6;
 const MAX_CAPACITY = 1024;
 /** A series may store one pause for this many points of its capacity. */
 const POINTS_PER_PAUSE = 64;
-/** A shorter array is copied to grow. `push` would make V8 reserve room for 16 more elements, which most series never use. */
+/**
+ * A series whose array is shorter than this grows by copying the array. `push` would make V8 reserve room for 16 more elements, which most
+ * series never use.
+ */
 export const MAX_COPIED_LENGTH = 16;
 /** Shared by all empty series, and never written. */
 export const NO_POINTS: number[] = [];
@@ -30,10 +35,10 @@ export const NO_POINTS: number[] = [];
 export class Resolution {
   readonly seconds: number;
   /** The number of series that share the budget. */
-  readonly #shared: { series: number };
+  readonly #shared: { seriesCount: number };
   #wider: Resolution | null = null;
 
-  constructor(seconds = FINEST_SECONDS, shared = { series: 0 }) {
+  constructor(seconds = FINEST_SECONDS, shared = { seriesCount: 0 }) {
     this.seconds = seconds;
     this.#shared = shared;
   }
@@ -47,9 +52,9 @@ export class Resolution {
     return this.#wider;
   }
 
-  /** The number of points beyond which a gauge is thinned. */
+  /** The number of points beyond which a gauge is thinned: an equal share of the budget, such as 524 points for each of 1000 series. */
   get capacity(): number {
-    return Math.max(MIN_CAPACITY, Math.min(MAX_CAPACITY, Math.floor(MAX_SERIES_POINTS / this.#shared.series)));
+    return Math.max(MIN_CAPACITY, Math.min(MAX_CAPACITY, Math.floor(MAX_SERIES_POINTS / this.#shared.seriesCount)));
   }
 
   /** How many pauses may be stored beside a series. */
@@ -62,12 +67,17 @@ export class Resolution {
     return Math.floor(time / this.seconds) * this.seconds;
   }
 
-  /** Call this when a series has grown to this many points. Returns whether it must widen its buckets. */
+  /**
+   * Records that a series has grown to this many points, and returns whether it must widen its buckets. Call this once for each new point,
+   * and again after each widening.
+   */
   isExceeded(points: number): boolean {
-    const joinsBudget = points === FEWEST_POINTS && this.isFinest;
-    if (joinsBudget) this.#shared.series++;
+    // Each series must be counted once. Widening may shrink a series to this size again, but its resolution is then no longer the finest.
+    const joinsBudget = points === SMALL_SERIES_POINTS && this.isFinest;
+    if (joinsBudget) this.#shared.seriesCount++;
 
-    if (points <= FEWEST_POINTS) return false;
-    return points > MOST_POINTS || points * this.#shared.series > MAX_SERIES_POINTS;
+    if (points <= SMALL_SERIES_POINTS) return false;
+    const exceedsEqualShare = points * this.#shared.seriesCount > MAX_SERIES_POINTS;
+    return points > MAX_POINTS_BEFORE_WIDENING || exceedsEqualShare;
   }
 }

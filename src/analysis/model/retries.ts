@@ -7,46 +7,55 @@ import type { Produced } from './traffic-events.ts';
 /** A broker recognises a retry among a producer's last five batches (`ProducerStateEntry.NUM_BATCHES_TO_RETAIN`). */
 export const RETAINED_BATCHES = 5;
 
-/** How many runs are kept for each producer and partition. A late response, a lost packet or a new producer epoch begins a new run. */
-const KEPT_RUNS = 8;
-
-/** A series of batches with consecutive sequence numbers that a partition accepted from an idempotent producer. */
+/**
+ * A "run" is a series of batches with consecutive sequence numbers that a partition accepted from an idempotent producer. For example,
+ * batches with the sequence numbers 0-9 and 10-14 form a run with `firstSequence` 0 and `nextSequence` 15.
+ */
 interface Run {
-  /** A proxy sends the same batches as its client, but they are not retries. */
+  /**
+   * A capture at a proxy shows each batch twice: from the producer, and from the proxy. The second is no retry, so each has its own runs.
+   */
   readonly client: Client;
   readonly epoch: number;
   readonly firstSequence: number;
   nextSequence: number;
   /** The base offset of the latest batch. */
-  lastOffset: number;
+  lastBaseOffset: number;
   /** When the latest batch was sent, in seconds. */
-  lastSent: number;
+  lastSentSeconds: number;
   /** The base sequences of the latest batches, the newest first. Unused slots hold -1. */
-  readonly recent: number[];
+  readonly recentSequences: number[];
   /** The runs of a producer and partition form a linked list, the newest first. */
   previous: Run | undefined;
 }
 
-/** Recognises a batch that is sent again, even to another broker. `topic` is a serial number that identifies the topic and its cluster. */
+/** How many runs are kept for each producer and partition. A late response, a lost packet or a new producer epoch begins a new run. */
+const KEPT_RUNS = 8;
+
+/** Recognises a batch that is sent again, even to another broker. `topicSerial` identifies the topic and its cluster. */
 export class Retries<Attempt> {
   /** The newest run, by topic, partition and producer id. */
   readonly #runs = new Recent<string, Run>();
-  readonly #failed = new Recent<string, Attempt>();
+  readonly #failedAttempts = new Recent<string, Attempt>();
 
-  /** Whether this batch of an idempotent producer was already counted as accepted. If not, and it `isAccepted` now, it is recorded. */
-  trackDuplicate(topic: number, event: Produced, isAccepted: boolean): boolean {
+  /**
+   * Returns whether a batch is a duplicate: a copy of an idempotent batch that an earlier call recorded as accepted. `isAccepted` says
+   * whether the broker accepted the present copy. An accepted batch that is no duplicate is recorded for later calls.
+   */
+  trackDuplicate(topicSerial: number, event: Produced, isAccepted: boolean): boolean {
     const { producerId, baseSequence } = event.batches;
     if (producerId < 0 || baseSequence < 0) return false;
 
-    const key = `${topic} ${event.partition} ${producerId}`;
+    const key = `${topicSerial} ${event.partition} ${producerId}`;
     let newestRun = this.#runs.get(key);
-    const containingRun = runContaining(event, newestRun);
-    // A failed attempt may be reported long after its accepted retry: when its connection ends, or when a frozen broker resumes.
+    const containingRun = findRunAndTrimList(event, newestRun);
+    // A failed attempt is a duplicate if its accepted retry got here first. That happens because an attempt without a response gets here
+    // only when its connection ends, or when a frozen broker finally responds.
     if (!isAccepted) return containingRun !== undefined;
 
     if (containingRun !== undefined) {
       if (isAcceptedAgain(event, containingRun)) return true;
-      // The sequence numbers have started over, so the earlier runs no longer apply.
+      // A new batch reuses a sequence number. So the producer's numbering has started over, and the earlier runs no longer apply.
       this.#runs.delete(key);
       newestRun = undefined;
     }
@@ -56,22 +65,25 @@ export class Retries<Attempt> {
   }
 
   /** Records a failed attempt, which a retry may replace. */
-  recordFailedAttempt(topic: number, { partition, batches }: Produced, attempt: Attempt): void {
-    this.#failed.set(keyOf(topic, partition, batches), attempt);
+  recordFailedAttempt(topicSerial: number, { partition, batches }: Produced, attempt: Attempt): void {
+    this.#failedAttempts.set(keyOf(topicSerial, partition, batches), attempt);
   }
 
   /** Removes and returns the earlier failed attempt to send the same batch. */
-  takeFailedAttempt(topic: number, { partition, batches }: Produced): Attempt | undefined {
-    if (this.#failed.isEmpty) return undefined;
-    const key = keyOf(topic, partition, batches);
-    const attempt = this.#failed.get(key);
-    if (attempt !== undefined) this.#failed.delete(key);
+  takeFailedAttempt(topicSerial: number, { partition, batches }: Produced): Attempt | undefined {
+    if (this.#failedAttempts.isEmpty) return undefined;
+    const key = keyOf(topicSerial, partition, batches);
+    const attempt = this.#failedAttempts.get(key);
+    if (attempt !== undefined) this.#failedAttempts.delete(key);
     return attempt;
   }
 }
 
-/** The run that already has the sequence number of a batch. The search also cuts off the list after {@link KEPT_RUNS}. */
-function runContaining(event: Produced, newestRun: Run | undefined): Run | undefined {
+/**
+ * Finds the run that already has the sequence number of a batch. To bound memory, a search that gets as far as run number {@link KEPT_RUNS}
+ * drops all older runs.
+ */
+function findRunAndTrimList(event: Produced, newestRun: Run | undefined): Run | undefined {
   const { baseSequence } = event.batches;
   let depth = 1;
   for (let run = newestRun; run !== undefined; run = run.previous) {
@@ -88,11 +100,14 @@ function isOfSameSender({ request, batches }: Produced, run: Run): boolean {
 
 /** Whether an accepted batch is one that the run has already, and not a new one that reuses a sequence number. */
 function isAcceptedAgain({ request, batches, baseOffset }: Produced, run: Run): boolean {
-  if (baseOffset > run.lastOffset) return false;
+  // A broker answers a duplicate with the offset of the first copy. An offset beyond the run's latest batch thus means a newly written
+  // batch.
+  if (baseOffset > run.lastBaseOffset) return false;
 
-  // After a gap in its TCP stream, a batch may be reported when it is no longer among the recent ones.
-  const isReportedLate = secondsOf(request.sentAt) < run.lastSent;
-  return isReportedLate || run.recent.includes(batches.baseSequence);
+  // A broker recognises only duplicates of its most recent batches. But a gap in a TCP stream delays decoding, so a batch may get here
+  // after batches that were sent later, and that have pushed its sequence number out of `recentSequences`.
+  const isReportedLate = secondsOf(request.sentAt) < run.lastSentSeconds;
+  return isReportedLate || run.recentSequences.includes(batches.baseSequence);
 }
 
 /** Adds an accepted batch to the run that it continues, or to a new one. Returns the run that is then the newest. */
@@ -114,10 +129,11 @@ function beginRun(event: Produced, previous: Run | undefined): Run {
     client: request.client,
     epoch: batches.producerEpoch,
     firstSequence: batches.baseSequence,
+    // `extendRun` sets these two members below.
     nextSequence: 0,
-    lastOffset: 0,
-    lastSent: secondsOf(request.sentAt),
-    recent: Array(RETAINED_BATCHES).fill(-1),
+    lastBaseOffset: 0,
+    lastSentSeconds: secondsOf(request.sentAt),
+    recentSequences: Array(RETAINED_BATCHES).fill(-1),
     previous,
   };
   extendRun(run, event);
@@ -126,16 +142,16 @@ function beginRun(event: Produced, previous: Run | undefined): Run {
 
 function extendRun(run: Run, { request, batches, baseOffset }: Produced): void {
   run.nextSequence = batches.baseSequence + batches.records;
-  run.lastOffset = baseOffset;
-  run.lastSent = secondsOf(request.sentAt);
+  run.lastBaseOffset = baseOffset;
+  run.lastSentSeconds = secondsOf(request.sentAt);
 
   // The items are shifted in place, because `push` would reserve 16 more slots in each of these many short arrays.
-  for (let at = RETAINED_BATCHES - 1; at > 0; at--) run.recent[at] = run.recent[at - 1] as number;
-  run.recent[0] = batches.baseSequence;
+  for (let at = RETAINED_BATCHES - 1; at > 0; at--) run.recentSequences[at] = run.recentSequences[at - 1] as number;
+  run.recentSequences[0] = batches.baseSequence;
 }
 
 /** Without idempotence, a batch is identified by its checksum, which covers its records and their timestamps. */
-function keyOf(topic: number, partition: number, { producerId, producerEpoch, baseSequence, checksum, records }: Batches): string {
+function keyOf(topicSerial: number, partition: number, { producerId, producerEpoch, baseSequence, checksum, records }: Batches): string {
   const identity = producerId < 0 ? checksum : `${producerId} ${producerEpoch} ${baseSequence}`;
-  return `${topic} ${partition} ${records} ${identity}`;
+  return `${topicSerial} ${partition} ${records} ${identity}`;
 }

@@ -2,10 +2,15 @@ import { MAX_BROKER_ADDRESSES, MAX_CONNECTIONS, MAX_WATCHED_CONNECTIONS } from '
 import { Server } from '../../request/server.ts';
 import { BoundedMap, Store } from './bounded.ts';
 
+/** In place of the name of a map whose evictions aren't reported to the user. */
+const UNREPORTED = '';
+
 /**
- * Creates exactly one object for each server. While an address has only one TLS server name, it is one server, also for connections whose
- * handshake the capture lacks. Once it has several names, those connections can't be assigned to any of them, and belong to a separate
- * server without a name.
+ * Creates exactly one object for each server. A proxy may serve several brokers at one address, and tell them apart by the TLS server name
+ * (SNI). A connection has no name if, for example, the capture lacks its handshake.
+ *
+ * - While an address has at most one name, all its connections belong to one server.
+ * - With several names, the address is "shared". Each name is a server, and the connections without a name belong to one more server.
  */
 export class ServerDirectory extends Store {
   /** The first server at an address has that address as its key. Further ones have a {@link sharedKey}. */
@@ -16,7 +21,7 @@ export class ServerDirectory extends Store {
    * The servers of the connections that gave a name, by stream. Evictions aren't reported here, because TCP analysis reports the same
    * limit.
    */
-  readonly #byStream = new BoundedMap<number, Server>(this.limits.separate(), '', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
+  readonly #byStream = new BoundedMap<number, Server>(this.limits.separate(), UNREPORTED, MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
 
   /** Records a connection that has Kafka requests, and returns its server. */
   recordKafkaConnection(address: string, stream: number, name: string | null): Server {
@@ -70,7 +75,8 @@ export class ServerDirectory extends Store {
   /** Called when an address gets its second name. From then on, it needs a separate server for the connections without a name. */
   #markAsShared(firstServer: Server): void {
     firstServer.isShared = true;
-    // Earlier requests without a name may have gone to any of the names. If the first server has such requests, it becomes that server.
+    // Earlier requests without a name may have gone to any of the names. If they were counted for the first server, that object gives up
+    // its name and becomes the nameless server. Its former name gets a new object with the next connection that uses the name.
     if (this.#usedWithoutName.has(firstServer)) firstServer.name = null;
     else this.#ensureFurtherServer(firstServer.address, null);
   }

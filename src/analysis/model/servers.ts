@@ -8,8 +8,8 @@ import { senderTextLength } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
 /**
- * The shortest pause that counts as a silence. Followers fetch twice a second (`replica.fetch.wait.max.ms`), and a typical pause for
- * garbage collection is shorter than this.
+ * A "silence" is a period of at least this length in which a server sends no response, or a follower no Fetch. Healthy followers fetch
+ * twice a second (`replica.fetch.wait.max.ms`), and a typical pause for garbage collection is shorter than this.
  */
 export const SILENCE_MILLIS = 4000;
 
@@ -22,15 +22,24 @@ export interface ServerState {
   isController: boolean;
   /** When it last accepted a broker's heartbeat, which only the active controller does. */
   lastHeartbeat: PacketPosition | null;
+  /** It responded on a connection without TLS. */
   isPlaintext: boolean;
+  /** It served a connection that had not logged in. */
   servesWithoutLogin: boolean;
   lastResponse: PacketPosition | null;
   /** Its last response to a Produce. */
   lastProduce: PacketPosition | null;
+  /** The time of its latest entry in {@link Servers.redirects}. */
   lastRedirect: PacketPosition | null;
-  /** How many of the partitions that it served have been compared with their known leaders, to infer its node id. */
+  /**
+   * A server that serves a partition must be its leader, so read/node-ids.ts infers the server's node id by looking up that leader. This
+   * counts the look-ups, which stop at a limit.
+   */
   leaderChecks: number;
-  /** That count at the end of its last silence, during which another broker may have taken over its address. */
+  /**
+   * `leaderChecks` at the end of the server's last silence. The limit applies anew from there, because another broker may have taken over
+   * the address.
+   */
   leaderChecksAtSilence: number;
   /** The API versions in its ApiVersions response, with the size and the packet of that response. */
   offer: {
@@ -71,7 +80,7 @@ export interface OfflineLogDir {
   /** The responses with the error, and the latest of them. */
   count: number;
   last: PacketPosition;
-  /** The first response without the error after `last`. */
+  /** When the directory was online again: the first response without the error after `last`. */
   back: PacketPosition | null;
 }
 
@@ -120,6 +129,7 @@ export class Servers extends PerClusterStore {
       state.leaderChecksAtSilence = state.leaderChecks;
     }
 
+    // Responses may be recorded out of order, and an older one must not move `lastResponse` back.
     if (pauseMillis > 0) state.lastResponse = at;
     if (apiKey === PRODUCE) state.lastProduce = at;
     if (controllerApis.has(apiKey)) state.isController = true;
@@ -129,6 +139,7 @@ export class Servers extends PerClusterStore {
 
   recordRedirect({ server, answeredAt }: RequestInfo): void {
     const state = this.ensure(server);
+    // The first redirect is always recorded: `elapsed` is then NaN, and the comparison false.
     if (elapsed(state.lastRedirect, answeredAt) < SILENCE_MILLIS) return;
     state.lastRedirect = answeredAt;
     this.redirects.push({ server, at: answeredAt });

@@ -19,8 +19,8 @@ export function addSkipped(ranges: SkippedOffsets, from: number, to: number): vo
 }
 
 /**
- * Adds an offset to a sorted list of the latest transaction markers. Returns whether the list grew. If it is full or may not grow, its
- * lowest offset is dropped, but it always keeps one.
+ * Inserts an offset into a sorted list of the latest transaction markers, and returns whether the list grew. If the list is full, or
+ * `mayGrow` is false, its lowest offset is dropped in exchange. An empty list takes its first marker regardless of `mayGrow`.
  */
 export function addMarker(markers: number[], offset: number, mayGrow: boolean): boolean {
   const previousIndex = markers.findLastIndex((each) => each <= offset);

@@ -13,7 +13,10 @@ interface Split {
   hasBegun: boolean;
 }
 
-/** Kafka's limit of in-flight requests for an idempotent producer, and the Java producer's default without idempotence. */
+/**
+ * How many refused batches are remembered for each connection and partition. An idempotent producer has at most five requests in flight,
+ * and by default so has the Java producer without idempotence.
+ */
 const MOST_IN_FLIGHT = 5;
 
 /**
@@ -57,7 +60,8 @@ function isPartOf({ request, batches: part }: Produced, { refused, remainingReco
   // The first part begins with the first record of the whole batch.
   if (!hasBegun && part.baseTimestamp !== whole.baseTimestamp) return false;
 
-  // Without sequence numbers, a batch whose records all have the same millisecond can't be distinguished from the batches after it.
+  // Without idempotence there are no sequence numbers, so the timestamps checked above are the only evidence. They count only if the
+  // refused batch spans more than one millisecond. Otherwise, new batches of the same millisecond would pass those checks too.
   if (whole.producerId < 0) return whole.baseTimestamp < whole.maxTimestamp;
 
   const isSameProducer = part.producerId === whole.producerId && part.producerEpoch === whole.producerEpoch;

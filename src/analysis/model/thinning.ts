@@ -50,7 +50,11 @@ export function longestUnchangedSeconds(interval: GaugeInterval): number {
   return interval.dropped?.longestSeconds ?? secondsIn(interval);
 }
 
-/** How far an interpolated value can be from the true one, which moves in steps. */
+/**
+ * Estimates how far an interpolated value can be from the true one. `deviation` covers the dropped points themselves. Between two of them
+ * the true value stands still while the line moves on, which adds to the error. For example, a line that rises by 100 in 50 s gains 20
+ * during a standstill of 10 s. With a deviation of 5, the error is 25.
+ */
 export function errorIn(interval: GaugeInterval): number {
   const { from, to, dropped } = interval;
   if (dropped === null) return 0;
@@ -67,6 +71,7 @@ export function thin(
 ): { intervals: GaugeInterval[]; gridSeconds: number } {
   const quarter = Math.floor(capacity / 4);
   let cellSeconds = gridSeconds;
+  // Widen the grid until its points fit into their quarter of the capacity.
   while (intervals.filter((interval) => crossesGrid(interval, cellSeconds)).length >= quarter) cellSeconds *= 2;
 
   // `isKept` has a flag for each point. Interval `at` leads from point `at` to point `at + 1`, so the last point is added separately.
@@ -76,7 +81,7 @@ export function thin(
   });
   isKept.push(true);
 
-  // Keep both ends of the longest times without a change.
+  // Keep both ends of the longest times without a change. Each takes two points, so `capacity / 16` of them fill their eighth.
   const unchangedSeconds = intervals.map((interval) => (interval.dropped === null ? secondsIn(interval) : 0));
   const pauseCount = Math.max(1, Math.floor(capacity / 16));
   for (const at of indexesOfLargest(unchangedSeconds, pauseCount)) {
@@ -118,10 +123,10 @@ function rangesBetween(isKept: readonly boolean[]): [start: number, end: number]
  * furthest from that line by its distance, and repeats this on both sides of that point.
  */
 function significances(intervals: readonly GaugeInterval[], isKept: readonly boolean[]): number[] {
-  const distances = intervals.map(() => 0);
+  const ratings = intervals.map(() => 0);
 
   /** Rates the points between two indexes, and returns their highest rating. */
-  const split = (start: number, end: number): number => {
+  const rateBetween = (start: number, end: number): number => {
     const { from } = intervals[start] as GaugeInterval;
     const { to } = intervals[end - 1] as GaugeInterval;
     let furthest = start;
@@ -134,14 +139,15 @@ function significances(intervals: readonly GaugeInterval[], isKept: readonly boo
     }
     if (furthest === start) return 0;
 
-    // The points on both sides were measured from this one, so it must be kept whenever one of them is.
-    const significance = Math.max(largestDistance, split(start, furthest), split(furthest, end));
-    distances[furthest] = significance;
+    // A point is rated at least as high as the points on both sides of it. Their ratings were measured from lines that end at this point,
+    // and so are valid only if this point is kept too.
+    const significance = Math.max(largestDistance, rateBetween(start, furthest), rateBetween(furthest, end));
+    ratings[furthest] = significance;
     return significance;
   };
 
-  for (const [start, end] of rangesBetween(isKept)) split(start, end);
-  return distances;
+  for (const [start, end] of rangesBetween(isKept)) rateBetween(start, end);
+  return ratings;
 }
 
 function distanceFromLine(from: Point, to: Point, { time, value }: Point): number {
@@ -162,6 +168,8 @@ function join(intervals: readonly GaugeInterval[], start: number, end: number): 
     const distance = Math.max(distanceFromLine(from, to, part.from), distanceFromLine(from, to, part.to));
     longestSeconds = Math.max(longestSeconds, longestUnchangedSeconds(part));
     pausedSeconds += pausedSecondsIn(part);
+    // Points that were dropped earlier are within the part's deviation of the part's own line, and that line is within `distance` of the
+    // new line.
     deviation = Math.max(deviation, distance + (part.dropped?.deviation ?? 0));
   }
   return { from, to, dropped: { longestSeconds, pausedSeconds, deviation } };
@@ -174,13 +182,17 @@ function pausedSecondsIn(interval: GaugeInterval): number {
 }
 
 /**
- * Estimates what was dropped in an interval of a merged gauge. `sources` are the intervals of the original gauges that contain it. The one
- * with the most frequent changes is scaled down to the interval.
+ * Estimates what was dropped in `part`, an interval of a gauge that was merged from several gauges of the same offset. `sources` has, for
+ * each original gauge, the interval that contains `part`. The source with the lowest `longestSeconds` observed the offset most closely, and
+ * is scaled down to `part`.
+ *
+ * For example, if `part` covers 20 s of a source's 100 s and rises by 50, it gets a fifth of the paused time. It can't have stood still for
+ * more than 20 s, and an offset that only rises can't have been more than 50 from the line.
  */
 export function droppedIn(part: GaugeInterval, sources: readonly (GaugeInterval | null)[]): Dropped | null {
   let best: Dropped | null = null;
   for (const source of sources) {
-    // A source without a change says nothing: its client may just not have asked.
+    // A source without dropped changes doesn't prove that the offset stood still: perhaps no request asked for the offset in that time.
     if (!source?.dropped) continue;
     if (best !== null && best.longestSeconds < source.dropped.longestSeconds) continue;
 

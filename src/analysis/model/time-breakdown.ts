@@ -53,17 +53,25 @@ export class ConnectionTimer {
   #previousResponseAt: PacketPosition | null = null;
   /** The throttle time in the previous response. */
   #throttleMillis = 0;
-  #isCounted = false;
+  #isConnectionCounted = false;
 
-  /** Returns how long the broker held the request, not counting its wait behind the previous one. */
+  /**
+   * Adds an exchange to the sums. Returns how long the broker held the request, not counting its wait behind the previous request.
+   *
+   * For example, after a response with a throttle time of 100 ms, a client pauses for 30 ms. It then sends a Fetch that allows a wait of
+   * 500 ms, and the broker holds it for 600 ms. The throttle explains the pause and 70 ms of the hold. Of the other 530 ms, 500 are
+   * `askedMillis` and 30 are `brokerMillis`.
+   */
   add(breakdown: RequestTimeBreakdown, { sentAt, answeredAt }: RequestInfo, times: ExchangeTimes): number {
     const previousResponseAt = this.#previousResponseAt;
+    // This is NaN without a previous response, so the first request doesn't count as pipelined.
     const sincePreviousMillis = elapsed(previousResponseAt, sentAt);
     const isPipelined = sincePreviousMillis < 0;
     const exchangeMillis = elapsed(isPipelined ? previousResponseAt : sentAt, answeredAt);
+    // An exchange is skipped if its packets have no times, or times in the wrong order.
     if (Number.isNaN(exchangeMillis) || exchangeMillis < 0) return 0;
 
-    if (!this.#isCounted) breakdown.connections++;
+    if (!this.#isConnectionCounted) breakdown.connections++;
     if (times.responded !== null) breakdown.responses++;
     if (previousResponseAt !== null) breakdown.successors++;
     if (isPipelined) breakdown.pipelined++;
@@ -85,7 +93,7 @@ export class ConnectionTimer {
     breakdown.askedMillis += askedMillis;
     breakdown.brokerMillis += remainingMillis - askedMillis;
 
-    this.#isCounted = true;
+    this.#isConnectionCounted = true;
     this.#previousResponseAt = answeredAt;
     this.#throttleMillis = Math.max(0, times.throttleMillis);
     return heldMillis;
@@ -99,7 +107,9 @@ export class ConnectionTimer {
 }
 
 /**
- * How long the broker held a request; 0 without a response. A pipelined request counts only from `earliestStart`, the previous response.
+ * How long the broker held a request; 0 without a response. A broker handles a connection's requests one at a time, so a pipelined request
+ * counts only from `earliestStart`, the previous response. The round trip isn't subtracted from that second bound, because both responses
+ * take equally long to reach the capture point.
  */
 function millisAtBroker({ sent, responded, roundTripMillis }: ExchangeTimes, earliestStart: PacketPosition): number {
   const sinceArrivalMillis = elapsed(sent, responded) - roundTripMillis;

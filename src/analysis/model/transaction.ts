@@ -33,7 +33,12 @@ export interface Refusals {
   lastRequest: RequestInfo;
 }
 
-/** One transaction, as far as the capture shows it. */
+/**
+ * One transaction, as far as the capture shows it.
+ *
+ * Traffic is counted once in the "full model", which covers the whole capture, and again in separate counters for each of the user's
+ * filters that it matches. To "settle" a write is to add the transaction's outcome to those counters.
+ */
 export class Transaction {
   readonly producer: ProducerOfId;
   readonly client: Client;
@@ -41,16 +46,13 @@ export class Transaction {
   readonly request: RequestInfo;
   /** Null where the capture lacks the producer's InitProducerId. */
   readonly timeoutMillis: number | null;
-  /**
-   * Traffic is counted once in the full model, and again for each filter that it matches. So each partition has one write for each of
-   * these counts, that of the full model first. The key is the partition in the full model.
-   */
+  /** By the partition's entry in the full model: the write in the full model first, and then one write for each matching filter. */
   readonly writes = new Map<StoredPartitionLog, Write[]>();
   /** Its latest accepted request. */
   lastRequest: RequestInfo;
   /** The earliest evidence that the transaction has ended; null while it is open. */
   endedAt: PacketPosition | null = null;
-  /** That evidence is a transaction marker. */
+  /** Whether the evidence at `endedAt` is a transaction marker. */
   hasMarker = false;
   outcome: TransactionOutcome | null = null;
   /**
@@ -60,7 +62,7 @@ export class Transaction {
   endedBy: 'client' | 'new-instance' | 'coordinator' | null = null;
   /** The capture may lack an EndTxn, so in transactions v1 this object may cover several transactions. */
   hasGap = false;
-  /** The capture has its coordinator or its markers, and so would have shown the end of an earlier transaction when this one began. */
+  /** Whether the capture would show the end of this producer's transactions, because it has the producer's coordinator or its markers. */
   areEndsCaptured = false;
   refusals: Refusals | null = null;
   /** The flows whose transaction counts already include this transaction. */
@@ -93,12 +95,18 @@ export class Transaction {
     return this.timeoutMillis !== null && elapsed(this.request.sentAt, at) > this.timeoutMillis;
   }
 
-  /** Whether a request may have ended this transaction. The marker that a request causes may be seen before its response. */
+  /**
+   * Whether a request may have ended this transaction, because it was sent no later than the first evidence of the end. The time of its
+   * response doesn't matter: the marker that the request causes may be seen first.
+   */
   mayBeEndedBy({ sentAt }: RequestInfo): boolean {
     return this.endedAt === null || !isAfter(sentAt, this.endedAt);
   }
 
-  /** Whether a batch certainly belongs to this transaction: a marker takes an offset, so none can lie between adjacent batches. */
+  /**
+   * Whether a batch certainly belongs to this transaction. The end of a transaction writes a marker, which takes an offset. So if the
+   * transaction wrote the offsets 10-19, a batch at 20 continues it, and one below 20 is a retry. A batch at 21 may follow a marker.
+   */
   isContinuedBy(partition: StoredPartitionLog, { request, baseOffset }: Produced): boolean {
     if (request === this.request) return true;
 
