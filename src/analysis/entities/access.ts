@@ -78,8 +78,8 @@ function accessControlOf(model: Model, clusterId: string | null): AccessControl 
 }
 
 /**
- * The principal of a request. On a listener that serves requests without a login, it is known even if the capture lacks the start of the
- * connection.
+ * The principal of a request; null if it is unknown, as when the capture lacks the connection's login. If the listener is known to serve
+ * requests without a login, the principal is the one that Kafka gives to unauthenticated clients.
  */
 export function principalOf({ servers }: Model, { principal, server }: RequestInfo): string | null {
   return principal ?? (servers.of(server).servesWithoutLogin ? 'User:ANONYMOUS' : null);

@@ -1,3 +1,6 @@
+// A capture shows the topics of a group member in two ways: in the member's own requests during a rebalance, or in a "description", which
+// is the response to an admin request such as DescribeGroups. A description's `confirmedAt` is when it was last seen.
+
 import { getOrCreate, groupBy } from '../../base/collections.ts';
 import { isAfter } from '../../request/instants.ts';
 import type { GroupDescription } from '../model/group-descriptions.ts';

@@ -2,7 +2,7 @@
 // Broker (this file), Topic and Partition (topics.ts) and Group (groups.ts) of each cluster. So `===` means "the same one in the same
 // cluster".
 //
-// It then gives inference, rules and queries the facts of the model with these objects in place of names: flows and partition logs
+// It then gives inference, rules and queries the facts of the model with these objects in place of names: the traffic of topics
 // (topics.ts), committed offsets (offsets.ts), fetch positions (positions.ts), errors (failures.ts), admin operations (operations.ts) and
 // others. The linter keeps rules from resolving a name or an address themselves (tools/*.grit). access.ts says which ACLs and quotas
 // were set at a given time.
@@ -18,14 +18,20 @@ export interface Broker {
   readonly nodeId: number | null;
   /** Null unless the capture has several clusters. */
   readonly clusterId: string | null;
-  /** The listeners that it advertises by address, then its other listeners in the capture. Empty if only its node id is known. */
+  /**
+   * The node's listeners; a `Server` is one host and port. Those advertised by IP address come first. Empty if only the node id is known.
+   */
   readonly servers: readonly Server[];
-  /** All its listeners that the capture shows are those of a KRaft controller. */
+  /** The capture shows only KRaft controller listeners of this node. */
   readonly isController: boolean;
-  /** What to call it. A node with both roles is a broker, even if the capture shows only its controller listener. */
+  /**
+   * The word for the node in sentences. It differs from `isController` for a node that is both broker and controller, and of which only the
+   * controller listener was captured: that node is called a broker.
+   */
   readonly role: 'broker' | 'controller';
 }
 
+/** The node ids that {@link identifyServers} has set. `memoized` creates a value on first use, and keeps it for the rest of the query. */
 const inferredNodeIds = memoized(() => new Map<Server, number>());
 
 /** Gives servers the node ids that inference has found. This discards all entities and other derived values of the query. */
@@ -134,7 +140,7 @@ export function latestAdvertisedAddress({ brokers }: Model, server: Server): str
   return brokers.latestAddressOf(server);
 }
 
-/** Whether a broker advertises this server's port. It may then advertise the server under a name that the capture doesn't resolve. */
+/** Whether any broker advertises this server's port. If so, the server may be a broker whose host name the capture doesn't resolve. */
 export function isAdvertisedPort({ brokers }: Model, { port }: Server): boolean {
   return [...brokers.ports()].includes(port);
 }
@@ -144,7 +150,7 @@ export const brokerCount = memoized(({ brokers }) => brokers.nodeIds().size);
 
 /** Whether responses listed brokers, but never this one. Metadata leaves out a broker that is down or fenced. */
 export function isNeverListed(model: Model, { nodeId }: Broker): boolean {
-  // Of several brokers that advertise one address, only the last is kept.
+  // The model keeps one node id for each address. So if several brokers advertised the same address, `nodeIds` lacks some listed brokers.
   const isListComplete = brokerCount(model) > 0 && sharedAddressesOf(model).length === 0;
   return isListComplete && !model.brokers.nodeIds().has(nodeId);
 }

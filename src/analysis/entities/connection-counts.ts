@@ -16,12 +16,13 @@ export interface ConnectionCount {
 /** Counts these distinct connections and their SYNs, including the dropped connections that they stand for. */
 export function countConnections(connections: readonly Countable[]): ConnectionCount {
   let count = connections.length;
-  let syns = sumOf(connections, ({ synCount: attempts }) => attempts);
+  let syns = sumOf(connections, ({ synCount }) => synCount);
   let isLowerBound = connections.some(({ hasUncountedPeers }) => hasUncountedPeers);
 
   for (const [series, members] of groupBy(connections, (connection) => connection.series)) {
     if (!series) continue;
 
+    // If the list has all kept connections of a series, they stand for the whole series: 10 kept and 90 dropped count as 100.
     if (members.length === series.kept) {
       count += series.dropped;
       syns += series.droppedAttempts;

@@ -19,7 +19,7 @@ export interface EntryKind<Target, Entry, Filter> {
   before(change: EntryChange<Target, Entry>): Entry | null | undefined;
 }
 
-/** An accepted request. A null entry removes the target. */
+/** A change that a broker accepted. `entry` is the target's new state, or null if the request removed the target. */
 export interface EntryChange<Target, Entry> {
   readonly target: Target;
   readonly entry: Entry | null;
@@ -28,7 +28,7 @@ export interface EntryChange<Target, Entry> {
 
 /** A period in which a target was seen in the same state. */
 export interface Period<Target, Entry> extends EntryChange<Target, Entry> {
-  /** The period began with `request`. Otherwise `request` is the first listing that shows this state. */
+  /** True if `request` is the change that set this state. False if `request` is only the first listing that shows the state. */
   readonly isChange: boolean;
   readonly first: PacketPosition;
   last: PacketPosition;
@@ -87,9 +87,11 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
     const nextPeriod = periods[index + 1];
 
     if (nextPeriod === undefined) return currentPeriod?.entry;
+    // The moment is before the first observation. A state that was only listed is assumed to have held earlier too.
     if (currentPeriod === undefined) return nextPeriod.isChange ? this.#kind.before(nextPeriod) : nextPeriod.entry;
 
-    // Between two listings that differ, somebody made a change that the capture lacks. The nearer listing is more likely right.
+    // If two successive listings differ, somebody made a change that the capture lacks. The nearer listing is more likely right: an ACL
+    // that was listed at 10 s and missing at 50 s is taken to exist until 30 s.
     const isBetweenListings = !currentPeriod.isChange && !nextPeriod.isChange;
     const isNextNearer = elapsed(at, nextPeriod.first) < elapsed(currentPeriod.last, at);
     return isBetweenListings && isNextNearer ? nextPeriod.entry : currentPeriod.entry;
@@ -111,6 +113,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
       const entry = listing.byId.get(id) ?? null;
       // A listing proves that the target is absent only if its filter asked for it.
       if (entry === null && !this.#kind.selects(listing.filter, target)) continue;
+      // Identical listings are stored as one, with the first and the last of their requests.
       for (const request of [listing.request, listing.lastRequest])
         observations.push({ target, entry, request, isChange: false, first: request.answeredAt, last: request.answeredAt });
     }

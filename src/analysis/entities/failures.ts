@@ -24,14 +24,17 @@ export interface Failure extends Readonly<Omit<StoredFailure, 'recordError' | 'r
 /** The errors and throttles of all APIs. */
 export const failuresOf = memoized((model): readonly Failure[] => model.errors.all().map((failure) => resolvedFailure(model, failure)));
 
-/** The part of an episode that a filter selects. */
+/** The part of an episode that the user's filter selects, such as 5 of its 100 errors. `episode` is the whole, unfiltered episode. */
 export interface FailurePart extends Failure {
   readonly episode: Failure;
 }
 
-/** The failures in `errors`, each with the whole episode that it began in. `errors` is the model's own store, or one for a filter's matches. */
+/**
+ * The failures in `errors`, each with the whole episode in which it began. Without a filter, `errors` is `model.errors`. With a filter, it
+ * is a second store, which has recorded only the matching exchanges.
+ */
 export function failurePartsOf(model: Model, errors: Model['errors']): FailurePart[] {
-  if (errors === model.errors) return failuresOf(model).map(asOwnPart);
+  if (errors === model.errors) return failuresOf(model).map(markAsWholeEpisode);
 
   const keyOf = ({ request, effectiveCode, resource }: Failure) =>
     `${request.client.serial} ${request.apiKey} ${effectiveCode} ${resource?.name}`;
@@ -39,19 +42,23 @@ export function failurePartsOf(model: Model, errors: Model['errors']): FailurePa
 
   return errors.all().map((stored) => {
     const part = resolvedFailure(model, stored);
-    const episode = episodes.get(keyOf(part))?.find(({ first, last }) => !isAfter(first, part.first) && !isAfter(part.first, last));
+    const containsStartOfPart = ({ first, last }: Failure) => !isAfter(first, part.first) && !isAfter(part.first, last);
+    const episode = episodes.get(keyOf(part))?.find(containsStartOfPart);
     return { ...part, episode: episode ?? part };
   });
 }
 
-/** Without a filter, an episode is its own part. A copy of each would add 10 MB for 20,000 refused clients. */
-function asOwnPart(episode: Failure): FailurePart {
+/**
+ * Without a filter, the part is the whole episode, so its `episode` refers to itself. The object is changed in place, because a copy of
+ * each would add 10 MB for 20,000 refused clients.
+ */
+function markAsWholeEpisode(episode: Failure): FailurePart {
   return Object.assign(episode, { episode });
 }
 
 /**
- * Adds the broker, topic and group to a stored failure. The members are copied one by one: after a spread of this many, V8 stores the
- * object as a dictionary of 1.6 kB once {@link asOwnPart} adds another.
+ * Adds the broker, topic and group to a stored failure. The members are copied one by one to save memory. With `...failure`, V8 would turn
+ * the object into a dictionary of 1.6 kB as soon as {@link markAsWholeEpisode} adds a member.
  */
 export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
   const { request, resource, details } = failure;
@@ -85,6 +92,7 @@ export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
     broker: brokerAt(model, request.server),
     topic,
     group: groupId === null ? null : groupAt(model, groupId, request.server),
+    // A topic whose name is unknown has its id as its `name`.
     isForUnnamedTopic: resource?.isId === true && topic?.name === resource.name,
   };
 }
@@ -92,7 +100,10 @@ export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
 /** The first version of Produce whose response has error messages (KIP-467). */
 const PRODUCE_WITH_MESSAGES = 8;
 
-/** Whether a NOT_ENOUGH_REPLICAS may stand for an error of the transaction coordinator, in a response that has no message to tell. */
+/**
+ * Whether a NOT_ENOUGH_REPLICAS may stand for an error of the transaction coordinator. A leader also returns this code if it can't verify a
+ * transaction with the coordinator (KIP-890). Only the error message tells the two cases apart, and old versions have none.
+ */
 export function mayBeCoordinatorError({ code, details: { transactionalId, apiVersion } }: Failure): boolean {
   return code === NOT_ENOUGH_REPLICAS && transactionalId !== null && apiVersion !== null && apiVersion < PRODUCE_WITH_MESSAGES;
 }
@@ -131,17 +142,22 @@ export function groupEpisodesByError<Episode extends Failure>(failures: readonly
  * response's failures, the result can be too low, but never too high.
  */
 export function countResponses(failures: readonly Failure[]): number {
+  // Throttles are stored as failures with the code THROTTLED, and are counted separately from errors.
   const byClientAndApi = groupByFields(failures, ({ request, code }) => [request.client.serial, request.apiKey, code === THROTTLED]);
   return sumOf(byClientAndApi, minResponseCount);
 }
 
-/** The larger of two lower bounds for the number of responses, given failures of one client and API. */
+/**
+ * The larger of two lower bounds for the number of responses, given failures of one client and API. For example, 3 responses each failed
+ * for topic A and then for topic B. Given only the failures of B, there are 3 repetitions and 0 first errors. If 3 responses failed only
+ * for A and 2 others only for B, there are at most 3 repetitions, but 5 first errors.
+ */
 function minResponseCount(failures: readonly Failure[]): number {
   // Each repetition of one error for one resource is another response.
   const byErrorAndResource = groupByFields(failures, ({ effectiveCode, resource }) => [effectiveCode, resource]);
   const mostRepetitions = maxOf(byErrorAndResource, (episodes) => sumOf(episodes, ({ count }) => count));
 
-  // Each response has only one first error.
+  // `firstInResponses` counts the responses in which a failure was the first one, so this sum counts no response twice.
   const firstErrors = sumOf(failures, ({ firstInResponses }) => firstInResponses);
   return Math.max(mostRepetitions, firstErrors);
 }
@@ -156,8 +172,8 @@ const failuresWithNames = memoized((model) =>
 );
 
 /**
- * Guesses which topic an error for a bare topic id was for, by the same errors that the client got for a name at the same moment.
- * A consumer of a deleted topic fetches it by id, for example, and commits its offsets by name.
+ * Given an error for a topic id whose name is unknown, returns the same errors that the client got for named topics at about the same time.
+ * They suggest the missing name. For example, a consumer of a deleted topic fetches it by id, and commits its offsets by name.
  */
 export function sameErrorsByName(model: Model, failure: Failure): Failure[] {
   return (failuresWithNames(model).get(clientAndError(failure)) ?? []).filter(

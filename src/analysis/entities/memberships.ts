@@ -16,18 +16,20 @@ export interface Membership {
   readonly group: Group;
   /** The past and present members, in the order in which they appeared. */
   readonly members: NonEmpty<Member>;
-  /** The last request of a member. */
+  /** The latest request of any member. */
   readonly lastRequest: RequestInfo;
-  /** Each member in each rebalance. */
+  /** One entry for each member in each rebalance. */
   readonly participants: readonly Participant[];
   /** When each rebalance was completed, in order of time. */
   readonly rebalancedAt: readonly PacketPosition[];
-  /** Their number and span; null if there was none. */
+  /** The number of rebalances, and the times of the first and the last; null if there was none. */
   readonly rebalances: CountedSpan | null;
 }
 
 /** The membership of each group of which the capture shows a member. */
 export const memberships = memoized((model): ReadonlyMap<Group, Membership> => {
+  // Two kinds of join are not a rebalance of their own: a static member's return to the current generation (`isWithoutRebalance`), and a
+  // join whose first assignment comes only with the next epoch (`isDeferred`).
   const inRebalances = [...model.groups.participants.all()].filter((each) => !each.isWithoutRebalance && !each.isDeferred);
   const participantsByGroup = groupBy(inRebalances, ({ groupId, request }) => groupAt(model, groupId, request.server));
 
@@ -52,12 +54,15 @@ export function membersOf(model: Model, group: Group): readonly Member[] {
   return memberships(model).get(group)?.members ?? [];
 }
 
-/** Each pair of a client and a group of which it was a member. A static member may have moved to another host. */
+/**
+ * Each pair of a client and a group of which it was a member. A static member may have moved to another host, which makes it another
+ * client, so both its first and its last request count.
+ */
 const clientsInGroups = memoized((model) => {
   const pairs = new Set<string>();
   for (const { group, members } of memberships(model).values())
-    for (const { firstRequest: request, lastRequest } of members)
-      for (const { client } of [request, lastRequest]) pairs.add(`${client.serial} ${group.serial}`);
+    for (const { firstRequest, lastRequest } of members)
+      for (const { client } of [firstRequest, lastRequest]) pairs.add(`${client.serial} ${group.serial}`);
   return pairs;
 });
 
@@ -75,8 +80,9 @@ export function isGone(model: Model, member: Member): boolean {
 }
 
 /**
- * The rebalances that concerned a member. A coordinator that computes the assignment also raises the group's epoch when a topic's
- * partitions or racks change (KIP-848, KIP-1101). If nobody joins and no assignment changes, the members go on without a pause.
+ * When the rebalances that affected at least one member were completed. In the classic protocol all do, since every member must rejoin. In
+ * the newer protocols (KIP-848, KIP-1101), the coordinator also raises the group's epoch when a topic's partitions or racks change. If
+ * nobody joins and no assignment changes, that interrupts no member, and is left out.
  */
 export function effectiveRebalances({ participants }: Membership): PacketPosition[] {
   const assignmentByMember = new Map<string, string>();
@@ -99,7 +105,7 @@ function comparableText(assignment: Assignment): string {
   return partitionNames.sort().join();
 }
 
-/** A rebalance is complete with the first response that has its generation. */
+/** A rebalance is complete with the first response that has its generation. A join that never got a response has the generation PENDING. */
 function completedRebalances(participants: readonly Participant[]): PacketPosition[] {
   const joiners = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING);
   const joinersByGeneration = groupBy(joiners, ({ generation }) => generation);

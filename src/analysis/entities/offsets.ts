@@ -1,4 +1,7 @@
 // The committed offsets of groups, and the lag that follows from them. All times that are numbers are in seconds since 1970.
+//
+// `committed` and `highWatermark` are time series with a point for each change. A long series drops some points to save memory. The lag is
+// the high watermark minus the committed offset.
 
 import { getOrCreate, groupBy } from '../../base/collections.ts';
 import type { Server } from '../../request/server.ts';
@@ -22,19 +25,19 @@ export interface CommittedOffset extends InPartition<Omit<GroupOffset, 'group' |
 
 type OffsetStores = Pick<Model, 'offsets' | 'traffic'>;
 
-/** The committed offsets, one for each group and partition. `counts` may be the stores as they were at an earlier time. */
-export function committedOffsetsOf(model: Model, counts: OffsetStores = model): readonly CommittedOffset[] {
-  if (counts.offsets === model.offsets) return allOffsets(model);
+/** The committed offsets, one for each group and partition. `stores` may be the stores as they were at an earlier time. */
+export function committedOffsetsOf(model: Model, stores: OffsetStores = model): readonly CommittedOffset[] {
+  if (stores.offsets === model.offsets) return allOffsets(model);
 
   const atEnd = new Map(allOffsets(model).map((offset) => [keyOf(offset), offset]));
-  return resolvedOffsets(model, counts).map((offset) => Object.assign(offset, { atEnd: atEnd.get(keyOf(offset)) }));
+  return resolvedOffsets(model, stores).map((offset) => Object.assign(offset, { atEnd: atEnd.get(keyOf(offset)) }));
 }
 
 const allOffsets = memoized((model) => resolvedOffsets(model, model));
 export const offsetsByGroup = memoized((model) => groupBy(allOffsets(model), ({ group }) => group));
 
 /** By the client that committed last. */
-export const offsetsByCommitter = memoized((model) => groupBy(allOffsets(model), ({ lastCommit: committer }) => committer?.client));
+export const offsetsByCommitter = memoized((model) => groupBy(allOffsets(model), ({ lastCommit }) => lastCommit?.client));
 
 function resolvedOffsets(model: Model, { offsets, traffic }: OffsetStores): CommittedOffset[] {
   const logs = logsOf(model, traffic);
@@ -62,12 +65,15 @@ function keyOf({ group, topic, partition }: CommittedOffset): string {
   return `${group.serial} ${topic.serial} ${partition.index}`;
 }
 
-/** The offset of the oldest record that the group has not committed. */
+/** The offset of the oldest record that the group has not committed. Offsets known to hold no record for applications are skipped. */
 export function firstUncommittedOffset(offset: CommittedOffset): number {
   return nextRecord(offset.log?.skipped, offset.committed.value ?? 0);
 }
 
-/** The time from which both the committed offset and the high watermark are known; null if one of them never is. */
+/**
+ * The time from which both the committed offset and the high watermark are known. Null if one of them never is, or if the group committed
+ * in transactions whose outcome the capture lacks.
+ */
 export function knownSince(offset: CommittedOffset): number | null {
   const commit = offset.committed.first;
   const watermark = offset.log?.highWatermark.first;
@@ -76,12 +82,15 @@ export function knownSince(offset: CommittedOffset): number | null {
   return Math.max(commit.time, watermark.time);
 }
 
-/** The times at which the committed offset changed, estimated where points were dropped, and that of its last commit. */
-export function commitTimes({ committed, lastCommit: committer }: CommittedOffset): number[] {
+/**
+ * The times at which the committed offset changed, estimated where the series dropped points. The time of the last commit is added if that
+ * commit came later, and so only repeated the offset.
+ */
+export function commitTimes({ committed, lastCommit }: CommittedOffset): number[] {
   const times = committed.samples().map(({ time }) => time);
-  if (committer === null) return times;
+  if (lastCommit === null) return times;
 
-  const lastCommitTime = secondsOf(committer.answeredAt);
+  const lastCommitTime = secondsOf(lastCommit.answeredAt);
   const lastChangeTime = times.at(-1) ?? 0;
   return lastCommitTime > lastChangeTime ? [...times, lastCommitTime] : times;
 }
@@ -120,7 +129,10 @@ export function lagSums(offsets: readonly CommittedOffset[], times: readonly num
   return times.map((time, i) => (time < firstKnownTime ? null : (sums[i] as number)));
 }
 
-/** The total lag of the given partitions, with a point at each change. As in {@link lagAt}, each first lag counts from the start. */
+/**
+ * The total lag of the given partitions, with a point at each change. The first known lag of each partition counts from the start: if one
+ * has a lag of 5 from 0 s, and another is first seen at 10 s with a lag of 100, the total is 105 throughout.
+ */
 export function lagOverTime(offsets: readonly CommittedOffset[]): Point[] {
   const deltas: Point[] = [];
   let initialLag = 0;
@@ -135,7 +147,7 @@ export function lagOverTime(offsets: readonly CommittedOffset[]): Point[] {
   return runningTotals(initialLag, deltas.sort(byTime));
 }
 
-/** By how much the lag of one partition changed at each time. There is a delta of 0 at `since`, when the lag became known. */
+/** By how much the lag of one partition changed at each time. A delta of 0 at `since` gives even a constant lag one point. */
 function lagDeltas(offset: CommittedOffset, since: number): Point[] {
   const watermarkPoints = offset.log?.highWatermark.points() ?? [];
   const points = [...offset.committed.points(), ...watermarkPoints].sort(byTime);

@@ -30,6 +30,7 @@ export const positionsOf = memoized((model): FetchPosition[] => {
   const storedPositions = model.fetchers.all().flatMap((fetcher) => fetcher.allPositions());
   return storedPositions.map((position) => {
     const { request, nameOrId: topic } = position;
+    // The stored position gets its topic, partition and group in place, because copies would cost too much memory.
     return Object.assign(withPartition(model, position, request.server), { group: groupOfConsumer(model, { request, topic }) });
   });
 });
@@ -40,6 +41,7 @@ export function groupStartsOf(model: Model): GroupStart[] {
   return model.groupStarts.all().map((start) => ({ ...inPartition(model, start), group: groupOfConsumer(model, start) }));
 }
 
+/** A "fetcher" is the state of one connection that sends Fetch requests. */
 export const fetchersByClient = memoized((model) => groupBy(model.fetchers.all(), ({ latest }) => latest.request.client));
 
 /** The connections that fetch from each broker. */

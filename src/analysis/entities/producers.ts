@@ -29,11 +29,14 @@ const abortedWritesByPartition = memoized((model) =>
  * (`LocalLog.read`), so this uses the aborts that the capture shows at the producers.
  */
 export function abortedRecordsRead(model: Model, position: FetchPosition): number {
-  // `since` moves on from the first request when the consumer skips offsets. It isn't known which ones it skipped.
+  // `position.since` is the time of the first Fetch (`position.request`), or of the latest Fetch that skipped offsets. After a skip, it is
+  // unknown which offsets were read. The same holds if `firstOffset` is -1 (unknown).
   const hasSkippedOffsets = position.since !== position.request.sentAt;
   if (position.firstOffset < 0 || hasSkippedOffsets) return 0;
 
   const abortedWrites = abortedWritesByPartition(model).get(position.partition) ?? [];
+  // A transaction's records may be mixed with those of other producers. For a lower bound, every unread offset is assumed to hold one of
+  // them: of 8 aborted records within the offsets 100 to 109, a consumer that began at 103 read at least 8 - 3 = 5.
   return sumOf(abortedWrites, (write) => {
     const unreadBefore = Math.max(0, position.firstOffset - write.firstOffset);
     const unreadAfter = Math.max(0, write.nextOffset - position.furthestOffset);

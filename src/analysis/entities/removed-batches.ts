@@ -1,4 +1,5 @@
 // A batch that a producer sent twice is a duplicate only if both copies stayed in the log. This file says whether a truncation removed one.
+// A "leadership" is what one broker appended while it led a partition, as `ranges` of offsets.
 
 import { groupBy } from '../../base/collections.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
@@ -49,11 +50,13 @@ const removedRangesByEndpoint = memoized((model) => {
 
 /** Whether a leader change may have removed one of two acknowledged copies of a batch, although the capture doesn't show it. */
 export function mayBeRemoved(model: Model, original: Produced, retry: Produced): boolean {
+  // With acks=all, every in-sync replica has the batch, so a clean leader change keeps it.
   if (original.acks === ACKS_ALL) return false;
 
   const hasLeaderChanged = brokerAt(model, original.request.server) !== brokerAt(model, retry.request.server);
   if (hasLeaderChanged) return true;
 
+  // One broker took both copies. If it lost the partition soon afterwards, its followers may not have fetched them yet.
   const leaderships = model.traffic.logOf(retry)?.history?.leaderships ?? [];
   return leaderships.some((leadership) => endedSoonAfter(leadership, retry.request));
 }

@@ -1,3 +1,6 @@
+// The leader and the ISR of each partition over time. A "listed state" is the leader, ISR and replicas as a message such as Metadata gave
+// them. A "sign" shows only the leader: a message named it, or a broker served a request that only a leader serves.
+
 import { groupBy } from '../../base/collections.ts';
 import { compareTimes } from '../../request/instants.ts';
 import type { LeaderSign } from '../model/leader-signs.ts';
@@ -20,7 +23,7 @@ const changesByPartition = memoized((model) =>
   groupBy(model.topics.changes.values(), ({ topic, partition, to }) => topicAt(model, topic, to.server).partition(partition)),
 );
 
-/** A server of each topic's cluster. */
+/** For each topic that has signs, any one server of the topic's cluster. */
 const serversByTopic = memoized(
   (model) => new Map(Array.from(model.topics.partitions('signs'), ({ topic, server }) => [topicAt(model, topic, server), server])),
 );
@@ -40,6 +43,7 @@ export function historiesOf(model: Model, partition: Partition): PartitionHistor
   let states: ListedState[] = [];
 
   for (const state of listedStatesOf(model, partition)) {
+    // A state that replaced no other is the first of its topic. If states precede it, the topic was deleted and created again.
     const isFirstOfTopic = state.replaced.length === 0;
     if (isFirstOfTopic && states.length > 0) {
       histories.push({ partition, states, leaders: states });
@@ -60,7 +64,8 @@ function listedStatesOf(model: Model, partition: Partition): ListedState[] {
   const latestState = partition.topic.stateOf(partition.index);
   if (latestState !== undefined) states.push(latestState);
 
-  // The state after one change appears again before the next, possibly as an updated copy. Copies of a state share one `isr` array.
+  // The changes A to B and B to C give the list A, B, B, C, in which the second B may be a more recent copy of the first. Copies of a state
+  // share one `isr` array, so comparing the arrays by identity finds them.
   const isLastCopy = (state: ListedState, index: number) => state.isr !== states[index + 1]?.isr;
   return states.filter(isLastCopy);
 }

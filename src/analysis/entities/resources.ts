@@ -37,6 +37,7 @@ export function topicOfConfig(model: Model, { resource, server }: PlacedResource
 /** The topics, groups and brokers among resources. */
 export function entitiesOfConfigs(model: Model, resources: readonly PlacedResource[]) {
   const ofType = (type: number) => resources.filter(({ resource }) => resource.type === type);
+  // A broker resource is named by its node id. The cluster-wide default has an empty name, and is left out.
   const nodes = ofType(BROKER).filter(({ resource }) => /^\d+$/.test(resource.name));
   return {
     topics: unique(ofType(TOPIC), (each) => topicOfConfig(model, each)),

@@ -49,7 +49,11 @@ export interface EvidenceSelection {
 
 const envelopes = apiKeysOf('Envelope');
 
-/** Evidence that lists all requests with the same APIs and clients as these. If only a forwarded copy was captured, it lists the Envelopes. */
+/**
+ * Evidence that lists all requests with the same APIs and clients as these. A broker forwards admin requests to the controller inside an
+ * Envelope (KIP-590). If only that copy was captured, the Envelopes are listed too, and without a filter for the client, since a broker
+ * sent them.
+ */
 export function evidenceOfRequests(oneOrMore: RequestInfo | readonly RequestInfo[]): Evidence {
   const requests = 'apiKey' in oneOrMore ? [oneOrMore] : oneOrMore;
   const directRequests = requests.filter((request) => !isForwardedCopy(request));

@@ -65,6 +65,10 @@ export function isBlocking(harm: Harm): harm is Blocked {
   return 'clients' in harm;
 }
 
+/**
+ * Orders harms of the same rank. Blocking is measured in client-milliseconds: 3 clients for 2 s are 6,000. Each factor has a minimum, so
+ * that a factor that is 0 or unknown doesn't cancel the other one.
+ */
 function sizeOf(harm: Harm): number {
   if (!isBlocking(harm)) return harm.count;
   return Math.max(harm.clients, 1) * Math.max(harm.millis || 0, MIN_BLOCKED_MILLIS);

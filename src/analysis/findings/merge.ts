@@ -57,10 +57,12 @@ function unionOf<Item>(findings: readonly Finding[], pick: (about: About) => rea
   return [...new Set(findings.flatMap(({ about }) => pick(about) ?? []))];
 }
 
+/** Ignores nulls: `elapsed(one, other)` is `other` minus `one`, and NaN if either is null. */
 function earliest<Time extends Instant>(times: readonly (Time | null)[]): Time | null {
   return times.reduce((one, other) => (one === null || elapsed(one, other) < 0 ? other : one));
 }
 
+/** Null if the first time is null. Later nulls are ignored. */
 function latest(times: readonly (Instant | null)[]): Instant | null {
   return times.reduce((one, other) => (elapsed(one, other) > 0 ? other : one));
 }
@@ -95,6 +97,7 @@ function mergeApis(parts: readonly Evidence[]): number[] {
 /** The title and text of the merged finding: the rule's own summary if it has one, otherwise a generic one. */
 function summarize(model: Model, rule: Rule, findings: NonEmpty<Finding>): PartialFinding {
   const [{ series }] = findings;
+  // Findings with the same `series` are episodes of one recurring event.
   const isOneSeries = series !== undefined && findings.every((finding) => finding.series === series);
 
   if (isOneSeries) return tryRule(model, rule, () => rule.sumUpSeries?.(findings, model)) ?? worstEpisode(model, findings);

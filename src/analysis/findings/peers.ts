@@ -67,9 +67,15 @@ function quoteUnlessPlain(text: string): Message {
   return PLAIN_NAME.test(text) ? literal(text) : say.quoted(text);
 }
 
-/** A trait that is unknown only for the peer counts as two differences, because it is less informative than a known difference. */
+/**
+ * The peer with the lowest "distance" from the failed attempts is chosen. Each trait that differs adds 1. A trait that is known for the
+ * failed attempts but not for the peer adds 2, because it tells the user less than a known difference.
+ */
 const UNKNOWN_TRAIT_DISTANCE = 2;
-/** This outweighs all traits, so a concurrent peer always beats one from another time. The cluster may have changed in between. */
+/**
+ * Added if the peer succeeded only before or after the failures, when the cluster may have been in another state. It is more than all
+ * traits together can add, so a peer that succeeded during the failures always wins.
+ */
 const OTHER_TIME_DISTANCE = UNKNOWN_TRAIT_DISTANCE * traits.length + 1;
 
 type OtherTime = 'before the first failure' | 'after the last failure';
@@ -162,6 +168,7 @@ function compare(peer: ClientAttempt, failedTraits: readonly (Message | null)[],
 
 /** `client "b", which logged in as "User:b", succeeded with Produce at the same listener before the first failure` */
 function successSentence({ peer, otherTime, differences }: PeerComparison, predicate: Message, sharesClientId: boolean): Message {
+  // If the peer has the same client id as a failed client, only its host tells it apart.
   const name = sharesClientId && peer.client !== null ? say.clientOnHost(peer.client) : nameOf(peer);
   const loginClause =
     peer.principal && differences.some(isMissingLogin) ? message`, which logged in as ${say.principal(peer.principal)},` : '';
@@ -169,7 +176,7 @@ function successSentence({ peer, otherTime, differences }: PeerComparison, predi
   return message`${markedAsPeer(name)}${loginClause} ${predicate}${timeClause}`;
 }
 
-/** `it used IPv4, while client "a" used IPv6`. A missing login is left out, since the sentence before has stated it. */
+/** `it used IPv4, while client "a" used IPv6`. A missing login is left out, since {@link successSentence} names the peer's login. */
 function differenceSentence({ differences }: PeerComparison, failed: NonEmpty<ClientAttempt>, sharesClientId: boolean): Message | null {
   const listed = differences.filter((difference) => !isMissingLogin(difference)).slice(0, MAX_DIFFERENCES);
   if (listed.length === 0) return null;
@@ -216,16 +223,17 @@ const servedProfiles = memoized(({ profiles }) => {
 });
 
 /**
- * Compares the failed attempts with a client whose requests of the same API succeeded at the same listener. `failing` clients are excluded.
+ * Compares the failed attempts with a client whose requests of the same API succeeded at the same listener.
+ * None of the `failingClients` is chosen as that peer.
  */
 export function comparedWithSuccessfulClient(
   model: Model,
   failed: NonEmpty<ClientAttempt>,
   apiKey: number,
-  failing: readonly Client[],
+  failingClients: readonly Client[],
 ): Sentences {
   const [{ server }] = failed;
-  const excluded = new Set(failing);
+  const excluded = new Set(failingClients);
   const toPeer = ({ client, principals }: Profile) => {
     const sender = { client, server, principal: onlyOne(principals) };
     return excluded.has(client) ? null : { ...attemptOf(model, sender), api: lastSuccessfulApiVersion(model, sender, apiKey) };

@@ -68,6 +68,7 @@ export function explainRefusal(model: Model, refusal: Refusal): Explanation {
   const [denial, ...otherDenials] = possibleDenials(refusal);
   if (denial !== undefined) return explainPossibleDenial(denial, otherDenials);
 
+  // No DENY applies, so `acl` is a matching ALLOW if there is one.
   return acl === undefined ? explainNoMatch(model, refusal) : explainRefusalDespiteAllow(model, refusal, acl);
 }
 
@@ -109,6 +110,7 @@ function explainRefusalDespiteAllow(model: Model, { failure: { request, lastRequ
   }
 
   const creations = periodsBeforeRefusal.filter(({ isChange, entry }) => isChange && entry !== null);
+  // A new ACL takes time to reach all brokers. That explains the failure only if even the last refused request came within that time.
   if (creations.some(({ first }) => elapsed(first, lastRequest.sentAt) < PROPAGATION_MILLIS)) {
     return {
       acl,
@@ -159,7 +161,10 @@ function explainNoMatch(model: Model, { outcome, failure: { request }, access, a
   };
 }
 
-/** Compares the number of parts that don't match, and the spelling of the resource and the principal unless they are wildcards. */
+/**
+ * The ALLOW that was most likely meant for this access: the one that differs in the fewest of resource, principal, operation and host. In a
+ * tie, the most similar spelling of each pair of `names` wins. A wildcard is passed as null, which counts as no difference.
+ */
 function mostSimilarAllow(acls: readonly Acl[], access: Access): Acl | undefined {
   const allows = acls.filter(({ permission }) => permission === 'ALLOW');
   return nearestBy(allows, (acl) => ({
@@ -171,6 +176,7 @@ function mostSimilarAllow(acls: readonly Acl[], access: Access): Acl | undefined
   }));
 }
 
+/** Completes the sentence "it does not match, because ...", in which "it" is the ACL. */
 function mismatchMessage(part: AclPart, acl: Acl, { typeName, name, principal, operation, host }: Access): Message {
   switch (part) {
     case 'principal':
@@ -204,7 +210,10 @@ const NEEDED_NEXT: Readonly<Record<string, FurtherAcl>> = {
   TRANSACTIONAL_ID: { operation: 'WRITE', sentence: message`a producer needs WRITE on its transactional id, which includes DESCRIBE` },
 };
 
-/** A client's first requests need only DESCRIBE. With just that ACL, its next request would be refused. */
+/**
+ * The ACL that a client will need next, if it was refused while it looked up a broker; otherwise null. The lookup needs only DESCRIBE, but
+ * granting just that would move the refusal to the client's next request.
+ */
 function furtherAcl(apiKey: number, { operation, typeName }: MissingAcl): FurtherAcl | null {
   const isBrokerLookup = apiKey === METADATA || apiKey === FIND_COORDINATOR;
   if (!isBrokerLookup || operation !== 'DESCRIBE') return null;
@@ -215,7 +224,10 @@ export function furtherAclSentence(apiKey: number, acl: MissingAcl): Message | n
   return furtherAcl(apiKey, acl)?.sentence ?? null;
 }
 
-/** Explains why the advice names READ or WRITE although DESCRIBE was refused. Null if the advice names the refused operation. */
+/**
+ * Follows advice to grant READ or WRITE (the "that" of the sentence), and explains why, although DESCRIBE was refused. Null if the advice
+ * names the refused operation.
+ */
 export function impliedAclSentence(model: Model, failures: readonly Failure[]): Message | null {
   const needsMore = failures.some((failure) => {
     const acl = missingAcl(model, failure);

@@ -13,7 +13,8 @@ import { rangeMessage } from './range.ts';
 export function attemptsSentence(model: Model, attempts: NonEmpty<CapturedConnection>): Message {
   const [first] = attempts;
   const noun = wasIdle(first) && first.outcome !== 'refused' ? 'idle connection' : 'connection';
-  const hosts = say.list(unique(attempts, ({ host }) => host).map(say.host), undefined, 'more hosts');
+  const defaultMaxListed = undefined;
+  const hosts = say.list(unique(attempts, ({ host }) => host).map(say.host), defaultMaxListed, 'more hosts');
   return message`${say.connections(attempts, noun)} from ${hosts} to ${say.listener(model, first.server)}: ${outcomeText(model, attempts)}`;
 }
 
@@ -32,7 +33,10 @@ export function brokerHostSentence(model: Model, attempts: NonEmpty<CapturedConn
 /** Whether the capture has neither the SYN of a connection nor any data from its client. */
 export const wasIdle = ({ clientBytes, synCount }: CapturedConnection) => clientBytes === 0 && synCount === 0;
 
-/** What the client had sent. Empty for an idle connection, whose beginning is not in the capture. */
+/**
+ * What the client had sent, as the end of a phrase such as "closed by the server after a TLS ClientHello". Empty for an idle connection,
+ * whose beginning is not in the capture.
+ */
 export function closingStageText(connection: CapturedConnection): string {
   const { clientBytes, clientFirstBytes: bytes } = connection;
   if (clientBytes === 0) return wasIdle(connection) ? '' : 'before any data was sent to the server';
@@ -50,6 +54,7 @@ function outcomeText(model: Model, connections: NonEmpty<CapturedConnection>): M
     return literal('closed by a local proxy that could not reach the broker');
 
   const ending = literal(`${closeText(outcome)} ${closingStageText(connections[0])}`.trimEnd());
+  // How long the connections lasted is mentioned only if it may reveal a timeout.
   const lifetimesMillis = connections.map(({ first, ended }) => elapsed(first, ended));
   const areStartsCaptured = connections.every(({ synCount }) => synCount > 0);
   const mayBeTimeout = areStartsCaptured && lifetimesMillis.every((millis) => millis >= SHORTEST_TIMEOUT_MILLIS);

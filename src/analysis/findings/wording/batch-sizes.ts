@@ -26,6 +26,7 @@ export function batchSizeSentence(failures: readonly Failure[]): Message | null 
   const [refusedSize, acceptedSize] = distinguishableSizes(refusedBytes, accepted.bytes);
   if (accepted.bytes < refusedBytes) return message`${opening} ${refusedSize}, and the largest accepted one had ${acceptedSize}`;
 
+  // A batch at least as large was accepted, so no single limit explains both. Its time shows whether the limit may have been lowered since.
   const acceptedBatch = accepted.bytes === refusedBytes ? message`that size` : message`one of ${acceptedSize}`;
   return isAfter(spanOf(refusals).first, accepted.at)
     ? message`${opening} ${refusedSize}; ${acceptedBatch} was accepted before the errors began`
