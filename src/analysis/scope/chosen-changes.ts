@@ -25,13 +25,14 @@ function hasMatchingCause({ by: request, inherited: changesOfDefault, at, server
 function isInMatchingResponses({ resource, key, shownAt, next }: ConfigChange, scope: Scope): boolean {
   if (shownAt === null) return false;
 
-  // A description is a run of identical responses. A complete one shows a key even by omitting it.
+  // A description stands for consecutive identical responses about the resource, from `first` to `last`. A complete description lists all
+  // configs, so it is informative even if it lacks the key.
   const descriptions = scope.model.configs.get(resource.type, resource.name)?.descriptions ?? [];
   const matchingDescriptions = descriptions
     .filter(({ last }) => scope.selectsPacket(last))
     .filter(({ configs, isComplete }) => isComplete || configs.get(key) !== undefined);
 
-  // `shownAt` is the first response with the new value.
+  // `shownAt` is the first response with the new value. `next.notAfter` is the latest time at which the next change can have happened.
   const showsOldValue = matchingDescriptions.some(({ first }) => isAfter(shownAt, first));
   const showsNewValue = matchingDescriptions.some(({ first, last }) => {
     const endsBeforeChange = isAfter(shownAt, last);

@@ -19,7 +19,7 @@ type Verdict = 'match' | 'mismatch' | 'undecided';
 
 /** The clients, servers, resources, config keys and errors by which a finding is compared with the filter. */
 interface ComparedNames {
-  /** What the finding is about. Only these can cause a mismatch. */
+  /** The names that the finding is explicitly about. Only these can cause a mismatch: `--topic a` excludes a finding about topic b. */
   readonly stated: Names;
   /** The stated names, and others that are connected with the finding. Any of these can cause a match. */
   readonly related: Names;
@@ -40,7 +40,7 @@ export function chosenFindings(findings: readonly LinkedFinding[], scope: Scope)
   const keptFindings = new Set<LinkedFinding>();
   for (const linked of findings) {
     const { finding, cause } = linked;
-    // A check that failed might have found something that matches.
+    // This finding says that a rule failed to run. It is always kept, because that rule might have found something that matches.
     if (linked.rule.code === 'check-failed') keptFindings.add(linked);
     if (!scope.overlapsWindow(finding.first, endOf(finding))) continue;
 
@@ -73,10 +73,11 @@ function endOf({ first, last, until, harm }: Finding): PacketTime | null {
 /** The verdicts for `--topic`, `--group` and `--resource` together, and for `--key`. */
 function resourceVerdicts({ stated, related }: ComparedNames, scope: Scope, filter: Filter): Verdict[] {
   const verdicts: Verdict[] = [];
+  // `filter.topics` is set by any of the three resource options, not only by `--topic`.
   if (filter.topics !== null) {
     const hasMatch = related.allResources().some((resource) => scope.selectsResource(resource));
-    const statesSuchName = stated.allResources().some(({ type }) => filter.asksFor(type));
-    verdicts.push(verdict(hasMatch, statesSuchName));
+    const statesNameOfThisKind = stated.allResources().some(({ type }) => filter.asksFor(type));
+    verdicts.push(verdict(hasMatch, statesNameOfThisKind));
   }
   if (filter.options.key !== undefined) {
     const hasMatch = some(related.keys, (key) => filter.key(key));
@@ -92,6 +93,7 @@ function exchangeVerdicts(
   scope: Scope,
   filter: Filter,
 ): Verdict[] {
+  // If the finding's first packet, or the packet that proves it, is in an exchange that passed all options, names need no comparison.
   const isInMatchingExchange = [first, proof].some((packet) => packet && scope.selectsPacket(packet));
   if (isInMatchingExchange) return ['match'];
 
@@ -112,14 +114,14 @@ function exchangeVerdicts(
   return verdicts;
 }
 
-function verdict(hasMatch: boolean, statesSuchName: boolean): Verdict {
+function verdict(hasMatch: boolean, statesNameOfThisKind: boolean): Verdict {
   if (hasMatch) return 'match';
-  return statesSuchName ? 'mismatch' : 'undecided';
+  return statesNameOfThisKind ? 'mismatch' : 'undecided';
 }
 
 /**
- * Whether something that a finding names took part in a matching exchange. The finding's most specific names decide: clients and groups,
- * then topics, then addresses.
+ * Whether something that a finding names took part in a matching exchange. For example, `--client-id cart` keeps a finding about a stopped
+ * broker if `cart` sent requests to that broker. The finding's most specific names decide: clients and groups, then topics, then addresses.
  */
 function tookPartInMatch({ stated, related, matched }: ComparedNames): boolean {
   const statesClientOrGroup = stated.clientIds.size > 0 || stated.ofType(GROUP).size > 0;
@@ -133,9 +135,8 @@ function tookPartInMatch({ stated, related, matched }: ComparedNames): boolean {
     if (sharesClientOrGroup) return !isAboutOtherTopics;
     // A finding about other clients can still be relevant, but only if it is also about a server.
     if (stated.servers.size === 0) return false;
-  } else if (statesTopic) {
-    return sharesTopic;
   }
+  if (statesTopic && !statesClientOrGroup) return sharesTopic;
 
   const isAboutWholeCapture = related.servers.size === 0 && related.clients.size === 0;
   const sharesHost = some(related.clients, (client) => matched.clients.has(hostOf(client)));
@@ -173,6 +174,7 @@ function addAliases(names: Names, brokers: readonly Broker[], { model, matches }
   for (const { nodeId } of nodes) if (nodeId !== null) names.ofType(BROKER).add(String(nodeId));
   for (const { servers } of [...nodes, ...brokers]) for (const server of servers) names.servers.add(server);
 
+  // A connection through NAT may be captured twice. Findings have the addresses of the original, but the filter matched the duplicate.
   for (const { duplicateOf: original, client, server } of matches.duplicateConnections.values()) {
     if (!original) continue;
     if (names.servers.has(serverAt(model, original.server, original.stream))) names.servers.add(serverAt(model, server));

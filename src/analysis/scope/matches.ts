@@ -15,6 +15,7 @@ export class Matches extends PerClusterStore {
   readonly packets = new WeakSet<PacketTime>();
   /** The positions of the matching exchanges that also name a selected resource or config key, except Produce and Fetch. */
   readonly namingPackets = new WeakSet<PacketTime>();
+  /** This map and those below have a size limit. The string is their label in the note on entries that were dropped at the limit. */
   readonly clients = this.map<Client, true>('matching clients', MAX_CLIENTS).keepWhile((_, client) => isLongLived(client));
   readonly servers = this.map<Server, true>('matching servers', MAX_CLIENTS);
   /** Topic names or topic ids. */

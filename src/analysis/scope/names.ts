@@ -14,6 +14,7 @@ export class Names {
   /** Addresses, with or without a port. */
   readonly clients = new Set<string>();
   readonly servers = new Set<Server>();
+  /** Config keys. */
   readonly keys = new Set<string>();
   /** Error codes. */
   readonly errors = new Set<number>();
@@ -34,9 +35,13 @@ export class Names {
   }
 }
 
+const NO_RESOURCE_TYPE = 0;
 const typesByName = new Map(Array.from(resourceTypes, ([type, typeName]) => [typeName, type]));
 
-/** Users, quotas and other resources without configs get type 0, which only a filter name without a type matches. */
+/**
+ * Converts a resource with a type name, such as `TOPIC`, into one with Kafka's numeric config resource type. Users, quotas and other
+ * resources without configs get `NO_RESOURCE_TYPE`, so `--resource NAME` matches them, but `--resource TYPE:NAME` doesn't.
+ */
 export function resourceOf(resource: NonNullable<PrioritizedEntry['resource']>): Resource {
   if ('type' in resource) return resource;
   const { typeName, name } = resource;
@@ -45,7 +50,7 @@ export function resourceOf(resource: NonNullable<PrioritizedEntry['resource']>):
 
   // The name of a type that we don't know contains its code.
   const codeInName = /-?\d+/.exec(typeName)?.[0];
-  return { type: Number(codeInName ?? 0), name };
+  return { type: Number(codeInName ?? NO_RESOURCE_TYPE), name };
 }
 
 /** The names that a finding is about. A filter for a different name of the same kind excludes the finding. */
@@ -84,7 +89,10 @@ export function relatedNames(finding: Finding): Names {
   return names;
 }
 
-/** A subject may be any object of the model. These are the members from which names are taken, if it has them. */
+/**
+ * The subjects of a finding are the objects of the model that it covers, such as topics, failures or config changes. They have no common
+ * type, so names are taken from whichever of these members a subject has.
+ */
 type SubjectMembers = PrioritizedEntry & { readonly request?: RequestInfo; readonly key?: unknown };
 
 function addSubject(names: Names, subject: LinkSubject): void {

@@ -46,7 +46,8 @@ export function narrowSelection(evidence: Evidence & { readonly view: 'lines' },
 
   const canSelectIds = clientIdPattern(unique(counted, (request) => request.client.id)) !== undefined;
   const servers = narrowBy((request) => request.server.address);
-  // Whether a request is overdue depends on the one ahead of it, so all APIs must be read.
+  // Whether a request is overdue depends on the request before it on its connection, which may be of any API. So the command must read all
+  // APIs, which the empty list stands for.
   const apis = outcome === 'overdue' ? [] : [...givenApis, ...narrowBy((request) => request.apiKey)];
   const clientIds = canSelectIds ? narrowBy((request) => request.client.id) : [];
   const hosts = narrowBy((request) => request.client.host);
@@ -62,8 +63,9 @@ export function narrowSelection(evidence: Evidence & { readonly view: 'lines' },
 function uncountedRequests(model: Model, outcome: ResponseWait['outcome'], counted: readonly RequestInfo[]): RequestInfo[] {
   const { since, until } = rangeOfRequests(counted);
 
-  // The requests are sorted by a clock that is aligned across all files, but the command selects by each file's own times, which may be
-  // ahead. So the binary search takes a wider range, and the filter below tests the file's time.
+  // The requests are sorted by aligned time: if one file's clock is 2 s ahead of the others, its request at 12 s is sorted in at 10 s. But
+  // `since` and `until` refer to the times in the files. So the binary search begins earlier by the largest such shift, and the filter
+  // below tests the time in the file.
   const requests = requestsByOutcome(model)[outcome];
   const indexAt = (millis: number) => countWhile(requests, ({ sentAt }) => epochMillis(sentAt) < millis);
   const candidates = requests.slice(indexAt(since - maxShiftMillis(model.capture)), indexAt(until));

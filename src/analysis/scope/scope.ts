@@ -26,7 +26,9 @@ interface NetworkEvent {
   readonly last?: PacketTime | null;
 }
 
-/** Whether the filter singles out the clients with this id, or may turn out to. */
+/**
+ * Whether the filter asks specifically for clients with this id, or may later prove to. False without a filter, which favours no client.
+ */
 export function selectsClientId(filter: Filter | null, id: string | null): boolean {
   if (filter === null) return false;
   if (filter.head.clientId) return filter.head.clientId(id);
@@ -76,7 +78,7 @@ export class Scope {
 
     if (filter !== null) this.model.limits.priorityOf = (item) => this.#priorityOf(item);
     this.model.clients.isSelected = (id) => selectsClientId(filter, id);
-    this.model.topics.isInWindow = (at) => this.overlapsWindow(at, null);
+    this.model.topics.isInWindow = (at) => this.isBeforeWindowEnd(at);
   }
 
   /** How many entries of each kind were dropped at a limit, by the model or else by a filtered count. */
@@ -92,19 +94,24 @@ export class Scope {
     const end = elapsed(until, capture.end) > 0 ? until : capture.end;
     if (elapsed(start, end) >= 0) return { start, end };
 
-    // The clocks of several files are aligned. In a file whose clock is ahead, a `--since` after the aligned end can still select packets.
+    // The window begins after the capture's end, but it may still select packets. If one file's clock is 2 s ahead of the others, its last
+    // packet at 62 s is aligned to 60 s. `--since` tests the time in the file, so a window from 61 s on includes that packet.
     const startsWithinClockShift = end === capture.end && elapsed(end, start) <= maxShiftMillis(capture);
     return startsWithinClockShift ? { start: end, end } : { start: null, end: null };
   }
 
-  /** Whether the filter matched no packet, exchange or name. Call this after the queries, because they also match names. */
+  /**
+   * Whether the filter matched no packet, exchange or name. Read this only after the command's rows are built: each option for names
+   * remembers whether it has ever matched, and some names are first tested for those rows.
+   */
   get matchesNothing(): boolean {
-    const { filter, exchangeFilter: exchanges, matches, model } = this;
+    const { filter, exchangeFilter, matches, model } = this;
     if (filter === null) return false;
     if (filter.window !== null && this.span.start === null) return true;
     if (filter.isNetworkOnly && model.connections.watched.facts().some((each) => this.selectsNetworkEvent(each))) return false;
 
-    const matchesNoExchange = exchanges !== null && matches.servers.size === 0;
+    // Each matching exchange adds its server to `matches`.
+    const matchesNoExchange = exchangeFilter !== null && matches.servers.size === 0;
     const hasUnmatchedOption = filter.misses.some(({ hasMatched }) => !hasMatched);
     return matchesNoExchange || hasUnmatchedOption;
   }
@@ -140,14 +147,22 @@ export class Scope {
     return this.filter?.window?.overlaps(first, last, this.start) ?? true;
   }
 
+  /** Whether a time is before `--until`, regardless of `--since`. */
+  isBeforeWindowEnd(at: PacketTime): boolean {
+    const openEnd = null;
+    return this.overlapsWindow(at, openEnd);
+  }
+
   /** A topic may be given by its name or its id. */
   selectsResource({ type, name }: Resource): boolean {
+    // `filter.topics` is set by `--group` and `--resource` too, so without it no resource is excluded.
     if (!this.filter?.topics) return true;
     if (type !== TOPIC) return this.filter.resource(type, name);
     if (this.model.isUnnamedTopic(name)) return this.filter.topics.has(null, name);
 
     const topicName = this.model.topics.name(name);
-    const topicId = topicName === name ? this.model.topics.id(name) : name;
+    const isGivenByName = topicName === name;
+    const topicId = isGivenByName ? this.model.topics.id(name) : name;
     return this.filter.topics.has(topicName, topicId);
   }
 
@@ -159,7 +174,13 @@ export class Scope {
     return this.selectsKey(key) && this.selectsResource(resource);
   }
 
-  /** When a store is full, `chosen` entries are dropped last. Dropped `context` entries are reported, and `unrelated` ones are not. */
+  /**
+   * How much an entry is worth keeping when its store in the model is full.
+   *
+   * - `chosen`: it matches the filter, and is dropped last.
+   * - `context`: it may matter to the result, so the user is told if it is dropped.
+   * - `unrelated`: it is about other resources, and is dropped silently.
+   */
   #priorityOf(entry: PrioritizedEntry): Priority {
     const { request, topic } = entry;
     const matchesExchange = request ? this.selectsPacket(request.sentAt) : this.exchangeFilter === null;

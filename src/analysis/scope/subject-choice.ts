@@ -16,7 +16,7 @@ export class SubjectChoice {
   readonly filter: Filter | null;
   readonly isClient: boolean;
   readonly #model: Model;
-  readonly #verdicts = new WeakMap<Client, boolean>();
+  readonly #isSubjectByClient = new WeakMap<Client, boolean>();
 
   /** Throws a {@link FilterError} if an option is invalid, or if the options name both a client and a resource. */
   constructor({ topic, group, resource, clientId, client }: FilterOptions, model: Model) {
@@ -45,12 +45,12 @@ export class SubjectChoice {
   }
 
   hasClient(client: Client): boolean {
-    let verdict = this.#verdicts.get(client);
-    if (verdict === undefined) {
-      verdict = this.hasHost(client.host) && this.filter?.head.clientId?.(client.id) !== false;
-      this.#verdicts.set(client, verdict);
+    let isSubject = this.#isSubjectByClient.get(client);
+    if (isSubject === undefined) {
+      isSubject = this.hasHost(client.host) && this.filter?.head.clientId?.(client.id) !== false;
+      this.#isSubjectByClient.set(client, isSubject);
     }
-    return verdict;
+    return isSubject;
   }
 
   /** Whether a topic, given by name or id, matches as far as its name and its id are known. */
@@ -61,7 +61,10 @@ export class SubjectChoice {
     return id !== null && this.hasResource(TOPIC, id);
   }
 
-  /** Whether a page may need what a client did with a topic. This is asked while reading, so what is not known yet counts as a match. */
+  /**
+   * Whether the subject's page may need what a client did with a topic. This is asked while the capture is being read, when a topic's name
+   * and id may not be linked yet. So a topic that can still turn out to be the subject counts as needed.
+   */
   mayNeed(client: Client, nameOrId: string, isId = false): boolean {
     if (this.isClient) return this.hasClient(client);
     // Any topic may turn out to be read by the group.

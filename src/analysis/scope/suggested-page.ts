@@ -34,6 +34,7 @@ function subjectOf({ title, about }: Finding, withoutPage: ReadonlySet<unknown>)
     broker: brokers.map(({ nodeId }) => nodeId?.toString() ?? null),
   };
 
+  // A title consists of plain strings and of typed parts, such as a topic name or a node id.
   for (const part of title) {
     if (typeof part === 'string') continue;
     const kind = SUBJECT_KINDS.find((each) => each === part.kind);
@@ -48,6 +49,7 @@ function subjectOf({ title, about }: Finding, withoutPage: ReadonlySet<unknown>)
 
 /** The resources that only ACLs name. Such a name may be a prefix, or a topic or group that doesn't exist, so it has no page. */
 const unusedAclTargets = memoized((model): ReadonlySet<unknown> => {
+  // Only ACL operations have a `target`.
   const targets = new Set<unknown>(operationsOf(model).flatMap((operation) => ('target' in operation ? [operation.target] : [])));
   if (targets.size === 0) return targets;
 

@@ -27,7 +27,7 @@ export function timeOptions(finding: Finding, evidence: Evidence, scope: Scope):
   // Stay within the user's own time window, unless that would cut off the packet that proves the finding.
   const userWindow = scope.span;
   if (userWindow.start !== null && scope.selectsPacket(provenAt)) since = Math.max(since, Math.floor(epochMillis(userWindow.start)));
-  if (userWindow.end !== null && scope.overlapsWindow(provenAt, null)) until = Math.min(until, Math.ceil(epochMillis(userWindow.end)));
+  if (userWindow.end !== null && scope.isBeforeWindowEnd(provenAt)) until = Math.min(until, Math.ceil(epochMillis(userWindow.end)));
 
   const options: OptionWords[] = [];
   if (since > epochMillis(start)) options.push(['--since', timeText(since, scope)]);
@@ -35,20 +35,27 @@ export function timeOptions(finding: Finding, evidence: Evidence, scope: Scope):
   return options;
 }
 
-/** From the first request that was sent to the last, each by the clock of its own capture. */
+/**
+ * From the first request to the last, each by the time in its own file. Requests at 10.2 ms and 15.0 ms give 10 to 16 ms, because `until`
+ * is exclusive.
+ */
 export function rangeOfRequests(requests: readonly RequestInfo[]): TimeRange {
   const { first, last } = spanOf(requests.map(({ sentAt }) => asCaptured(sentAt)));
   return { since: Math.floor(epochMillis(first)), until: Math.floor(epochMillis(last)) + 1 };
 }
 
-/** From shortly before the request that proves the finding until clients have had time to recover, widened to round times. */
+/**
+ * From shortly before the request that proves the finding until clients have had time to recover, widened to round times. For example, a
+ * finding from 5.27 s to 8.4 s gets 5.1 s (100 ms earlier, rounded down) to 19 s (10 s later, rounded up).
+ */
 function contextRange(finding: Finding, evidence: Evidence, provenAt: PacketTime, model: Model): TimeRange {
   // `--since` selects exchanges by their requests, so a response is included only if the range begins before its request. The model has
   // the request of each slow response, and any other request was sent at most `QUICK_MILLIS` before its response.
   const start = contextStart(finding, evidence, provenAt);
   const sinceMillis = epochMillis(model.connections.requestOfSlowResponse.get(start) ?? start) - QUICK_MILLIS;
 
-  // `--until` selects by the time that a file has, which is later than ours if the file's clock is ahead.
+  // If one file's clock is ahead of the others, its times were shifted back in the model. `--until` tests the time in the file, so the
+  // largest shift is added again.
   const end = finding.last ?? model.capture.end ?? provenAt;
   const untilMillis = Math.max(epochMillis(end), epochMillis(provenAt)) + maxShiftMillis(model.capture) + RECOVERY_MILLIS;
 

@@ -18,7 +18,7 @@ const apisNamed = (pattern: RegExp) => new Set([...apiNames].flatMap(([key, name
 export const heartbeatApis = apisNamed(/Heartbeat$/);
 const lookupApis = apisNamed(/^(Describe|List|Read)|Describe$|^Offset(Fetch|ForLeaderEpoch)$|^FetchSnapshot$/);
 /** APIs that a working client sends continually. */
-const runApis = apisNamed(
+const steadyWorkApis = apisNamed(
   /Heartbeat$|OffsetCommit$|^(EndTxn|WriteTxnMarkers|ShareAcknowledge|WriteShareGroupState|BeginQuorumEpoch)$|ToTxn$/,
 );
 const setupApis = apiKeysOf('ApiVersions', 'FindCoordinator', 'DescribeCluster', 'GetTelemetrySubscriptions', 'PushTelemetry');
@@ -32,10 +32,14 @@ export const stateApis = apisNamed(
   /^Describe(Configs|Groups|Acls|ClientQuotas|Cluster)$|GroupDescribe$|^(FindCoordinator|BrokerHeartbeat)$/,
 );
 
-/** Classifies an exchange: which other exchanges it can be merged with into one step, and which steps it ends. */
+/**
+ * Classifies an exchange: which other exchanges it can be merged with into one step, and which steps it ends. `describer` puts exchanges
+ * into words. It remembers earlier exchanges under `clientKey`, so call this once for each exchange, in order.
+ */
 export function entryOf(decoded: DecodedExchange, describer: Describer, clientKey: string): TraceEntry {
   const { exchange } = decoded;
   const { apiKey, connection, request, response, responseState } = exchange;
+  // `reason` says why an exchange is incomplete, such as a gap in the capture or a closed connection.
   const isComplete = decoded.reason === null;
   const errorCode = firstErrorCode(decoded);
 
@@ -48,6 +52,7 @@ export function entryOf(decoded: DecodedExchange, describer: Describer, clientKe
   const isLate = isComplete && isUneventful(ruleByContent) && serverDelayMillis(decoded) >= LATE_MILLIS;
   const mergeRule = isLate ? mergeRules.anomaly : ruleByContent;
 
+  // Routine transfers merge if they have the same consumer group and settings, such as `acks=all`. Other exchanges must agree in more.
   const isRoutineTransfer = isSuccessfulTransfer && mergeRule === mergeRules.run;
   const key = isRoutineTransfer
     ? transfer.group + transfer.settings
@@ -79,6 +84,7 @@ function firstErrorCode({ forwarded, response }: DecodedExchange): number {
   if (body === null) return 0;
 
   const errorField = firstError(body);
+  // The decoder stores the code of an error field in the field's `aux` word.
   return errorField === NO_ENTRY ? 0 : auxAt(body, errorField);
 }
 
@@ -92,7 +98,10 @@ function isUneventful({ kind }: MergeRule): boolean {
   return kind === 'routine' || kind === 'setup';
 }
 
-/** Requests still pending at the end of the capture have waited for different times, so those of different connections don't merge. */
+/**
+ * The part of the key that says how an exchange ended: normally the reason why it is incomplete, if any. Requests still pending at the end
+ * of the capture have waited for different times, so they get their stream number, which keeps different connections apart.
+ */
 function outcomeKey({ exchange, reason }: DecodedExchange): number | string | null {
   return exchange.responseState === 'in-flight' ? exchange.connection.stream : reason;
 }
@@ -102,6 +111,7 @@ function isInterrupted({ exchange, reason }: DecodedExchange): boolean {
   return isClosed(reason) || reason === 'capture-ended' || (wasLeftWaiting(exchange.responseState) && reason !== 'not-answered-in-order');
 }
 
+/** The part of the key for what the messages say. Uneventful exchanges of one API merge whatever they say; others need equal texts. */
 function contentKey(mergeRule: MergeRule, transfer: Transfer | null, description: ExchangePhrases | null): string {
   if (transfer !== null)
     return `${transfer.group} ${transfer.settings} ${transfer.mark} ${transfer.overlap} ${transfer.isRefetch} ${transfer.throttleMillis > 0} ${transfer.errors?.text}`;
@@ -128,7 +138,10 @@ function mergeRuleOf(
   return description === null ? mergeRules.run : mergeRuleOfApi(apiKey, exchange.apiVersion, description);
 }
 
-/** Clients nearly always have a Fetch, Metadata or heartbeat request in flight, so losing it is no error. The close's step names it. */
+/**
+ * Clients nearly always have a Fetch, Metadata or heartbeat request in flight, so it is no error if a close interrupts one. Such a request
+ * gets the least prominent rule, `setup`. The line for the close mentions the request anyway.
+ */
 function isUsuallyInFlight(apiKey: number, transfer: Transfer | null): boolean {
   const isOrdinaryFetch = transfer?.kind === 'fetch' && !isMarked(transfer);
   return isOrdinaryFetch || apiKey === METADATA || heartbeatApis.has(apiKey);
@@ -142,9 +155,12 @@ function mergeRuleOfTransfer(transfer: Transfer): MergeRule {
 }
 
 function mergeRuleOfApi(apiKey: number, apiVersion: number, { request, response, isBad }: ExchangePhrases): MergeRule {
+  // A change in a heartbeat, such as a new assignment, ends the client's steps of steady work. Other changes, such as a new leader in a
+  // Metadata response, get the weaker rule `anomaly`, which lets the steady work of other APIs continue.
   if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? mergeRules.change : mergeRules.anomaly;
-  if (runApis.has(apiKey)) return mergeRules.run;
+  if (steadyWorkApis.has(apiKey)) return mergeRules.run;
 
+  // `isBad`: the response has an error, or is incomplete or missing. `background` is shown more prominently than `setup`.
   const setupUnlessBad = isBad ? mergeRules.background : mergeRules.setup;
   if (setupApis.has(apiKey)) return setupUnlessBad;
   if (lookupApis.has(apiKey)) return mergeRules.lookup;

@@ -27,7 +27,10 @@ export class Median {
     const data = this.#data;
     const index = Math.round(Math.log2(Math.max(millis, SHORTEST_MILLIS)) * BUCKETS_PER_DOUBLING);
     const position = this.#positionOf(index);
-    if (position === data.length || data[position] !== index) data.splice(position, 0, index, 0, 0);
+    if (position === data.length || data[position] !== index) {
+      // Insert a bucket whose count and sum are 0.
+      data.splice(position, 0, index, 0, 0);
+    }
 
     (data[position + COUNT] as number)++;
     (data[position + SUM] as number) += millis;

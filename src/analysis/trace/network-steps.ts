@@ -1,18 +1,19 @@
 import { bytesText, durationText, pluralize } from '../../base/text/quantities.ts';
 import { portPacketsFilter } from '../../contract/wireshark-filter.ts';
-import { clauses, joined } from '../../phrases/words.ts';
+import { joined } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { type Episode, type EpisodeEvent, FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
+import type { Episode, EpisodeEvent } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsAlert } from '../../pipeline/tls/tls-facts.ts';
 import { elapsed, inOrder, type PacketNames, type Span } from '../../request/instants.ts';
 import { wereSimilarConnectionsDropped } from '../entities/connection-counts.ts';
 import type { CapturedConnection, TcpStall } from '../entities/connections.ts';
-import { carriesKafka, isExpectedToBeKafka, isTls, otherSide, tcpConnections } from '../entities/connections.ts';
+import { carriesKafka, isExpectedToBeKafka, isTls, tcpConnections } from '../entities/connections.ts';
 import { isHandshakeUnfinished } from '../inference/connections/short-connections.ts';
-import { isUnconfirmed, type PathEpisode, pathFaults } from '../inference/network/path-faults.ts';
+import { type PathEpisode, pathFaults } from '../inference/network/path-faults.ts';
 import { stalls } from '../inference/network/paths.ts';
 import type { Model } from '../model/model.ts';
 import { connectionsText } from './connection-steps.ts';
+import { stallMergeKey, stallText } from './stall-text.ts';
 import { connectionEventEntry, type MergeRule, mergeRules, type TraceEntry } from './step.ts';
 
 export interface NetworkEntry extends TraceEntry {
@@ -54,7 +55,8 @@ export function networkEntries(
   const unreadConnections = tcpConnections(model).filter(
     (connection) => !hasReadableRequest(connection.stream) && mayBeKafka(model, connection),
   );
-  // If the requests are readable, their own steps already distinguish a late response from a long poll.
+  // In an `unanswered` stall, the server acknowledged data but sent none. If the requests are readable, that stall is left out, because
+  // their own steps show the wait, and can tell a late response from a long poll.
   const shownStalls = stalls(model).filter(({ kind, stream }) => kind !== 'unanswered' || !hasReadableRequest(stream));
   const episodes = pathFaults(model).flatMap((fault) => fault.episodes);
 
@@ -78,6 +80,7 @@ interface NetworkEvent {
   readonly first: PacketPosition;
   /** Absent for an event of one packet. */
   readonly last?: PacketPosition;
+  /** Whether the text states how long the connection stalled. */
   readonly isStall?: boolean;
   /** The text of a step with `count` such events. */
   readonly text: (count: number) => string;
@@ -121,6 +124,7 @@ function episodeEntries(packets: PacketNames, episode: PathEpisode): NetworkEntr
   ];
 }
 
+/** `amount` is the number of lost segments for `loss`, and of sent bytes for `window`. `chances` is the number of sent segments. */
 function episodeText({ kind, sender, events, amount, chances, longestMillis }: Episode): string {
   const longest = durationText(longestMillis);
   if (kind === 'loss')
@@ -137,6 +141,7 @@ function eventText(kind: Episode['kind'], { sender, first, last }: EpisodeEvent)
 
 /** The display filter for some packets of a connection. Wireshark numbers the packets of each file separately. */
 function wiresharkHint(packets: PacketNames, { client, first, last }: Pick<TcpStall, 'client' | 'first' | 'last'>): string {
+  // The file is named only if there are several. Packets that span two files get a filter without an upper limit.
   const file = packets.captureOf(first) === null ? '' : `, capture ${first.capture + 1}`;
   return `Wireshark${file}: ${portPacketsFilter(client, first.number, first.capture === last.capture ? last.number : null)}`;
 }
@@ -145,16 +150,16 @@ function withCount(text: string, count: number): string {
   return count === 1 ? text : `${text} (${pluralize(count, 'time')})`;
 }
 
-/** The entries of a connection without a readable request. `attempts` counts its SYNs, so it is 0 if the capture lacks its start. */
+/** The entries of a connection without a readable request. `synCount` is 0 if the capture lacks the start of the connection. */
 function unreadConnectionEntries(connection: CapturedConnection): NetworkEntry[] {
-  const { outcome, synCount: attempts, ended } = connection;
+  const { outcome, synCount, ended } = connection;
   if (outcome === 'refused' || outcome === 'unanswered') return [failedAttemptEntry(connection)];
 
   const opening = openingEntries(connection);
   if (outcome === 'open' || ended === null) return opening;
 
   const whoClosed = `${CLOSERS[outcome]} ${connection.isReset ? 'reset' : 'closed'}`;
-  if (attempts > 0 && isEmpty(connection)) return [emptyConnectionEntry(connection, ended, whoClosed)];
+  if (synCount > 0 && isEmpty(connection)) return [emptyConnectionEntry(connection, ended, whoClosed)];
   return [...opening, closingEntry(connection, ended, whoClosed)];
 }
 
@@ -189,11 +194,11 @@ function emptyConnectionEntry(connection: CapturedConnection, ended: PacketPosit
 
 /** Says that a connection was opened, or used if it was open before. Empty if the capture has neither data nor a reply to a SYN. */
 function openingEntries(connection: CapturedConnection): NetworkEntry[] {
-  const { synCount: attempts, answer, first, last } = connection;
-  const hasHandshake = attempts > 0 && answer !== null;
+  const { synCount, answer, first, last } = connection;
+  const hasHandshake = synCount > 0 && answer !== null;
   if (isEmpty(connection) && !hasHandshake) return [];
 
-  const verb = attempts > 0 ? 'opened' : 'used';
+  const verb = synCount > 0 ? 'opened' : 'used';
   const mergeKey = [verb, isEmpty(connection), isTls(connection.clientFirstBytes)];
   const text = (count: number) => `${verb} ${connectionCountText(connection, count)} (${contentText(connection)})`;
   if (verb === 'opened') return [entryOn(connection, { mergeKey, mergeRule: mergeRules.connect, first, text })];
@@ -216,9 +221,9 @@ function closingEntry(connection: CapturedConnection, ended: PacketPosition, who
 }
 
 function closingStageOf(connection: CapturedConnection): keyof typeof STAGES {
-  const { synCount: attempts, serverBytes, outcome, first, ended } = connection;
+  const { synCount, serverBytes, outcome, first, ended } = connection;
   if (isEmpty(connection)) return 'empty';
-  if (attempts === 0) return 'other';
+  if (synCount === 0) return 'other';
   if (serverBytes === 0 && outcome === 'closed-by-server') return 'unanswered';
   if (isHandshakeUnfinished(connection)) return 'handshake';
   return elapsed(first, ended) < BRIEF_MILLIS ? 'brief' : 'other';
@@ -227,6 +232,7 @@ function closingStageOf(connection: CapturedConnection): keyof typeof STAGES {
 function stallEntry(packets: PacketNames, stall: TcpStall): NetworkEntry {
   const { kind, first, last, millis, outcome } = stall;
   const singleText = stallText(stall, `${outcome === 'recovered' ? '' : 'at least '}${durationText(millis)}`);
+  // Merged stalls agree only in their whole seconds: those of 3.2 s and 3.9 s lasted "at least 3 s".
   const mergedText = stallText(stall, `at least ${durationText(Math.floor(millis / 1000) * 1000)}`);
   const hint = wiresharkHint(packets, stall);
 
@@ -239,44 +245,4 @@ function stallEntry(packets: PacketNames, stall: TcpStall): NetworkEntry {
     isStall: kind === 'zero-window' || kind === 'unacknowledged',
     text: (count) => (count === 1 ? `${singleText}; ${hint}` : `${withCount(mergedText, count)}; the first in ${hint}`),
   });
-}
-
-/** Stalls are merged into one step if they lasted the same number of whole seconds, and have the same evidence. */
-function stallMergeKey({ kind, sender, outcome, millis, retransmissions, ttls, evidence }: TcpStall): unknown[] {
-  const seconds = kind === 'foreign-reset' ? 0 : Math.floor(millis / 1000);
-  const key: unknown[] = [kind, sender, outcome === 'recovered', seconds, ttls];
-  if (evidence === null) return key;
-
-  key.push(retransmissions, evidence.delivered === 'smaller-segments', evidence.repeatedSynAcks > 0, evidence.icmpMtu);
-  if (evidence.lostBytes >= FULL_SIZE_BYTES) key.push(evidence.lostBytes, evidence.sackedBytes, evidence.recoveryBytes);
-  return key;
-}
-
-function stallText(stall: TcpStall, time: string): string {
-  const { kind, sender, retransmissions, evidence, ttls } = stall;
-  if (kind === 'foreign-reset')
-    return `the ${sender} got a reset from a firewall or proxy${ttls ? ` (TTL ${ttls[0]}, not ${ttls[1]})` : ''}`;
-  if (kind === 'zero-window') return `stall: the ${otherSide(sender)} did not read for ${time} (zero window)`;
-  if (kind === 'unanswered') return `the server acknowledged data, and sent none for ${time}`;
-
-  return clauses(
-    isUnconfirmed(stall)
-      ? `network stall: a TCP segment of the ${sender} was lost, and the capture has no retransmission`
-      : `network stall: the ${sender}'s data was not acknowledged for ${time}`,
-    retransmissions > 0 && pluralize(retransmissions, 'retransmission'),
-    ...(evidence === null ? [] : evidenceTexts(evidence)),
-  );
-}
-
-/** Signs of an MTU problem, in which full-size segments are lost while smaller ones arrive. */
-function evidenceTexts({ lostBytes, sackedBytes, recoveryBytes, delivered, repeatedSynAcks, icmpMtu }: StallEvidence): (string | false)[] {
-  const isFullSize = lostBytes >= FULL_SIZE_BYTES;
-  return [
-    isFullSize && `segments of ${lostBytes} bytes were lost`,
-    isFullSize && sackedBytes > 1 && `a later one of ${sackedBytes} bytes arrived`,
-    isFullSize && recoveryBytes > 0 && recoveryBytes < lostBytes && `a retransmission of ${recoveryBytes} bytes arrived`,
-    delivered === 'smaller-segments' && 'smaller segments passed',
-    repeatedSynAcks > 0 && 'the server repeated its SYN-ACK',
-    icmpMtu !== null && `ICMP reported an MTU of ${icmpMtu}`,
-  ];
 }

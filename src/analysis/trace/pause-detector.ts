@@ -7,8 +7,9 @@ export const PAUSE_MILLIS = 6000;
 export const PAUSE_FACTOR = 3;
 
 /**
- * Distinguishes pauses in a client's requests of one API from its usual gaps. A length that was reached twice counts as usual, so the usual
- * gap is the second longest so far, or the only one.
+ * Detects pauses: unusually long gaps between a client's requests of one API. The usual gap is the second longest so far (or the only one),
+ * so that a single outlier doesn't raise it. For example, in the gaps 3 s, 3 s, 20 s, 20 s, 20 s, the first two of 20 s are pauses. By the
+ * third, 20 s has become usual.
  */
 export class PauseDetector {
   #lastPacket: PacketPosition | null = null;
@@ -17,6 +18,7 @@ export class PauseDetector {
 
   /** Records an exchange by its first and last packet. Returns the pause before it in milliseconds, or null if there was none. */
   recordExchange(first: PacketPosition, last: PacketPosition): number | null {
+    // Exchanges may overlap, which counts as a gap of 0.
     const gapMillis = Math.max(0, elapsed(this.#lastPacket, first));
     if (this.#lastPacket === null || isAfter(last, this.#lastPacket)) this.#lastPacket = last;
     // There is no gap before the first exchange, or without timestamps.

@@ -11,7 +11,10 @@ import type { Tracer } from './tracer.ts';
 /** The estimated length of a step row as JSON, without its text and client id. */
 const ROW_CHARACTERS = 300;
 
-/** The steps of `trace` for the HTML report, with a note if some are left out. A step from a file whose clock was aligned has the shift. */
+/**
+ * The steps of `trace` for the HTML report, with a note if some are left out. If a file's times were shifted to align its clock with other
+ * files, its steps have that amount in `shiftMs`.
+ */
 export function reportSteps(tracer: Tracer, model: Model): ReportSteps {
   // Use one unnamed capture, because the report must not contain file paths.
   const allSteps = timedStepRows(tracer, model, new PacketNames([''])).map(({ row, first }) =>

@@ -26,6 +26,9 @@ import { StepMerger } from './step-merger.ts';
 import { stepText } from './step-text.ts';
 import type { TracedClient, Tracer } from './tracer.ts';
 
+// Turns the steps that the tracer has collected into output rows. A step is one line of `trace`: a client's similar exchanges or connection
+// events, of which `step.entry` is the first. Its kind says how notable it is: `setup` least, then `routine`, and `error` most.
+
 /** From this many setup requests on, at a rate of at least one a second, the step counts as `routine` instead of `setup`. */
 const STORM_REQUESTS = 100;
 
@@ -51,6 +54,7 @@ interface TraceContext {
   readonly hostsWithForeignResets: ReadonlySet<string>;
   /** The members that went away without leaving their group, by the TCP stream that they closed. */
   readonly departedMembers: ReadonlyMap<number, Member>;
+  /** See {@link stepsFindingNoOffsetAgain}. */
   readonly stepsLackingOffsetAgain: ReadonlySet<TraceStep>;
   /** The text of the latest response to each request for topic metadata. It is updated as the rows are built, in order of time. */
   readonly latestTopology: Map<string, string>;
@@ -70,7 +74,7 @@ export function timedStepRows(tracer: Tracer, model: Model, packets: PacketNames
 
   // A reconnect comes before the step of its connection, which has the same time.
   const rank = ({ entry }: TraceStep) => (entry.mergeRule === mergeRules.reconnect ? 0 : 1);
-  return [...tracer.clients, ...networkClients(tracer, model, packets)]
+  return [...tracer.clients, ...networkStepsByClient(tracer, model, packets)]
     .flatMap(({ client, merger }) => merger.steps.map((step) => ({ client, step })))
     .sort((one, other) => compareTimes(one.step.first, other.step.first) || rank(one.step) - rank(other.step))
     .map(({ client, step }) => ({ row: rowOf(context, client, step), first: step.first }));
@@ -101,7 +105,7 @@ function rowOf(context: TraceContext, { host, id: clientId }: ClientSteps['clien
 
   const row: StepRow = {
     type: 'step',
-    kind: kindOf(context, step),
+    kind: classifyAndTrackTopology(context, step),
     firstTime: isoTime(first),
     lastTime: isoEndTime(first, last),
     ...context.packets.ref(first),
@@ -133,7 +137,8 @@ function textOf(
   host: string,
   step: TraceStep,
 ): string {
-  // Only the text of a pause says at which broker the capture was taken.
+  // If the capture has only one broker's traffic, a client that seems to pause may have been busy with other brokers. The text then says
+  // "after a pause of 20 s at broker 1". Other steps don't need the broker.
   const onlyBroker = step.pauseMillis === null ? null : onlyCapturedBrokerFor(model, { host });
   const text = stepText(step, {
     hasForeignResets: hostsWithForeignResets.has(hostOf(step.entry.client)),
@@ -151,14 +156,18 @@ function isLongPending({ capture }: Model, { entry, first }: TraceStep): boolean
   return entry.isPending && elapsed(first, capture.end) > (entry.transfer?.waitMillis ?? 0) + LATE_MILLIS;
 }
 
-/** The kind of a complete step. Notable setup is promoted to `routine`, and routine that says nothing new is demoted to `setup`. */
-function kindOf({ model, latestTopology }: TraceContext, step: TraceStep): StepRow['kind'] {
+/**
+ * The kind of a complete step. Notable setup is promoted to `routine`, and routine that says nothing new is demoted to `setup`. To tell
+ * whether topic metadata is new, this updates `latestTopology`, so it must be called once for each step, in order of time.
+ */
+function classifyAndTrackTopology({ model, latestTopology }: TraceContext, step: TraceStep): StepRow['kind'] {
   const { entry, first, last, count } = step;
   // A missing response is no error if the capture lacks packets.
   if (entry.isOverdue && !lacksPackets(model)) return 'error';
 
   const { kind } = entry.mergeRule;
-  const isStorm = count >= Math.max(STORM_REQUESTS, elapsed(first, last) / 1000);
+  const durationSeconds = elapsed(first, last) / 1000;
+  const isStorm = count >= STORM_REQUESTS && count >= durationSeconds;
   if (isStorm || step.wasAbandoned || isLongPending(model, step)) return kind === 'setup' ? 'routine' : kind;
 
   if (kind === 'routine' && onlyClosesFetchSession(step)) return 'setup';
@@ -184,14 +193,16 @@ function updateTopology(latestTopology: Map<string, string>, { descriptions }: T
 }
 
 /**
- * The network steps, by client. If the filter has options that only requests can match, it keeps the network faults of the clients with
- * matching requests, and of their hosts.
+ * The steps for TCP and TLS events, by client, or by host if the client is unknown. Such events can't match an option like `--topic`. Under
+ * such a filter, an event is kept if its client has other steps. An event of an unknown client is kept if it is a fault, and a client on
+ * the same host has steps.
  */
-function networkClients(tracer: Tracer, model: Model, packets: PacketNames): Iterable<ClientSteps> {
+function networkStepsByClient(tracer: Tracer, model: Model, packets: PacketNames): Iterable<ClientSteps> {
   const { clientByStream, stoppedAt, scope } = tracer;
   const hostsWithSteps = new Set(tracer.clients.flatMap(({ client, merger }) => (merger.steps.length > 0 ? client.host : [])));
   const clients = new Map<TracedClient | string, ClientSteps>();
   const alerts = tracer.alerts.map((each) => withServerAndHost(model, each));
+  // On a `forwarded` stream, a proxy passes on requests that were already read on another stream.
   const hasReadableRequest = (stream: number) => clientByStream[stream] !== undefined || model.network.forwarded.has(stream);
 
   for (const entry of networkEntries(model, packets, alerts, hasReadableRequest)) {
@@ -200,6 +211,7 @@ function networkClients(tracer: Tracer, model: Model, packets: PacketNames): Ite
 
     // The owner is null if the filter excludes the connection's client, and undefined if no request identifies the client.
     const owner = clientByStream[stream];
+    // The type of a connection requires `fromStart`, but the filter doesn't test it.
     const connection = { stream, client, server, fromStart: false };
     if (owner === null || scope.filter?.admitsConnection(connection) === false || !scope.overlapsWindow(first, last)) continue;
 

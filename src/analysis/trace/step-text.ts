@@ -12,6 +12,7 @@ import { abortsText } from './aborts.ts';
 import { PAUSE_FACTOR, PAUSE_MILLIS } from './pause-detector.ts';
 import type { TraceStep } from './step.ts';
 
+const UNKNOWN_API_KEY = -1;
 const SHOWN_REQUESTS = 2;
 /** A trace shows times in whole seconds. */
 const SAME_TIME_MILLIS = 1000;
@@ -32,7 +33,7 @@ export interface TraceFacts {
   readonly onlyBroker: number | null;
 }
 
-/** `Fetch ×3 signups-0 → 5 records @0-4` */
+/** The text of a step, which is one line of `trace` for a client's similar exchanges or events: `Fetch ×3 signups-0 → 5 records @0-4` */
 export function stepText(step: TraceStep, facts: TraceFacts): string {
   const { entry, isRecurring } = step;
   return joined(
@@ -55,7 +56,7 @@ function mainText(step: TraceStep, { hasForeignResets, departed, lacksOffsetAgai
     return clauses(eventText, departed && departureText(departed));
   }
 
-  const api = entry.description?.api ?? codeName(apiNames, entry.apiKey ?? -1);
+  const api = entry.description?.api ?? codeName(apiNames, entry.apiKey ?? UNKNOWN_API_KEY);
   const content = entry.transfer === null ? requestsText(step, lacksOffsetAgain) : transferText(step, entry.transfer);
   return count > 1 ? `${api} ×${countText(count)} ${content}` : `${api} ${content}`;
 }
@@ -78,8 +79,8 @@ function pauseText({ pauseMillis }: TraceStep, { onlyBroker }: TraceFacts): stri
 }
 
 /** Only the classic protocol has a LeaveGroup. The others leave with a heartbeat (KIP-848). */
-function departureText({ firstRequest: request, lastRequest }: Member): string {
-  return classicGroupApis.has(request.apiKey) || classicGroupApis.has(lastRequest.apiKey)
+function departureText({ firstRequest, lastRequest }: Member): string {
+  return classicGroupApis.has(firstRequest.apiKey) || classicGroupApis.has(lastRequest.apiKey)
     ? 'without LeaveGroup'
     : 'without leaving its group';
 }
@@ -88,7 +89,10 @@ function arrow(request: string, response: string): string {
   return joined(' ', request, '→', response);
 }
 
-/** The requests of a step, grouped by response. A response's detail is left out if it repeats that of the first response. */
+/**
+ * The requests of a step, grouped by response: `request A | request B → response; 3 other requests`. A response's detail is left out if it
+ * repeats that of the first response. If a request got different responses over time, the latest is shown after `last:`.
+ */
 function requestsText({ descriptions, hasVaried }: TraceStep, lacksOffsetAgain: boolean): string {
   const byResponse = groupByFields(descriptions.values(), ({ response }) => phraseText(response));
   const firstDetail = byResponse[0]?.[0].response.detail;
@@ -108,21 +112,25 @@ function requestsText({ descriptions, hasVaried }: TraceStep, lacksOffsetAgain: 
 
 /** The text for a step of Produce, Fetch or commit requests, whose records and offsets are summed up in `transfer`. */
 function transferText(step: TraceStep, transfer: Transfer): string {
-  const isRun = step.count > 1;
+  const hasSeveralRequests = step.count > 1;
   const noRecordsMillis = elapsed(step.lastRecords, step.last);
   const endsWithoutRecords = transfer.kind === 'fetch' && noRecordsMillis > NO_RECORDS_MILLIS;
 
   const result = clauses(
-    phraseText(transferPhrase(transfer, isRun)),
+    phraseText(transferPhrase(transfer, hasSeveralRequests)),
     step.entry.description?.shortfall,
     endsWithoutRecords && `none in the last ${durationText(noRecordsMillis)}`,
     hasNotableGap(step) && `up to ${durationText(step.longestGapMillis)} apart`,
   );
-  return arrow(phraseText(transferRequest(transfer, isRun)), result);
+  return arrow(phraseText(transferRequest(transfer, hasSeveralRequests)), result);
 }
 
 /** Whether a routine run of successful requests has a gap that is much longer than their mean interval. */
 function hasNotableGap({ entry, count, first, last, longestGapMillis, isRecurring }: TraceStep): boolean {
-  if (isRecurring || entry.mergeRule.kind !== 'routine' || entry.description !== null) return false;
+  // A transfer has a description only if it failed or is incomplete.
+  const isSuccessful = entry.description === null;
+  if (isRecurring || entry.mergeRule.kind !== 'routine' || !isSuccessful) return false;
+
+  // For example, 20 requests in 100 s are about 5 s apart, so a gap of more than 15 s is notable.
   return longestGapMillis > Math.max(PAUSE_MILLIS, (PAUSE_FACTOR * elapsed(first, last)) / count);
 }

@@ -11,12 +11,12 @@ const SHORTEST_RUN_MILLIS = 500;
 const REGULAR_FACTOR = 1.5;
 /** A consumer that waits for responses for this share of the time spends almost no time on processing. */
 const WAITING_SHARE = 0.8;
-/** Twice the default of `fetch.max.wait.ms`. */
+/** Twice the default of `fetch.max.wait.ms`. A shorter latency is normal for a consumer that waits for records, and is not shown. */
 const LONG_POLL_MILLIS = 1000;
 /** For heartbeats, commits and lookups, a shorter latency is not shown. */
 const NOTABLE_MILLIS = 100;
 
-/** The intervals between the requests of a step, and the latencies of their responses. */
+/** The intervals between the similar requests that share a step (one line of `trace`), and the latencies of their responses. */
 export class StepTiming {
   readonly intervals = new Median();
   readonly latencies = new Median();

@@ -8,11 +8,18 @@ import type { StepTiming } from './step-timing.ts';
 // An entry is one exchange or connection event, and a step is one line of `trace`. A step absorbs a client's similar entries until another
 // entry ends it. For example, 500 Fetches are one step, but after a JoinGroup the next Fetch begins a new one.
 
-/** How disruptive an entry is. An entry ends each step of its client whose `endedBy` level is at most the entry's `ends` level. */
+/**
+ * How disruptive an entry is. An entry ends each step of its client whose `endedBy` level is at most the entry's `ends` level. A level is
+ * named after what it ends, in addition to what the lower levels end:
+ *
+ * - `lookups`: steps of queries. An error has this level, so a ListOffsets after an error gets a new line.
+ * - `runs`: steps of steady work, such as fetches. A JoinGroup has this level.
+ * - `session`: all steps, even those of the setup. A reconnect has this level.
+ */
 export const BreakLevel = { none: 0, lookups: 1, runs: 2, session: 3 } as const;
 export type BreakLevel = (typeof BreakLevel)[keyof typeof BreakLevel];
 
-/** How entries of one class are folded into steps: which steps such an entry ends, and which events end its own step. */
+/** How entries of one class are merged into steps: which steps such an entry ends, and which events end its own step. */
 export interface MergeRule {
   readonly kind: StepRow['kind'];
   /** Any value but `none` also ends the routine steps of the entry's own API. */
@@ -58,9 +65,9 @@ export interface ConnectionEvent {
   readonly isStall?: boolean;
 }
 
-/** An exchange or an event, before folding. */
+/** An exchange or an event, before merging. */
 export interface TraceEntry {
-  /** Entries are folded together only if they have the same API and the same key. */
+  /** Entries are merged only if they have the same API and the same key. */
   readonly key: string;
   readonly mergeRule: MergeRule;
   readonly first: PacketPosition;
@@ -104,6 +111,7 @@ export interface TraceStep {
   readonly pauseMillis: number | null;
   /** The longest gap between two entries of this step. */
   longestGapMillis: number;
+  /** The end of the latest exchange that carried records. */
   lastRecords: PacketPosition | null;
   aborts: Aborts | null;
   /** Null until the step has a second exchange. */

@@ -1,7 +1,7 @@
-// This folder folds each client's exchanges and connection events into the steps of `trace`. A step is one line of output, such as a run of
-// fetches. `classify.ts` decides what an exchange folds with and which steps it ends, `step-merger.ts` does the folding, and `phrases/`
+// This folder merges each client's exchanges and connection events into the steps of `trace`. A step is one line of output, such as a run
+// of fetches. `classify.ts` decides what an exchange merges with and which steps it ends, `step-merger.ts` does the merging, and `phrases/`
 // supplies the words. Who a client is, when it restarted and whether it left its group come from the model. An entry is one exchange or
-// event before folding, and a transfer is the records or offsets of a Produce, Fetch or commit.
+// event before merging, and a transfer is the records or offsets of a Produce, Fetch or commit.
 //
 // For speed, the texts are plain strings instead of `Message`s. Every text from the capture must therefore go through `NameFormatter`
 // (`phrases/words.ts`), and a test over all APIs checks that `--redact` covers it.
@@ -12,7 +12,6 @@ import { pluralize } from '../../base/text/quantities.ts';
 import { MAX_CLIENTS, MAX_TRACE_BYTES } from '../../limits.ts';
 import { Describer, type DescriberOptions } from '../../phrases/describer.ts';
 import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
-import type { PartitionTransfer } from '../../phrases/transfer.ts';
 import { copyPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, ConnectionName, KafkaConnection, ResponseState } from '../../pipeline/kafka/exchange.ts';
@@ -31,10 +30,11 @@ import { abortsOf } from './aborts.ts';
 import { entryOf, heartbeatApis, stateApis } from './classify.ts';
 import { ConnectionHistory, closeEntry, connectEntry, reconnectEntry } from './connection-steps.ts';
 import { PauseDetector } from './pause-detector.ts';
+import { breaksRun } from './run-breaks.ts';
 import { connectionEventEntry, mergeRules, type TraceEntry, type TraceStep } from './step.ts';
 import { type BreakReason, StepMerger } from './step-merger.ts';
 
-const resultOfUnknown: Readonly<Record<ResponseState, string>> = {
+const unknownApiOutcomes: Readonly<Record<ResponseState, string>> = {
   answered: 'not decoded',
   'cut-short': 'not decoded',
   'not-expected': 'no response expected',
@@ -54,9 +54,10 @@ export interface TracedClient {
   readonly client: Client;
   /** Unique among all traced clients, for keys of maps. */
   readonly key: string;
-  /** Null if the filter excludes the client's id, or at the limit on profiles. */
+  /** The model's record of the client's reconnects and restarts. Null if the filter excludes the client's id, or the model was full. */
   lifeCycle: LifeCycle | null;
   readonly merger: StepMerger;
+  /** By API key. */
   readonly pauseDetectors: Map<number, PauseDetector>;
   lastTransfer: PacketPosition | null;
 }
@@ -73,6 +74,7 @@ class TracedConnection extends ConnectionHistory {
 const CLIENT_BYTES = 2000;
 const ALERT_BYTES = 400;
 const STREAM_BYTES = 16;
+const CHARACTER_BYTES = 2;
 
 const newPauseDetector = () => new PauseDetector();
 
@@ -108,6 +110,7 @@ export class Tracer {
     this.#byClient.keepWhile((_, client) => isLongLived(client));
   }
 
+  /** `aborted` is the transaction that this exchange aborted or found aborted, if any. */
   recordExchange(decoded: DecodedExchange, request: RequestInfo, aborted: Transaction | null): void {
     if (this.stoppedAt !== null) return;
 
@@ -124,7 +127,7 @@ export class Tracer {
     if (overtakerId !== null) entry = asOutOfOrder(entry, exchange.correlationId, overtakerId);
 
     // These two calls keep state for later exchanges, so they must also see the exchanges that the filter rejects.
-    const breakReason = this.#detectBreak(entry, client, traced, connection);
+    const breakReason = this.#recordAndDetectBreak(entry, client, traced, connection);
     traced.recordExchange(entry, exchange);
     if (matchingPart === null) return;
 
@@ -136,6 +139,7 @@ export class Tracer {
     if (breakReason === 'changed' && entry.mergeRule === mergeRules.setup) entry = { ...entry, mergeRule: mergeRules.background };
     this.#add(client, entry, breakReason);
 
+    // `traced.last` is now this request, and `traced.pending` is the oldest request that the close left without a response.
     const isOldestUnanswered = traced.pending === traced.last;
     if (isOldestUnanswered) traced.pendingStep = client.merger.latestStepFor(entry);
   }
@@ -155,9 +159,10 @@ export class Tracer {
     const client = this.#assignClient(this.#tracedConnectionOf(connection), connection, request);
     if (!this.#isInWindow(sentAt) || !this.selectsWholeConnection(connection, client.client.id)) return;
 
-    const text = (count: number) => `${pluralize(count, 'request')} of the unknown API ${apiKey} → ${resultOfUnknown[responseState]}`;
+    const text = (count: number) => `${pluralize(count, 'request')} of the unknown API ${apiKey} → ${unknownApiOutcomes[responseState]}`;
+    const mergeKey = responseState;
     const entry = connectionEventEntry(
-      responseState,
+      mergeKey,
       mergeRules.lookup,
       { ...connection, first: sentAt, last: answeredAt },
       { text, notes: [] },
@@ -201,6 +206,7 @@ export class Tracer {
     if (filter === null) return this.#apis === 'all';
 
     const matchesPrincipal = filter.head.principal?.(connection.principal ?? null) ?? true;
+    // `filter.head` has the options that need no message body. `isHeadOnly` says that there are no others, such as `--topic`.
     const testsSingleRequests = this.#apis !== 'all' || !filter.isHeadOnly || filter.head.choosesRequests;
     return !testsSingleRequests && matchesPrincipal && this.#admitsClient(connection, clientId);
   }
@@ -211,7 +217,10 @@ export class Tracer {
     return filter.admitsConnection(connection) && (filter.head.clientId?.(clientId) ?? true);
   }
 
-  /** Adds the step for a client's latest reconnect once, and counts it as a restart as soon as the model does. */
+  /**
+   * Adds the step for a client's latest reconnect, unless it has one. Only later requests show the model whether a reconnect was a restart
+   * of the process, so this is checked again at each exchange.
+   */
   #traceReconnect(client: TracedClient, connection: KafkaConnection): void {
     const { lifeCycle } = client;
     if (!lifeCycle?.lastReconnect) return;
@@ -275,6 +284,7 @@ export class Tracer {
     const client = sender.id === null && previous !== null ? previous.client : sender;
     const { model } = this.scope;
     const isSameClient = previous?.client === client;
+    // With several clusters, a client has one `TracedClient` in each, so even an unchanged client must be looked up by its server.
     if (isSameClient && !hasSeveralClusters(model)) return previous;
 
     const registered = this.#byClient.get(server, client);
@@ -289,7 +299,7 @@ export class Tracer {
     if (isAdmitted && registered === undefined) {
       this.#byClient.set(server, client, current);
       this.clients.push(current);
-      this.#countMemory(CLIENT_BYTES + 2 * (client.id?.length ?? 0), sentAt);
+      this.#countMemory(CLIENT_BYTES + CHARACTER_BYTES * (client.id?.length ?? 0), sentAt);
     }
 
     if (previous === null) this.#countMemory(STREAM_BYTES, sentAt);
@@ -299,9 +309,10 @@ export class Tracer {
   }
 
   #newClient(client: Client): TracedClient {
+    const earlierClusterCount = this.#byClient.allOf(client).length;
     return {
       client,
-      key: `${client.serial} ${this.#byClient.allOf(client).length}`,
+      key: `${client.serial} ${earlierClusterCount}`,
       lifeCycle: null,
       merger: new StepMerger(),
       pauseDetectors: new Map(),
@@ -310,7 +321,7 @@ export class Tracer {
   }
 
   /** Records an entry's response and time, and returns why it should begin a new step, if it should. */
-  #detectBreak(entry: TraceEntry, client: TracedClient, traced: TracedConnection, connection: KafkaConnection): BreakReason {
+  #recordAndDetectBreak(entry: TraceEntry, client: TracedClient, traced: TracedConnection, connection: KafkaConnection): BreakReason {
     const { apiKey, transfer, description } = entry;
     if (apiKey === null) return null;
 
@@ -324,7 +335,7 @@ export class Tracer {
     // Requests that are missing from the capture would look like a pause or a jump.
     if (traced.followsGap) return null;
     if (pauseMillis !== null) return pauseMillis;
-    return breaksRun(entry, client, connection) ? 'jump' : null;
+    return breaksRun(entry, client.merger, connection) ? 'jump' : null;
   }
 
   /** Stores a response, and returns whether the same request had got a different one before. */
@@ -342,46 +353,4 @@ export class Tracer {
 function asOutOfOrder(entry: TraceEntry, correlationId: number, overtakerId: number): TraceEntry {
   const remark = `out of order: correlation id ${correlationId} was answered after ${overtakerId}`;
   return { ...entry, key: `${entry.key} overtaken`, mergeRule: mergeRules.error, remark };
-}
-
-/** Whether a routine transfer doesn't continue the run of those before it, because its connection is new or its offsets jump. */
-function breaksRun(entry: TraceEntry, { merger }: TracedClient, { opened }: KafkaConnection): boolean {
-  const isRoutineTransfer = entry.description === null && entry.mergeRule === mergeRules.run;
-  if (!isRoutineTransfer) return false;
-
-  const run = merger.latestStepFor(entry);
-  if (run === undefined) return false;
-
-  // The close of the old connection is reported only once both sides have closed it, so detect a reconnect from the new connection.
-  const hasReconnected = opened !== undefined && isAfter(opened, run.last) && run.servers.has(entry.server);
-  return hasReconnected || hasOffsetJump(run.entry, entry);
-}
-
-function hasOffsetJump(run: TraceEntry, { transfer, client }: TraceEntry): boolean {
-  // Transfers that name a group, such as commits, are not checked.
-  if (run.transfer === null || transfer === null || transfer.group !== '') return false;
-
-  const isSameProducer = transfer.kind === 'produce' && client === run.client;
-  for (const part of transfer.partitions.all) {
-    const runTotal = run.transfer.partitions.find(part.topic, part.partition);
-    if (runTotal === undefined) continue;
-
-    // Records have the offsets from `first` up to, but not including, `next`. An unknown offset is -1.
-    const hasLowerOffsets = part.first >= 0 && part.first < runTotal.next;
-    if (isSameProducer && hasLowerOffsets) return true;
-    if (isOutsideRun(part.offset, runTotal)) return true;
-  }
-  return false;
-}
-
-/**
- * Whether a Fetch starts before the start of the run or beyond its position. An offset between the two is no jump: the records are marked
- * as fetched again, or another consumer with the same client id reads them.
- */
-function isOutsideRun(fetchOffset: number, run: PartitionTransfer): boolean {
-  const position = Math.max(run.offset, run.next);
-  if (fetchOffset < 0 || position < 0) return false;
-
-  const start = run.first < 0 ? run.offset : Math.min(run.first, run.offset);
-  return fetchOffset < start || fetchOffset > position;
 }

@@ -17,6 +17,9 @@ import type { Partition, Topic } from '../entities/topics.ts';
 import type { Model } from '../model/model.ts';
 
 // The names, numbers and lists that the sentences of findings, pages and `summary` are made of.
+//
+// A `Message` is a list of parts. `literal` makes one from our own words, `typed` from a value of the capture (its optional third argument
+// is the text to show instead of the quoted value), and `term` from a Kafka term. A service is one application with all its instances.
 
 const MAX_LISTED = 3;
 /** Naming this many client ids takes no more room than naming their service. */
@@ -115,7 +118,10 @@ export function clients(senders: readonly ClientOnHost[], maxListed = MAX_LISTED
   return message`${isOnlyId ? 'client' : 'clients'} ${clientList(groupByDisplayName(senders), nameOf, maxListed)}`;
 }
 
-/** The id that these clients share. Their hosts are added if the id says little, or if it is the only id in its list and has several. */
+/**
+ * The id that these clients share. Their hosts are added if the id is missing or a library default: `"rdkafka" on 10.0.0.8`. They are also
+ * added if the sentence names no other id (`isOnlyId`) and there are several hosts: `"till" on 3 hosts`.
+ */
 function idWithHosts(instances: NonEmpty<ClientOnHost>, isOnlyId: boolean): Message {
   const [{ id }] = instances;
   const addresses = unique(instances, (instance) => instance.host).map(host);
@@ -132,6 +138,7 @@ export function clientList<Instances extends readonly ClientOnHost[]>(
   nameOf: (instances: Instances, index: number) => Message,
   maxListed = MAX_LISTED,
 ): Message {
+  // `list` also names a single item beyond the limit, instead of saying "1 more".
   if (services.length <= maxListed + 1) return list(services.map(nameOf), maxListed);
 
   const unlisted = countClients(services.slice(maxListed).flat());
@@ -237,7 +244,10 @@ function nounOfBrokers(nodes: readonly Broker[]): string {
 export function listener(model: Model, at: Server, form: 'full' | 'short' = 'full'): Message {
   const { nodeId, isController } = brokerAt(model, at);
   const noun = isController ? 'controller' : 'broker';
-  if (nodeId === null) return message`${model.servers.states.get(at)?.lastResponse ? noun : 'server'} ${server(at)}`;
+  if (nodeId === null) {
+    const hasSentKafkaResponse = Boolean(model.servers.states.get(at)?.lastResponse);
+    return message`${hasSentKafkaResponse ? noun : 'server'} ${server(at)}`;
+  }
   return message`${noun} ${node(nodeId)}${form === 'full' ? message` (${server(at)})` : ''}`;
 }
 
@@ -270,7 +280,7 @@ export function atLeastIf(isLowerBound: boolean | undefined, count: Message): Me
   return isLowerBound ? message`at least ${count}` : count;
 }
 
-/** `3 connections`, `at least 40,000 empty connections`. It includes those that were dropped at the limit. */
+/** `3 connections`, `at least 40,000 empty connections`. The count includes similar connections that the model had no room to keep. */
 export function connections(keptConnections: readonly Countable[], noun = 'connection'): Message {
   const { count, isLowerBound } = countConnections(keptConnections);
   return atLeastIf(isLowerBound, pluralize(count, noun));

@@ -45,11 +45,16 @@ export function byServiceInTopic<Item>(model: Model, items: Iterable<Item>, clie
   return byServiceKey(items, (item) => clientOf(item).id).flatMap((itemsOfKey) => {
     const groups = itemsOfKey.map((item) => workOf(model, clientOf(item))).filter((work) => work?.kind === 'group');
     const hasSeveralGroups = unique(groups, (group) => group?.name).length > 1;
-    return hasSeveralGroups ? byService(model, itemsOfKey, clientOf) : [serviceFrom(model, itemsOfKey, clientOf, null)];
+    return hasSeveralGroups ? byService(model, itemsOfKey, clientOf) : [serviceFrom(model, itemsOfKey, clientOf)];
   });
 }
 
-function serviceFrom<Item>(model: Model, items: NonEmpty<Item>, clientOf: (item: Item) => Client, work: Work | null): ClientService<Item> {
+function serviceFrom<Item>(
+  model: Model,
+  items: NonEmpty<Item>,
+  clientOf: (item: Item) => Client,
+  work: Work | null = null,
+): ClientService<Item> {
   const clients = unique(items, clientOf) as NonEmpty<Client>;
   return {
     items,
@@ -97,7 +102,10 @@ function withoutQuotes(words: Message): Message {
   return words.map((part) => (typeof part !== 'string' && 'value' in part ? { ...part, shown: visibleText(part.value) } : part));
 }
 
-/** A service's name in a statement about its reads. It omits `(writes to "a")`, since that topic would be mistaken for the one being read. */
+/**
+ * A service's name in a statement about its reads. It omits `(writes to "a")`, since that topic would be mistaken for the one being read.
+ * An example host identifies the service instead: `"sarama" on 3 hosts, such as 10.0.0.8`.
+ */
 export function consumerName(model: Model, { clients, name }: ClientService<unknown>): Message {
   const [first] = clients;
   if (workOf(model, first)?.kind !== 'topic') return name;
@@ -139,7 +147,10 @@ const sharedGenericKeys = memoized((model) => {
   return new Set(onSeveralHosts.map(([{ id }]) => serviceKey(id)));
 });
 
-/** The default id of a Java consumer (`ConsumerConfig.maybeOverrideClientId`). It shows the group even if its coordinator wasn't captured. */
+/**
+ * The default id of a Java consumer, `consumer-GROUP-1` (`ConsumerConfig.maybeOverrideClientId`). It shows the group even if the group's
+ * coordinator wasn't captured. A consumer without a group has `null` in that place.
+ */
 const JAVA_CONSUMER = /^consumer-(?!null-)(.+)-\d+$/;
 
 const groupsByHost = memoized((model) => {

@@ -48,7 +48,14 @@ interface AppearedTopic {
   readonly history: TopicHistory;
 }
 
-/** Whether the topic had existed before. `in-use`: only the traffic of its clients shows that it had. */
+/**
+ * Whether the topic had existed before the request found it missing.
+ *
+ * - `replaced`: it had, as its deletion or a change of its topic id shows.
+ * - `in-use`: it had, but only the traffic of its clients shows that.
+ * - `unknown`: it may have existed.
+ * - `new`: nothing suggests that it had.
+ */
 type TopicHistory = 'replaced' | 'in-use' | 'unknown' | 'new';
 
 /** The topics of one client share a finding, but each replaced topic gets its own, as a symptom of its replacement. */
@@ -65,8 +72,10 @@ function appearedTopics(model: Model): AppearedTopic[] {
 function appearanceAfter(model: Model, failure: Failure): AppearedTopic | null {
   const { request, code, details, first, recovered, topic } = failure;
   if (code !== UNKNOWN_TOPIC || !details.mayCreate || topic === null) return null;
+  // A captured request created the topic explicitly.
   if (creations(model).has(topic)) return null;
 
+  // The topic existed once the failed request succeeded, or else once the capture showed partition 0, which every topic has.
   const existedAt = recovered ?? topic.stateOf(0)?.since ?? null;
   const delayMillis = elapsed(first, existedAt);
   const appearedSoon = delayMillis >= 0 && delayMillis < CREATION_MILLIS;
@@ -75,7 +84,8 @@ function appearanceAfter(model: Model, failure: Failure): AppearedTopic | null {
   const replacement = replacementAt(model, topic, first);
   if (replacement === undefined) return { topic, request, replacement, history: historyOf(model, failure) };
 
-  // Somebody outside the capture who deleted the topic may as well have created it again.
+  // If the capture missed the DeleteTopics request, it may also have missed a CreateTopics request. So the topic is reported only if the
+  // broker is known to create topics automatically.
   if (!replacement.deletion && autoCreateSetting(model, request) !== 'true') return null;
   return { topic, request, replacement, history: 'replaced' };
 }
@@ -91,20 +101,23 @@ const produceAndFetchFailures = memoized((model) =>
  * Whether a missing topic had existed before, which the capture can show even if it begins after the deletion. Clients send Produce or
  * Fetch only to partitions whose leader they know, and a consumer of a new topic has no offset that could be out of range.
  */
-function historyOf(model: Model, { request, topic, first, last }: Failure): TopicHistory {
+function historyOf(model: Model, { request, topic, first: firstMissingAt, last: lastMissingAt }: Failure): TopicHistory {
   const failures = produceAndFetchFailures(model).get(topic) ?? [];
+  // A flow is one client's writes to the topic, or its reads from the topic.
   const uses = [...(topic?.flows ?? []), ...failures];
-  const hadOffsets = failures.some((each) => outOfRange.has(each.code) && elapsed(last, each.first) < CREATION_MILLIS);
-  // The margin is needed because some brokers know a new topic a little earlier than others.
-  const wasUsedWellBefore = uses.some((use) => elapsed(use.first, last) > EARLY_MILLIS);
+  const hadOffsets = failures.some((each) => outOfRange.has(each.code) && elapsed(lastMissingAt, each.first) < CREATION_MILLIS);
+  // A topic that was used at 10 s and reported missing at 15 s was deleted in between. A report at 10.5 s would prove nothing, because some
+  // brokers learn of a new topic a little later than others.
+  const wasUsedWellBefore = uses.some((use) => elapsed(use.first, lastMissingAt) > EARLY_MILLIS);
   if (hadOffsets || wasUsedWellBefore) return 'in-use';
 
-  const wasUsedJustBefore = uses.some((use) => isAfter(first, use.first));
+  const wasUsedJustBefore = uses.some((use) => isAfter(firstMissingAt, use.first));
   if (wasUsedJustBefore) return 'unknown';
 
-  // The client may have used the topic just before the capture began.
+  // A connection without a captured SYN is older than the capture. If the capture had only just begun, it may have missed the client's use
+  // of the topic.
   const wasAlreadyConnected = connectionOf(model, request)?.synCount === 0;
-  return wasAlreadyConnected && millisCapturedBefore(model, request.server, first) < EARLY_MILLIS ? 'unknown' : 'new';
+  return wasAlreadyConnected && millisCapturedBefore(model, request.server, firstMissingAt) < EARLY_MILLIS ? 'unknown' : 'new';
 }
 
 /** The value of auto.create.topics.enable at the broker that got a request, if the capture has it. */

@@ -14,17 +14,22 @@ import { peerSentences } from './error-peers.ts';
 /** The start of the message that a broker sends when it has no specific reason (`Errors.INVALID_REQUEST`). */
 const GENERIC_MESSAGE = 'This most likely occurs because of a request being malformed by the client library';
 
-/** Why requests failed, and the configs that are relevant to the error. `detail` is the fact that best shows the cause. */
+/**
+ * The fields of a finding that say why requests failed, and which configs are relevant to the error. `hint` is an explanation drawn from
+ * the rest of the capture. `detail` is the fact that best shows the cause.
+ */
 export function refusalFields(model: Model, summary: ErrorSummary, hint: Hint | null, detail?: OptionalSentence) {
   const { failure, resources, isResent } = summary;
   const { brokerMessage, codeMeaning, requestFields } = reasonsOf(failure);
 
-  // The cause is the most specific explanation. A hint that is mere background proves none. All other sentences are supporting facts.
+  // The most specific explanation is given as the cause, and the other sentences become supporting facts. If the hint is only background
+  // information, the finding states no cause.
   const bestExplanation = hint?.sentence ?? brokerMessage ?? codeMeaning;
   const cause = hint?.isBackground ? null : bestExplanation;
   const [mainFact, ...otherFacts] = [detail, hint?.sentence, brokerMessage, requestFields].filter((fact) => fact && fact !== cause);
 
-  // A title names one resource, except for that about split batches, which names none.
+  // The resources are listed only if the title doesn't name them all. A title names one resource. But if the producer split its refused
+  // batches and sent them again (`isResent`), the title is "client X had to split 3 batches …", which names none.
   const resourcesInTitle = isResent ? 0 : 1;
   return {
     cause,

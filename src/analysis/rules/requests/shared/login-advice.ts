@@ -11,7 +11,10 @@ import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import type { ErrorSummary } from './error-findings.ts';
 
-/** librdkafka sent its own nonce twice (its pull request 4895), which brokers refuse since Kafka 4.0. */
+/**
+ * The advice for a SCRAM login that failed because of its nonce. Before 2.6.1, librdkafka sent its own nonce twice (librdkafka pull request
+ * 4895), which brokers refuse since Kafka 4.0.
+ */
 export function upgradeAdvice(model: Model, { clients }: ErrorSummary): Message {
   const library = commonLibrary(model, clients) === 'librdkafka' ? 'librdkafka to 2.6.1 or later' : 'the Kafka library';
   return message`upgrade ${library} in ${say.clientsInBrief(clients)}. Another password will not help`;

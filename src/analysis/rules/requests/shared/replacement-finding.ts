@@ -19,7 +19,7 @@ const MAX_DESCRIBED = 3;
 /** In a capture taken at a controller, these requests appear only inside Envelopes. */
 const replacingApis = apiKeysOf('DeleteTopics', 'CreateTopics', 'Envelope');
 
-const changesByTopic = memoized(({ configs }) =>
+const changesAtCreationByTopic = memoized(({ configs }) =>
   groupBy(
     configs.changes().filter(({ op, effect }) => op === 'CREATE' && effect !== 'none'),
     ({ resource }) => resource.name,
@@ -30,7 +30,8 @@ const changesByTopic = memoized(({ configs }) =>
 export function changedConfigs(model: Model, { topic, creation }: Replacement): ConfigChange[] {
   if (creation === undefined) return [];
 
-  const changes = changesByTopic(model).get(topic.name) ?? [];
+  const changes = changesAtCreationByTopic(model).get(topic.name) ?? [];
+  // A topic may have been created several times. The time of the request identifies the changes of this creation.
   return changes.filter(({ by: request }) => request !== null && compareTimes(request.sentAt, creation.request.sentAt) === 0);
 }
 
@@ -41,7 +42,10 @@ const unknownTopicFailures = memoized((model) =>
   ),
 );
 
-/** The requests that failed because the topic was gone. */
+/**
+ * The requests that failed because the topic was gone. The deletion and the creation both lie between `first` and `last`, but brokers may
+ * take up to `PROPAGATION_MILLIS` longer to learn of the new topic.
+ */
 export function failuresDuring(model: Model, { topic, first, last }: Replacement): Failure[] {
   const failures = unknownTopicFailures(model).get(topic) ?? [];
   return failures.filter((failure) => {
@@ -50,6 +54,7 @@ export function failuresDuring(model: Model, { topic, first, last }: Replacement
   });
 }
 
+/** The finding for a replacement: a topic was deleted, and then created again with the same name. */
 export function replacementFinding(model: Model, replacement: Replacement): Finding {
   const { topic, deletion, creation, last } = replacement;
   const changes = changedConfigs(model, replacement);
@@ -75,7 +80,7 @@ function uncapturedDeletionFields({ topic, idChange, first, last }: Replacement,
   return {
     ...resourceFields(topic),
     count: 1,
-    // The topic was gone by the first error.
+    // The time of the deletion is unknown, but the topic was certainly gone when the first request failed.
     first: failures.length > 0 ? spanOf(failures).first : first,
     last,
     subjects: [topic],
@@ -83,6 +88,7 @@ function uncapturedDeletionFields({ topic, idChange, first, last }: Replacement,
   };
 }
 
+/** `in the new topic, min.insync.replicas went from 2 to 1`. The values come from `valuesMessage`, with a leading space. */
 function configSentences(changes: readonly ConfigChange[]): Sentences {
   const sentences = changes.slice(0, MAX_DESCRIBED).map((change) => {
     const verb = change.effect === 'changed' ? 'went' : 'was set';
@@ -130,6 +136,7 @@ function unseenAction(deleter: RequestInfo | undefined, creator: RequestInfo | u
 /** Who created the topic again, with a trailing space; nothing if the deleter did. */
 function creatorMessage(deleter: RequestInfo, creator: RequestInfo): Message {
   if (creator.client === deleter.client && creator.principal === deleter.principal) return [];
+  // A client is a client id on one host, so two clients with the same id are on different hosts.
   const hasSameId = creator.client !== deleter.client && creator.client.id === deleter.client.id;
   return message`${say.actor(creator)}${hasSameId ? ', from another host,' : ''} `;
 }

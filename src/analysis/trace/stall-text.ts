@@ -1,0 +1,55 @@
+import { pluralize } from '../../base/text/quantities.ts';
+import { clauses } from '../../phrases/words.ts';
+import { FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
+import type { TcpStall } from '../entities/connections.ts';
+import { otherSide } from '../entities/connections.ts';
+import { isUnconfirmed } from '../inference/network/path-faults.ts';
+
+// The words of `trace` for a stall: a time in which a TCP connection made no progress. Stalls with the same key share a step (one line).
+
+/** Stalls are merged into one step if they lasted the same number of whole seconds, and have the same evidence. */
+export function stallMergeKey({ kind, sender, outcome, millis, retransmissions, ttls, evidence }: TcpStall): unknown[] {
+  const seconds = kind === 'foreign-reset' ? 0 : Math.floor(millis / 1000);
+  const key: unknown[] = [kind, sender, outcome === 'recovered', seconds, ttls];
+  if (evidence === null) return key;
+
+  // The key has the facts that `stallText` prints, since one text must be true of all merged stalls.
+  key.push(retransmissions, evidence.delivered === 'smaller-segments', evidence.repeatedSynAcks > 0, evidence.icmpMtu);
+  if (evidence.lostBytes >= FULL_SIZE_BYTES) key.push(evidence.lostBytes, evidence.sackedBytes, evidence.recoveryBytes);
+  return key;
+}
+
+export function stallText(stall: TcpStall, time: string): string {
+  const { kind, sender, retransmissions, evidence, ttls } = stall;
+  if (kind === 'foreign-reset') {
+    const reset = `the ${sender} got a reset from a firewall or proxy`;
+    if (!ttls) return reset;
+
+    const [resetTtl, usualTtl] = ttls;
+    return `${reset} (TTL ${resetTtl}, not ${usualTtl})`;
+  }
+  if (kind === 'zero-window') return `stall: the ${otherSide(sender)} did not read for ${time} (zero window)`;
+  if (kind === 'unanswered') return `the server acknowledged data, and sent none for ${time}`;
+
+  return clauses(
+    isUnconfirmed(stall)
+      ? `network stall: a TCP segment of the ${sender} was lost, and the capture has no retransmission`
+      : `network stall: the ${sender}'s data was not acknowledged for ${time}`,
+    retransmissions > 0 && pluralize(retransmissions, 'retransmission'),
+    ...(evidence === null ? [] : evidenceTexts(evidence)),
+  );
+}
+
+/** Signs of an MTU problem, in which full-size segments are lost while smaller ones arrive. */
+function evidenceTexts({ lostBytes, sackedBytes, recoveryBytes, delivered, repeatedSynAcks, icmpMtu }: StallEvidence): (string | false)[] {
+  const isFullSize = lostBytes >= FULL_SIZE_BYTES;
+  return [
+    isFullSize && `segments of ${lostBytes} bytes were lost`,
+    // A `sackedBytes` of 1 means only that something later arrived, perhaps just a FIN, so it is not shown as a size.
+    isFullSize && sackedBytes > 1 && `a later one of ${sackedBytes} bytes arrived`,
+    isFullSize && recoveryBytes > 0 && recoveryBytes < lostBytes && `a retransmission of ${recoveryBytes} bytes arrived`,
+    delivered === 'smaller-segments' && 'smaller segments passed',
+    repeatedSynAcks > 0 && 'the server repeated its SYN-ACK',
+    icmpMtu !== null && `ICMP reported an MTU of ${icmpMtu}`,
+  ];
+}

@@ -1,0 +1,92 @@
+import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
+import { addTransfer } from '../../phrases/transfer.ts';
+import { hasRecords } from '../../phrases/transfer-text.ts';
+import { isAfter } from '../../request/instants.ts';
+import { addAborts } from './aborts.ts';
+import type { ConnectionEvent, TraceEntry, TraceStep } from './step.ts';
+import { StepTiming } from './step-timing.ts';
+
+// Sums up the entries of a step. An entry is one exchange or connection event, and a step is one line of `trace`.
+
+/** Estimates of memory use. An item is one member of a step's collections, such as a server or a partition. */
+const ITEM_BYTES = 150;
+const DESCRIPTION_BYTES = 3 * ITEM_BYTES;
+
+export function emptyStep(entry: TraceEntry, pauseMillis: number | null): TraceStep {
+  return {
+    entry,
+    first: entry.first,
+    last: entry.last,
+    count: 0,
+    maxLatencyMillis: null,
+    servers: new Set(),
+    descriptions: new Map(),
+    notes: new Set(),
+    hasVaried: false,
+    isRecurring: false,
+    pauseMillis,
+    longestGapMillis: 0,
+    lastRecords: null,
+    aborts: null,
+    timing: null,
+    memberStreams: null,
+    restarts: 0,
+    wasAbandoned: false,
+  };
+}
+
+/** Adds an entry to the totals of a step, and returns the additional bytes of memory. */
+export function addToStep(step: TraceStep, entry: TraceEntry): number {
+  const { first, last, latencyMillis, transfer, description, connectionEvent } = entry;
+  const isFirstEntry = entry === step.entry;
+  // An empty step already holds the partitions of its first entry, but their memory has not been counted yet.
+  const itemsBefore = isFirstEntry ? 0 : countItems(step);
+
+  step.count++;
+  step.servers.add(entry.server);
+  if (isAfter(step.first, first)) step.first = first;
+  if (isAfter(last, step.last)) step.last = last;
+  if (latencyMillis !== null) step.maxLatencyMillis = Math.max(step.maxLatencyMillis ?? latencyMillis, latencyMillis);
+  if (entry.aborts) step.aborts = addAborts(step.aborts, entry.aborts);
+
+  if (connectionEvent !== null) {
+    addConnectionEvent(step, connectionEvent);
+  } else if (!isFirstEntry) {
+    step.timing ??= new StepTiming(step.entry.first, step.entry.latencyMillis);
+    step.timing.add(first, latencyMillis);
+  }
+
+  // The transfer of the first entry accumulates the records and offsets of the others.
+  if (transfer !== null && step.entry.transfer !== null) {
+    if (!isFirstEntry) addTransfer(step.entry.transfer, transfer);
+    if (transfer.partitions.all.some(hasRecords)) step.lastRecords = last;
+  }
+
+  let bytes = (countItems(step) - itemsBefore) * ITEM_BYTES;
+  if (transfer === null && description !== null) bytes += addDescription(step, description);
+  return bytes;
+}
+
+function addConnectionEvent(step: TraceStep, { notes, memberStream }: ConnectionEvent): void {
+  for (const note of notes) step.notes.add(note);
+  if (memberStream === undefined) return;
+
+  step.memberStreams ??= [];
+  step.memberStreams.push(memberStream);
+}
+
+/** Returns the additional bytes of memory. */
+function addDescription(step: TraceStep, description: ExchangePhrases): number {
+  const { request, response } = description;
+  const previous = step.descriptions.get(request.text);
+  step.descriptions.set(request.text, description);
+  if (previous === undefined) return DESCRIPTION_BYTES + phraseText(request).length + phraseText(response).length;
+
+  if (previous.response.text !== response.text) step.hasVaried = true;
+  return 0;
+}
+
+function countItems({ entry, servers, notes, memberStreams, timing }: TraceStep): number {
+  const buckets = timing === null ? 0 : timing.intervals.bucketCount + timing.latencies.bucketCount;
+  return servers.size + notes.size + (memberStreams?.length ?? 0) + buckets + (entry.transfer?.partitions.all.length ?? 0);
+}
