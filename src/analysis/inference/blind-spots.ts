@@ -29,7 +29,7 @@ const STORES = {
   members: [STORE_NAMES.members, STORE_NAMES.groupClients, STORE_NAMES.subscriptions],
 } as const;
 
-/** Whether some facts of a kind were dropped at a limit. It is unknown whose they were. */
+/** Whether a store of the model reached its size limit and dropped facts of this kind. They may have concerned any client or topic. */
 export function hasDroppedAtLimit({ limits }: Model, kind: keyof typeof STORES): boolean {
   return STORES[kind].some((store) => limits.dropped.has(store));
 }
@@ -54,7 +54,7 @@ export type BlindSpot = 'limit' | 'topic-id' | 'group' | 'fetch-session' | 'unre
 
 export type ActivityKind = 'writes' | 'reads' | 'commits';
 
-/** Why the model may lack this activity of the subject, given that it has none. Null if it is safe to say that there was none. */
+/** Call this when the model has no such activity of the subject. Returns why it may have been missed, or null if there really was none. */
 export function blindSpotOf(model: Model, activity: ActivityKind, subject: ActivitySubject): BlindSpot | null {
   if (hasDroppedAtLimit(model, activity)) return 'limit';
   if (activity === 'commits') return blindSpotOfCommits(model, subject);
@@ -92,7 +92,10 @@ function hasPossibleAlias(topics: readonly Topic[], facts: readonly { readonly t
   return topics.some((topic) => facts.some((fact) => mayBeSameTopic(topic, fact.topic)));
 }
 
-/** A sample that saves a search of all flows. {@link mayBeSameTopic} looks at only three properties, so one flow per combination is enough. */
+/**
+ * Shrinks a list of flows for {@link hasPossibleAlias}. That test depends only on a topic's cluster, and on whether its name and its id are
+ * known, so one flow for each role and each such combination gives the same result as all flows.
+ */
 function onePerKindOfTopic(flows: readonly Flow[]): Flow[] {
   const kindOf = ({ role, topic }: Flow) => `${role} ${topic.clusterId} ${topic.isUnnamed} ${topic.id === null}`;
   return Array.from(groupBy(flows, kindOf).values(), ([first]) => first);
@@ -108,13 +111,14 @@ function blindSpotOfCommits(model: Model, { group, topics = [] }: ActivitySubjec
   const members = group ? membersOf(model, group) : [];
   if (members.length === 0) return hasUnreadTraffic(model) ? 'unread' : null;
 
+  // A member that has lost its coordinator may be committing at another broker, outside the capture.
   const wouldShowAllCommits = members.every((member) => !member.hasLostCoordinator && wouldShowCommitsOf(model, member));
   return wouldShowAllCommits ? null : 'unread';
 }
 
 /** A member commits on its connection to the coordinator, so only packets that are missing there matter. */
-export function wouldShowCommitsOf(model: Model, { firstRequest: request, lastRequest }: Member): boolean {
-  return [request, lastRequest].every((place) => wouldShowTraffic(model, place, request.sentAt, lastRequest.answeredAt));
+export function wouldShowCommitsOf(model: Model, { firstRequest, lastRequest }: Member): boolean {
+  return [firstRequest, lastRequest].every((request) => wouldShowTraffic(model, request, firstRequest.sentAt, lastRequest.answeredAt));
 }
 
 const clientsByGroup = memoized(() => new Map<Group, Client[]>());
@@ -123,8 +127,8 @@ const clientsByGroup = memoized(() => new Map<Group, Client[]>());
 function clientsOf(model: Model, group: Group): Client[] {
   return getOrCreate(clientsByGroup(model), group, () => {
     const requests = [
-      ...membersOf(model, group).flatMap(({ firstRequest: request, lastRequest }) => [request, lastRequest]),
-      ...(offsetsByGroup(model).get(group) ?? []).flatMap(({ lastCommit: committer }) => committer ?? []),
+      ...membersOf(model, group).flatMap(({ firstRequest, lastRequest }) => [firstRequest, lastRequest]),
+      ...(offsetsByGroup(model).get(group) ?? []).flatMap(({ lastCommit }) => lastCommit ?? []),
     ];
     return [...new Set(requests.map(({ client }) => client))];
   });
@@ -149,13 +153,14 @@ function mayHaveUnattributedReads(model: Model, group: Group, topics: readonly T
   return topics.some((topic) => ungroupedReads.topics.has(topic)) || hasPossibleAlias(topics, ungroupedReads.sample);
 }
 
+/** Whether the client uses a fetch session although it was never seen to create one. */
 function hasSessionFromBeforeCapture(model: Model, client: Client): boolean {
   return (fetchersByClient(model).get(client) ?? []).some(({ reusesSessions, sessionsAdded }) => reusesSessions && sessionsAdded === 0);
 }
 
 const clientsInGroups = memoized((model) => new Set(Array.from(model.groups.members(), ({ lastRequest }) => lastRequest.client)));
 
-/** For a consumer whose reads have no known group: whether its group may be in the capture all the same. */
+/** Whether a consumer may belong to a group in the capture, although its reads could not be attributed to any group. */
 export function mayHaveGroupOf(model: Model, client: Client): boolean {
   return clientsInGroups(model).has(client) || hasDroppedAtLimit(model, 'members') || hasDroppedAtLimit(model, 'commits');
 }

@@ -14,6 +14,7 @@ import * as say from '../../wording/say.ts';
 import type { Sentences } from '../rule.ts';
 
 // The sentences of findings about config changes. The words for a single change are in configs/wording.ts.
+// A change's `by` is the request that made it (null if not captured), and `notAfter` is the latest time at which it can have happened.
 
 type WithResource = { readonly resource: Resource };
 type WithKey = { readonly key: string };
@@ -82,7 +83,7 @@ export function conflictSentence(change: ConfigChange, which: 'the change' | 'th
   return message`the last response for ${config}${when} ${conflictMessage(change, read.state)}`;
 }
 
-/** Qualifies a title or a label that states the result of some changes, if responses conflict with it. */
+/** `, but DescribeConfigs disagrees`: the end of a title that states new values, if later responses had other values. */
 export function conflictSuffix(changes: readonly ConfigChange[]): Message {
   const conflictCount = changes.filter(({ conflictingRead }) => conflictingRead).length;
   if (conflictCount === 0) return [];
@@ -101,17 +102,18 @@ export function changeMessage(change: ConfigChange): Message {
   return message`${authorMessage(change)} ${action}${unconfirmed ? message` (${unconfirmed})` : ''}`;
 }
 
+/** `cut` is for a retention that was lowered. For the other verbs, see {@link changedOrSet}. */
 type Verb = 'changed' | 'set' | 'cut';
 
 /**
- * Who did what to which configs, with the old and the new values. If all resources of the batch got the same changes, `parts` has one
- * change for each key; otherwise it is null.
+ * Who did what to which configs, with the old and the new values. A batch is a set of changes that are reported together. If all its
+ * requests made the same changes, `changesOfOneRequest` represents them. It is null if the values vary too much to list.
  */
-export function batchSentences({ changes, changesOfOneRequest: parts }: Batch, verb: Verb = changedOrSet(changes)): Sentences {
+export function batchSentences({ changes, changesOfOneRequest }: Batch, verb: Verb = changedOrSet(changes)): Sentences {
   const caveat = unconfirmedSentence(changes[0]);
-  if (parts === null) return [...mixedBatchSentences(changes, verb), caveat];
-  if (parts.length === 1) return [...oneKeySentences(changes, parts, verb), caveat];
-  return [...severalKeysSentences(changes, parts, verb), caveat];
+  if (changesOfOneRequest === null) return [...mixedBatchSentences(changes, verb), caveat];
+  if (changesOfOneRequest.length === 1) return [...oneKeySentences(changes, changesOfOneRequest, verb), caveat];
+  return [...severalKeysSentences(changes, changesOfOneRequest, verb), caveat];
 }
 
 function mixedBatchSentences(changes: Changes, verb: Verb): Sentences {
@@ -124,25 +126,26 @@ function mixedBatchSentences(changes: Changes, verb: Verb): Sentences {
   ];
 }
 
-function oneKeySentences(changes: Changes, parts: readonly ConfigChange[], verb: Verb): Sentences {
+function oneKeySentences(changes: Changes, changesOfOneRequest: readonly ConfigChange[], verb: Verb): Sentences {
   const [first] = changes;
-  if (verb === 'cut') return [message`${openingClause(changes, verb, keysMessage(parts))}${valuesMessage(first)}`];
-  return [message`${authorMessage(first)} ${actionMessage(first, configsMessage(changes))}`, listEditSentence(parts)];
+  if (verb === 'cut') return [message`${openingClause(changes, verb, keysMessage(changesOfOneRequest))}${valuesMessage(first)}`];
+  return [message`${authorMessage(first)} ${actionMessage(first, configsMessage(changes))}`, listEditSentence(changesOfOneRequest)];
 }
 
 /** This many keys with their old and new values fill a sentence. */
 const KEYS_PER_SENTENCE = 2;
 
-function severalKeysSentences(changes: Changes, parts: readonly ConfigChange[], verb: Verb): Sentences {
+function severalKeysSentences(changes: Changes, changesOfOneRequest: readonly ConfigChange[], verb: Verb): Sentences {
   // A blind delete removes a key that may never have been set, so there are no values to show.
-  const blindDeletes = parts.filter(isBlindDelete);
-  const editsWithValues = parts.filter((part) => !isBlindDelete(part));
+  const blindDeletes = changesOfOneRequest.filter(isBlindDelete);
+  const editsWithValues = changesOfOneRequest.filter((change) => !isBlindDelete(change));
   const firstEdits = editsWithValues.slice(0, KEYS_PER_SENTENCE);
   const furtherEdits = editsWithValues.slice(KEYS_PER_SENTENCE);
 
-  const sentences = [openingClause(changes, verb, keysInShort(parts))];
+  const sentences = [openingClause(changes, verb, keysInShort(changesOfOneRequest))];
   if (firstEdits.length > 0) sentences.push(message`it ${valuesClause(firstEdits, verb)}`);
 
+  // If the remaining keys don't fit into one more sentence, only one of them is shown with its values, and the others are just named.
   if (furtherEdits.length > KEYS_PER_SENTENCE) {
     sentences.push(message`it also ${valuesClause(furtherEdits.slice(0, 1), verb)}`);
     sentences.push(message`the others were ${keysMessage(furtherEdits.slice(1))}`);
@@ -151,7 +154,7 @@ function severalKeysSentences(changes: Changes, parts: readonly ConfigChange[], 
   }
 
   if (blindDeletes.length > 0) sentences.push(message`it deleted ${keysMessage(blindDeletes)}`);
-  return [...sentences, listEditSentence(parts)];
+  return [...sentences, listEditSentence(changesOfOneRequest)];
 }
 
 /** `client "ops" changed 3 configs of topic "orders"` */
@@ -162,6 +165,7 @@ function openingClause(changes: Changes, verb: Verb, keys: Message): Message {
 /** `changed retention.ms from 7 days to 1 hour` */
 function valuesClause(changes: readonly ConfigChange[], verbOfBatch: Verb): Message {
   const keysWithValues = changes.map((change) => {
+    // `isSet` is false if the key was deleted, and null if that is unknown.
     const setsSecret = change.isSecret && change.to.isSet !== false;
     return message`${say.configKey(change.key)}${setsSecret ? ' to a secret value' : valuesMessage(change)}`;
   });

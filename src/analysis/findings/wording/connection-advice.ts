@@ -17,7 +17,8 @@ export function idleTimeoutAdvice(model: Model, clients: readonly Client[], clos
 /** For advice: `client "a"`, `clients "a" and "b"`; `the client` if no client id could be read. */
 export function theClient(clients: readonly Client[]): Message {
   const named = clients.filter(({ id }) => id);
-  return named.length === 0 ? message`the client` : say.clients(named, 1);
+  const maxListed = 1;
+  return named.length === 0 ? message`the client` : say.clients(named, maxListed);
 }
 
 export const ROLLING_RESTART = message`restart the brokers one at a time`;
@@ -34,7 +35,10 @@ export function otherListenerAdvice(who: Message): Message {
   return message`point ${who} at another listener, with a reachable advertised address. If there is none, add one to listeners and advertised.listeners, and ${ROLLING_RESTART}`;
 }
 
-/** A session ends with its token at the latest (`SaslServerAuthenticator`, KIP-368). */
+/**
+ * A broker ends a SASL session when the login's token expires, even if connections.max.reauth.ms is longer (`SaslServerAuthenticator`,
+ * KIP-368).
+ */
 export function reauthenticationAdvice(clients: readonly Client[]): Message {
   return message`upgrade ${theClient(clients)} to a library that re-authenticates. Raising connections.max.reauth.ms instead needs broker restarts, keeps revoked logins working for longer, and cannot outlast a token`;
 }

@@ -1,7 +1,10 @@
 import { type Message, message } from '../../../wording/message.ts';
 import type { DoubtFields } from '../rule.ts';
 
-/** A doubt that a longer capture settles. `question` follows "to tell", and `length` "for more than". `check` is a harmless alternative. */
+/**
+ * Marks a finding as uncertain because the capture is short: `the capture is too short to tell whether this is a scheduled job`, and `to
+ * find out, capture again for more than 5 min`. `check` is a harmless way to find out without another capture.
+ */
 export function tooShortToTell(question: Message, length: Message, check?: Message): DoubtFields {
   return {
     doubt: message`the capture is too short to tell ${question}`,

@@ -26,7 +26,7 @@ export function withMinIsrAdvice(brokerAdvice: Message, periods: readonly OutOfS
 
 /** The advice is for the topics with the shortest ISR. If some replicas are still out of sync, only their topics are considered. */
 function minIsrAdvice(allPeriods: readonly OutOfSyncPeriod[]): Message | null {
-  const ongoingPeriods = allPeriods.filter(({ back }) => back === null);
+  const ongoingPeriods = allPeriods.filter(({ back: rejoinedAt }) => rejoinedAt === null);
   const isOngoing = ongoingPeriods.length > 0;
   const periods = isOngoing ? ongoingPeriods : allPeriods;
 
@@ -37,6 +37,7 @@ function minIsrAdvice(allPeriods: readonly OutOfSyncPeriod[]): Message | null {
   const topics = say.topics(periods.filter(({ state }) => state.isr.length === isrSize).map(({ partition }) => partition.topic));
   if (isrSize > 1)
     return message`If ${isrSize} copies of acknowledged records are enough, set min.insync.replicas=${isrSize} on ${topics}, so that writes succeed without that broker`;
+  // No second replica was in sync. min.insync.replicas=1 risks losing records, so it is suggested only while the ISR is still short.
   if (isOngoing)
     return message`Only if one copy of acknowledged records is acceptable, set min.insync.replicas=1 on ${topics} until the broker is in sync`;
   if (worstState.replicas.length === 2)

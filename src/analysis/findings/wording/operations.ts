@@ -75,6 +75,7 @@ function operationSentences(operations: NonEmpty<AdminOperation>): Sentences {
   const [{ request }] = operations;
   // Operations that differ only in their request, topic or group are one action, such as "deleted topics a and b".
   const actions = groupByFields(operations, (operation) => ({ ...operation, request: null, topic: null, group: null }));
+  // If there are too many actions, the last sentence is used to count the rest.
   const describedActions = actions.length > MAX_DESCRIBED ? actions.slice(0, MAX_DESCRIBED - 1) : actions;
 
   const sentences: Message[] = [];
@@ -97,21 +98,21 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<AdminOp
   if (first === undefined) return null;
 
   const replacedCount = outcomes.filter(({ stillHolds }) => !stillHolds).length;
-  // Only for a single change does the sentence say how long it lasted until another state replaced it.
+  // For a single change, look up the next different state of the ACL or quota, so that the sentence can say how long the change lasted.
   const replacement = operations.length === 1 ? first.replacement() : undefined;
   if (replacedCount === 0 && replacement === undefined) {
     const times = operations.map(({ request }) => request.sentAt);
     return noFurtherChange(model, times);
   }
 
-  const hasSeveralTargets = outcomes.some(({ target }) => target !== first.target);
-  if (hasSeveralTargets)
+  const concernsSeveralAclsOrQuotas = outcomes.some(({ target }) => target !== first.target);
+  if (concernsSeveralAclsOrQuotas)
     return message`${replacedCount} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
 
   const endState = endStateClause(operation, first.end);
   if (replacement === undefined) return message`at the end of the capture, ${endState}`;
 
-  // If only a later listing shows the new state, the replacement may have happened earlier.
+  // `isChange` is false if only a later listing shows the new state. The change may then have been replaced before that listing.
   const duration = say.duration(elapsed(operation.request.sentAt, replacement.first));
   return message`the change lasted ${replacement.isChange ? '' : 'at most '}${duration}, and at the end of the capture ${endState}`;
 }
@@ -143,6 +144,7 @@ export function operationMessage(operation: AdminOperation): Message {
 /** The phrases for operations of one kind. `predicate` requires that they differ only in their topics or groups. */
 function phrasesOf(operations: NonEmpty<AdminOperation>): { readonly title: Message; readonly predicate: Message } {
   const [operation] = operations;
+  // `brief` is for titles (`topic "a" and 2 other topics`), and `listed` for sentences (`topics "a", "b" and "c"`).
   const { brief, listed, count } = describeResources(operations.map(resourceOfOperation));
   const phrases = (title: Message, predicate: Message) => ({ title, predicate });
 

@@ -8,7 +8,7 @@ export interface PartitionOffset {
   readonly offset: number;
 }
 
-/** `offset 0 in partitions 0 and 1 of topic "a"`, `offset 23 in partition 0 and 13 in partition 1 of topic "a"` */
+/** `offset 0 in partitions 0 and 1 of topic "a"`, `offset 23 in partition 0 and offset 13 in partition 1 of topic "a"` */
 export function offsetsInPartitions(offsets: readonly PartitionOffset[]): Message {
   return say.list(groupByFields(offsets, ({ partition }) => partition.topic).map(inOneTopic));
 }

@@ -35,6 +35,7 @@ export function explainThrottle(model: Model, failure: Failure): Explanation {
   const [quota, overridden] = matchesPerKey[0] ?? [];
   const quotaOfOtherKey = matchesPerKey[1]?.[0];
 
+  // If the capture doesn't show the client's user, the quota of any user may be the one that applied.
   const userQuotas = quotasOfPossibleUsers(model, request);
   if (isNonEmpty(userQuotas)) return explainUnknownUser(model, failure, userQuotas, quota);
   if (quota === undefined) return explainNoQuota(model, failure, keys);
@@ -88,11 +89,13 @@ function explainNoQuota(model: Model, { request }: Failure, keys: readonly strin
     ...(keys.includes(key) ? [] : [message`it does not limit ${say.api(request.apiKey)}`]),
     ...entity.flatMap((part) => entityMismatch(part, client)),
   ];
+  // Find the quota that comes closest to applying: it has the fewest mismatches, and then the names most similar to the client's.
   const nearest = nearestBy(quotas.entriesAt({ at: request.answeredAt }), (quota) => ({
     mismatches: mismatchesOf(quota).length,
     names: quota.entity.map(({ type, name }) => [name, type === 'user' ? client.user : client.clientId]),
   }));
 
+  // With no quota to override (undefined), this checks that the capture would show every quota that can match the client.
   const isCertain = keys.every((key) => showsAllOverridingQuotas(model, request, key, undefined));
   return {
     sentences: [

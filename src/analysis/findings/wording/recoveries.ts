@@ -25,10 +25,16 @@ const contentErrors = errorCodesOf(
 );
 /** A member doesn't retry after these: it joins its group again (`AbstractCoordinator`). */
 const rejoinErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION');
-/** An error with relapses counts as stopped once it has stayed away for this multiple of the longest time that it took to return. */
+/**
+ * An error with relapses counts as stopped once it has stayed away for this multiple of the longest time that it took to return. If it once
+ * returned after 30 s, it must stay away for 60 s.
+ */
 const QUIET_FACTOR = 2;
 
-/** What the successes after some errors show; null unless each of the errors was followed by one. `end` is that of the observation. */
+/**
+ * What the successes after some errors show. Null if an error had no later success, or if the producer split the refused batches and sent
+ * them again (`isResent`). `end` is the end of the capture, or of the selected time range.
+ */
 export function successSentence(model: Model, failures: readonly Failure[], end = model.capture.end): Message | null {
   const series = groupEpisodesByError(failures);
   const lastEpisodes = series.map(latestOf);
@@ -36,6 +42,7 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
 
   const successes = lastEpisodes.flatMap(({ comparableSuccess }) => comparableSuccess ?? []);
   if (successes.length < lastEpisodes.length) {
+    // Only a size error can recover without a comparable success. `smallestBatchBytes` is 0 if the size of the refused batches is unknown.
     const which = lastEpisodes.every(({ smallestBatchBytes }) => smallestBatchBytes > 0) ? 'smaller' : 'other';
     return message`${which} batches were accepted, but that does not show that the limit was raised`;
   }
@@ -112,6 +119,7 @@ function latestOf(episodes: NonEmpty<Failure>): Failure {
 
 /** Whether the last two attempts both failed: within the last episode, or in two episodes without a success between them. */
 function hasFailedAgain(episodes: NonEmpty<Failure>): boolean {
+  // `runCount` is the number of consecutive errors at the end of an episode.
   return latestOf(episodes).runCount > 1 || episodes.at(-2)?.recovered === null;
 }
 

@@ -2,7 +2,7 @@ import type { Message } from '../../../wording/message.ts';
 import { paragraph } from '../render.ts';
 import type { Sentences } from '../rule.ts';
 
-/** Several sentences for one slot or one piece of advice, without the last full stop; null if there are none. */
+/** Joins sentences into one message without the last full stop. Null if there are no sentences. */
 export function joinSentences(first: Message, ...others: Sentences): Message;
 export function joinSentences(...lines: Sentences): Message | null;
 export function joinSentences(...lines: Sentences): Message | null {

@@ -3,8 +3,8 @@ import { unknownTopicErrors } from '../../inference/requests/change-effects.ts';
 import type { Finding } from '../rule.ts';
 
 /**
- * If the advice names a topic only by its id, says how to look up its name, since Kafka's other tools take only names. For a problem (a
- * finding with harm), a topic id in the title counts too.
+ * Says how to look up the name of a topic that the advice mentions only by its id, since Kafka's tools take names. If the finding reports
+ * harm, the same is done for a topic id in its title.
  */
 export function topicNameAdvice({ about: { topics = [], errors = [] }, title, harm }: Finding, advice: Message): Message | null {
   // A topic that the brokers don't know can't be looked up.

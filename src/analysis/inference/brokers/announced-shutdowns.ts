@@ -14,8 +14,10 @@ import type { Outage } from './outage.ts';
  */
 export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
   const closings = outages.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
+  // A closing of connections matches a shutdown request that came up to SHUTDOWN_MILLIS before it, or up to EARLY_MILLIS after it.
   const closingsByTime = new IntervalIndex(closings, ({ at }) => interval(at, at, SHUTDOWN_MILLIS, EARLY_MILLIS));
 
+  /** Turns the outage that matches a shutdown request into a shutdown or, if none matches, appends a new one to `outages`. */
   function beginShutdown(nodeId: number, controller: Server, at: PacketPosition): Outage {
     const closing = closingsByTime.overlapping(interval(at, at)).find(({ outage }) => mayBeOfNode(model, outage, nodeId, controller));
     if (closing !== undefined) {
@@ -38,7 +40,8 @@ export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
     let shutdown = currentShutdowns.get(broker);
 
     if (kind === 'start') {
-      // If the capture has listeners of the broker, they show when it was back.
+      // The broker registered with the controller again. That sets the end of the outage (`back`) only if none of the broker's listeners
+      // was captured. Otherwise their connections show the end.
       if (shutdown?.servers.length === 0) shutdown.back = at;
       currentShutdowns.delete(broker);
       continue;
@@ -50,6 +53,7 @@ export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
       shutdown = beginShutdown(nodeId, server, at);
       currentShutdowns.set(broker, shutdown);
     }
+    // `handed-over` means that the controller allowed the shutdown. A repeated request must not overwrite that.
     if (shutdown.announced !== 'handed-over') shutdown.announced = kind;
   }
 }

@@ -8,13 +8,17 @@ import type { ResponseSilence } from '../../model/servers.ts';
 import { lacksPackets } from '../coverage.ts';
 import { isDroppedByProxy, isNotAccepted, isServed, showsWork } from './connection-outcomes.ts';
 
+// A connection is "served" if the listener accepted it and did not just drop it. It also "shows work" if it proves that the listener was
+// running at its first captured packet, which an idle connection from before the capture doesn't. `elapsed(a, b)` is b - a in milliseconds.
+// It is NaN if a time is null, so that every comparison with it is false.
+
 /** A broker that stops closes all its connections within this time (`SocketServer.shutdown`). */
 export const STOP_MILLIS = 2000;
 /** Fewer connections may have been closed at the same time by coincidence. */
 export const MIN_CONNECTIONS = 3;
 /** A proxy that drops fewer new connections may be enforcing a connection limit. */
 const MIN_DROPPED_ATTEMPTS = 2;
-/** No broker starts faster. */
+/** The shortest time in which a broker can restart. */
 export const RESTART_MILLIS = 3000;
 /** The longest time from the handover of a broker's leaderships to the closing of its listeners. */
 export const SHUTDOWN_MILLIS = 30_000;
@@ -63,7 +67,10 @@ export function* closuresOf(model: Model, server: Server, connections: readonly 
   }
 }
 
-/** The connections that ended with a late response. When a cut path is restored, the client's FIN may arrive before the server's. */
+/**
+ * The connections that ended at about the time at which a late response arrived. The server may have closed these even if the client's FIN
+ * was captured first: a network outage that held up the response also holds up the server's FIN.
+ */
 const endedWithLateResponse = memoized((model) => {
   const connections = new Set<CapturedConnection>();
   for (const { request, until } of model.connections.late.all()) {
@@ -77,18 +84,23 @@ const endedWithLateResponse = memoized((model) => {
 function fellSilent(model: Model, server: Server, at: PacketPosition): boolean {
   const silence = silenceAt(model, server, at);
   if (silence === undefined || silence.from === null) return false;
+  // The broker needs time to finish stopping, and then to start.
   return elapsed(at, silence.to ?? model.capture.end) >= STOP_MILLIS + RESTART_MILLIS;
 }
 
 const silencesByServer = memoized((model) => groupBy(model.servers.silences(), ({ server }) => server));
 
-/** The server's latest period without responses that began no later than STOP_MILLIS after `at`. */
+/**
+ * The server's latest period without responses that began before `at`, or within the STOP_MILLIS in which a stopping broker may still
+ * respond. The period may have ended before `at`. Its `from` is null if it precedes the server's first response.
+ */
 export function silenceAt(model: Model, server: Server, at: PacketPosition): ResponseSilence | undefined {
   return lastWhere(silencesByServer(model).get(server) ?? [], ({ from }) => from === null || elapsed(at, from) < STOP_MILLIS);
 }
 
 function closureAt(at: PacketPosition, closed: readonly CapturedConnection[], listener: ListenerState): Closure {
-  // Attempts that began well before the closure did not fail because of it.
+  // For a closure at 10 s, `attempts` are those that began after 8 s, since earlier ones did not fail because of it. `backlog` are those
+  // that began between 8 s and 12 s.
   const attempts = listener.unservedAttempts().filter(({ first }) => elapsed(first, at) < STOP_MILLIS);
   const backlog = attempts.filter(({ first }) => elapsed(at, first) < STOP_MILLIS);
   const back = listener.nextWorkingAt;
@@ -96,7 +108,7 @@ function closureAt(at: PacketPosition, closed: readonly CapturedConnection[], li
   const wasUnreachable = attempts.some(isNotAccepted) || attempts.filter(isDroppedByProxy).length >= MIN_DROPPED_ATTEMPTS;
   if (wasUnreachable) return { at, closed, backlog, failed: attempts, back };
 
-  // Connections that were both opened and closed after `at` were closed individually, not by the stop.
+  // Nothing shows that the listener was unreachable. So connections that began after `at` were closed individually, and are left out.
   return { at, closed: closed.filter(({ first }) => isAfter(at, first)), backlog, failed: [], back };
 }
 
@@ -157,20 +169,21 @@ class ListenerState {
   }
 
   /** Whether no connection survived a stop that began at this time. */
-  hasClosedAll(stop: PacketPosition): boolean {
-    return elapsed(stop, this.#servedUntil) < STOP_MILLIS;
+  hasClosedAll(stopAt: PacketPosition): boolean {
+    return elapsed(stopAt, this.#servedUntil) < STOP_MILLIS;
   }
 
   /**
-   * Whether the listener refused new connections at once, and closed the remaining ones before it was back. On a path that is cut, the FIN
-   * of a process that has ended is sent only after the data before it has been acknowledged.
+   * Whether the broker stopped although some of its FINs came more than STOP_MILLIS later. That happens during a network outage, because
+   * the kernel sends a FIN only after the data before it has been acknowledged. The listener must have refused a new connection at once,
+   * and must have closed all remaining connections itself, within SHUTDOWN_MILLIS and before it worked again.
    */
-  hasLateFins(stop: PacketPosition): boolean {
-    const refusal = lastWhere(this.#refused, ({ first }) => elapsed(stop, first) < STOP_MILLIS)?.first ?? null;
-    const isRefusing = elapsed(stop, refusal) >= 0;
-    const keptOneOpen = elapsed(stop, this.#keptOpenUntil) >= STOP_MILLIS;
-    const wasBackFirst = elapsed(this.nextWorkingAt, this.#servedUntil) > 0;
-    return isRefusing && !keptOneOpen && !wasBackFirst && elapsed(stop, this.#servedUntil) < SHUTDOWN_MILLIS;
+  hasLateFins(stopAt: PacketPosition): boolean {
+    const refusal = lastWhere(this.#refused, ({ first }) => elapsed(stopAt, first) < STOP_MILLIS)?.first ?? null;
+    const refusedRightAfterStop = elapsed(stopAt, refusal) >= 0;
+    const keptOneOpen = elapsed(stopAt, this.#keptOpenUntil) >= STOP_MILLIS;
+    const workedBeforeLastClose = elapsed(this.nextWorkingAt, this.#servedUntil) > 0;
+    return refusedRightAfterStop && !keptOneOpen && !workedBeforeLastClose && elapsed(stopAt, this.#servedUntil) < SHUTDOWN_MILLIS;
   }
 
   /** The connections that were not served between the last and the next time at which the listener worked. */

@@ -29,6 +29,7 @@ export interface MissingCoordinator {
 export function partitionFor(id: string, partitions: number): number {
   let hash = 0;
   for (let index = 0; index < id.length; index++) hash = (Math.imul(hash, 31) + id.charCodeAt(index)) | 0;
+  // Kafka's `Utils.abs` returns 0 for the one 32-bit integer that has no positive counterpart.
   return hash === MIN_INT32 ? 0 : Math.abs(hash) % partitions;
 }
 
@@ -55,6 +56,7 @@ export function missingCoordinator(model: Model, failure: Failure): MissingCoord
 
   const periods = offlinePeriods(model).get(partition) ?? [];
   const period = periods.find(({ from, to }) => {
+    // Metadata may show the loss of a leader up to PROPAGATION_MILLIS after the errors that the loss caused.
     const beganAfterErrors = from !== null && elapsed(failure.last, from) > PROPAGATION_MILLIS;
     const endedBeforeErrors = to !== null && elapsed(to, failure.first) > 0;
     return !beganAfterErrors && !endedBeforeErrors;
@@ -67,7 +69,8 @@ export function missingCoordinator(model: Model, failure: Failure): MissingCoord
 
 function coordinatorPartitionOf(model: Model, failure: Failure): Partition | null {
   const id = failure.group?.id ?? transactionalIdOf(failure);
-  // In a redacted capture the id is a pseudonym, whose hash differs from that of the real id.
+  // In a redacted capture the id is a pseudonym, whose hash differs from that of the real id. Pseudonyms begin with their kind,
+  // here `group` or `text`.
   if (id === null || isPseudonym(id, 'group', 'text')) return null;
 
   const topic = topicAt(model, failure.group ? '__consumer_offsets' : '__transaction_state', failure.request.server);

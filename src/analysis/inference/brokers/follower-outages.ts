@@ -15,6 +15,9 @@ import { brokerOf, indexByTime, type Outage } from './outage.ts';
 import { ISR_MILLIS, isDelayedBy, isProvenByCapture, isrExitOf, outageDelaying } from './outage-delays.ts';
 import { type ResponseWait, waits } from './waits.ts';
 
+// An outage lasts from `first` until `back`, which is null if the broker was not seen again. A wait is the time that a client spent waiting
+// for a slow or missing response. EARLY_MILLIS is the tolerance within which two events count as simultaneous.
+
 /**
  * Infers outages of brokers that the capture shows only as followers. A follower that stops fetching is a suspect. It counts as down if it
  * left the ISR around that time, or if its leaders then began to delay requests that need the whole ISR.
@@ -61,7 +64,8 @@ function* suspectedOutages(model: Model, knownOutages: IntervalIndex<Outage>): G
       continue;
     }
 
-    // A healthy follower also closes its connection when that broker no longer leads any of its partitions.
+    // A healthy follower also closes its connection once the leader has lost its partitions. So the close is no evidence against the
+    // follower if the leader had an outage at that time.
     const aroundClose = interval(first, connection.ended, EARLY_MILLIS, EARLY_MILLIS);
     const outageOfLeader = knownOutages.findLast(aroundClose, (outage) => brokerOf(model, outage) === brokerAt(model, leader));
     if (outageOfLeader === undefined) yield { ...suspect, kind: 'stopped' };
@@ -92,10 +96,13 @@ function isrExitNearStop(model: Model, suspect: Outage): PacketPosition | null {
 
   const exit = isrExitOf(model, suspect);
   const millisAfterStop = elapsed(suspect.first, exit);
+  // In a controlled shutdown, the exit precedes the last Fetch by up to SHUTDOWN_MILLIS. After a crash, it follows within ISR_MILLIS.
   return millisAfterStop > -SHUTDOWN_MILLIS && millisAfterStop < ISR_MILLIS ? exit : null;
 }
 
-/** In a controlled shutdown a broker stops fetching first, and closes its listeners last. */
+/**
+ * Whether the same broker has a known outage soon afterwards. In a controlled shutdown, it stops fetching before it closes its listeners.
+ */
 function isStartOfKnownOutage(model: Model, suspect: Outage, knownOutages: IntervalIndex<Outage>): boolean {
   const soonAfter = interval(suspect.first, suspect.first, 0, SHUTDOWN_MILLIS);
   return knownOutages.findLast(soonAfter, (outage) => isSameNode(model, outage, suspect)) !== undefined;
@@ -108,7 +115,10 @@ function unexplainedIsrWaits(model: Model, knownOutages: IntervalIndex<Outage>):
     .filter((wait) => isProvenByCapture(model, wait) && !outageDelaying(model, knownOutages, wait));
 }
 
-/** Whether a suspect explains the last of the waits that began before it fetched again or left the ISR. */
+/**
+ * Whether a suspect delayed a request. A follower delays writes only while it is silent but still in the ISR, from which it is removed
+ * within ISR_MILLIS. If it was silent for 60 s and left the ISR after 30 s, the last wait that began before that 30 s mark is tested.
+ */
 function causedWait(model: Model, suspect: Outage, isrWaits: readonly ResponseWait[]): boolean {
   const exit = isrExitOf(model, suspect);
   const untilExitMillis = exit === null ? ISR_MILLIS : elapsed(suspect.first, exit);

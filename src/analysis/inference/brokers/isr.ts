@@ -12,6 +12,9 @@ import type { ListedState, ReplicationState } from '../../model/partition-states
 import { type EpochInterval, IntervalIndex, interval } from '../intervals.ts';
 import { replicaCountRange, replicasByBroker } from './replica-counts.ts';
 
+// A state is a partition's leader (-1 for none), replicas and ISR. Messages such as Metadata listed it first at `since`, and last at
+// `seen`. Its `replicas` are empty if the message doesn't list them.
+
 /** A time in which a replica was not in the ISR. */
 export interface OutOfSyncPeriod {
   readonly nodeId: number;
@@ -38,7 +41,7 @@ export const outOfSyncPeriods = memoized((model): OutOfSyncPeriod[] =>
   }),
 );
 
-/** A leader is always in the ISR, and a replica may be seen to lead before the ISR is listed again. */
+/** Ends a period when its replica became the leader. A leader is always in the ISR, even if no message has listed the new ISR yet. */
 function endIfElected(period: OutOfSyncPeriod, leaders: readonly ReplicationState[]): void {
   const nextState = leaders[countWhile(leaders, ({ since }) => !isAfter(since, period.lastSeen))];
   if (nextState?.leader !== period.nodeId) return;
@@ -82,7 +85,9 @@ function isBeingAdded(model: Model, nodeId: number, partition: Partition, states
   if (firstWithReplicas.offlineReplicas?.includes(nodeId)) return false;
   if (model.operations.isAdding(firstWithReplicas.server, partition.topic.name, partition.index, nodeId)) return true;
 
-  // A reassignment that removes this node says nothing about the replication factor before it.
+  // The remaining test takes the topic's shortest replica list for its replication factor: with a factor of 3, replicas [1, 2, 3, 4] and
+  // ISR [1, 2, 3], node 4 is being added. That doesn't hold for a node that is no replica at the end of the capture, because its removal
+  // may have lowered the factor.
   const staysReplica = partition.topic.stateOf(partition.index)?.replicas.includes(nodeId) === true;
   if (!staysReplica) return false;
 
@@ -145,7 +150,10 @@ export function exitFromMostIsrs(model: Model, broker: Broker, stoppedAt: Instan
 
 const periodsByBroker = memoized((model) => groupBy(outOfSyncPeriods(model), ({ broker }) => broker));
 
-/** For each partition, the broker's first period that was not over when it stopped. Later periods belong to later outages. */
+/**
+ * For each partition, the broker's first period that was not over when the broker stopped. Later periods belong to later outages. A period
+ * that was last seen PROPAGATION_MILLIS or more before the stop is left out, since it may have ended unseen.
+ */
 function periodsOfStop(model: Model, broker: Broker, stoppedAt: Instant): OutOfSyncPeriod[] {
   const periods = (periodsByBroker(model).get(broker) ?? []).filter(
     (period) => elapsed(period.lastSeen, stoppedAt) < PROPAGATION_MILLIS && !hadRejoinedBefore(period, stoppedAt),
@@ -153,7 +161,10 @@ function periodsOfStop(model: Model, broker: Broker, stoppedAt: Instant): OutOfS
   return Array.from(groupBy(periods, ({ partition }) => partition).values(), ([firstPeriod]) => firstPeriod);
 }
 
-/** The median of the times at which the replica was last listed in each ISR; null unless most of the periods have such a listing. */
+/**
+ * The latest time at which the broker is known to have been in more than half of these ISRs. If three partitions last listed it as in sync
+ * at 2 s, 50 s and 51 s, that is the median, 50 s. Null unless more than half of the periods have such a listing.
+ */
 function lastTimeMostWereInSync(periods: readonly OutOfSyncPeriod[]): PacketPosition | null {
   const latestFirst = periods.flatMap(({ before }) => before?.seen ?? []).sort((one, other) => compareTimes(other, one));
   return latestFirst[Math.floor(periods.length / 2)] ?? null;

@@ -7,6 +7,7 @@ import type { Partition } from '../../entities/topics.ts';
 import type { Model } from '../../model/model.ts';
 
 // As in Kafka's metadata, a `leader` of -1 means that the partition has none, and a `leaderEpoch` of -1 is unknown.
+// A state that was inferred from traffic, instead of listed in metadata, has a `sign`, which is the evidence for its leader.
 
 /** A partition got another leader, or lost its leader. */
 export interface LeaderMove {
@@ -41,7 +42,8 @@ function movesOf(model: Model, partition: Partition, states: readonly LeaderStat
 function isMove(from: LeaderState, to: LeaderState): boolean {
   if (!hasLeader(from) || from.leader === to.leader) return false;
 
-  // All agents of WarpStream accept records, so a Produce shows a move only between replicas of the partition.
+  // In Kafka only the leader accepts a Produce, but in WarpStream, a Kafka-compatible service, every node does. So if a Produce is the only
+  // evidence of a move, both leaders must be replicas of the partition.
   const isBetweenReplicas = [from, to].filter(hasLeader).every(({ leader }) => to.replicas.includes(leader));
   if (restsOnlyOnProduce(from, to) && !isBetweenReplicas) return false;
 
@@ -54,10 +56,7 @@ function isMove(from: LeaderState, to: LeaderState): boolean {
   return !isSameEpoch;
 }
 
-/**
- * A state that was inferred instead of listed in metadata has a `sign`, which is its evidence: the broker accepted a Produce, it served a
- * follower, or a message named it as the leader.
- */
+/** Whether a leader was inferred from accepting a Produce, and neither leader was seen to serve a follower or was named in a message. */
 function restsOnlyOnProduce(from: LeaderState, to: LeaderState): boolean {
   const evidence = [from.sign?.kind, to.sign?.kind];
   const hasProduce = evidence.includes('acks=1') || evidence.includes('acks=all');

@@ -12,10 +12,14 @@ import { freezes } from './freezes.ts';
 import { type Outage, stoppedAt } from './outage.ts';
 import { stops } from './stops.ts';
 
+// A sign is the evidence of an outage at one listener: a stop (it closed all its connections) or a freeze (it kept them open, but did not
+// respond; its kind is `unresponsive`). A sign lasts from `first` until `back`. A server `isShared` if several TLS server names lead to its
+// address, as at a proxy.
+
 /** Signs on different listeners belong to the same outage if they are at most this far apart. */
 const SAME_OUTAGE_MILLIS = 10_000;
 
-/** Evidence of an outage at one listener. */
+/** A sign has the shape of an outage, because the first proven sign becomes the outage into which the others are merged. */
 interface Sign extends Outage {
   /** An unproven sign is no outage by itself, but can be merged into the proven outage of another listener. */
   readonly isProven: boolean;
@@ -29,6 +33,7 @@ export function listenerOutages(model: Model): Outage[] {
   // The most precisely identified listener is sorted first, so that the outage is named after it.
   const provenSigns = signs.filter(({ isProven }) => isProven).sort((one, other) => vaguenessOf(one) - vaguenessOf(other));
   const unprovenSigns = signs.filter(({ isProven }) => !isProven);
+  // Another sign can match a freeze at any time while it lasts, but a stop only around the moment at which the connections closed.
   const provenByTime = new IntervalIndex(provenSigns, (sign) =>
     interval(stoppedAt(sign), sign.kind === 'unresponsive' ? sign.back : stoppedAt(sign)),
   );
@@ -36,6 +41,7 @@ export function listenerOutages(model: Model): Outage[] {
   // Each sign joins an outage that was already found. If none fits, a proven sign becomes a new outage.
   const outages = new Set<Outage>();
   for (const sign of [...provenSigns, ...unprovenSigns]) {
+    // Weaker evidence must be closer in time.
     const marginMillis = sign.isProven ? SAME_OUTAGE_MILLIS : EARLY_MILLIS;
     const aroundSign = interval(stoppedAt(sign), stoppedAt(sign), marginMillis, marginMillis);
     const outage = provenByTime.findLast(aroundSign, (candidate) => outages.has(candidate) && belongsTo(model, sign, candidate));
@@ -87,7 +93,8 @@ function belongsTo(model: Model, sign: Sign, outage: Outage): boolean {
 
   const isSignFreeze = sign.kind === 'unresponsive';
   const isOutageFreeze = outage.kind === 'unresponsive';
-  // If the capture lacks a connection's FIN, that connection seems to keep waiting, and the stopped broker looks frozen too.
+  // If the capture lacks a connection's FIN, that connection seems to keep waiting, and the stopped broker looks frozen too. Such a freeze
+  // is part of the stop, unless it began early enough (SILENCE_MILLIS before the stop) to be a freeze in its own right.
   if (isSignFreeze && !isOutageFreeze) return elapsed(sign.first, stoppedAt(outage)) < SILENCE_MILLIS;
 
   const isOtherListener = !outage.servers.includes(sign.observedServer);
@@ -105,10 +112,11 @@ function isSameBroker({ nodeId, observedServer: server, stops }: Sign, outage: O
   const hasOtherName = server.isShared && server.name !== null && server.name !== outage.observedServer.name;
   if (!hasOtherName) return true;
 
-  // If the brokers' server names are known, a name without a node id is a bootstrap name.
+  // The outage's server name has a node id, so the brokers' names are known. The sign's name has none, so it is taken for a bootstrap name,
+  // which can lead to any broker, including this one.
   if (outage.nodeId !== null) return true;
 
-  // If connections aren't even accepted, the single process behind all the names has ended.
+  // Neither name has a node id. If the address did not even accept TCP connections, the one process behind both names has ended.
   return stops.some(({ failed }) => failed.some(isNotAccepted));
 }
 

@@ -10,7 +10,10 @@ import { type LeaderMove, leaderMoves } from './leader-moves.ts';
 import type { Outage } from './outage.ts';
 import { outageAt, outageBehind } from './outages.ts';
 
-/** A restarted broker catches up, and then waits for the next election of preferred leaders (`leader.imbalance.check.interval.seconds`). */
+/**
+ * How long after a restart a broker may get its partitions back. Preferred leaders are elected every 300 s
+ * (`leader.imbalance.check.interval.seconds`), and a broker that is still catching up may miss one election.
+ */
 const RETURN_MILLIS = 2 * 300_000;
 
 /** The outage that explains a leader move, or the packet of the admin request that asked for it. Undefined if nothing explains it. */
@@ -67,11 +70,14 @@ function directCauseOf(model: Model, { partition, from, to, first: movedAt }: Le
 
 /** The outage of the new leader, if the move may give it back a partition that it led before. */
 function outageBeforeFailback(model: Model, { to }: LeaderMove, previousMove: LeaderMove | undefined): Outage | undefined {
+  // The move reverses the previous one, in which the broker may have lost the partition because it was down.
   if (previousMove?.from.leader === to.leader) {
     const outageAtPreviousMove = outageBehind(model, to.leader, previousMove.to);
     if (outageAtPreviousMove !== undefined) return outageAtPreviousMove;
   }
 
+  // Otherwise, Kafka fails back only to the preferred leader, which is the first replica. If the replicas are unknown, only an outage that
+  // lasted until about the time of the move counts (`outageBehind`).
   const [preferredLeader] = to.replicas;
   if (preferredLeader === undefined) return outageBehind(model, to.leader, to);
   if (preferredLeader !== to.leader) return undefined;

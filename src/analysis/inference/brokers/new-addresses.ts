@@ -16,6 +16,7 @@ const servedConnections = memoized((model) =>
   ),
 );
 
+/** For each broker, the first served connection of each of its servers. A server is one address and port of a broker. */
 const firstServedByBroker = memoized((model) =>
   groupBy(
     Array.from(servedConnections(model).values(), ([first]) => first),
@@ -31,7 +32,7 @@ export function mayReplace(model: Model, server: Server, old: Server): boolean {
   return elapsed(lastServedAt(model).get(old) ?? null, firstServedAt) > 0;
 }
 
-/** Without decoded responses, as under TLS, the start of the last connection is the latest certain sign that a server worked. */
+/** When each server last responded. If its responses can't be decoded, as under TLS, the start of its last served connection is used. */
 const lastServedAt = memoized((model) => {
   const times = new Map<Server, PacketPosition>();
   for (const [server, connections] of servedConnections(model)) {

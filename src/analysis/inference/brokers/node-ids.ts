@@ -5,12 +5,15 @@ import type { Model } from '../../model/model.ts';
 import { outages } from './outages.ts';
 
 /**
- * Gives servers the node ids that only their outages reveal, so that a broker is one entity whether it is known by id or by address.
- * Metadata omits a broker that is down. Call this before a query takes any entity from the cluster.
+ * Updates the model with the node ids that only outages reveal, and returns it. Metadata omits a broker that is down, so an address may
+ * have no node id. But if it went down just as node 2 stopped replicating, it belongs to node 2.
+ *
+ * Call this before a query looks up any broker, or the address and the node id would yield two different brokers.
  */
 export function withInferredNodeIds(model: Model): Model {
   const revealingOutages = outages(model).filter(
-    ({ nodeId, servers, observedServer: seenAt }) => nodeId !== null && servers.includes(seenAt) && brokerAt(model, seenAt).nodeId === null,
+    ({ nodeId, servers, observedServer }) =>
+      nodeId !== null && servers.includes(observedServer) && brokerAt(model, observedServer).nodeId === null,
   );
 
   const nodeIds = new Map<Server, number>();

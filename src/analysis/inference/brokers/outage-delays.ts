@@ -26,11 +26,13 @@ export function outageDelaying(model: Model, outages: IntervalIndex<Outage>, wai
 /** Whether an outage delayed a response, because the broker that was down was either the server or a follower in its ISR. */
 export function isDelayedBy(model: Model, outage: Outage, { request, needsIsr, until, millis }: ResponseWait): boolean {
   const { server, sentAt } = request;
-  // A request that was sent before the outage may have been queued behind others on its connection until the outage began.
-  const processingStart = until === null ? sentAt : instantAt(secondsOf(until) - millis / 1000);
-  if (![sentAt, processingStart].some((at) => isDuring(model, outage, server, at))) return false;
+  // A request that was sent before the outage may have been queued on its connection until the outage began. So also test the time at which
+  // its response was due, which is `millis` before the wait ended (`until`).
+  const responseDueAt = until === null ? sentAt : instantAt(secondsOf(until) - millis / 1000);
+  if (![sentAt, responseDueAt].some((at) => isDuring(model, outage, server, at))) return false;
   if (outage.servers.includes(server)) return true;
 
+  // The broker that was down is not the server, so it can delay the request only as a follower. `hasFollowers` is null if that is unknown.
   return needsIsr && mayStillBeInIsr(model, outage, sentAt) && hasFollowers(model, request) !== false;
 }
 
@@ -54,8 +56,9 @@ export function isrExitOf(model: Model, outage: Outage): PacketPosition | null {
 }
 
 /**
- * Whether the capture alone proves a wait. Other waits count only if an outage confirms them: the request may have been queued behind a
- * long poll that was not captured, and a response that is missing at the start or end of a stream leaves no TCP gap.
+ * Whether the capture proves that a client really waited, rather than having missed the response. In the middle of a TCP stream, a missed
+ * response leaves a gap in the sequence numbers. At the start or the end it leaves none, and at the start the request may also be queued
+ * behind a long poll that was not captured. So a wait there counts only if the capture is not known to lack any packets.
  */
 export function isProvenByCapture(model: Model, { outcome, request, until }: ResponseWait): boolean {
   const connection = connectionOf(model, request);

@@ -21,6 +21,7 @@ export function inferNodeId(model: Model, outage: Outage, outages: IntervalIndex
 }
 
 function suspectedNodeIds(model: Model, outage: Outage, outages: IntervalIndex<Outage>): number[] {
+  // A follower also stops fetching when its leader is down, so only the followers of working leaders are suspected.
   const silences = followerSilencesAtStart(model, outage).filter(({ lastFetch }) =>
     wasWorking(model, lastFetch.server, outage.first, outages),
   );
@@ -46,13 +47,15 @@ function wasWorking(model: Model, server: Server, at: PacketPosition, outages: I
   return respondedLater && outages.findLast(interval(at, at), (outage) => outage.servers.includes(server)) === undefined;
 }
 
-/** Whether the node may have run on the host that was down. Hosts to which it moved afterwards don't contradict that. */
+/**
+ * Whether the node may have run on the host that was down. A listener on another host rules that out, unless the node moved there later.
+ */
 function fitsAddress(model: Model, outage: Outage, nodeId: number): boolean {
   const broker = brokerWithId(model, nodeId, outage.observedServer);
   const laterHosts = new Set(laterServersOf(model, outage.observedServer, broker).map(({ server }) => server.host));
   const knownListener = broker.servers.find(({ host }) => !laterHosts.has(host));
   if (knownListener !== undefined) return knownListener.host === outage.observedServer.host;
 
-  // The node was suspected as a replica, and a controller has no replicas unless it is a broker too.
+  // No address of the node is known. The node holds replicas, so it is a broker, and is not matched with the outage of a controller.
   return !isController(model, outage);
 }

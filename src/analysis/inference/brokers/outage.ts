@@ -19,7 +19,7 @@ export interface Outage {
   nodeId: number | null;
   /** The affected listeners. Empty if the capture shows the broker only as a client of other brokers. */
   readonly servers: Server[];
-  /** Any server of the broker's cluster, which identifies that cluster. */
+  /** Where the outage was noticed, which identifies the cluster: a listener of the broker, a leader that it followed, or the controller. */
   readonly observedServer: Server;
   /** The first sign of the outage. In a controlled shutdown, that is the start of the handover of partitions. */
   first: PacketPosition;
@@ -31,8 +31,8 @@ export interface Outage {
   announced?: Exclude<AnnouncementKind, 'start'>;
 }
 
-export function brokerOf(model: Model, { nodeId, observedServer: seenAt }: Outage): Broker {
-  return nodeId === null ? brokerAt(model, seenAt) : brokerWithId(model, nodeId, seenAt);
+export function brokerOf(model: Model, { nodeId, observedServer }: Outage): Broker {
+  return nodeId === null ? brokerAt(model, observedServer) : brokerWithId(model, nodeId, observedServer);
 }
 
 /** When the broker closed its connections or, if that was not seen, when the outage began. */
@@ -42,6 +42,7 @@ export function stoppedAt({ stops, first }: Outage): PacketPosition {
 
 /** Whether an event at a server of the outage's cluster happened during the outage, or at most `graceMillis` after it. */
 export function isDuring(model: Model, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
+  // An effect of the outage may appear up to EARLY_MILLIS before `first`, for example on a request that was already in flight.
   const hadBegun = elapsed(outage.first, at) > -EARLY_MILLIS;
   const hadEnded = outage.back !== null && elapsed(outage.back, at) > graceMillis;
   return hadBegun && !hadEnded && mayBeOneCluster(model, outage.observedServer, server);

@@ -15,8 +15,8 @@ import { type DelayedResponse, withQueued } from './waits.ts';
 const MAX_PAUSE_MILLIS = 30 * 60_000;
 
 /**
- * Maps each stop in a rolling restart to all its stops, in order of time. Different brokers of a cluster stopped one at a time, at least one
- * of them in a controlled shutdown, and none with a sign of a crash.
+ * Maps each outage that is part of a rolling restart to all outages of that restart, in order of time. In a rolling restart, different
+ * brokers of a cluster stop one at a time, at least one of them in a controlled shutdown, and none with evidence of a crash.
  */
 export const rollingRestarts = memoized((model): ReadonlyMap<Outage, NonEmpty<Outage>> => {
   const stops = outages(model).filter((outage) => outage.kind !== 'unresponsive' && brokerOf(model, outage).role === 'broker');
@@ -41,12 +41,16 @@ function continues(model: Model, sequence: NonEmpty<Outage>, next: Outage): bool
   if (previous.back === null || !mayBePlanned(model, previous) || !mayBePlanned(model, next)) return false;
   if (sequence.some((outage) => brokerOf(model, outage) === brokerOf(model, next))) return false;
 
-  // The outages may seem to overlap a little: a client may return to a restarted broker only when the next one hands its partitions over.
+  // The time from the previous broker's return (`back`) to the next stop may be slightly negative. A return is seen only when a client
+  // connects, which it may not do until the next broker hands over its partitions.
   const pauseMillis = elapsed(previous.back, stoppedAt(next));
   return pauseMillis > -EARLY_MILLIS && pauseMillis < MAX_PAUSE_MILLIS;
 }
 
-/** A capture on one host often lacks the handover. But a broker that crashes stays in the ISR for a while, and so delays writes. */
+/**
+ * Whether an outage may have been a controlled shutdown. A capture on one host often misses the handover of partitions, so it is enough
+ * that nothing points to a crash. Delayed requests do point to one, since writes wait for a crashed broker until it leaves the ISR.
+ */
 function mayBePlanned(model: Model, outage: Outage): boolean {
   if (outage.kind === 'shutdown') return true;
   return !outage.stops.some(({ isAbrupt }) => isAbrupt) && !waitsByCause(model).has(outage);
@@ -61,12 +65,15 @@ const clientWaits = memoized((model) => {
   return new IntervalIndex(withQueued(model, longWaits), ({ request }) => interval(request.sentAt, request.sentAt));
 });
 
-/** The longest wait of a client at any broker during these outages, whether or not they caused it. */
+/**
+ * The longest wait of a client at any broker, whatever its cause, from just before one of these outages until SHUTDOWN_MILLIS after its
+ * end. For an outage without a known end, that margin counts from its start.
+ */
 export function longestWaitDuring(model: Model, restart: readonly Outage[]): DelayedResponse | null {
-  const waits = restart.flatMap(({ first, back, observedServer: seenAt }) =>
+  const waits = restart.flatMap(({ first, back, observedServer }) =>
     clientWaits(model)
       .overlapping(interval(first, back ?? first, EARLY_MILLIS, SHUTDOWN_MILLIS))
-      .filter(({ request }) => mayBeOneCluster(model, seenAt, request.server)),
+      .filter(({ request }) => mayBeOneCluster(model, observedServer, request.server)),
   );
   const longestMillis = maxOf(waits, ({ delayMillis }) => delayMillis);
   return waits.find(({ delayMillis }) => delayMillis === longestMillis) ?? null;

@@ -24,7 +24,7 @@ export const serverSilences = memoized((model): NonEmpty<TcpStall>[] => {
     .filter((stall) => !isInKnownOutage(model, stall) && isServerAtFault(model, stall));
   if (candidates.length === 0) return [];
 
-  // `runsOf` takes the longest allowed gap between two stalls, so a negative value demands an overlap.
+  // `runsBetweenPauses` takes the longest allowed gap between two stalls, so a negative value demands an overlap.
   const stallsByAddress = groupBy(candidates, ({ server }) => server.address);
   const simultaneousStalls = [...stallsByAddress.values()].flatMap((stallsOfAddress) =>
     runsBetweenPauses(stallsOfAddress, -MIN_OVERLAP_MILLIS),
@@ -47,6 +47,10 @@ function isInKnownOutage(model: Model, { server, last }: TcpStall): boolean {
   return outage !== undefined;
 }
 
+/**
+ * Whether the server owed a prompt response. Silence is normal for a producer with acks=0, which `expectsResponse` rules out, and for a new
+ * connection that is waiting in JoinGroup, which MIN_RESPONSES rules out.
+ */
 function isResponseDue({ expectsResponse }: TcpStall, connection: CapturedConnection | undefined): boolean {
   if (connection === undefined) return false;
 

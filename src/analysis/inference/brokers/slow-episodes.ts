@@ -12,8 +12,10 @@ import type { ResponseWait } from './waits.ts';
 
 /** Fewer slow responses within a minute may come from a broker that was busy for a moment. */
 export const MIN_SLOW_RESPONSES = 5;
-/** An episode also ends after this long without a slow response. */
+/** The window in which MIN_SLOW_RESPONSES are counted. */
 const WINDOW_MILLIS = 60_000;
+/** An episode is a series of slow responses (waits) at one server. It ends after this long without one. */
+const MAX_PAUSE_MILLIS = WINDOW_MILLIS;
 
 export interface SlowEpisode {
   readonly waits: NonEmpty<ResponseWait>;
@@ -54,12 +56,15 @@ function longestMillis(waits: readonly ResponseWait[]): number {
 
 function splitAtPauses(model: Model, waits: readonly ResponseWait[]): NonEmpty<ResponseWait>[] {
   const timed = waits.map((wait) => ({ wait, first: wait.request.sentAt, millis: millisWithDowntime(model, wait) }));
-  return runsBetweenPauses(timed, WINDOW_MILLIS)
+  return runsBetweenPauses(timed, MAX_PAUSE_MILLIS)
     .map((run) => run.map(({ wait }) => wait))
     .filter(isNonEmpty);
 }
 
-/** A broker that is down sends no slow responses, so an outage that follows a wait doesn't end the episode. */
+/**
+ * The length of a wait, extended to the end of the broker's outage if the wait ended in one. A broker that is down sends no slow responses,
+ * so its downtime must not count as a pause that ends the episode.
+ */
 function millisWithDowntime(model: Model, { broker, request: { server, sentAt, answeredAt }, delayMillis }: ResponseWait): number {
   const recoveredAt = outageAt(model, server, answeredAt, (outage) => brokerOf(model, outage) === broker)?.back;
   return recoveredAt ? Math.max(delayMillis, elapsed(sentAt, recoveredAt)) : delayMillis;
@@ -68,7 +73,7 @@ function millisWithDowntime(model: Model, { broker, request: { server, sentAt, a
 function splitAtShutdowns(model: Model, run: NonEmpty<ResponseWait>): SlowEpisode[] {
   const byShutdown = groupBy(run, (wait) => shutdownDuring(model, wait));
 
-  // If the server was about as slow just before or after a handover, then the handover explains nothing.
+  // A shutdown explains nothing if the server was also slow outside it, with a wait of at least half the longest one (a heuristic).
   const atOtherTimes = byShutdown.get(null) ?? [];
   const isSlowAnyway = isNotable(atOtherTimes) && longestMillis(atOtherTimes) >= longestMillis(run) / 2;
   if (isSlowAnyway) return [{ waits: run, shutdown: null }];

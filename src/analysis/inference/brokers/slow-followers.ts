@@ -51,13 +51,15 @@ function slowFollowerIn(model: Model, period: SlowPeriod): SlowFollower | null {
   const isSlowForLong = elapsed(first, last) >= MIN_PERIOD_MILLIS && pace.delayMillis >= SLOW_FOLLOWER_MILLIS;
   if (!isSlowForLong) return null;
 
-  // If all followers are slow, or the only one is no further away than the clients, the cause may be the leader's own network.
+  // Compare the follower with the fastest other follower or, without one, with the shortest round trip from any host to the leader. If
+  // those are slow too, the cause may be the leader's own network.
   const others = pacesOfOtherFollowers(model, period);
   const leader = brokerAt(model, link.request.server);
   const usualMillis = others[0]?.delayMillis ?? shortestRoundTrip(model, leader);
   const standsOut = pace.delayMillis >= TIMES_SLOWER * usualMillis;
   if (!standsOut) return null;
 
+  // `link.request` is the first Fetch that returned records for the follower to confirm.
   const wasSlowFromStart = elapsed(link.request.answeredAt, first) < EARLY_MILLIS;
   const isStillSlow = link.openSlowPeriod?.first === first;
   return { ...pace, leader, link, first, last, count: slowCount, isThroughout: wasSlowFromStart && isStillSlow, others };
@@ -89,6 +91,7 @@ function paceOf(model: Model, { nodeId, request }: ReplicationLink, delays: Coar
 /** The delays of a follower's slow periods if these cover most of a span, and otherwise all its delays. */
 function delaysDuring({ first, last }: Span, link: ReplicationLink, periods: readonly SlowPeriod[]): CoarseLatency {
   const spanMillis = elapsed(first, last);
+  // Times count from the start of the span. A period from -5 s to 8 s overlaps a span of 20 s by min(20, 8) - max(0, -5) = 8 s.
   const overlapMillis = (period: SlowPeriod) =>
     Math.min(spanMillis, elapsed(first, period.last)) - Math.max(0, elapsed(first, period.first));
   if (sumOf(periods, overlapMillis) < spanMillis / 2) return link.delays;
@@ -113,8 +116,9 @@ export function hasSlowNetwork({ path, delayMillis }: FollowerPace): boolean {
 }
 
 /**
- * Groups the waits at one server by the slow follower that explains them, or by null. A follower explains the waits for the ISR during its
- * slow periods if its delay accounts for at least half of their median.
+ * Groups the waits for responses at one server by the slow follower that explains them, or by null. A follower explains the waits for the
+ * ISR during its slow period if it accounts for at least half of their median. For example, a delay of 300 ms accounts for 600 ms of each
+ * write, and so explains a median of up to 1.2 s.
  */
 export function waitsByFollower(model: Model, waits: readonly ResponseWait[]) {
   const followerByWait = new Map<ResponseWait, Broker>();

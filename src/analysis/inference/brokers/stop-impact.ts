@@ -10,14 +10,19 @@ import { ISR_MILLIS } from './outage-delays.ts';
 import { waitsByCause } from './outages.ts';
 import { HANDOVER_MILLIS, type Stop } from './stops.ts';
 
+// In a controlled shutdown, a broker hands its partitions over to other brokers before it stops. An outage's `stops` say how each listener
+// closed its connections: `wasBusy` if it served Produce or Fetch until then, and `isAbrupt` if there evidently was no handover.
+
 const lossesByServer = memoized((model) => groupBy(lossesOf(model), ({ request }) => request.server));
 
 /** The records that the broker acknowledged shortly before it stopped, and that the log lacked afterwards. */
 export function recordsLostIn(model: Model, outage: Outage): number {
   const losses = listenersOf(model, outage).flatMap((server) => lossesByServer(model).get(server) ?? []);
   const lossesAtStop = losses.filter(({ request, proof }) => {
+    // An in-sync follower lags by at most ISR_MILLIS, so older records would have been replicated before the outage.
     const wasWrittenShortlyBefore =
       elapsed(request.sentAt, stoppedAt(outage)) >= 0 && elapsed(request.answeredAt, outage.first) < ISR_MILLIS;
+    // `proof` is the exchange that revealed the loss. If it came clearly before the outage, the outage is not the cause.
     const wasMissedOnlyAfterwards = elapsed(proof.answeredAt, outage.first) < EARLY_MILLIS;
     return wasWrittenShortlyBefore && wasMissedOnlyAfterwards;
   });
@@ -43,15 +48,20 @@ export function isSeenAgain(model: Model, outage: Outage): boolean {
 /** Whether a stop may have been harmless: other brokers took over after a handover, or other voters took over from a controller. */
 export function mayHaveFailedOver(model: Model, outage: Outage, failedAttemptCount: number): boolean {
   if (isController(model, outage)) return true;
+  // Clients failed to connect, and there was no other broker to take over.
   if (failedAttemptCount > 0 && brokerCount(model) === 1) return false;
   if (outage.kind === 'shutdown') return true;
 
   const isSeenOnlyAsFollower = outage.stops.length === 0;
-  if (isSeenOnlyAsFollower) return !waitsByCause(model).has(outage);
+  if (isSeenOnlyAsFollower) {
+    const hasDelayedRequests = waitsByCause(model).has(outage);
+    return !hasDelayedRequests;
+  }
 
   const hasSignOfHarm = failedAttemptCount > 0 || outage.stops.some(({ isAbrupt }) => isAbrupt);
   if (!hasSignOfHarm) return true;
 
+  // A broker that was idle when it stopped may have had no partitions left to hand over.
   const wasIdle = !outage.stops.some(({ wasBusy }) => wasBusy);
   return (wasIdle && otherBrokerKeptServing(model, outage)) || mayHaveMissedHandover(model, outage);
 }
@@ -67,7 +77,7 @@ function otherBrokerKeptServing(model: Model, outage: Outage): boolean {
 
 /** The broker was already idle when the capture began, shortly before it stopped. It may have handed over its partitions earlier. */
 export function mayHaveMissedHandover({ capture }: Model, { stops, first }: Outage): boolean {
-  // A connection without a captured SYN (`attempts`) is older than the capture.
-  const wasIdleFromTheStart = ({ wasBusy, closed }: Stop) => !wasBusy && closed.some(({ synCount: attempts }) => attempts === 0);
+  // A connection without a captured SYN is older than the capture.
+  const wasIdleFromTheStart = ({ wasBusy, closed }: Stop) => !wasBusy && closed.some(({ synCount }) => synCount === 0);
   return elapsed(capture.start, first) < HANDOVER_MILLIS && stops.some(wasIdleFromTheStart);
 }
