@@ -4,7 +4,7 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { Transaction } from './transaction.ts';
 
-/** An id that only one client may use at a time: the `group.instance.id` in a group, or without a group a `transactional.id`. */
+/** An id that only one client may use at a time: a `group.instance.id` within `group`, or a `transactional.id` if `group` is null. */
 export interface ExclusiveId {
   readonly group: string | null;
   readonly id: string;
@@ -53,7 +53,7 @@ export class ExclusiveIds extends PerClusterStore {
     this.#holders.set(holder.server, key, { holder, previous: holding?.holder, since });
   }
 
-  /** Records a fencing error, unless the sender is the last known holder of the id. */
+  /** Records a fencing error. It is ignored if the sender is itself the last known holder, because then no takeover was seen. */
   recordFencing(request: RequestInfo, { group, id }: ExclusiveId, errorCode: number): void {
     const key = keyOf({ group, id });
     const holding = this.#holders.get(request.server, key);
@@ -62,7 +62,8 @@ export class ExclusiveIds extends PerClusterStore {
 
     let takenAt = holding?.since ?? null;
     if (rival?.client === client) {
-      // Two processes with the same client id on one host can be distinguished only by their connections to the coordinator.
+      // The sender and the holder have the same client id and host, but may be two processes. They count as two if the fenced request came
+      // on the connection that held the id before. The takeover is then the first request on the holder's connection.
       const isFromPreviousProcess = holding?.previous?.endpoint === request.endpoint;
       if (!isFromPreviousProcess) return;
       takenAt = rival.sentAt;

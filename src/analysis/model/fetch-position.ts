@@ -10,8 +10,11 @@ import type { Fetched } from './traffic-events.ts';
 // Methods use `private` here, because a #method adds a word of memory to each of many instances.
 
 /**
- * A "run" is an unbroken series of incremental fetches (KIP-227), in which a partition that a response omits is unchanged. This object has
- * the times of its last two responses. All partitions of the fetch session share it, so one update extends what is known of them all.
+ * A "run" is an unbroken series of incremental fetches in a fetch session (KIP-227). Their responses omit the partitions that have not
+ * changed, so each response also confirms the state of the omitted partitions.
+ *
+ * This object has the times of the run's last two responses. `Fetcher` updates it in place for each response, and all partitions of the
+ * session refer to it. So they know until when their state held, without being visited.
  */
 export interface SessionRun {
   previous: PacketPosition;
@@ -31,8 +34,8 @@ export interface StableOffsetWait {
   readonly offset: number;
   readonly first: PacketPosition;
   /**
-   * The end of the wait. While the partition is in a fetch session, this is that session's {@link SessionRun}: the wait goes on as long as
-   * responses omit the partition.
+   * `until.last` is the end of the wait so far. During the wait, `until` is the shared {@link SessionRun}, so the end advances with each
+   * response of the session. `leaveRun` freezes the end by putting a fixed time in its place.
    */
   until: { readonly last: PacketPosition };
   highWatermark: number;
@@ -44,6 +47,7 @@ export interface StableOffsetWait {
 /** A consumer got OFFSET_OUT_OF_RANGE. Offsets that the capture doesn't show are -1. */
 export interface OffsetReset {
   readonly request: RequestInfo;
+  /** The offset that was out of range. */
   readonly from: number;
   /** The offset that the consumer fetched next, and the log start offset at that time. */
   to: number;
@@ -62,7 +66,10 @@ export class StoredFetchPosition {
   /** The topic, as the messages give it. */
   readonly nameOrId: string;
   readonly index: number;
-  /** Placeholders for the resolved objects, which entities/ sets for each query. Copies would nearly double the memory of the positions. */
+  /**
+   * For each query, entities/ stores the position's topic, partition and group objects here; model/ doesn't know their types. Making a copy
+   * of each position with these members would nearly double the memory.
+   */
   topic: unknown = null;
   partition: unknown = null;
   group: unknown = null;
@@ -90,7 +97,10 @@ export class StoredFetchPosition {
   redeliveredOffsets = 0;
   /** The first of those offsets that was delivered again; -1 if there is none. */
   firstRedeliveredOffset = -1;
-  /** The first Fetch, or the latest one that skipped offsets, as happens when the partition is reassigned back from another consumer. */
+  /**
+   * Since when the consumer has read without skipping offsets: its first Fetch, or the response after the latest skip. It skips, for
+   * example, when it gets the partition back from another consumer that has read on.
+   */
   since: PacketPosition;
   /** The number of responses whose records reached the high watermark. */
   catchUps = 0;
@@ -113,6 +123,8 @@ export class StoredFetchPosition {
   }
 
   recordFetchOffset(offset: number): void {
+    // If the fetch session began before the capture, records may arrive before any request shows an offset. `fetchLag` is then set, and the
+    // first offset stays unknown.
     const isFirstFetch = this.offset < 0 && this.fetchLag === null;
     if (isFirstFetch) this.firstOffset = offset;
     this.offset = offset;
@@ -139,6 +151,7 @@ export class StoredFetchPosition {
       this.reset.logStart = event.logStartOffset;
     }
 
+    // Batches without records, such as transaction markers, only move the consumer forward.
     if (event.batches.records > 0) this.recordDelivery(event);
     else if (event.batches.bytes > 0) this.deliveredTo = event.batches.nextOffset;
 
@@ -175,7 +188,10 @@ export class StoredFetchPosition {
     this.fetchLag.set(answeredAt, Math.max(0, highWatermark - from));
   }
 
-  /** Clients prefetch, so a stuck consumer may fetch later offsets between two rereads of the same offset. */
+  /**
+   * Counts a delivery that begins at an offset which the consumer already got. Rereads need not be consecutive, because a stuck consumer
+   * still prefetches: deliveries from 100, 150, 100, 150 and 100 are one `Reread` of offset 100 with a count of 3.
+   */
   private recordReread(offset: number, previousDeliveryAt: PacketPosition, deliveredAt: PacketPosition): void {
     const { reread } = this;
     if (offset === reread?.offset) {
@@ -197,7 +213,8 @@ export class StoredFetchPosition {
   private recordDeliveredOffsets(from: number, to: number): void {
     if (this.deliveredFrom < 0) this.deliveredFrom = from;
 
-    // The overlap with the earlier deliveries is what the consumer got again.
+    // The overlap with the earlier deliveries is what the consumer got again. After [100, 200), a delivery of [180, 250) repeats 20
+    // offsets.
     const overlapFrom = Math.max(from, this.deliveredFrom);
     const overlapTo = Math.min(to, this.furthestOffset);
     this.redeliveredOffsets += Math.max(0, overlapTo - overlapFrom);
@@ -230,7 +247,8 @@ export class StoredFetchPosition {
   }
 
   private endWait(wait: StableOffsetWait, run: SessionRun): void {
-    // The wait counts only until the previous response: a consumer that paused between two fetches didn't wait for the transaction.
+    // This freezes the end of the wait at the previous response, the last one at which the transaction was still open. The time since then
+    // may be the consumer's own delay. The partition stays in the session, so `recordResponse` sets `this.run` again afterwards.
     this.leaveRun(run);
     wait.isOver = true;
     this.wait = null;

@@ -3,7 +3,7 @@ import { MAX_TOPIC_NAMES } from '../../limits.ts';
 import type { StoredFlow } from './traffic.ts';
 import type { Fetched } from './traffic-events.ts';
 
-/** One partition is enough to name a topic, so only this many are kept for each flow, which is one client's reads of one topic. */
+/** The most partitions kept for a flow, which is one client's reads of one topic. A match in one partition is enough to name the topic. */
 const SAMPLED_PARTITIONS = 8;
 
 /** The first offset that a consumer got from a partition, and the offset after the last one. */
@@ -15,7 +15,10 @@ interface FetchedRange {
   to: number;
 }
 
-/** A sample of the offsets that consumers got from topics without a known name. offset-names.ts matches them with commits to infer it. */
+/**
+ * A sample of the offsets that consumers got from topics that are known only by id. A commit of the same offsets may give the topic by
+ * name, so offset-names.ts compares the two to infer the name.
+ */
 export class FetchedRanges {
   readonly #byFlow = new Map<StoredFlow, FetchedRange[]>();
   #rangeCount = 0;

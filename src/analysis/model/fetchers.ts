@@ -19,6 +19,7 @@ export const FETCH_SESSION_ID_NOT_FOUND = 70;
 export const INVALID_FETCH_SESSION_EPOCH = 71;
 /** This many characters of a topic name take as much memory as one position. */
 const POSITION_TEXT = 256;
+/** The estimated heap sizes of a `Fetcher` and of a position, which is its state in one partition. */
 const FETCHER_BYTES = 1500;
 const POSITION_BYTES = 900;
 
@@ -80,7 +81,7 @@ export class Fetcher {
     return this.#finalPositions ?? [...this.positions.values()].flatMap(itemsOf);
   }
 
-  /** Frees the index of the positions. No Fetch may be read after this. */
+  /** Replaces the index of the positions by a plain list, to free memory. No Fetch may be read after this. */
   finish(): void {
     this.#finalPositions = this.allPositions();
     this.positions.clear();
@@ -89,7 +90,8 @@ export class Fetcher {
   beginRound(round: FetchRound): void {
     const { request, sessionEpoch, errorCode } = round;
 
-    // Positions that refer to the old run must not be extended by responses after a break, so a break gets a new object.
+    // Positions take `run.last` as the time until which their state is confirmed. A failed, missed or full Fetch confirms nothing about the
+    // partitions that it omits. So it gets a new object, and the times in the old one stop advancing.
     const continuesRun = errorCode === 0 && sessionEpoch > 0 && sessionEpoch === this.latest.sessionEpoch + 1;
     if (continuesRun) {
       this.run.previous = this.run.last;
@@ -126,11 +128,11 @@ export class Fetcher {
 /** How consumers fetch, and where they are in each partition. */
 export class Fetchers extends Store {
   /** By `stream`, the number of the connection. */
-  readonly #fetchers = this.map<number, Fetcher>(STORE_NAMES.fetchers, MAX_FETCH_POSITIONS, ({ textLength: text }) => text)
+  readonly #fetchers = this.map<number, Fetcher>(STORE_NAMES.fetchers, MAX_FETCH_POSITIONS, ({ textLength }) => textLength)
     .withEntryBytes(FETCHER_BYTES)
     .keepWhile(({ isClosed }) => !isClosed)
     .onEviction((fetcher) => this.#positionBudget.release(fetcher.positionsCost));
-  /** The clients that have fetched, each with its latest response that had records. */
+  /** Has an entry for each client that has fetched: its latest response with records, or null if it has got none yet. */
   readonly #lastRecordsByClient = new WeakMap<Client, PacketPosition | null>();
   /**
    * How often ListOffsets returned a log start offset, by client, partition and offset. The key omits the topic, because ListOffsets gives
@@ -169,6 +171,7 @@ export class Fetchers extends Store {
    * and those that match the user's filter go last.
    */
   #dropClosed(): void {
+    // The lowest worth is dropped first. Costs are positive, so 0 is the highest worth.
     const worthOf = ({ positionsCost, latest }: Fetcher) => (this.limits.priorityOf(latest) === 'chosen' ? 0 : -positionsCost);
     const closedEntries = [...this.#fetchers].filter(([, fetcher]) => fetcher.isClosed && fetcher.positionsCost > 0);
     const [, dropped] = withoutQuarter(closedEntries, ([, fetcher]) => worthOf(fetcher));
@@ -237,6 +240,7 @@ export class Fetchers extends Store {
   }
 }
 
+/** How many units of the budget a position takes: one, and more if its topic has a very long name. */
 function costOf(topic: string): number {
   return 1 + Math.floor(topic.length / POSITION_TEXT);
 }

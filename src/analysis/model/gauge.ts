@@ -4,17 +4,20 @@ import { MAX_COPIED_LENGTH, NO_POINTS, PRECISION_SECONDS, type Resolution } from
 import { byTime, secondsOf } from './series.ts';
 import { type Dropped, droppedIn, errorIn, type GaugeInterval, interpolate, type Point, secondsIn, thin } from './thinning.ts';
 
-/** The most samples in an interval whose changes were dropped. */
+/** The most points that {@link Gauge.samples} returns for one interval. */
 const MAX_SAMPLES = 16;
 
 /** What a gauge stores about the points that it has dropped. */
 interface Thinning {
-  /** The last point before each multiple of this time was kept, so the value is exact at those times. */
+  /**
+   * The "grid" is the multiples of this time. The last point before each of them was kept, so the value is exact at those times. The width
+   * is a power of two, so the times of a wider grid are also on every finer one.
+   */
   readonly gridSeconds: number;
   readonly droppedPoints: number;
   /**
-   * `longestSeconds`, `pausedSeconds` and `deviation` of each interval in turn; zeros if nothing was dropped. Newer intervals have no
-   * entry.
+   * A {@link Dropped} for each interval, flattened to three numbers to save memory: `longestSeconds` (the longest time between two
+   * changes), `pausedSeconds` and `deviation`. They are 0 if nothing was dropped. Intervals added since the last thinning have no entry.
    */
   readonly dropped: readonly number[];
 }
@@ -75,10 +78,10 @@ export class Gauge {
   }
 
   /** All intervals, or those that overlap a period. */
-  intervals(from = Number.NEGATIVE_INFINITY, to = Number.POSITIVE_INFINITY): GaugeInterval[] {
+  intervals(fromTime = Number.NEGATIVE_INFINITY, toTime = Number.POSITIVE_INFINITY): GaugeInterval[] {
     const intervals: GaugeInterval[] = [];
-    const firstIndex = Math.max(1, this.indexAfter(from));
-    for (let index = firstIndex; index < this.pointCount && this.timeAt(index - 1) < to; index++)
+    const firstIndex = Math.max(1, this.indexAfter(fromTime));
+    for (let index = firstIndex; index < this.pointCount && this.timeAt(index - 1) < toTime; index++)
       intervals.push(this.intervalEndingAt(index));
     return intervals;
   }
@@ -90,9 +93,10 @@ export class Gauge {
     const samples = [this.point(0)];
     for (const interval of this.intervals()) {
       const { from, to, dropped } = interval;
-      const count = dropped === null ? 1 : Math.min(MAX_SAMPLES, Math.round(secondsIn(interval) / dropped.longestSeconds));
-      for (let step = 1; step < count; step++) {
-        const time = from.time + (secondsIn(interval) * step) / count;
+      // Steps are about as long as the longest time between two dropped changes: 60 s with changes at most 10 s apart give 6 steps.
+      const stepCount = dropped === null ? 1 : Math.min(MAX_SAMPLES, Math.round(secondsIn(interval) / dropped.longestSeconds));
+      for (let step = 1; step < stepCount; step++) {
+        const time = from.time + (secondsIn(interval) * step) / stepCount;
         samples.push({ time, value: Math.round(interpolate(from, to, time)) });
       }
       samples.push(to);
@@ -110,16 +114,19 @@ export class Gauge {
     return Math.floor(interpolate(from, to, time));
   }
 
-  /** Whether the value may have been constant in a period although {@link at}, which interpolates over dropped points, shows a change. */
-  mayBeUnchanged(from: number, to: number): boolean {
-    const interval = this.intervalOrNull(this.indexAfter(from));
+  /**
+   * Whether the value may have been constant in a period although {@link at}, which interpolates over dropped points, shows a change. That
+   * is so if the period lies within one thinned interval, in which the value once stood still for at least the period's length.
+   */
+  mayBeUnchanged(fromTime: number, toTime: number): boolean {
+    const interval = this.intervalOrNull(this.indexAfter(fromTime));
     if (!interval?.dropped) return false;
-    return interval.to.time > to && interval.dropped.longestSeconds >= to - from;
+    return interval.to.time > toTime && interval.dropped.longestSeconds >= toTime - fromTime;
   }
 
   /** How far {@link at} can be off at a time, or anywhere in a period, because points were dropped. */
-  error(from: number, to = from): number {
-    return this.#thinning === null ? 0 : maxOf(this.intervals(from, to), errorIn);
+  error(fromTime: number, toTime = fromTime): number {
+    return this.#thinning === null ? 0 : maxOf(this.intervals(fromTime, toTime), errorIn);
   }
 
   /** This gauge minus another at a time, such as a log end minus a committed offset; null before both are known. */
@@ -132,13 +139,16 @@ export class Gauge {
     const maxError = this.error(time) + other.error(time);
     if (maxError === 0) return difference;
 
-    // A burst that one gauge has kept and the other has dropped would look like a difference. But both are exact at the times of their
-    // common grid. So the result is capped by the differences at the two nearest such times, unless interpolation can't explain the excess.
+    // Interpolation can invent a difference. Suppose that both gauges jumped by 1,000 at once, but only this gauge kept that point. The
+    // other one seems to rise slowly, and so to be up to 1,000 behind. Both are exact at the grid times before and after `time`, so the
+    // larger of the differences at those two times serves as a cap.
     const gridSeconds = Math.max(this.gridSeconds, other.gridSeconds);
     const cellStart = Math.floor(time / gridSeconds) * gridSeconds;
     const differenceOnGrid = maxOf([cellStart, cellStart + gridSeconds], (edge) => this.keptValueAt(edge) - other.keptValueAt(edge));
-    if (difference > differenceOnGrid + maxError) return difference;
-    return Math.min(difference, differenceOnGrid);
+
+    // With a cap of 10 and a possible error of 1,000, a difference of 800 becomes 10. One of 5,000 must be a real peak, and is kept.
+    const isRealPeak = difference > differenceOnGrid + maxError;
+    return isRealPeak ? difference : Math.min(difference, differenceOnGrid);
   }
 
   /** The interval that contains {@link roseAboveAt}. */
@@ -151,7 +161,7 @@ export class Gauge {
     const index = this.indexAbove(value);
     if (index === 0 || index === this.pointCount) return null;
 
-    // Values are integers, so this interpolates the time at which the gauge reached `value + 1`.
+    // Values are integers, so "above" means reaching `value + 1`. A gauge that went from 100 to 200 in 10 s rose above 149 after 5 s.
     const { from, to } = this.changeLeadingTo(index);
     return from.time + ((to.time - from.time) * (value + 1 - from.value)) / (to.value - from.value);
   }
@@ -180,6 +190,7 @@ export class Gauge {
   /** Takes over what the two sources of a merged gauge know about their dropped points. */
   private inheritThinning(one: Gauge, other: Gauge): void {
     const intervals = this.intervals().map((interval) => {
+      // The merged gauge has the points of both sources, so this interval lies within one interval of each. Its middle finds that one.
       const middle = interval.from.time + secondsIn(interval) / 2;
       const sourceIntervals = [one, other].map((source) => source.intervalOrNull(source.indexAfter(middle)));
       return { ...interval, dropped: droppedIn(interval, sourceIntervals) };
@@ -203,7 +214,7 @@ export class Gauge {
     this.replaceIntervals(intervals, gridSeconds, this.changes);
   }
 
-  /** Replaces all points but the first. */
+  /** Replaces all points but the first with the ends of `intervals`. `changes` is the number of all changes, kept or dropped. */
   private replaceIntervals(intervals: readonly GaugeInterval[], gridSeconds: number, changes: number): void {
     const data = this.#data.slice(0, 2);
     const droppedNumbers: number[] = [];
@@ -228,6 +239,7 @@ export class Gauge {
   private keepLastChangeOfEachBucket(): void {
     let lastKept = 1;
     for (let index = 2; index < this.pointCount; index++) {
+      // `bucketOf` gives the time at which a bucket starts.
       const isInNewBucket = this.#resolution.bucketOf(this.timeAt(index)) > this.timeAt(lastKept);
       if (isInNewBucket) lastKept++;
       this.overwritePoint(lastKept, this.timeAt(index), this.valueAt(index));
@@ -274,12 +286,13 @@ export class Gauge {
     return index;
   }
 
-  /** When the value moved from that of the previous point to that of this one. */
+  /** The start and the end of the line along which the value is assumed to have moved from point `index - 1` to point `index`. */
   private changeLeadingTo(index: number): Pick<GaugeInterval, 'from' | 'to'> {
     const { from, to, dropped } = this.intervalEndingAt(index);
     if (dropped !== null) return { from, to };
 
-    // No point was dropped, so the value changed within this point's bucket. The finest buckets count as an instant.
+    // No point was dropped, so the value stood still until the bucket of `to` began. With buckets of 1 s and points at 3.2 s and 9.7 s, it
+    // moved between 9.0 s and 9.7 s. The finest buckets are so short that the change counts as instant.
     const startTime = this.#resolution.isFinest ? to.time : Math.max(from.time, this.#resolution.bucketOf(to.time));
     return { from: { time: startTime, value: from.value }, to };
   }

@@ -16,9 +16,12 @@ import type { Topics } from './topics.ts';
 
 /** Clients cut the reason of a LeaveGroup to this length (`JoinGroupRequest.maybeTruncateReason`). */
 const REASON_LENGTH = 255;
-/** The most statuses kept for a member. A coordinator sends only one about topics, and few others. */
+/** The most statuses kept from a Streams heartbeat response. A coordinator sends at most one status about topics, and few others. */
 const KEPT_STATUSES = 3;
-/** The most coordinator gaps kept for a member. Beyond that the oldest two are joined, so that more of the lag counts as unknown. */
+/**
+ * A "coordinator gap" is a time in which a member had lost its coordinator, and may have committed at one outside the capture. Its lag in
+ * that time is unknown. Beyond this many gaps, the oldest two are joined, so the time between them counts as unknown too.
+ */
 const KEPT_GAPS = 4;
 
 /** The part of a Streams topology from which tasks are made: task 2 reads partition 2 of each of its sources (KIP-1071). */
@@ -36,7 +39,7 @@ export interface Subtopology {
 interface Generation {
   readonly generation: number;
   readonly since: PacketPosition;
-  /** It was first given to a new member. */
+  /** The generation was first seen in the response to a new member's join. */
   readonly isByJoin: boolean;
 }
 
@@ -58,7 +61,7 @@ export class Groups extends PerClusterStore {
   readonly participants = new Participants(this.limits, this.brokers);
   /** By the id of a Streams group. Members send the topology only when they join. */
   readonly topologies = this.perCluster<string, readonly Subtopology[]>('Streams topologies', MAX_GROUP_MEMBERS, jsonLength);
-  /** Changes that a member has sent since its epoch began. They take effect in its next epoch. */
+  /** The changes of subscription that a member has sent since its epoch began. They take effect in its next epoch. */
   readonly resubscriptions = this.map<Member, Subscribed>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS, jsonLength);
   readonly #topics: Topics;
   readonly #fetchers: Fetchers;
@@ -80,7 +83,10 @@ export class Groups extends PerClusterStore {
   readonly #subscriptions = this.perCluster<string, Subscription>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS).keepWhile(({ client }) =>
     isConnected(client),
   );
-  /** The group of a client that is in only one group, as long as none of its topics is known; otherwise null. */
+  /**
+   * The fallback of {@link groupOf}: a client that is seen in just one group, but with no topic, is assumed to read all its topics in that
+   * group. The entry becomes null for good once the client shows a second group or a subscription.
+   */
   readonly #onlyGroup = this.perCluster<Client, string | null>(STORE_NAMES.groupClients, MAX_GROUP_MEMBERS).keepWhile((_, client) =>
     isConnected(client),
   );
@@ -147,15 +153,16 @@ export class Groups extends PerClusterStore {
     const highest = this.#generations.get(`${join.server} ${groupId}`);
     if (highest?.generation !== epoch) return false;
 
-    // Each join raises the epoch, so if another join began this epoch, this one did not.
+    // The epoch existed if another member's join began it, or if it was seen before this join was sent. Otherwise this join may have begun
+    // the epoch, and another member's heartbeat was merely answered first.
     return highest.isByJoin || isAfter(join.sentAt, highest.since);
   }
 
   /** Records that a member sent its `group.instance.id` and was not fenced. */
   recordInstanceId(member: Member, instanceId: string): void {
     const key = `${member.lastRequest.server} ${memberKey(member.groupId, instanceId)}`;
-    // A new member takes over the instance id. A known member may have been replaced since, so it is added only at a coordinator that has
-    // no entry for the id.
+    // A member that shows the instance id for the first time takes it over. A member that showed it before may have been replaced by a
+    // newer one since, so it must not overwrite an entry. It still gets an entry at a coordinator that has none.
     if (member.instanceId === null || !this.#staticMembers.has(key)) this.#staticMembers.set(key, member);
     member.instanceId = instanceId;
   }
@@ -203,6 +210,7 @@ export class Groups extends PerClusterStore {
   }
 
   endMembership(member: Member, how: Ending, reason?: string | null): void {
+    // Leaving counts as the member's last accepted request. It must be recorded before `end` is set.
     if (how === 'left') this.recordAcceptedRequest(member);
     member.end ??= { how, request: member.lastRequest, reason: reason ? shortened(reason) : null };
   }
@@ -212,7 +220,7 @@ export class Groups extends PerClusterStore {
    * a consumer group.
    */
   recordSubscription({ groupId, lastRequest: { client, server } }: Member, topic: string | null): void {
-    // From now on the client's subscriptions say in which group it reads a topic.
+    // The client's subscriptions are known from now on, so `groupOf` must no longer fall back on its only group.
     if (this.#onlyGroup.get(server, client) !== null) this.#onlyGroup.set(server, client, null);
     if (topic === null) return;
 
@@ -281,8 +289,8 @@ export class Groups extends PerClusterStore {
 /** Keeps the time between the member's previous request and this one, if it is the longest so far. */
 function recordSilence(member: Member, { sentAt }: RequestInfo): void {
   const { end, silence, lastRequest } = member;
-  // Requests after the end of a membership don't count, unless its first request in the capture was already refused. Then only later
-  // ones can show how far apart the member's requests are.
+  // The silence is kept to explain why a membership ended, so requests after the end don't count. The exception is a membership that ended
+  // with its first request in the capture: there, only the later requests can show how far apart the member's requests are.
   if (end !== null && end.request !== member.firstRequest) return;
 
   const longestMillis = silence === null ? 0 : elapsed(silence.first, silence.last);
@@ -301,11 +309,12 @@ function recordCoordinatorGap(member: Member, { sentAt: last }: RequestInfo): vo
   member.coordinatorGaps = gaps;
 }
 
+/** The length keeps the keys of ("ab", "c") and ("a", "bc") apart. A separator would not, because ids may contain any character. */
 function memberKey(groupId: string, memberId: string): string {
   return `${groupId.length} ${groupId}${memberId}`;
 }
 
-/** A copy, because a slice would keep the whole text in memory. */
+/** Cuts a text to {@link REASON_LENGTH}. The characters are copied, because in V8 a slice keeps the whole original string in memory. */
 function shortened(text: string): string {
   return [...text.slice(0, REASON_LENGTH)].join('');
 }

@@ -6,7 +6,10 @@ import { spareHeapBytes } from '../../base/platform/heap.ts';
 
 /** The model's share of the heap. The rest is for the TCP analysis, a trace, and the allowances below. */
 const MODEL_SHARE = 0.55;
-/** Once the budget is used up, each store may still grow by this part of it, so that an empty one has room for a late incident. */
+/**
+ * Once the budget is used up, each store may still grow by this share of the budget, its "allowance". So a store that is still empty has
+ * room for an incident late in the capture.
+ */
 const ALLOWANCE_SHARE = 1 / 128;
 /** The estimated heap size of an open connection in the pipeline, including its network path. */
 const CONNECTION_BYTES = 10_000;
@@ -19,7 +22,7 @@ export const ENTRY_BYTES = 400;
 /** The memory that the stores of one model share. */
 export class HeapBudget {
   readonly allowanceBytes: number;
-  /** Stays true when entries are dropped. */
+  /** The budget has run out at some time. This stays true even if memory is given back later. */
   isUsedUp = false;
   #bytesLeft: number;
   #reservedConnectionBytes: number;
@@ -63,8 +66,10 @@ export class StoreSize {
   }
 
   /**
-   * The units that still fit; negative if the limit is exceeded. The first call after the heap budget is used up lowers the limit to what
-   * the store holds then, plus its allowance.
+   * The units that still fit; negative if the limit is exceeded.
+   *
+   * The first read after the heap budget is used up also lowers the limit for good. For example, a store that then holds 5,000 entries of
+   * 400 bytes, with an allowance of 400 kB, is limited to 6,000 entries.
    */
   get left(): number {
     if (this.#heap.isUsedUp && !this.#isLowered) {
@@ -78,6 +83,10 @@ export class StoreSize {
   take(units: number): void {
     this.count(units);
     this.#heap.take(units * this.unitBytes);
+  }
+
+  release(units: number): void {
+    this.take(-units);
   }
 
   /** Counts units without charging the heap budget, for those that another `StoreSize` has charged already. */

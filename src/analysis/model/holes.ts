@@ -26,7 +26,7 @@ export class Holes extends Store {
   /** Limits the holes that all connections keep beyond {@link KEPT_HOLES} each. */
   readonly #extraHoleBudget = this.budget('times of missing bytes', MAX_CONNECTION_EVENTS / KEPT_HOLES);
 
-  /** The caller sets the end of the hole. */
+  /** Begins a hole on the connection from `client`, an address and port. The caller sets `to` in the result when the hole ends. */
   open(client: string, server: Server, from: PacketPosition | null): Hole {
     const { holes } = this.#byConnection.ensure(`${client} ${server}`, () => ({ server, holes: [] }));
     if (holes.length >= KEPT_HOLES) this.#joinClosest(holes);
@@ -54,9 +54,10 @@ export class Holes extends Store {
     });
     const closest = neighbours.reduce((one, other) => (other.distanceMillis < one.distanceMillis ? other : one));
 
-    // Merging would hide a stall between the two holes, so they stay apart as long as the budget lasts.
-    const hasRoomForStall = closest.distanceMillis >= MIN_PAUSE_SECONDS * 1000;
-    if (hasRoomForStall && this.#extraHoleBudget.take()) return;
+    // The capture is complete between the two holes. If that time is long enough to show that a client stalled, merging would lose the
+    // evidence. So such holes stay apart as long as the budget lasts.
+    const mayShowStall = closest.distanceMillis >= MIN_PAUSE_SECONDS * 1000;
+    if (mayShowStall && this.#extraHoleBudget.take()) return;
 
     closest.later.from = closest.earlier.from;
     holes.splice(holes.lastIndexOf(closest.earlier), 1);

@@ -9,15 +9,15 @@ import type { Server } from '../../request/server.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
 /**
- * For this long after a change, a broker that contradicts it is assumed to have stale metadata. It is short, because a follower may really
- * rejoin an ISR soon after.
+ * How long a change of a partition's leader or ISR is assumed to take to reach all brokers. A broker that contradicts the change within
+ * this time counts as having stale metadata. The time is short, because a follower may really rejoin an ISR soon after it was removed.
  */
 export const STALE_MILLIS = 2000;
 /** How many of a partition's latest signs are searched for one that a message repeats. */
 const SEARCHED_SIGNS = 64;
 /**
- * Once this many partitions have signs, a first sign that only confirms the listed leader isn't kept. That saves memory, but costs a lookup
- * for each request.
+ * Once this many partitions have signs, a partition's first sign isn't kept if it only confirms the leader that Metadata listed. That saves
+ * memory in large clusters. It is slower, because each further request for such a partition must look up the listed leader again.
  */
 const MANY_PARTITIONS = 4096;
 
@@ -47,6 +47,7 @@ interface NamedLeader {
 
 export type LeaderSign = ServingPeriod | NamedLeader;
 
+/** The estimated heap size of one sign. */
 const SIGN_BYTES = 150;
 
 /** Collects the signs of each partition. The node id of a server may appear later, so entities/leaders.ts judges them after reading. */
@@ -55,8 +56,9 @@ export class LeaderSigns extends PerClusterStore {
   readonly latest = new Map<PartitionKey, LeaderSign>();
   readonly #budget = this.budget('further observations of partition leaders', MAX_TRAFFIC_PARTITIONS, SIGN_BYTES);
   /**
-   * All partitions that get their first sign from the same request share this object, until one needs to change it. That saves memory for
-   * idle partitions, which appear only in a follower's first Fetch.
+   * The period that the most recent request began. All partitions that get their first sign from that request refer to this one object, and
+   * `#unshareLatest` copies it before a change (copy on write). That saves memory for idle partitions, which appear only in a follower's
+   * first Fetch.
    */
   #sharedPeriod: ServingPeriod | undefined;
 
@@ -104,7 +106,10 @@ export class LeaderSigns extends PerClusterStore {
     return copy;
   }
 
-  /** A period ends with a pause in which the partition's state changed, or in which another broker may have begun to lead. */
+  /**
+   * Whether a server's next request begins a new period. It does if the server had no such request for {@link STALE_MILLIS}, and in that
+   * time either the partition's listed state changed or a sign pointed to another possible leader.
+   */
   #hasEnded(key: PartitionKey, period: ServingPeriod, nextRequest: RequestInfo, states: ListedLeaders): boolean {
     const hasPaused = elapsed(period.last, nextRequest.sentAt) >= STALE_MILLIS;
     if (!hasPaused) return false;
@@ -138,6 +143,7 @@ function extendPeriod(period: ServingPeriod, { sentAt }: RequestInfo, kind: Serv
   const isOutOfOrder = elapsed(period.last, sentAt) < 0;
   if (!isOutOfOrder) period.last = sentAt;
 
+  // The period keeps its strongest kind. Any kind may replace the weakest, `acks=1`, and the strongest, `follower`, may replace any.
   const isAtLeastAsStrong = period.kind === 'acks=1' || kind === 'follower';
   if (isAtLeastAsStrong) period.kind = kind;
 }

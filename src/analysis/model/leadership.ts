@@ -12,7 +12,10 @@ import {
 } from './offset-ranges.ts';
 import type { PartitionEvent } from './traffic-events.ts';
 
-/** Batches that follow each other within this time are merged at once, which saves garbage collection (`npm run bench -- --only chatty`). */
+/**
+ * Batches that follow each other within this time are a "burst". Their ranges are merged as they arrive, without waiting for `compact`,
+ * which saves garbage collection (`npm run bench -- --only chatty`).
+ */
 const BURST_MILLIS = 500;
 /**
  * After a leader change, a producer retries the batches that were in flight. Retries are recognised by their checksums, which merging
@@ -31,8 +34,9 @@ export interface EpochEnd extends PartitionEvent {
   readonly endOffset: number;
   /** The node id of the follower that asked; negative for a consumer. */
   readonly replicaId: number;
-  /** The epoch that ends there, and the leader's own as the request has it; -1 where that isn't known. */
+  /** The leader epoch that ends at `endOffset`; -1 if it isn't known. */
   readonly epoch: number;
+  /** The epoch of the present leader, according to the request; -1 if it isn't known. */
   readonly currentEpoch: number;
   /** The end of the follower's log; Infinity where that isn't known. */
   readonly followerEnd: number;
@@ -71,11 +75,11 @@ export class Leadership {
   epoch: number;
   /** The epoch that Metadata last listed for the partition when the leadership began, even with another leader; -1 if none was listed. */
   readonly listedEpoch: number;
-  /** The offsets below this one are known to be of `epoch` or an earlier one. */
+  /** The offset after the fetched batches from which `epoch` was taken. All offsets below it are of `epoch` or an earlier one. */
   fetchedTo = 0;
   /** The exchange that showed that the leadership was over. `errorCode` is what the producer got, or 0 if something else showed it. */
   end: { readonly request: RequestInfo; readonly errorCode: number } | null = null;
-  /** The lowest end of its epoch that a later leader reported below `to`. */
+  /** A later leader's report that this epoch ends below `to`, so that the records beyond were cut off. Of several, the lowest is kept. */
   truncation: EpochEnd | null = null;
 
   constructor(range: BatchRange, topicId: string | null, epoch: number, listedEpoch: number) {
@@ -109,7 +113,10 @@ export class Leadership {
     this.#mergeBurst(range);
   }
 
-  /** Merges the newest range that need no longer be kept apart into the one before it, if the producer is sending quickly. */
+  /**
+   * During a burst, each new range pushes one range out of the last {@link LAST_KEPT_APART}. This merges that range into its predecessor:
+   * of 100 ranges, the 95th is merged into the 94th.
+   */
   #mergeBurst(latest: BatchRange): void {
     const { ranges } = this;
     const index = ranges.length - LAST_KEPT_APART - 1;
@@ -127,8 +134,9 @@ export class Leadership {
   }
 
   /**
-   * Takes the epoch from batches that the same server returned. A former leader may serve consumers as a follower (KIP-392), so only the
-   * offsets that it has just acknowledged count.
+   * A Produce response has no leader epoch, but fetched batches do. This takes the epoch from batches that the same server returned. They
+   * must overlap or directly follow the offsets of this leadership: the server may since have become a follower that serves consumers
+   * (KIP-392), and later batches would then have another leader's epoch.
    */
   updateEpochFromFetch({ firstOffset, nextOffset, leaderEpoch }: Batches): void {
     const isOutsideLeadership = firstOffset > this.to || nextOffset <= this.from;
@@ -139,13 +147,16 @@ export class Leadership {
     this.fetchedTo = nextOffset;
   }
 
-  /** Whether the server closed the connection that wrote last, long enough before a request. */
+  /** Whether the broker may have restarted before a request: it closed the connection of the last batch at least RESTART_MILLIS earlier. */
   mayHaveRestarted({ sentAt }: RequestInfo): boolean {
     const closing = this.ranges.at(-1)?.connection?.closing;
     return closing?.by === 'server' && elapsed(closing.at, sentAt) >= RESTART_MILLIS;
   }
 
-  /** The latest range that shares an offset with the given one for certain, or that has the same batch. */
+  /**
+   * The latest stored range that certainly shares an offset with `range`, or that has a batch of which `range` may be an idempotent retry.
+   * An overlap of `[from, to)` isn't enough, because a merged range may have other producers' offsets between its batches.
+   */
   rangeAt(range: BatchRange): BatchRange | undefined {
     for (let i = this.ranges.length - 1; i >= 0; i--) {
       const candidate = this.ranges[i] as BatchRange;
@@ -157,12 +168,13 @@ export class Leadership {
   }
 
   /**
-   * Reduces the number of ranges to `maxRanges`. Losses begin near the end of a leadership and show near the start of the next, so the
-   * ranges in the middle are merged most.
+   * Reduces the number of ranges to `maxRanges`. Lost records are found by comparing the last batches of one leadership with the first
+   * batches of the next. So both ends keep their detail, and the ranges in the middle are merged most.
    */
   compact(maxRanges: number): void {
     const offsetCount = this.to - this.from;
     let sizeRatio = FIRST_SIZE_RATIO;
+    // At a ratio of `offsetCount`, even a range one offset from an end could span the whole leadership, so the passes stop there.
     while (this.ranges.length > maxRanges && sizeRatio < offsetCount) {
       this.#mergeRanges(sizeRatio);
       sizeRatio *= SIZE_RATIO_GROWTH;
@@ -196,8 +208,9 @@ export class Leadership {
 }
 
 /**
- * Whether a batch was appended after all those of a leadership, and yet below its end. The producers' timestamps must confirm that order,
- * because one file may be merged from captures with different clocks.
+ * Whether a batch shows that the log was truncated. For example, the leader acknowledged offsets up to 500, and a batch that was sent after
+ * that response got offset 480. The records' timestamps must agree that the batch is the later one, because packet times can mislead in a
+ * file that was merged from captures with different clocks.
  */
 export function showsTruncation(range: BatchRange, { to, highestOffsetRequest, ranges }: Leadership): boolean {
   const isFromFetch = range.connection === null;

@@ -15,7 +15,7 @@ export interface EntryListing<Filter, Entry> {
 
 /** A listing with its request and its response as JSON, by which repetitions are recognised. */
 interface StoredListing<Filter, Entry> extends EntryListing<Filter, Entry> {
-  /** The number of changes before the request, its server and its filter. */
+  /** The server, the filter, and the count of `recordChange` calls so far. The count keeps listings before and after a change apart. */
   readonly question: string;
   readonly answer: string;
 }

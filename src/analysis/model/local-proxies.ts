@@ -6,7 +6,7 @@ import { Store } from './bounded.ts';
 export class LocalProxies extends Store {
   /** By the proxy's listener; null if it forwards to several servers. */
   readonly #targets = this.map<Server, Server | null>('listeners', MAX_BROKER_ADDRESSES);
-  /** By target, the listeners that forwarded to it first. Some may have forwarded to other servers since. */
+  /** The reverse of `#targets`. A listener stays under its first target even if it later forwards elsewhere, so check `#targets` too. */
   readonly #listeners = this.map<Server, Server[]>('listeners', MAX_BROKER_ADDRESSES);
 
   recordForwarding(listener: Server, target: Server): void {

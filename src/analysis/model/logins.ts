@@ -5,6 +5,9 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import { Store } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
 
+/** In place of the noun under which a store's evictions are reported to the user. */
+const UNREPORTED = '';
+
 /** The logins of one client with one software, user and mechanism that one server accepted. */
 export interface AcceptedLogin {
   /** The first of these logins. */
@@ -17,7 +20,7 @@ export interface AcceptedLogin {
 
 /** Accepted logins, for comparison with rejected ones. No rule concludes anything from a missing entry, so evictions aren't reported. */
 export class AcceptedLogins extends Store {
-  readonly #accepted = this.map<string, AcceptedLogin>('', MAX_CLIENTS, ({ request }) => senderTextLength(request));
+  readonly #accepted = this.map<string, AcceptedLogin>(UNREPORTED, MAX_CLIENTS, ({ request }) => senderTextLength(request));
 
   recordLogin(request: RequestInfo, user: string | null, mechanism: string | null, software: Software | null): void {
     const key = JSON.stringify([request.client.serial, request.server, user, mechanism, software]);

@@ -27,11 +27,12 @@ export interface FailedLookup {
 export class Lookups extends Store {
   readonly advertised = this.map<string, RequestInfo>('names of brokers', MAX_BROKER_ADDRESSES, senderTextLength);
   readonly failures = this.map<string, FailedLookup>('failed DNS lookups', MAX_SUMMARY_ROWS);
-  /** When each host last resolved each name. A bootstrap server's name is resolved before it is advertised. */
+  /** When each host last resolved each name. Any name is kept, because a client resolves its bootstrap server before that is advertised. */
   readonly #resolvedAt = new Recent<string, PacketPosition>();
 
   recordAdvertisedHost(host: string, request: RequestInfo): void {
-    if (isIP(host) === 0) this.advertised.ensure(dnsName(host), () => request);
+    const isHostName = isIP(host) === 0;
+    if (isHostName) this.advertised.ensure(dnsName(host), () => request);
   }
 
   /** Records a DNS error that a client host got. Names that no broker advertised are ignored. */

@@ -35,7 +35,7 @@ export class Member {
   readonly groupId: string;
   /** The member id. A static member gets a new one at each restart. */
   id: string;
-  /** The member id in its first request. The store measures the entry's size by this, because it doesn't change. */
+  /** The member id in its first request. `Groups` estimates a member's memory from this id, since the estimate must not change. */
   readonly firstId: string;
   /** Its `group.instance.id`, which makes it static (KIP-345). */
   instanceId: string | null = null;
@@ -84,7 +84,10 @@ export class Member {
   end: { readonly how: Ending; readonly request: RequestInfo; readonly reason: string | null } | null = null;
   /** When its client last got records, as of the member's latest request that the coordinator accepted. */
   fetchedAt: PacketPosition | null = null;
-  /** Its last two commits that advanced an offset. The last one may be the commit with which it gave up its partitions. */
+  /**
+   * The latest commit that advanced an offset, and the one before. Both are kept, because the latest may be only the final commit that a
+   * consumer makes when it gives up its partitions.
+   */
   advancedAt: PacketPosition | null = null;
   advancedBefore: PacketPosition | null = null;
 

@@ -7,8 +7,8 @@
 // - Names and ids are unique only within a cluster. All state that is kept under one is in a PerCluster (per-cluster.ts).
 // - Each store has its own limit and reports what it drops (bounded.ts), so that 50,000 described topics can't displace one error.
 //   It drops what has ended first. With a small heap, the limits are lower (heap-budget.ts).
-// - transactions.ts tracks the latest transactions of each transactional id. The counts that are made for a filter share this store with
-//   the full model, so a filter can't hide an abort.
+// - transactions.ts tracks the latest transactions of each transactional id. When the user gives a filter, the matching traffic is counted
+//   separately, but transactions are still looked up in this unfiltered store. So a filter can't hide an abort.
 // - configs/completeness.ts decides whether a key that is missing from a DescribeConfigs result means anything.
 //
 // A Server (server.ts) is an address, a port and a TLS server name. A Client (clients.ts) is a client id on a host; that host is the source
@@ -58,6 +58,7 @@ export interface CaptureState {
   readonly shiftsNanos: readonly number[];
   /** Captures overlap in time, but their clocks could not be aligned. */
   readonly hasUnalignedClocks: boolean;
+  /** Where the difference between the clocks of two capture points changed. These are clock offsets, not Kafka offsets. */
   readonly offsetChanges: readonly OffsetChange[];
 }
 
@@ -66,7 +67,10 @@ export function maxShiftMillis({ shiftsNanos }: CaptureState): number {
   return shiftsNanos.reduce((most, nanos) => Math.max(most, nanos), 0) / 1e6;
 }
 
-/** All that captures show of a cluster and its clients. Handlers write it; rules and queries only read it. */
+/**
+ * All that captures show of a cluster and its clients. Handlers write it; rules and queries only read it. A store that gets
+ * `limits.separate()` shares the memory budget, but what it drops is left out of `limits.dropped`, which is reported to the user.
+ */
 export class Model {
   capture: CaptureState = { record: null, start: null, end: null, shiftsNanos: [], hasUnalignedClocks: false, offsetChanges: [] };
   readonly limits = new Limits();
@@ -112,7 +116,10 @@ export class Model {
   }
 }
 
-/** Caches a value that is derived from the model, so that it is computed once for each query however many rules need it. */
+/**
+ * Caches a value that is derived from the model, so that it is computed once for each query however many rules need it. The cache key is
+ * `model.capture`, which is replaced by a new object whenever the model is handed to a query.
+ */
 export function memoized<Value>(derive: (model: Model) => Value): (model: Model) => Value {
   const values = new WeakMap<CaptureState, Value>();
   return (model) => {

@@ -10,10 +10,15 @@ import { PRECISION_SECONDS, Resolution } from './resolution.ts';
 import { secondsOf } from './series.ts';
 
 /**
- * How many of a path's slowest Produce requests are kept: enough that one falls into a period of packet loss, unless the path had worse
- * problems.
+ * How many of a path's slowest Produce requests are kept, to show the effect of packet loss. The number is a heuristic: one of them is
+ * likely to fall into the period of loss, unless something else delayed requests even more.
  */
 const SLOWEST_KEPT = 8;
+/** A "stream" is a TCP connection, identified by its number. The TCP analysis keeps at most this many. */
+const MAX_STREAMS = MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS;
+/** In place of the noun under which a store's evictions are reported to the user. */
+const UNREPORTED = '';
+const BYTES_PER_CHARACTER = 1;
 
 /** The bytes over time in one direction of a network path, which is a pair of a client host and a server. */
 export class PathMeter implements ByteMeter {
@@ -36,6 +41,7 @@ export class PathMeter implements ByteMeter {
     const time = secondsOf(at);
     if (time < this.#bucketStart || time >= this.#bucketEnd) {
       this.flush();
+      // Even a counter with wider buckets records its active periods to PRECISION_SECONDS, so bytes are never summed for longer than that.
       const seconds = Math.min(this.#counter.resolution.seconds, PRECISION_SECONDS);
       this.#bucketStart = Math.floor(time / seconds) * seconds;
       this.#bucketEnd = this.#bucketStart + seconds;
@@ -79,19 +85,18 @@ export interface ConnectionUse {
  */
 export class Network extends Store {
   readonly resolution = new Resolution();
-  /** Follows the limit of the TCP analysis (see {@link forget}), so it doesn't share the memory of the other stores. */
-  readonly byStream = new BoundedMap<number, ConnectionUse>(new Limits(), '', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS, ({ client }) =>
-    textLength(client.id),
-  );
+  /** Entries should last until the TCP analysis drops their connection ({@link forget}), so this map has a heap budget of its own. */
+  readonly byStream = new BoundedMap<number, ConnectionUse>(new Limits(), UNREPORTED, MAX_STREAMS, ({ client }) => textLength(client.id));
   /** Streams whose ClientHello has no server name. */
-  readonly withoutServerName = this.map<number, true>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
+  readonly withoutServerName = this.map<number, true>(UNREPORTED, MAX_STREAMS);
   /** Streams with a TLS alert that could be read. */
-  readonly alerted = this.map<number, true>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
+  readonly alerted = this.map<number, true>(UNREPORTED, MAX_STREAMS);
   /** Streams on which a proxy forwards the requests of another stream. */
-  readonly forwarded = this.map<number, true>('', MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
+  readonly forwarded = this.map<number, true>(UNREPORTED, MAX_STREAMS);
   readonly withDroppedConnections = new WeakSet<Client>();
-  readonly #paths = this.map<string, PathUse>('', MAX_PATHS);
-  readonly #listedText = this.budget('', MAX_STORE_TEXT, 1);
+  readonly #paths = this.map<string, PathUse>(UNREPORTED, MAX_PATHS);
+  /** Limits the total length of the client ids in the `clients` of all paths. */
+  readonly #listedText = this.budget(UNREPORTED, MAX_STORE_TEXT, BYTES_PER_CHARACTER);
 
   /** Removes a connection that the TCP analysis has dropped. */
   forget(stream: number): void {

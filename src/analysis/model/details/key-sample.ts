@@ -31,9 +31,11 @@ export interface KeyCount {
 }
 
 /**
- * The keys of some of the records that one client wrote to one topic. Early records and small batches are overrepresented. So each sampled
- * batch gets the weight of all batches of a similar size since the previous such sample. For example, if 1,000 records were written since
- * then and 10 are sampled now, each of them has a weight of 100.
+ * The keys of some of the records that one client wrote to one topic. Early records and small batches are overrepresented in the sample,
+ * and weights correct that.
+ *
+ * Batches are classed by their number of records. A sampled batch stands for all batches of its class that were written since the class was
+ * last sampled. For example, if those batches had 1,000 records and 10 are sampled now, each of the 10 has a weight of 100.
  */
 export class KeySample {
   /** By a digest of the key that is never printed; null for the records without a key. */
@@ -72,7 +74,7 @@ export class KeySample {
 /** 0 for 1 to 3 records, 1 for 4 to 15, 2 for 16 to 63, and so on. */
 function sizeClass(records: number): number {
   const log2 = 31 - Math.clz32(records);
-  return log2 >> 1;
+  return Math.floor(log2 / 2);
 }
 
 /** Bounds the work and the memory of all key samples together. */
@@ -85,7 +87,7 @@ export class SampleBudget {
     return this.#records >= MAX_SAMPLED_RECORDS || this.#bytes >= MAX_SAMPLED_BYTES || this.#unreadableBatches >= MAX_UNREADABLE_BATCHES;
   }
 
-  /** Counts the records that were taken from one batch, and the batch's size after decompression. */
+  /** Counts the records that were taken from one batch, and its size after decompression. A batch that gave none counts as unreadable. */
   spend(records: number, bytes: number): void {
     if (records === 0) this.#unreadableBatches++;
     this.#records += records;

@@ -4,13 +4,19 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 
 /** When a member of a group last sent each kind of request. */
 export class MemberActivity {
-  /** The latest Fetch of its client before the member's first request. A Fetch names no member. */
+  /**
+   * The client's latest Fetch before this member's first request. A Fetch names no member, so this is taken as the last Fetch of the member
+   * that this one succeeded.
+   */
   readonly fetchBefore: PacketPosition | null;
   heartbeat: PacketPosition | null = null;
   commit: { readonly at: PacketPosition; readonly isRefused: boolean } | null = null;
   /** The longest time from a response of its coordinator to its next heartbeat. */
   silence: (Span & { readonly heartbeat: RequestInfo }) | null = null;
-  /** Its latest heartbeat, JoinGroup or SyncGroup. A member sends no heartbeats while it waits for the other two. */
+  /**
+   * The latest heartbeat, JoinGroup or SyncGroup. A member sends no heartbeats while it waits for a JoinGroup or SyncGroup response, so
+   * that wait doesn't count as silence.
+   */
   #previous: RequestInfo | null = null;
 
   constructor(fetchBefore: PacketPosition | null) {

@@ -16,7 +16,7 @@ export interface AdvertisedListener extends Advertised {
   rack?: string | null | undefined;
   /** A server that advertised it. */
   readonly server: Server;
-  /** The latest response that listed it by the end of the time window. */
+  /** The latest response that listed the broker as available, up to the time of `--until`; null if none did. */
   listedAt: PacketPosition | null;
 }
 
@@ -25,7 +25,7 @@ export interface Disk {
   readonly request: RequestInfo;
   readonly path: string;
   readonly errorCode: number;
-  /** Of its volume; null before version 4 (KIP-827), and if it is offline. */
+  /** The size of the directory's volume; null before version 4 (KIP-827), and if the directory is offline. */
   readonly totalBytes: number | null;
   readonly usableBytes: number | null;
   /** The sum over the replicas that the request asked for. */
@@ -42,7 +42,7 @@ export class NodeDetails extends PerClusterStore {
   );
   readonly disks = this.map<string, Disk>('log directories', MAX_BROKER_ADDRESSES, ({ path }) => path.length);
 
-  /** `at` is null for a response after the time window. */
+  /** `at` is null if the response must not update `listedAt`, because it came after `--until` or lists the broker as fenced. */
   recordListener({ nodeId, host, port, rack }: Advertised, server: Server, at: PacketPosition | null): void {
     const listener = this.listeners.ensure(server, `${nodeId} ${host} ${port}`, () => ({
       nodeId,

@@ -6,7 +6,7 @@ import { Retries } from '../retries.ts';
 import type { Produced } from '../traffic-events.ts';
 
 /** In place of a partition, for a key that was seen in several. */
-const SEVERAL = -1;
+const SEVERAL_PARTITIONS = -1;
 /** `Retries` tells topics apart by a serial number. Each tally has its own `Retries` for one topic, so any number will do. */
 const TOPIC_SERIAL = 0;
 
@@ -66,14 +66,14 @@ export class RecordTally {
 
     const previousPartition = this.#partitionOfKey.get(keyDigest);
     if (previousPartition === undefined) this.#partitionOfKey.set(keyDigest, partition);
-    else if (previousPartition !== partition && previousPartition !== SEVERAL) {
-      this.#partitionOfKey.set(keyDigest, SEVERAL);
+    else if (previousPartition !== partition && previousPartition !== SEVERAL_PARTITIONS) {
+      this.#partitionOfKey.set(keyDigest, SEVERAL_PARTITIONS);
       this.keyMoves.push(at);
     }
   }
 }
 
-/** The tallies of the chosen topics, which share one limit. */
+/** The tallies of the topics that the user asked about. They share one limit on the records and bytes that are inspected. */
 export class RecordCounts extends PerClusterStore {
   readonly tallies = this.perCluster<string, RecordTally>('topics', MAX_TOPIC_NAMES);
   #records = 0;

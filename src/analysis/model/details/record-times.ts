@@ -2,7 +2,8 @@
 export const OLD_RECORD_MILLIS = 300_000;
 
 /**
- * The range of the timestamps in some batch headers, in milliseconds since 1970. A record inside a batch may be older than its first one.
+ * The range of the timestamps in some batch headers, in milliseconds since 1970. A header has only the first and the highest timestamp of
+ * its batch, so a record inside a batch may be older than `oldest`.
  */
 export class RecordTimes {
   oldest = Number.POSITIVE_INFINITY;

@@ -12,7 +12,10 @@ import type { PartitionEvent } from '../traffic-events.ts';
  * timed.
  */
 const MAX_UNMATCHED = 512;
-/** This many older Fetches are kept although no Produce is known to need them, because producers get their responses out of order. */
+/**
+ * When a batch is recorded, the Fetches at lower offsets are dropped, except for this many. They are kept because the Produce response for
+ * an earlier batch may still follow on another connection.
+ */
 const SPARE_FETCHES = 8;
 /** Far above any replication factor in use. */
 const MAX_FOLLOWERS = 64;
@@ -43,6 +46,7 @@ class Follower {
   /** In order of offset. */
   readonly #fetches: TimedOffset[] = [];
   #unconfirmedBatches: Batch[] = [];
+  /** A Produce for the partition has been seen. Until then there is no batch to time, so only a few Fetches are kept. */
   #hasProducer = false;
   /** Batches up to this offset can't be timed, because the Fetch that confirmed them is no longer kept. */
   #forgottenOffset = -1;
@@ -96,10 +100,13 @@ class Follower {
 
   #recordDelay(batch: Batch, confirmedAt: PacketPosition): void {
     const totalNanos = nanosBetween(batch.at, confirmedAt);
+    // The time in the queue isn't the follower's delay: 30 ms in total with 20 ms in the queue is a delay of 10 ms. At most the total is
+    // subtracted, so 40 ms in the queue gives 0. A negative total (packets out of order) stays negative, and the histogram ignores it.
     const queuedNanos = Math.min(batch.queuedNanos, Math.max(0, totalNanos));
     this.delays.record(totalNanos - queuedNanos);
   }
 
+  /** Does nothing if `count` is 0 or negative. */
   #forgetOldestFetches(count: number): void {
     for (let i = 0; i < count; i++) {
       const fetch = this.#fetches.shift();
@@ -133,7 +140,8 @@ export class LeaderLog {
 
   /** Records a batch that the leader appended. `offset` is the one after the batch. */
   recordAppend(offset: number, request: RequestInfo, queuedNanos: number): void {
-    // A Produce that was sent after the end was last seen replaces it even with a lower offset, because the log may have been truncated.
+    // If the Produce was sent after the stored log end was seen, its offset is the newer fact even if it is lower: the log may have been
+    // truncated in between. So the stored end is discarded.
     if (this.end !== null && isAfter(request.sentAt, this.end.at)) this.end = null;
     this.raiseEnd(offset, request);
     for (const follower of this.followers.values()) follower.recordAppend({ offset, at: request.sentAt, queuedNanos });

@@ -25,13 +25,17 @@ export class RequestIntervals {
     return { ...percentiles, mean: (1000 * totalSeconds) / count };
   }
 
-  /** Exchanges are reported in the order of their responses, so a request may be older than the latest one. */
+  /**
+   * Exchanges are reported in the order of their responses, so a request may be older than the latest one. Its interval is then
+   * approximated by its distance from the latest: requests at 1, 5 and 4 s, in that order, give intervals of 4 and 1 s.
+   */
   add(sentAt: PacketTime): void {
     const time = secondsOf(sentAt);
     const hasTimestamp = time !== 0;
     if (!hasTimestamp) return;
 
-    if (this.#latestSeconds > 0) {
+    const hasPreviousRequest = this.#latestSeconds > 0;
+    if (hasPreviousRequest) {
       this.#intervals.record(Math.abs(time - this.#latestSeconds) * 1e9);
       this.#count++;
     }

@@ -10,15 +10,15 @@ import { StoreSize } from '../heap-budget.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
 import { ResponseCounts } from '../requests.ts';
 
-/** A client that has used more versions of one API is fuzzing. */
+/** The most versions of one API that are kept for a client. Only a fuzzer uses more. */
 const MAX_VERSIONS = 8;
-/** The Java client has at most 5 Produce requests in flight by default, and 100 others. */
+/** The most requests in flight that are tracked on a connection. The Java client allows 5 for a producer by default, and otherwise 100. */
 const MAX_IN_FLIGHT = 100;
 /** The estimated heap size of one `ApiUsage`. */
 const USAGE_BYTES = 1500;
 /** The estimated heap size of one `Close`, which keeps the state of its connection in memory. */
 const CLOSE_BYTES = 4000;
-/** More than any number of requests, so that the usages of ended clients are dropped first. */
+/** A full log drops the usages with the fewest requests. This bonus for connected clients exceeds any count, so that they go last. */
 const CONNECTED_WORTH = 2 ** 40;
 /** The reasons for which an exchange can't be read whole. */
 export const DAMAGES: ReadonlySet<Call['reason']> = new Set(['gap', 'snaplen', 'malformed', 'not-decrypted', 'frame-too-large']);
@@ -51,7 +51,7 @@ export class ApiUsage extends ResponseCounts {
   /** The requests whose response had an error, and their bytes. */
   failed = 0;
   failedBytes = 0;
-  /** It has been added to the totals of its server, and must not count further requests. */
+  /** The log has dropped this usage, and added it to `droppedUsages`. Whoever still refers to it must get a new one from `ensureUsage`. */
   isDropped = false;
 
   constructor(request: RequestInfo) {
@@ -99,16 +99,19 @@ export interface SentRequest {
   topics: readonly { readonly topic: string }[];
 }
 
-/** The state of an open connection. */
+/**
+ * The recent requests of an open connection, from which `requestAt` tells what the client was waiting for when the connection closed. Each
+ * request is recorded together with its response, so the time of the response is already known.
+ */
 export class ConnectionLog {
   /** By API key. */
   readonly usages: (ApiUsage | undefined)[] = [];
   requests = 0;
   latest: SentRequest | null = null;
-  /** The oldest request since the last response that got none. */
+  /** The oldest request that never got a whole response. It is reset to null when a later request is answered. */
   waiting: SentRequest | null = null;
-  #activeAt: PacketPosition | null = null;
-  /** The requests that were in flight when the latest one was sent, oldest first. */
+  #lastActivityAt: PacketPosition | null = null;
+  /** The earlier requests whose responses came only after the latest request was sent, oldest first. */
   readonly #inFlight: SentRequest[] = [];
 
   recordRequest(call: Call, usage: ApiUsage, bytes: number): void {
@@ -116,8 +119,8 @@ export class ConnectionLog {
     this.updateInFlight(first);
 
     this.requests++;
-    this.latest = { call, usage, bytes, silenceMillis: elapsed(this.#activeAt, first), declared: null, topics: [] };
-    this.#activeAt = response?.last ?? last ?? first;
+    this.latest = { call, usage, bytes, silenceMillis: elapsed(this.#lastActivityAt, first), declared: null, topics: [] };
+    this.#lastActivityAt = response?.last ?? last ?? first;
 
     if (responseState === 'answered') this.waiting = null;
     else if (responseState === 'cut-short' || wasLeftWaiting(responseState)) this.waiting ??= this.latest;
@@ -172,7 +175,7 @@ export class RequestLog extends Store {
   ).withEntryBytes(CLOSE_BYTES);
   /** The requests that got an error, by their first packet, for as long as the model keeps that packet. */
   readonly failed = new WeakMap<PacketPosition, SentRequest>();
-  /** For each client: its first listing, and the first one with the latest count. */
+  /** For each client: its first listing of all topics, and the latest listing in which the number of topics changed. */
   readonly listings = new WeakMap<Client, { readonly first: TopicListing; latest: TopicListing }>();
   /** The characters from the capture that `usages` hold. */
   #usageText = 0;
@@ -203,7 +206,7 @@ export class RequestLog extends Store {
 
       usage.isDropped = true;
       this.usages.delete(key);
-      this.#size.take(-1);
+      this.#size.release(1);
       this.#usageText -= senderTextLength(request);
       this.limits.countDropped('request counts of single clients');
     }

@@ -7,6 +7,7 @@ export class WaitingTime {
   /** The starts and the ends of the latest periods of waiting, which are sorted and don't overlap. */
   readonly #starts: number[] = [];
   readonly #ends: number[] = [];
+  /** The end of the latest period that was dropped. Time before it may have been counted already, so new waits are cut off there. */
   #forgottenUntil = Number.NEGATIVE_INFINITY;
 
   add(sentSeconds: number, answeredSeconds: number): void {
@@ -28,6 +29,7 @@ export class WaitingTime {
     let index = starts.length;
     while (index > 0 && (starts[index - 1] as number) > end) index--;
 
+    // Walk back over the periods that overlap the new one. Their lengths are taken out of the total, because the union replaces them.
     let unionStart = start;
     let unionEnd = end;
     let overlapCount = 0;

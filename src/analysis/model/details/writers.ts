@@ -13,7 +13,7 @@ import { RequestIntervals } from './request-intervals.ts';
 
 /** Timestamps are rounded to milliseconds, so one may be this far ahead of its request although the clocks agree. */
 const ROUNDING_MILLIS = 1;
-/** The estimated heap size of one `Writer`. */
+/** The estimated heap size of one `TopicWriter`. */
 const WRITER_BYTES = 1500;
 
 /** The intervals on one connection are measured for this many topics. */
@@ -29,7 +29,10 @@ export class TopicWriter {
   /** A name or an id, as the messages have it. */
   readonly topic: string;
   readonly intervals = new RequestIntervals();
-  /** It alternates between connections to one server, as several processes with one client id do. `intervals` then mixes their requests. */
+  /**
+   * The client alternates between connections to one server, as several processes with one client id do. `intervals` then mixes the
+   * requests of those processes.
+   */
   hasParallelConnections = false;
   /** The number and the sum of the intervals between requests on the same connection. */
   #connectionIntervals = 0;
@@ -37,7 +40,8 @@ export class TopicWriter {
   keys: KeySample | null = null;
   /** For each batch, the time from its first record's timestamp to its Produce request. */
   readonly #recordAges = new SparseTimeHistogram();
-  #isClockAhead = false;
+  /** A record's timestamp was later than the request that carried it, so the producer's clock is ahead of the capture's. */
+  #isProducerClockAhead = false;
 
   constructor({ request, topic }: PartitionEvent) {
     this.request = request;
@@ -47,7 +51,7 @@ export class TopicWriter {
 
   /** How old the first record of a batch was when it was sent. Null if a timestamp was ahead of the capture's clock. */
   static recordAgesOf(writers: readonly TopicWriter[]): Percentiles | null {
-    if (writers.some((writer) => writer.#isClockAhead)) return null;
+    if (writers.some((writer) => writer.#isProducerClockAhead)) return null;
     return SparseTimeHistogram.percentilesOf(writers.map((writer) => writer.#recordAges));
   }
 
@@ -59,7 +63,8 @@ export class TopicWriter {
   /** Records one partition of a Produce request. `lastWrites` belongs to the request's connection. */
   recordProduce({ request, errorCode, batches: { baseTimestamp } }: Produced, lastWrites: LastWrites): void {
     const previousOnConnection = lastWrites.get(this);
-    if (previousOnConnection !== undefined || lastWrites.size < TIMED_TOPICS) lastWrites.set(this, request.sentAt);
+    const isTimedOnConnection = previousOnConnection !== undefined || lastWrites.size < TIMED_TOPICS;
+    if (isTimedOnConnection) lastWrites.set(this, request.sentAt);
 
     const isNewRequest = request !== this.request;
     if (isNewRequest) {
@@ -76,8 +81,8 @@ export class TopicWriter {
     this.#connectionIntervals++;
     this.#connectionMillis += elapsed(previousOnConnection, request.sentAt);
 
-    // A request between two consecutive ones of this connection must have used another connection. Its time is checked, because the
-    // unanswered requests of a closed connection are reported late.
+    // `this.request` is still the writer's previous request on any connection. If it was sent between two consecutive requests of this
+    // connection, it used a parallel one. Both times are compared, because requests without a response are reported out of order.
     const otherRequest = this.request;
     if (otherRequest.server !== request.server) return;
     this.hasParallelConnections ||= isAfter(otherRequest.sentAt, previousOnConnection) && isAfter(request.sentAt, otherRequest.sentAt);
@@ -85,7 +90,7 @@ export class TopicWriter {
 
   private recordAge(request: RequestInfo, baseTimestamp: number): void {
     const ageMillis = ageWhenSentMillis(request, baseTimestamp);
-    this.#isClockAhead ||= ageMillis < -ROUNDING_MILLIS;
+    this.#isProducerClockAhead ||= ageMillis < -ROUNDING_MILLIS;
     this.#recordAges.record(Math.max(0, ageMillis) * 1e6);
   }
 }
