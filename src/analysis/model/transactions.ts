@@ -1,24 +1,28 @@
 // Follows transactions from the requests of their producers, and from the markers that end them. In transactions v2 (KIP-890), each
 // transaction has its own producer epoch. In v1, many share one, so a missed EndTxn makes two of them look like one; a transaction for
 // which that is possible has `hasGap` set.
+//
+// That a transaction has ended (`endedAt`), who ended it (`endedBy`) and how (`outcome`) may each be learned from a different request. To
+// settle a transaction is to record its outcome, and to add that outcome to the traffic counts.
 
 import { MAX_PRODUCERS, MAX_TRANSACTION_WRITES } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Marker } from '../../protocol/decode/records/skipped-batches.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
-import { elapsed, isAfter } from '../../request/instants.ts';
+import { isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import type { StoredFlow, Traffic } from './traffic.ts';
-import type { Fetched, PartitionEvent, Produced } from './traffic-events.ts';
+import type { Fetched, Produced } from './traffic-events.ts';
 import { type ProducerOfId, Transaction, type TransactionOutcome, type Write } from './transaction.ts';
+import { newWriter, recordAcceptedBatches, type TransactionalWriter } from './transactional-writer.ts';
+
+export type { TransactionalWriter } from './transactional-writer.ts';
 
 /** How many transactions are kept for each transactional id. A marker may appear in a Fetch a few transactions later. */
 const KEPT_TRANSACTIONS = 4;
-/** See {@link TransactionalWriter.starts}. */
-const KEPT_STARTS = 64;
 const fencingErrors = errorCodesOf('INVALID_PRODUCER_EPOCH', 'PRODUCER_FENCED');
 /**
  * The errors that a producer gets once its transaction has timed out, depending on the API and the version. The last two also have other
@@ -36,32 +40,14 @@ export interface TransactionCounts {
   open: number;
 }
 
-/** What a transactional producer wrote to a partition, in all its transactions. */
-export interface TransactionalWriter extends PartitionEvent {
-  readonly transactionalId: string;
-  /** The Produce request with the latest batch. */
-  request: RequestInfo;
-  /**
-   * The first and the latest offsets at which a transaction may have begun. A marker takes an offset, so there is always a gap between the
-   * batches of two transactions.
-   */
-  readonly starts: number[];
-  /** When the batch at the latest start was sent. */
-  startedAt: PacketPosition;
-  /** Of all starts, the one with the longest time until the next, and that time. */
-  longestStart: number;
-  longestMillis: number;
-  nextOffset: number;
-}
-
 /** A transactional.id in one cluster. */
 interface IdState {
   readonly transactionalId: string;
   /** The latest InitProducerId that succeeded. */
   init: { readonly client: Client; readonly timeoutMillis: number } | null;
-  /** The capture has its coordinator, and so its EndTxn and InitProducerId requests. */
+  /** The capture has the traffic of the id's coordinator, and therefore the id's EndTxn and InitProducerId requests. */
   hasCoordinator: boolean;
-  /** The capture has had a WriteTxnMarkers request for it. */
+  /** The capture has had a WriteTxnMarkers request for a transaction of this id. */
   hasMarkers: boolean;
   /** The latest transactions, oldest first. */
   readonly transactions: Transaction[];
@@ -73,7 +59,10 @@ interface ClientState {
   readonly kept: Map<Transaction, IdState>;
 }
 
-/** Tracks the latest transactions of each transactional.id. Older transactions remain only as counts, unless they timed out. */
+/**
+ * Keeps the latest transactions of each transactional.id. An older transaction is retired: only its counts and its aborted writes remain,
+ * unless it timed out.
+ */
 export class Transactions extends PerClusterStore {
   readonly writers = this.perCluster<string, TransactionalWriter>('partitions of transactional producers', MAX_PRODUCERS);
   readonly #ids = this.perCluster<string, IdState>('transactional producers', MAX_PRODUCERS);
@@ -87,7 +76,9 @@ export class Transactions extends PerClusterStore {
   readonly #budget = this.budget('transactions and their partitions', MAX_TRANSACTION_WRITES);
   /** The latest request that ended a transaction, or was the first to be rejected because that transaction had ended. */
   #lastEnd: { readonly request: RequestInfo; readonly transaction: Transaction } | null = null;
+  /** See {@link hasRead}. */
   #lastProduce: RequestInfo | null = null;
+  /** The unfiltered traffic counts. */
   readonly #traffic: Traffic;
 
   constructor(limits: Limits, brokers: Brokers, traffic: Traffic) {
@@ -135,13 +126,16 @@ export class Transactions extends PerClusterStore {
     return state && transactionOf(state, request, producer);
   }
 
-  /** If the request that was just read aborted a transaction, or was the first to find it aborted, returns that transaction. */
+  /**
+   * The transaction that a request aborted, or was the first to find aborted. Only the latest end of a transaction is remembered, so this
+   * must be called right after the request was recorded.
+   */
   abortedAt(request: RequestInfo): Transaction | null {
     const end = this.#lastEnd;
     return end?.request === request && end.transaction.outcome === 'aborted' ? end.transaction : null;
   }
 
-  /** Whether this Produce is the one that was just read. */
+  /** Whether the latest call of {@link recordProduce} was for this request. A second handler uses this to avoid recording it again. */
   hasRead(request: RequestInfo): boolean {
     return this.#lastProduce === request;
   }
@@ -166,9 +160,10 @@ export class Transactions extends PerClusterStore {
   }
 
   /**
-   * Records an InitProducerId that the coordinator processed. It first aborts any open transaction, and meanwhile responds with
-   * CONCURRENT_TRANSACTIONS (`TransactionCoordinator.prepareInitProducerIdTransit`); `timeoutMillis` is null for that response. So by the
-   * time of a successful response, the previous transaction has already ended.
+   * Records an InitProducerId that the coordinator processed (`TransactionCoordinator.prepareInitProducerIdTransit`). There are two cases:
+   * - The response is CONCURRENT_TRANSACTIONS: the coordinator is aborting the open transaction. The caller passes null for
+   * `timeoutMillis`.
+   * - The response is a success: the previous transaction had already ended. `timeoutMillis` applies to the following transactions.
    */
   recordInitProducerId(request: RequestInfo, transactionalId: string, timeoutMillis: number | null): void {
     const state = this.#ensureState(request, transactionalId);
@@ -179,7 +174,8 @@ export class Transactions extends PerClusterStore {
     if (latest === undefined || latest.endedBy === 'client' || !latest.mayBeEndedBy(request)) return;
     latest.endedAt ??= request.sentAt;
 
-    // Without CONCURRENT_TRANSACTIONS, the transaction may have committed at a coordinator outside the capture.
+    // The outcome stays unknown if the capture may have missed a commit: in a gap, or at a coordinator outside the capture. The latter
+    // matters only after a success, because CONCURRENT_TRANSACTIONS shows that the transaction was still unfinished.
     const mayHaveCommitted = latest.hasGap || (isSuccess && !latest.areEndsCaptured);
     if (mayHaveCommitted) return;
 
@@ -211,24 +207,31 @@ export class Transactions extends PerClusterStore {
   }
 
   /**
-   * Records one partition of a transactional Produce. It is called first with the model's own `traffic`, and then again with that of each
-   * filter that matches the request. `flow` belongs to that store.
+   * Records one partition of a transactional Produce. Traffic is counted once without a filter, and again for each filter that matches the
+   * request. This method is called for each of those counts, the unfiltered one first. `traffic` is the store being counted, and `flow` is
+   * that store's entry for the client and the topic.
    */
   recordProduce(traffic: Traffic, flow: StoredFlow, event: Produced, transactionalId: string, isV2: boolean): void {
     const { request, errorCode, batches } = event;
     const producer = { transactionalId, producerId: batches.producerId, producerEpoch: batches.producerEpoch };
     this.#lastProduce = request;
     if (errorCode) this.recordRefusal(request, producer, errorCode);
-    if (errorCode !== 0) return;
+    // A Produce without a response has no error code. It is neither refused nor accepted.
+    const isAccepted = errorCode === 0;
+    if (!isAccepted) return;
 
-    if (traffic === this.#traffic) this.#recordWriter(transactionalId, event);
+    const isUnfilteredCount = traffic === this.#traffic;
+    if (isUnfilteredCount) this.#recordWriter(transactionalId, event);
     if (batches.producerId < 0) return;
 
     const transaction = this.beginOrContinue(request, producer);
+    // The unfiltered entry identifies the partition within the transaction. `countedLog` is the entry in which the outcome is counted.
     const partition = this.#traffic.logOf(event);
     const countedLog = traffic.logOf(event);
     if (!transaction || !partition || !countedLog) return;
 
+    // In v2, a new epoch reveals that a transaction has ended. If nothing would reveal that, only consecutive offsets prove that this batch
+    // still belongs to the same transaction.
     const wouldNoticeEnd = transaction.areEndsCaptured || isV2;
     if (!wouldNoticeEnd && !transaction.isContinuedBy(partition, event)) transaction.hasGap = true;
 
@@ -244,15 +247,18 @@ export class Transactions extends PerClusterStore {
     if (outcome !== null) transaction ??= this.beginOrContinue(request, producer);
     if (transaction === undefined) return;
 
+    // `#lastEnd` must name only one request for each transaction. So this EndTxn doesn't count if the outcome is already recorded and the
+    // client already knew of the end, from an earlier EndTxn or a refusal.
     const isEndKnownToClient = transaction.endedBy === 'client' || transaction.refusals !== null;
-    const isFirstEnd = transaction.outcome === null || !isEndKnownToClient;
+    const repeatsKnownEnd = transaction.outcome !== null && isEndKnownToClient;
 
-    // An accepted abort need not be what ended the transaction: in v2 the coordinator also accepts it for one that it has aborted itself.
+    // Only the client can commit. But an abort that was sent after the transaction had ended did not end it: in v2, the coordinator also
+    // accepts an abort for a transaction that the coordinator itself has already aborted.
     if (transaction.mayBeEndedBy(request) || outcome === 'committed') transaction.endedBy = 'client';
     transaction.endedAt ??= request.sentAt;
     if (outcome === null) return;
 
-    if (isFirstEnd) this.#lastEnd = { request, transaction };
+    if (!repeatsKnownEnd) this.#lastEnd = { request, transaction };
     transaction.settle(outcome);
   }
 
@@ -283,6 +289,7 @@ export class Transactions extends PerClusterStore {
     const state = this.#byProducerId.get(request.server, producerId);
     if (state === undefined) return;
 
+    // The marker is for the producer's latest transaction that had begun before the marker was sent.
     const transaction = state.transactions.findLast(
       (each) => each.producer.producerId === producerId && isAfter(request.sentAt, each.request.answeredAt),
     );
@@ -306,6 +313,8 @@ export class Transactions extends PerClusterStore {
     for (const transaction of state.transactions) {
       if (!mayBeMarkerOf(transaction, producerId, producerEpoch)) continue;
 
+      // There is a write for the unfiltered count, which comes first, and one for each filter. A marker at an offset before the
+      // transaction's first record belongs to an earlier transaction.
       const writes = logs.flatMap((log) => transaction.writes.get(log) ?? []);
       const [write] = writes;
       if (write === undefined || offset < write.firstOffset) continue;
@@ -317,7 +326,8 @@ export class Transactions extends PerClusterStore {
       if (mayBeAbortByCoordinator(state, transaction, producerEpoch)) {
         abortByCoordinator(transaction);
       } else {
-        // The writes to other partitions may belong to other transactions, whose EndTxn the capture lacks.
+        // Only this partition is settled. If the capture missed an EndTxn, the writes that were recorded for other partitions may belong to
+        // another transaction.
         transaction.settleWrites(writes, 'aborted');
       }
     }
@@ -354,27 +364,16 @@ export class Transactions extends PerClusterStore {
     if (clientState?.kept.delete(transaction)) addToCounts(transaction, clientState.retiredCounts);
 
     for (const write of transaction.abortedWrites) this.#retiredAborts.push(write);
+    // A timed-out transaction stays in memory, so it keeps its share of the budget: one for itself and one for each partition.
     if (transaction.isTimedOut) this.#retiredTimeouts.push(transaction);
     else this.#budget.release(1 + transaction.writes.size);
   }
 
-  #recordWriter(transactionalId: string, { request, topic, partition, baseOffset, batches }: Produced): void {
-    const create = () => ({
-      transactionalId,
-      request,
-      topic,
-      partition,
-      starts: [],
-      startedAt: request.sentAt,
-      longestStart: -1,
-      longestMillis: 0,
-      nextOffset: -1,
-    });
+  #recordWriter(transactionalId: string, event: Produced): void {
+    const { request, topic, partition } = event;
+    const create = () => newWriter(transactionalId, event);
     const writer = this.writers.ensure(request.server, `${request.client.serial} ${partition} ${topic} ${transactionalId}`, create);
-
-    if (baseOffset !== writer.nextOffset) recordStart(writer, baseOffset, request.sentAt);
-    writer.nextOffset = baseOffset + batches.records;
-    writer.request = request;
+    recordAcceptedBatches(writer, event);
   }
 
   #ensureState(request: RequestInfo, transactionalId: string): IdState {
@@ -388,7 +387,10 @@ export class Transactions extends PerClusterStore {
   }
 }
 
-/** The transaction that a request belongs to. This may not be the latest one, because a request without a response is reported late. */
+/**
+ * The latest transaction of this producer id and epoch that had begun when the request was sent. Newer transactions may exist already,
+ * because a request without a response is recorded only once the wait for that response is over.
+ */
 function transactionOf(
   { transactions }: IdState,
   { sentAt }: RequestInfo,
@@ -431,17 +433,4 @@ function abortByCoordinator(transaction: Transaction): void {
 function addToCounts({ outcome, isTimedOut }: Transaction, counts: TransactionCounts): void {
   if (outcome !== null) counts[outcome]++;
   if (isTimedOut) counts.timedOut++;
-}
-
-function recordStart(writer: TransactionalWriter, offset: number, at: PacketPosition): void {
-  const millis = elapsed(writer.startedAt, at);
-  if (millis > writer.longestMillis) {
-    writer.longestMillis = millis;
-    writer.longestStart = writer.starts.at(-1) ?? -1;
-  }
-
-  writer.startedAt = at;
-  writer.starts.push(offset);
-  // The very first start is always kept.
-  if (writer.starts.length > KEPT_STARTS) writer.starts.splice(1, 1);
 }

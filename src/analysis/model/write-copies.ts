@@ -8,7 +8,7 @@ import type { Brokers } from './brokers.ts';
 /** Whether `copy` is the same request as `write`. Both have the same API and correlation id. */
 type CopyTest = (write: ConfigWrite, copy: ConfigWrite, brokers: Brokers) => boolean;
 
-/** The most certain test comes first. */
+/** The ways in which one request can appear twice, ordered from the most certain to the least certain. */
 export const COPY_TESTS: readonly CopyTest[] = [isForwarded, isForwardedBehindNat, isCapturedTwice, isForwardedOnOtherClock];
 
 /** If `copy` passes the test, completes `write` from it and returns true. */
@@ -27,8 +27,9 @@ function isForwarded(write: ConfigWrite, copy: ConfigWrite): boolean {
 }
 
 /**
- * An Envelope has the client's address as the broker saw it, which behind a NAT is not the captured one. It still belongs to the request if
- * that has no other Envelope, and the broker that received the request forwarded the same edits under the same client id.
+ * An Envelope has the client's address as the broker saw it. Behind a NAT, that differs from the captured address, so the clients don't
+ * match. The Envelope still counts as a copy if `write` has no Envelope yet, and the broker that received `write` forwarded the same edits
+ * under the same client id. (`forwarder` is the node id of the Envelope's sender, as a string.)
  */
 function isForwardedBehindNat(write: ConfigWrite, copy: ConfigWrite, brokers: Brokers): boolean {
   return (
@@ -48,11 +49,16 @@ function isCapturedTwice(write: ConfigWrite, copy: ConfigWrite): boolean {
   return isOtherStream && hasSameAddresses && !isEnvelope(write) && isEqualAndNear(write, copy);
 }
 
-/** Another capture point has its own clock, so the time of its Envelope need not lie between the request and the response. */
+/**
+ * The Envelope may be in a capture from another host, whose clock differs. Its time then need not lie between the client's request and
+ * response, so it is enough that the two are equal in content and close in time.
+ */
 function isForwardedOnOtherClock(write: ConfigWrite, copy: ConfigWrite, brokers: Brokers): boolean {
+  // A write is matched with at most one Envelope from the same capture.
   const hasEnvelopeInThatCapture = write.forwardedIn?.capture === copy.sentAt.capture;
   if (!isEnvelope(copy) || hasEnvelopeInThatCapture || write.client !== copy.client) return false;
 
+  // If `write` was itself read from an Envelope, it names the forwarder. Otherwise the broker that received it must be the forwarder.
   const expectedForwarder = write.forwarder ?? brokers.nodeAt(write.server)?.toString();
   if (expectedForwarder !== undefined && copy.forwarder !== expectedForwarder) return false;
 
@@ -68,8 +74,10 @@ function isEnvelope({ forwardedIn, sentAt }: ConfigWrite): boolean {
 function isEnvelopeDuring(write: ConfigWrite, copy: ConfigWrite): boolean {
   if (!isEnvelope(copy) || isEnvelope(write)) return false;
 
-  const isAlreadyAnswered = write.errorCode !== null && isAfter(copy.sentAt, write.answeredAt);
-  return !isAfter(write.sentAt, copy.sentAt) && !isAlreadyAnswered;
+  const hasResponse = write.errorCode !== null;
+  const isBeforeRequest = isAfter(write.sentAt, copy.sentAt);
+  const isAfterResponse = hasResponse && isAfter(copy.sentAt, write.answeredAt);
+  return !isBeforeRequest && !isAfterResponse;
 }
 
 function hasSameEdits(write: ConfigWrite, copy: ConfigWrite): boolean {

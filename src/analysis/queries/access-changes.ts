@@ -1,3 +1,6 @@
+// A target is an ACL, or the entity and key of a quota. Its entry is its state: the ACL or quota if that exists, and otherwise null. A
+// period is a time in which a target was seen with the same entry. A listing is a response to DescribeAcls or DescribeClientQuotas.
+
 import { groupBy } from '../../base/collections.ts';
 import type { AccessChangeMembers, AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../contract/access-rows.ts';
 import { isoTime } from '../../contract/time.ts';
@@ -54,7 +57,7 @@ export function accessChangeRows(options: ConfigOptions): AccessChangeRow[] {
   return inOrder(timedRows).map(({ row }) => row);
 }
 
-/** Every period but the first begins with a change. The first does so only if a request set it, and not if it was merely listed. */
+/** Every period of a target begins with a change, except a first period that only a listing shows: its entry may always have been so. */
 function changesIn<Target, Entry extends Target, Filter>(
   history: EntryHistory<Target, Entry, Filter>,
   matchesFilter: (target: Target) => boolean,
@@ -81,6 +84,7 @@ function matchesAcl(scope: Scope, acl: Acl): boolean {
   const { key, topic, group, resource } = filter.options;
   if (key !== undefined) return false;
 
+  // For example, `topic:orders,audit` gives the names `orders` and `audit`. An ACL for the prefix `ord` covers the first.
   const resourceWithoutType = resource?.replace(/^\w+:/, '');
   const filterNames = [topic, group, resourceWithoutType].flatMap((names) => names?.split(',') ?? []);
   const coveredNames = filterNames.filter((name) => isForAnyResource(acl) || (acl.isPrefixed && name.startsWith(acl.name)));
@@ -89,11 +93,13 @@ function matchesAcl(scope: Scope, acl: Acl): boolean {
 
 /** A quota belongs to no resource, so a filter for resources matches none. */
 function matchesQuota(scope: Scope, { key }: QuotaTarget): boolean {
-  return !scope.filter?.topics && scope.selectsKey(key);
+  const hasResourceFilter = Boolean(scope.filter?.topics);
+  return !hasResourceFilter && scope.selectsKey(key);
 }
 
 function aclRow(change: AccessChange<Acl, Acl>, options: ConfigOptions): AclChangeRow {
   const { target: acl, entry, before } = change;
+  // Creating an ACL that already exists changes nothing. If `before` is undefined, `effectOf` ignores this flag.
   const isCreatedAgain = entry !== null && before !== null;
   return {
     type: 'aclChange',
@@ -108,13 +114,14 @@ function quotaRow(change: AccessChange<QuotaTarget, Quota>, options: ConfigOptio
   const parts = [...entityMembers].flatMap(([type, member]) =>
     target.entity.filter((part) => part.type === type).map(({ name }) => [member, name]),
   );
+  const isUnchanged = before?.value === entry?.value;
   return {
     type: 'quotaChange',
     entity: Object.fromEntries(parts),
     key: target.key,
     from: quotaValue(before),
     to: quotaValue(entry),
-    ...changeMembers(change, before?.value === entry?.value, options),
+    ...changeMembers(change, isUnchanged, options),
   };
 }
 

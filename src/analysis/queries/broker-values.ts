@@ -25,7 +25,10 @@ export interface TimelineOptions extends ConfigOptions {
   readonly onlyChanges: boolean;
 }
 
-/** The runs of a view are kept in memory only if they start at more packets than this. The others are computed again for each packet. */
+/**
+ * Trades memory for time. Keeping the runs of every {@link View} would take too much memory, so they are normally computed again for each
+ * packet at which one of them starts. A view with more such packets than this keeps its runs instead.
+ */
 const MAX_UNCACHED_STARTS = 3;
 /** From the start of a millisecond to its last microsecond. */
 const REST_OF_MILLISECOND_NANOS = 999_000;
@@ -56,6 +59,7 @@ export function* brokerRows(
   options: TimelineOptions,
 ): Generator<{ readonly at: PacketPosition; readonly rows: Iterable<ValueRow | ChangeRow> }> {
   const { history } = configs;
+  // The first pass finds and sorts the packets at which runs start. The second pass builds the rows of one packet at a time.
   const starts: { at: PacketPosition; view: View; cachedRuns: RunsByStart | null }[] = [];
   for (const resource of configs.resources()) {
     for (const view of viewsOf(resource, history, options)) {
@@ -110,6 +114,7 @@ function runsMatchingFilter(runs: readonly CausedRun[], scope: Scope): SelectedR
   for (const wholeRun of runs) {
     const selectedPart = partMatchingFilter(wholeRun, scope);
     if (selectedPart !== null) selectedRuns.push({ wholeRun, selectedPart, previousRun });
+    // The first selected run has no predecessor. A later one is compared with the run right before it, even if the filter omits that run.
     if (selectedRuns.length > 0) previousRun = wholeRun;
   }
   return selectedRuns;
@@ -139,7 +144,7 @@ function rowsOf(view: View, run: SelectedRun, history: ConfigHistory, options: C
   const notBefore = previousRun.last;
   const notAfter = view.kind === 'log' ? endOfMillisecond(wholeRun.first) : wholeRun.first;
 
-  // A run from the metadata log already has its request. For any other, the history is searched.
+  // `by` lists the requests that caused the change. A run from the metadata log already has it; for other runs the history is searched.
   const causes = wholeRun.by
     ? { by: wholeRun.by, inherited: [] }
     : history.causesOf(resource, entry.key, { server, to: reported(resource, entry.value, entry.source), notBefore, notAfter });
@@ -159,9 +164,11 @@ function rowsOf(view: View, run: SelectedRun, history: ConfigHistory, options: C
 }
 
 function valueRow(view: View, { selectedPart: run, previousRun }: SelectedRun, history: ConfigHistory, options: ConfigOptions): ValueRow {
-  // In the metadata log, a first run without a value stands for the time before the first record.
+  // A run that a log record began is dated to the end of the record's millisecond. That applies to every run from the metadata log, except
+  // a first run without a value, which is a placeholder for the time before the first record.
   const beginsWithLogRecord = view.kind === 'log' && (previousRun !== null || run.entry.value !== null);
   const first = beginsWithLogRecord ? endOfMillisecond(run.first) : run.first;
+  // If the run is a single instant, its end moves with its start, so that it doesn't end before it begins.
   const last = run.last === run.first ? first : run.last;
   const firstCapture = options.packets.captureOf(first);
   const lastCapture = options.packets.captureOf(last);
@@ -194,12 +201,17 @@ function identityMembers(view: View, key: string, { servers }: ConfigHistory) {
 }
 
 function valueMembers(resource: ConfigResource, { entry }: ResponseRun, { showSecrets }: ConfigOptions): SourcedValue {
-  return sourcedValue(resource.type, entry, isSecretEntry(entry) && !showSecrets) as SourcedValue;
+  const isHidden = isSecretEntry(entry) && !showSecrets;
+  return sourcedValue(resource.type, entry, isHidden) as SourcedValue;
 }
 
 /**
- * A description stands for many equal responses, but only its first and its last one are observations with a time. The two fall into
- * different runs if another listener reported a different value in between. So the last counts as one response, and the first as the rest.
+ * How many responses of a run each client got.
+ *
+ * Equal responses are stored as one description, which has the `count` of its first client and the counts of the `otherClients`. Only its
+ * first and last responses have a time, and each of the two is an observation. They fall into different runs if another listener of the
+ * broker reported a different value in between, so the count is divided: of 10 responses, the last observation stands for 1, and the first
+ * observation for the other 9.
  */
 function countResponsesByClient({ observations }: ResponseRun): [clientId: string, count: number][] {
   const counts = new Map<string, number>();

@@ -92,13 +92,17 @@ export class BrokerQuery {
     };
   }
 
-  /** If any broker is known, this omits servers with neither a node id nor records. They may be controllers, or no nodes at all. */
+  /**
+   * A server without a node id and without record traffic gets no row, since it may be a controller or no Kafka node at all. But if the
+   * capture shows no cluster members, every server gets a row.
+   */
   rows(brokers: readonly Broker[]): BrokerRow[] {
     return brokers
       .filter((broker) => broker.nodeId !== null || this.logs.has(broker) || this.members.length === 0)
       .map((broker) => this.row(broker));
   }
 
+  /** Null if the broker's node id is unknown, or if no response listed the brokers of its cluster. */
   #isInLatestListing(broker: Broker): boolean | null {
     const listings = this.listingsOf(broker);
     if (broker.nodeId === null || listings.latest === null) return null;

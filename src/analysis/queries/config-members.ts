@@ -1,3 +1,5 @@
+// Builds the members (the JSON properties) that several kinds of output rows about configs have in common.
+
 import type { Cause } from '../../configs/facts.ts';
 import type { CauseMembers, ChangeAuthor, ChangeRow, KnownValue, Redactable, ResourceMembers } from '../../contract/rows.ts';
 import { redactedText } from '../../protocol/decode/content.ts';
@@ -33,7 +35,10 @@ export function sourcedValue(resourceType: number, config: ReportedConfig, isHid
   return Object.assign(redactable(value, isHidden), { source, sourceName, isDefault: isDefaultConfig(resourceType, config) });
 }
 
-/** The members that repeat the sender of a change's requests, so that a CSV has plain columns for it. */
+/**
+ * The client id and the principal behind a change, as plain columns for CSV. They come from the requests that altered the config itself
+ * (`by`), or else from those that altered the default which the config follows (`inherited`).
+ */
 export function authorOf({ by, inherited }: Pick<ChangeRow, 'by' | 'inherited'>): ChangeAuthor {
   const requests = by.length > 0 ? by : inherited;
   return {

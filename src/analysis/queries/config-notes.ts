@@ -28,13 +28,16 @@ interface Note extends Pick<ConfigNoteRow, 'key' | 'kind'> {
 /** The values of a resource, each with its caveat. */
 export function withCaveats(model: Model, { resource, server }: Configured, values: readonly LastValue[]): NotedValue[] {
   const valuesByKey = new Map(values.map((value) => [value.key, value]));
+  // A caveat on the whole resource takes precedence over the caveats on single keys.
   const resourceCaveat = subscriptionCaveat(model, resource, server);
 
-  // A caveat may depend on other configs. A topic's response doesn't list the roles of the node that sent it, so they are looked up there.
+  // A caveat may depend on other configs, which normally belong to the same resource. The exception is `process.roles`: a topic has no such
+  // key, so it is looked up in the configs of the broker that described the value.
   const relatedEntry = (key: string, broker: string | null) => {
     if (valuesByKey.has(key)) return valuesByKey.get(key);
     if (key !== ROLES || broker === null) return undefined;
-    return model.configs.valueAt({ type: BROKER, name: broker }, ROLES, undefined, server) ?? undefined;
+    const atEndOfCapture = undefined;
+    return model.configs.valueAt({ type: BROKER, name: broker }, ROLES, atEndOfCapture, server) ?? undefined;
   };
 
   return values.map((value) => ({
@@ -76,6 +79,7 @@ function* notesOn(configured: Configured, changes: readonly ConfigChange[], opti
     const isInTables = change !== undefined || (!onlyChanges && scope.selectsKey(key));
     if (!isInTables) continue;
 
+    // A caveat says that a value may have no effect. It is left out for a change that is already known to have had none.
     if (caveat !== null && change?.effect !== 'not-applied') yield { key, kind: 'caveat', text: literal(caveat) };
     if (change === undefined) {
       const text = replacedMessage(configured, lastValue);

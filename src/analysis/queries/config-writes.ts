@@ -57,18 +57,24 @@ const deletionsByTopic = memoized(({ operations, topics }) =>
 export function deletionMembers(write: ConfigWrite | null, model: Model, { packets, scope }: ConfigOptions): Pick<CreatedRow, 'deleted'> {
   if (write === null || !isCreation(write) || !isAccepted(write)) return {};
 
-  // Other clusters may have a topic of the same name, so a limited number of the later deletions is searched for one in this cluster.
+  // Other clusters may have a topic of the same name, so the next deletion need not be the right one. The deletions after the creation are
+  // searched for one in this cluster. `LOOK_BACK` only limits the length of that search, which runs forwards here.
   const deletions = deletionsByTopic(model).get(write.resource.name) ?? [];
   const earlierCount = countUntil(deletions, write.sentAt, ({ request }) => request.sentAt);
   const laterDeletions = deletions.slice(earlierCount, earlierCount + LOOK_BACK);
   const deletion = laterDeletions.find(({ request }) => model.brokers.mayBeOneCluster(request.server, write.server));
-  if (deletion === undefined || !scope.overlapsWindow(deletion.request.sentAt, null)) return {};
+  if (deletion === undefined) return {};
+
+  const openEnd = null;
+  const isDeletedByWindowEnd = scope.overlapsWindow(deletion.request.sentAt, openEnd);
+  if (!isDeletedByWindowEnd) return {};
 
   const { sentAt, client, endpoint, principal } = deletion.request;
   return { deleted: { time: isoTime(sentAt), ...packets.ref(sentAt), clientId: client.id, client: endpoint, principal } };
 }
 
 function chosenWrites({ configs }: Model, { scope }: ConfigOptions): ConfigWrite[] {
+  // `selectsRequest` tests the request as a whole. With a filter for configs, the request must also name something that the filter selects.
   const matchesConfigFilter = ({ sentAt }: ConfigWrite) => !scope.filter?.choosesConfigs || scope.selectsExchange(sentAt);
   return configs
     .writes()

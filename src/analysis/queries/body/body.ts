@@ -1,5 +1,5 @@
 // This folder builds the body of `summary`: a block for each topic with its writers and readers, and a line for each described resource.
-// It states facts and names no cause. The numbers come from `../shared/`, like those of the pages.
+// It states facts and names no cause. The numbers come from `../shared/`, like those on the pages of `describe`.
 
 import type { BodyRow } from '../../../contract/block-rows.ts';
 import { SECTION_ROWS } from '../../../wording/description.ts';
@@ -27,6 +27,7 @@ export function bodyFacts(
   clock: SectionStyle['clock'],
 ): ScopeFacts {
   const maxRows = options.isFull ? Number.POSITIVE_INFINITY : SECTION_ROWS;
+  // The body uses neither the key test of `describe --key` (`hasKey`) nor the explanations of config keys (`explain`).
   return new ScopeFacts({ ...options, hasKey: null }, { clock, explain: () => null, maxRows });
 }
 

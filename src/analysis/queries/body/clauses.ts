@@ -12,7 +12,7 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 /** Entries that are false, null or undefined are left out. */
 export type Clauses = readonly (Clause | false | null | undefined)[];
 
-/** A rate over a shorter time would be higher than anything that was counted. */
+/** No rate is printed for a shorter time, since it would exceed the count: 5 records in 0.1 s would read as 50/s. */
 const MIN_RATE_SECONDS = 1;
 /** A lower byte rate is not printed, since it is no load for any network. */
 const NOTABLE_BYTES_PER_SECOND = 10_000;
@@ -21,6 +21,12 @@ const BOUND_WORDS = { lower: 'at least ', upper: 'up to ' } as const;
 /** An unusual clause is highlighted. */
 export function clause(text: Message, isUnusual = false): Clause {
   return withMessages({ text: messageText(text), isUnusual }, { text });
+}
+
+/** A clause that is always highlighted. */
+export function unusualClause(text: Message): Clause {
+  const isUnusual = true;
+  return clause(text, isUnusual);
 }
 
 /** `extraMembers` are copied into the result, to make it a subtype of `Statement` such as `Block` or `TopicUser`. */

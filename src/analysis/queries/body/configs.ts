@@ -1,3 +1,6 @@
+// The section on configs in `summary`. A `Configured` is a resource, such as a topic or a broker, with its configs in one cluster. A
+// topic's relevance is above 0 if a finding concerns the topic.
+
 import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
 import type { Configured } from '../../../configs/last-values.ts';
@@ -14,7 +17,7 @@ import { isOverride, overriddenText, resourceNames, restatesBrokerIdentity, sett
 import { describedResources, MAX_LISTED_RESOURCES } from '../shared/described-resources.ts';
 import { type LastValue, lastValuesOf } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { clause, statement } from './clauses.ts';
+import { clause, statement, unusualClause } from './clauses.ts';
 import type { Relevance } from './relevance.ts';
 
 const MAX_LISTED_KEYS = 4;
@@ -75,7 +78,7 @@ function valuesOf({ options, scope }: ScopeFacts, configured: Configured): Resou
   };
 }
 
-/** DescribeConfigs v0 gives no source, so `isSet` decides there. */
+/** Whether a value is set on the resource itself. DescribeConfigs v0 gives no source, so `isSet` decides there. */
 function isSetOn({ resource }: Configured, { source, isSet }: LastValue): boolean {
   return source ? source === ownSource(resource) : isSet === true;
 }
@@ -87,9 +90,10 @@ function resourceBlock(facts: ScopeFacts, values: ResourceValues, isRelevant: bo
   const inheritance = configured.resource.type === BROKER ? brokerValuesClause(facts, values) : inheritsClause(facts, values, dependsOn);
   if (inheritance !== null) clauses.push(inheritance);
 
+  // A symptom is something in the traffic, such as an error, that a config of this resource explains.
   const symptoms = symptomsOf(facts, configured).flatMap(({ sentences }) => sentences);
   for (const symptom of symptoms) {
-    if (symptom) clauses.push(clause(symptom, true));
+    if (symptom) clauses.push(unusualClause(symptom));
   }
 
   if (clauses.length === 0) clauses.push(NO_OVERRIDE);
@@ -111,6 +115,7 @@ function overrideClauses(facts: ScopeFacts, { configured, overrides }: ResourceV
 
 /** The other values of a broker that differ from Kafka's defaults, except those that only identify it. */
 function brokerValuesClause(facts: ScopeFacts, { configured, inheritedValues }: ResourceValues): Clause | null {
+  // `isOverride` is true for a value that is set at any level, such as the broker's properties file or the defaults for all brokers.
   const nonDefaults = inheritedValues.filter((value) => !restatesBrokerIdentity(configured.resource, value) && isOverride(BROKER, value));
   if (nonDefaults.length === 0) return null;
 
@@ -125,7 +130,10 @@ function brokerValuesClause(facts: ScopeFacts, { configured, inheritedValues }: 
   return clause(message`has ${settings} and ${say.number(omittedCount)} more non-default ${say.plural(omittedCount, 'value')}`);
 }
 
-/** The inherited values on which the effect of the overrides depends, and then those that are non-default or in conflict. */
+/**
+ * Lists the inherited values that matter. First come those on which the effect of an override depends. Then come those that are not Kafka's
+ * default, or on which a change and a later response disagree.
+ */
 function inheritsClause(facts: ScopeFacts, values: ResourceValues, dependsOn: DependsOn): Clause | null {
   const { resource } = values.configured;
   const candidates = values.inheritedValues.filter((value) => !restatesBrokerIdentity(resource, value));

@@ -1,3 +1,6 @@
+// The clauses on what consumers fetched, for their lines in `summary`. A flow holds the counts of one client's reads of one topic. A
+// position says how far one client has fetched one partition.
+
 import { groupBy, maxOf, sumOf } from '../../../base/collections.ts';
 import type { Clause } from '../../../contract/block-rows.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
@@ -18,7 +21,7 @@ import { rereadCounter, volumeOf } from '../shared/flow-counts.ts';
 import { offsetsByFlow, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { flowKey } from '../traffic.ts';
-import { type Clauses, clause, hidesRequests, recordsText } from './clauses.ts';
+import { type Clauses, clause, hidesRequests, recordsText, unusualClause } from './clauses.ts';
 import { logsOfTopics } from './partitions.ts';
 
 /** Records that were written this shortly before the capture ended may still be on their way to a consumer that keeps up. */
@@ -26,7 +29,11 @@ const IN_FLIGHT_SECONDS = 1;
 /** A log end that no response has confirmed for this long may be out of date. By default, a Fetch of KafkaJS or franz-go waits for 5 s. */
 const CONFIRMED_SECONDS = 7;
 
-/** How far a consumer has fetched a partition. It is `unmeasured` if the capture lacks the consumer's offset or the log end. */
+/**
+ * How far a consumer has fetched a partition.
+ * - `uncertain`: the known log end may be out of date, or the reading may have continued outside the capture.
+ * - `unmeasured`: the capture lacks the consumer's offset or the log end. Such a partition doesn't affect the verdict on its topic.
+ */
 type FetchProgress = 'at-log-end' | 'behind' | 'uncertain' | 'unmeasured';
 
 /** What some consumers fetched from one topic. Each flow has the reads of one client. */
@@ -56,12 +63,12 @@ function errorClause(flows: readonly Flow[]): Clause | null {
 function oldRecordClause(facts: ScopeFacts, flows: readonly Flow[]): Clause | null {
   const reads = flows.flatMap((flow) => offsetsByFlow(facts).get(flowKey(flow)) ?? []);
   const ageMillis = maxOf(reads, ({ request, times }) => ageWhenSentMillis(request, times.oldest));
-  return ageMillis > OLD_RECORD_MILLIS ? clause(message`its oldest record was ${say.duration(ageMillis)} old`, true) : null;
+  return ageMillis > OLD_RECORD_MILLIS ? unusualClause(message`its oldest record was ${say.duration(ageMillis)} old`) : null;
 }
 
 /**
- * For a group or a member without reads of a topic; null if the filter or the capture may hide them. The clause says where the capture was
- * taken, because the other clauses of its line hold for the whole cluster.
+ * `no fetch seen`, for a group or a member without reads of a topic. Null if the filter or the capture may hide such reads. If the capture
+ * has only some brokers or one client host, the clause says so, because the other clauses of the line hold for the whole cluster.
  */
 export function noFetchClause(facts: ScopeFacts, subject: ActivitySubject, isUnusual = false): Clause | null {
   const { model } = facts;
@@ -89,8 +96,14 @@ export function hasReachedLogEnd(facts: ScopeFacts, flows: readonly Flow[]): boo
   return writtenLogs.every(({ partition }) => fetchedPartitions.has(partition)) ? true : null;
 }
 
+/**
+ * Compares the consumer's offset with the log end shortly before the consumer disconnected or the capture ended. For example, if the
+ * capture ends at 60 s, the consumer must have reached the high watermark of 59 s, and a response must have confirmed the high watermark at
+ * 53 s or later.
+ */
 function progressOf(facts: ScopeFacts, position: FetchPosition): FetchProgress {
   const { offset, deliveredTo, partition, request, run: fetchSession } = position;
+  // `offset` is the latest fetch offset, and `deliveredTo` is the offset after the latest batch received. Each is -1 if it wasn't seen.
   const reachedOffset = Math.max(offset, deliveredTo);
   const endSeconds = secondsAt(disconnectionOf(facts, request.client) ?? facts.end);
   const highWatermark = partition.log?.highWatermark;
@@ -108,7 +121,7 @@ function progressOf(facts: ScopeFacts, position: FetchPosition): FetchProgress {
 function mayFetchElsewhere({ model }: ScopeFacts, position: FetchPosition): boolean {
   const { partition, request, group, deliveredTo } = position;
 
-  // A leader that refers a consumer to a follower returns no records (KIP-392).
+  // A consumer that got no records may be reading from a follower: a leader that refers it to one returns no records (KIP-392).
   const hasReceivedNothing = deliveredTo < 0;
   if (hasReceivedNothing) return true;
 
@@ -118,7 +131,8 @@ function mayFetchElsewhere({ model }: ScopeFacts, position: FetchPosition): bool
     return secondsAt(lastRebalance) > lastActiveSeconds(position);
   }
 
-  // If the leader has moved, a capture at a broker may show the new leader's high watermark, but not its consumers.
+  // If another broker reported a high watermark after the consumer's first Fetch here, the leadership may have moved. A capture at the old
+  // leader would then lack the consumer's fetches from the new leader.
   const broker = brokerAt(model, request.server);
   const logsOfOtherBrokers = partition.logsByServer.filter(({ server }) => brokerAt(model, server) !== broker);
   return logsOfOtherBrokers.some(
@@ -139,9 +153,9 @@ export function latestPositions(facts: ScopeFacts, flows: readonly Flow[]): Fetc
   );
 }
 
-/** The time of the last response with records, or else that of the first Fetch. */
-function lastActiveSeconds({ fetchLag: behind, request }: FetchPosition): number {
-  return secondsOf(behind?.lastSeenAt ?? request.sentAt);
+/** The time of the last response with records (each of them updates `fetchLag`), or else the time of the first Fetch. */
+function lastActiveSeconds({ fetchLag, request }: FetchPosition): number {
+  return secondsOf(fetchLag?.lastSeenAt ?? request.sentAt);
 }
 
 /** When a client closed its last connection; null if it is still connected. */

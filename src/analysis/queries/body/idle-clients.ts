@@ -12,7 +12,7 @@ import { byService, serviceCell } from '../../wording/services.ts';
 import { hasOnlyPrepared } from '../profiles/progress-lines.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { clause, statement } from './clauses.ts';
+import { clause, statement, unusualClause } from './clauses.ts';
 
 // Idle clients connected during the capture, but neither wrote nor read. They appear in no topic's traffic, only in the client profiles.
 
@@ -35,10 +35,9 @@ export function topicsOfIdleClients(facts: ScopeFacts): Topic[] {
   return [...idleProfilesByTopic(facts).keys()].filter(({ name }) => facts.scope.selectsResource({ type: TOPIC, name }));
 }
 
-/** The services that asked for a topic's metadata and went no further. */
+/** A line for each service (the instances of one application) that asked for a topic's metadata and went no further. */
 export function idleClientsOf(facts: ScopeFacts, topic: Topic): TopicUser[] {
   const { model } = facts;
-  const hasAllBrokers = wouldShowAllBrokers(model);
   const profiles =
     idleProfilesByTopic(facts)
       .get(topic)
@@ -48,11 +47,17 @@ export function idleClientsOf(facts: ScopeFacts, topic: Topic): TopicUser[] {
     const requestCount = sumOf(service.items, (profile) => profile.requests.get(METADATA) ?? 0);
     const clauses = [
       clause(message`asked for the topic (${say.pluralize(requestCount, 'Metadata request')})`),
-      clause(message`sent no Produce or Fetch${hasAllBrokers ? '' : elsewhereText(model)}`, hasAllBrokers),
+      noTrafficClause(model),
       disconnectClause(service.items),
     ];
     return statement(serviceCell(model, service), clauses, { kind: 'client', members: [] } as const);
   });
+}
+
+/** The lack of traffic is highlighted only if it is certain, which requires a capture that would show the requests to every broker. */
+function noTrafficClause(model: Model): Clause {
+  if (wouldShowAllBrokers(model)) return unusualClause(message`sent no Produce or Fetch`);
+  return clause(message`sent no Produce or Fetch${capturedBrokersCaveat(model)}`);
 }
 
 function disconnectClause(profiles: readonly Profile[]): Clause | null {
@@ -60,10 +65,16 @@ function disconnectClause(profiles: readonly Profile[]): Clause | null {
 
   const reconnectCount = sumOf(profiles, ({ lifeCycle }) => lifeCycle.reconnects);
   if (reconnectCount === 0) return clause(message`then closed its connections`);
-  return clause(message`then closed its connections (${say.times(profiles.length + reconnectCount)})`);
+
+  // Each client disconnected once before each reconnect, and once more at the end.
+  const disconnectCount = reconnectCount + profiles.length;
+  return clause(message`then closed its connections (${say.times(disconnectCount)})`);
 }
 
-/** Names the idle clients that asked for no particular topic. Null if the capture has all brokers, since their profiles then report it. */
+/**
+ * Names the idle clients that asked for no particular topic. Null if the capture would show the requests to every broker, because each
+ * client's profile then already says that the client was idle.
+ */
 export function idleClientsRemark(facts: ScopeFacts): Clause | null {
   const { model } = facts;
   const clients = idleProfiles(facts)
@@ -71,10 +82,11 @@ export function idleClientsRemark(facts: ScopeFacts): Clause | null {
     .map(({ client }) => client);
   if (clients.length === 0 || wouldShowAllBrokers(model)) return null;
 
-  return clause(message`Connected, but sent no Produce or Fetch${elsewhereText(model)}: ${say.clients(clients)}.`);
+  return clause(message`Connected, but sent no Produce or Fetch${capturedBrokersCaveat(model)}: ${say.clients(clients)}.`);
 }
 
-function elsewhereText(model: Model): Message {
+/** The end of a sentence such as "sent no Produce or Fetch to broker 1, but may have to others", beginning at " to broker 1". */
+function capturedBrokersCaveat(model: Model): Message {
   const broker = capturedBroker(model);
   return message` to ${broker ? say.broker(broker) : 'the captured brokers'}, but may have to others`;
 }

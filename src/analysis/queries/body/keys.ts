@@ -67,6 +67,9 @@ function distributionOf(writers: readonly TopicWriter[], writtenRecords: number)
 /**
  * Whether a key has most of the sample, and about the same share of the written records. The sample favours early records and small
  * batches. A `weight` corrects for that: it is the number of written records that the sampled ones stand for.
+ *
+ * For example, a key in 80 of 100 sampled records is dominant if those 80 stand for 700 of 1,000 written records. If they stand for only
+ * 550, the sample's 80 % would mislead, and the key doesn't count as dominant.
  */
 function isDominant(key: KeyCount, total: KeyCount, writtenRecords: number): boolean {
   const sampledShare = key.sampled / total.sampled;

@@ -1,3 +1,6 @@
+// The lines on a group's members in `summary`. A service is the set of clients that are instances of one application. A flow holds the
+// counts of one client's reads of one topic. One client may have been several members, for example after it rejoined.
+
 import { groupBy, unique } from '../../../base/collections.ts';
 import type { Clause, Statement } from '../../../contract/block-rows.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -15,7 +18,7 @@ import { volumeOf } from '../shared/flow-counts.ts';
 import { offsetsAbout, positionsOfClients } from '../shared/lookups.ts';
 import { absenceOf, describedMembersOf, isOutOfSight } from '../shared/member-states.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { type Clauses, clause, statement } from './clauses.ts';
+import { type Clauses, clause, statement, unusualClause } from './clauses.ts';
 import { latestPositions, noFetchClause } from './fetches.ts';
 
 /** A group with more clients than this has a line for each service instead, or no lines if all belong to one service. */
@@ -52,6 +55,7 @@ export function groupMembers(facts: ScopeFacts, group: Group, topic: Topic, flow
   return { summary: countClause(facts, group, services, lines), members: lines };
 }
 
+/** Decides which clients share a line. A single client, or many clients of one service, get none: the group's own line describes them. */
 function splitIntoLines(
   { model }: ScopeFacts,
   group: Group,
@@ -75,18 +79,22 @@ function countClause(
   lines: readonly Statement[],
 ): Clause | null {
   const members = facts.membersOf(group);
+  // Described members are those that only a description of the group shows, so no member is counted twice.
   const presentCount = presentMembers(facts, members).length + describedMembersOf(facts, group).length;
   const nameOf = (service: ClientService<Client>) => serviceCell(facts.model, service, group.id);
   const [firstService] = services;
 
   if (presentCount === 0) {
+    // The capture has only the group's reads and no membership, so the clause names the client instead of a count.
     if (members.length === 0) return firstService ? clause(message`client ${nameOf(firstService)}`) : null;
+    // If the model dropped members at its memory limit, the group may not really be empty.
     if (hasDroppedAtLimit(facts.model, 'members')) return null;
   }
 
   const count = presentCount === 0 ? noMemberText(facts, members) : message`${say.pluralize(presentCount, 'member')} seen`;
+  // Different applications in one group split the records between them, which is highlighted because each may expect all records.
   const isSharedByServices = services.length > 1 && presentCount > 1;
-  if (isSharedByServices) return clause(message`${count} (${say.list(services.map(nameOf))}); a record goes to only one of them`, true);
+  if (isSharedByServices) return unusualClause(message`${count} (${say.list(services.map(nameOf))}); a record goes to only one of them`);
 
   const needsServiceName = firstService !== undefined && lines.length === 0 && !isNamedLikeGroup(firstService, group);
   return clause(needsServiceName ? message`${count} (${nameOf(firstService)})` : count);
@@ -121,6 +129,7 @@ function memberClauses(facts: ScopeFacts, subject: LineSubject): Clauses {
 /** The latest assignment, or else the partitions that the clients fetched or committed. */
 function ownedPartitionIndexes(facts: ScopeFacts, { group, topic, clients, members }: LineSubject): number[] {
   const currentMembers = presentMembers(facts, members);
+  // If all members are gone, the assignment of the last one is used.
   const latestMembers = currentMembers.length > 0 ? currentMembers : members.slice(-1);
   const assignment = latestMembers
     .flatMap((member) => facts.topicsOf(member) ?? [])

@@ -1,3 +1,7 @@
+// The clauses on a topic's own line in `summary`. A flow holds the counts of what one client wrote to one topic, or read from it. A log
+// (`PartitionLog`) holds such counts for one partition, with null where no request of that kind was seen. A record is unconfirmed if it was
+// sent, but no response shows whether it was written.
+
 import { sumOf } from '../../../base/collections.ts';
 import type { Clause } from '../../../contract/block-rows.ts';
 import { spanOf } from '../../../request/instants.ts';
@@ -11,7 +15,7 @@ import { indexedLookup, offsetsAbout } from '../shared/lookups.ts';
 import { growthOf, partitionsOf, writtenCounter } from '../shared/partition-counts.ts';
 import { type Quantity, quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { type Clauses, clause, hidesRequests } from './clauses.ts';
+import { type Clauses, clause, hidesRequests, unusualClause } from './clauses.ts';
 
 /** Up to this many partitions, the records of each are listed. */
 const MAX_LISTED_PARTITIONS = 4;
@@ -70,9 +74,8 @@ function underReplicatedClause(facts: ScopeFacts, replications: readonly Replica
   const inSyncCounts = underReplicated.map(({ inSyncCount }) => inSyncCount);
   const partitions = partitionsText(underReplicated.map(({ partition }) => partition.index));
   const { first, last } = spanOf(seenTimes);
-  return clause(
+  return unusualClause(
     message`only ${rangeMessage(inSyncCounts, say.number)} in sync in ${partitions} as of ${facts.timeText(first, last)}`,
-    true,
   );
 }
 
@@ -104,6 +107,7 @@ function noWriteClause(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]):
   return isRead ? null : clause(literal('no write seen'));
 }
 
+/** `partition 0 was sent 20 records, none confirmed` */
 function noneConfirmedClause(facts: ScopeFacts, logs: readonly PartitionLog[]): Clause | null {
   const counts = logs.flatMap(({ index, recordsUnconfirmed }) => (recordsUnconfirmed ? { index, value: recordsUnconfirmed } : []));
   if (counts.length === 0) return null;
@@ -118,7 +122,12 @@ function isProvablyUnwritten(facts: ScopeFacts, { partition, recordsProduced, by
   return isOnlyFetched && growthOf(facts, partition) === 0 && !hidesRequests(facts);
 }
 
-/** `partition 0 got 320 records, partition 5 none` if one partition stands out, and otherwise the {@link countsText}. */
+/**
+ * How the records are spread over the partitions, in one of three forms:
+ * - One has all: `partition 0 got 320 records, partition 5 none`.
+ * - One of many has most: `partition 0 got 320 records, the other 11 together 40`.
+ * - Otherwise the {@link countsText}.
+ */
 function spreadText(facts: ScopeFacts, counts: readonly PartitionCount[]): Message {
   const busiest = counts.reduce((one, other) => (other.value > one.value ? other : one));
   const others = counts.filter((each) => each !== busiest);

@@ -11,13 +11,13 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 /** A finding about more subjects of one kind than this, such as a broker's outage, singles out none of them. */
 const MAX_SUBJECTS = 10;
 
-/** How closely the findings concern a topic, a group or a client. It is 0 if no finding does. */
+/** How closely the findings concern a subject, which is a topic, a group or a client. The level is 0 if no finding does. */
 const Level = {
-  /** A problem or one of its symptoms names it. A problem is a finding with harm. */
+  /** The subject is named by a problem (a finding that reports harm), or by a finding that a problem caused. */
   ofProblem: 3,
-  /** It is a topic that the groups or clients of a problem use. */
+  /** The subject is a topic that the groups or clients of a problem use. */
   nearProblem: 2,
-  /** Only findings without harm concern it. */
+  /** Only findings without harm concern the subject. */
   ofNotice: 1,
 } as const;
 
@@ -49,6 +49,7 @@ export class Relevance {
     this.#clientsByKey = new Map(Array.from(flowsByClient(facts.model).keys(), (client) => [keyOf(client), client]));
 
     for (const linked of findings) {
+      // Routine events, such as health checks, make nothing relevant.
       if (!linked.finding.routine) this.#addFinding(facts, linked);
     }
   }

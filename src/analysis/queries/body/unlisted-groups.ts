@@ -33,6 +33,7 @@ function matchesFilter(facts: ScopeFacts, group: Group): boolean {
   if (scope.filter?.choosesConfigs || !scope.selectsResource({ type: GROUP, name: group.id })) return false;
   if (scope.exchangeFilter === null) return true;
 
+  // The filter selects individual requests, so one of the group's clients must have sent a selected request.
   return facts.membersOf(group).some(({ lastRequest }) => scope.matches.clients.has(lastRequest.client));
 }
 
@@ -48,7 +49,9 @@ function activityOf(facts: ScopeFacts, group: Group): Activity {
   if (facts.lag.progressOf(group).state === 'idle') return 'idle';
   if (facts.membersOf(group).every((member) => facts.isGone(member))) return 'left';
 
-  const sendsMoreThanHeartbeats = facts.membersOf(group).some(({ lastRequest: { client }, hasStatedTimeouts: hasJoined }) => {
+  const sendsMoreThanHeartbeats = facts.membersOf(group).some(({ lastRequest: { client }, hasStatedTimeouts }) => {
+    // A member states its timeouts only when it joins.
+    const hasJoined = hasStatedTimeouts;
     const requests = model.profiles.of(client)?.requests;
     return hasJoined || [FETCH, SHARE_FETCH, OFFSET_COMMIT].some((apiKey) => requests?.has(apiKey));
   });

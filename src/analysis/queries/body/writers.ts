@@ -1,3 +1,6 @@
+// The lines of a topic's writers in `summary`. A service is the set of clients that are instances of one application. A flow holds the
+// counts of one client's writes to one topic. A record is unconfirmed if no response shows whether it was written.
+
 import { groupBy } from '../../../base/collections.ts';
 import { millisText } from '../../../base/text/quantities.ts';
 import type { Clause, TopicUser } from '../../../contract/block-rows.ts';
@@ -18,20 +21,21 @@ import { volumeOf } from '../shared/flow-counts.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { flowKey } from '../traffic.ts';
-import { type Clauses, clause, recordsText, statement } from './clauses.ts';
+import { type Clauses, clause, recordsText, statement, unusualClause } from './clauses.ts';
 import { keyClause } from './keys.ts';
 
 /** Requests follow a timer if 95 % of the intervals are at most this many times the median. */
 const STEADY_RATIO = 1.1;
-/** An interval of more than this many times the median is a pause. */
+/** A single interval of more than this many times the median shows that the requests don't follow a timer. */
 const PAUSE_RATIO = 2;
-/** The broker's latency can't explain an interval that is this many times as long. */
+/** If the interval between requests is more than this many times the latency, waiting for the broker can't explain the interval. */
 const WAIT_RATIO = 10;
 const MIN_REQUESTS_FOR_STEADY = 10;
-/** `linger.ms` is at most about a second in any client's defaults, so a younger record only waited for its batch. */
+/** A lower median age of the sent records is not printed: such records only waited for their batch to fill (`linger.ms`). */
 const NOTABLE_AGE_MILLIS = 100;
+/** From this age on, the clause is highlighted. No client's default `linger.ms` explains it, since those are at most about a second. */
 const UNUSUAL_AGE_MILLIS = 5000;
-/** A few records are always in flight when the capture of a busy producer ends. */
+/** Unconfirmed records up to this share are not mentioned: a few are always in flight when the capture of a busy producer ends. */
 const IN_FLIGHT_SHARE = 0.005;
 
 const writersByFlow = oncePerCapture(({ model, details }) =>
@@ -40,7 +44,7 @@ const writersByFlow = oncePerCapture(({ model, details }) =>
 
 /** What one service wrote to a topic, and how. */
 export function writerOf(facts: ScopeFacts, service: ClientService<Flow>): TopicUser {
-  // Each instance of the service has a flow with its counts. Its writers have the details: keys, intervals and record ages.
+  // Each instance of the service has a flow. The `TopicWriter`s of a flow add the details: keys, intervals and record ages.
   const flows = service.items;
   const writers = flows.flatMap((flow) => writersByFlow(facts).get(flowKey(flow)) ?? []);
   const total = sumOfFlows(flows);
@@ -57,6 +61,7 @@ export function writerOf(facts: ScopeFacts, service: ClientService<Flow>): Topic
 }
 
 function volumeClauses(facts: ScopeFacts, flows: readonly Flow[], total: Flow): Clauses {
+  // If all records were refused, `refusalClause` gives their number.
   if (total.records === 0 && total.recordsRefused > 0) return [];
 
   const records = volumeOf(facts, flows, 'producer', 'records');
@@ -78,15 +83,18 @@ function refusalClause({ recordsRefused, recordsInRefusedAttempts, errors }: Flo
 
   const errorsByFrequency = [...(errors ?? [])].sort(([, one], [, other]) => other - one);
   const names = errorsByFrequency.map(([code]) => literal(codeName(errorNames, code)));
-  const reasons = names.length > 0 ? message` (${say.list(names, 1)})` : [];
+  const maxListedErrors = 1;
+  const reasons = names.length > 0 ? message` (${say.list(names, maxListedErrors)})` : [];
+  // A record that was refused three times counts once in `recordsRefused`, and three times in `recordsInRefusedAttempts`.
   const retries = recordsInRefusedAttempts > recordsRefused ? ' despite retries' : '';
-  return clause(message`${say.pluralize(recordsRefused, 'record')} refused${retries}${reasons}`, true);
+  return unusualClause(message`${say.pluralize(recordsRefused, 'record')} refused${retries}${reasons}`);
 }
 
 /** The records in each request, and the time between requests: `1 per request, always 100 ms apart`. */
 function batchingClauses(writers: readonly TopicWriter[], total: Flow, instanceCount: number): Clauses {
   const sentRecords = total.records + total.recordsInRefusedAttempts + total.recordsDeduplicated;
-  if (total.requests < 2 || sentRecords === 0 || total.uncounted > 0) return [];
+  const hasUnreadableBatches = total.uncounted > 0;
+  if (total.requests < 2 || sentRecords === 0 || hasUnreadableBatches) return [];
 
   const size = message`${roughly(sentRecords / total.requests)} per request`;
   const intervals = RequestIntervals.summaryOf(writers.map((each) => each.intervals));
@@ -111,7 +119,7 @@ function batchingClauses(writers: readonly TopicWriter[], total: Flow, instanceC
 /** Whether the intervals between requests are all about as long as their median. */
 function areEven({ p50, p95, max, mean }: Record<'p50' | 'p95' | 'max' | 'mean', number>): boolean {
   const hasNoLongIntervals = p95 <= STEADY_RATIO * p50 && max <= PAUSE_RATIO * p50;
-  // Short intervals, as between requests that come in pairs, show only in a lower mean.
+  // Short intervals show only in a mean below the median. For example, 100, 100 and 1 ms have a median of 100, but a mean of 67.
   const hasNoShortIntervals = p50 <= STEADY_RATIO * mean;
   return hasNoLongIntervals && hasNoShortIntervals;
 }
@@ -126,7 +134,10 @@ function acksClause({ acks, latency }: Flow): Clause | null {
   return clause(message`${setting}, median ${literal(millisText(medianMillis))}`);
 }
 
-/** How old records are when they are sent. Age alone proves no backlog, since an application may set timestamps, so pipelining is added. */
+/**
+ * How old records are when they are sent. A high age alone proves no backlog, since an application may set its own timestamps. So a second
+ * clause gives further evidence, if the producer mostly sends requests without waiting for the previous response.
+ */
 function ageClauses({ model }: ScopeFacts, writers: readonly TopicWriter[]): Clauses {
   const ageMillis = TopicWriter.recordAgesOf(writers)?.p50 ?? 0;
   if (ageMillis < NOTABLE_AGE_MILLIS) return [];

@@ -9,13 +9,13 @@ import { failuresOfClients } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';
 
-/** Which ACLs and quotas concern the subjects of a page. */
+/** Which ACLs and quotas concern the subjects of a page of `describe`: the clients, topics or groups that the page is about. */
 export class AccessConcerns {
   readonly #facts: ScopeFacts;
   /** A request of each of the subjects' clients, with its principal. */
   readonly #requests: readonly RequestInfo[];
   readonly #principals: ReadonlySet<string | null>;
-  /** The subjects, and the resources that they were refused. */
+  /** The page's topics and groups, and the resources for which the page's clients got errors. */
   readonly #resources: readonly ErrorResource[];
 
   constructor(facts: ScopeFacts, { clients, topics, groups }: Subjects) {
@@ -29,12 +29,13 @@ export class AccessConcerns {
     this.#resources = [...[...topics, ...groups].map(namedResource), ...refusedResources];
   }
 
-  hasAcl(acl: Acl): boolean {
+  /** Whether an ACL is for the principal of one of the clients, or covers one of the resources. */
+  includesAcl(acl: Acl): boolean {
     return this.#principals.has(acl.principal) || this.#resources.some((resource) => coversResource(acl, resource));
   }
 
   /** A request of one of the clients to which a quota may apply; undefined if there is no such client. */
-  limitedBy({ entity, key }: Pick<Quota, 'entity' | 'key'>): RequestInfo | undefined {
+  requestSubjectTo({ entity, key }: Pick<Quota, 'entity' | 'key'>): RequestInfo | undefined {
     return this.#requests.find((request) => {
       const { user, clientId } = quotaClientOf(this.#facts.model, request);
       // A client whose login the capture lacks may be any user, including the one that the quota names.

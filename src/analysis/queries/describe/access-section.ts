@@ -36,13 +36,14 @@ export function accessSection(facts: ScopeFacts, subjects: Subjects, server: Ser
 
   const { acls, quotas } = accessControlAt(facts.model, server);
   const concerns = new AccessConcerns(facts, subjects);
+  // `countAsVisited` returns its argument. It only adds the entries to a count of the work that was spent on pages.
   const quotaRows = facts.countAsVisited(quotas.entriesAt({ at })).flatMap((quota) => {
-    const request = concerns.limitedBy(quota);
+    const request = concerns.requestSubjectTo(quota);
     return request ? [quotaRow(facts.model, quota, request, at)] : [];
   });
   const aclRows = facts
     .countAsVisited(acls.entriesAt({ at }))
-    .filter((acl) => concerns.hasAcl(acl))
+    .filter((acl) => concerns.includesAcl(acl))
     .map(aclRow);
 
   const rows = [...quotaRows, ...aclRows].sort((one, other) => other.weight - one.weight);
@@ -61,6 +62,7 @@ const lastEvidenceTime = oncePerCapture((facts) => {
 
 /** Several quotas may match the sender of `request`, but only the one with the highest precedence applies. */
 function quotaRow(model: Model, quota: Quota, request: RequestInfo, at: PacketPosition): AccessRow {
+  // `quotasFor` returns the quotas at the time of a request's response, highest precedence first. Here they are wanted for the time `at`.
   const [effectiveQuota] = quotasFor(model, { ...request, answeredAt: at }, quota.key);
   const isEffective = quota === effectiveQuota;
   const isUserKnown = quotaClientOf(model, request).user !== null;

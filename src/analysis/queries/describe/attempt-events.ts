@@ -1,3 +1,6 @@
+// The failed connection attempts on a page of `describe`. The subjects of a page are the clients, hosts, brokers, topics or groups that it
+// is about. `indexedLookup(itemsOf, keysOf)` returns a function that finds the items by any of their keys.
+
 import { countWhile, groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../request/instants.ts';
@@ -45,11 +48,13 @@ export function failedAttempts(facts: ScopeFacts, subjects: Subjects): PageEvent
 const attemptsAbout = indexedLookup(
   (facts) => facts.connections.filter((each) => facts.clientOf(each) === null),
   (each, { model }) => {
+    // A known failure also appears on the pages of the brokers on the connecting host, since one of them may have made the attempt.
     if (failedConnections(model).has(each)) return [each.host, each.broker, ...brokersOnHost(model, each.host)];
     return isExpectedToBeKafka(model, each.server) ? [each.host, each.broker] : [];
   },
 );
 
+/** The servers that ignored a SYN and its retransmissions. */
 const silentServers = oncePerCapture(
   ({ connections }) => new Set(connections.flatMap(({ outcome, server }) => (outcome === 'unanswered' ? server : []))),
 );
@@ -60,6 +65,10 @@ function isIgnoredSyn(facts: ScopeFacts, { server, synCount, answer, clientBytes
   return hasOnlySyns && silentServers(facts).has(server);
 }
 
+/**
+ * A connection without a Kafka request has failed if the server sent nothing, if the server closed it, or if the client gave up waiting for
+ * a reply to its TLS ClientHello.
+ */
 function hasFailed(attempt: CapturedConnection): boolean {
   if (attempt.outcome === 'open') return false;
   return attempt.serverBytes === 0 || attempt.outcome === 'closed-by-server' || isHelloGivenUp(attempt);
@@ -76,6 +85,7 @@ function isWorthListing(facts: ScopeFacts, subjects: Subjects, attempt: Captured
 
   // Only brokers and controllers connect to a controller, so such an attempt is from another process on the client's host.
   if (!isBrokerPage && brokerAt(facts.model, attempt.server).isController) return false;
+  // If the capture has only one direction, the connection may merely seem to have failed.
   return !lacksOneDirection(facts.model, attempt);
 }
 
@@ -101,6 +111,7 @@ function attemptSentences(facts: ScopeFacts, subjects: Subjects, attempts: NonEm
   ];
 }
 
+/** Says that the attempts went to an address that belongs to none of the brokers in Metadata responses; null if that isn't certain. */
 function unlistedAddressSentence({ brokers }: ScopeFacts, { broker }: CapturedConnection): Message | null {
   if (broker.nodeId !== null) return null;
 
@@ -115,6 +126,7 @@ function unlistedAddressSentence({ brokers }: ScopeFacts, { broker }: CapturedCo
 /** How long a client stayed without any connection while its host retransmitted a SYN. */
 function nextConnectionSentence(facts: ScopeFacts, client: Client | undefined, attempts: readonly CapturedConnection[]): Message | null {
   if (client === undefined) return null;
+  // If the model forgot connections at its memory limit, the client may have been connected through one of those.
   const wereConnectionsDropped = attempts.some(wereSimilarConnectionsDropped) || facts.model.network.withDroppedConnections.has(client);
   if (wereConnectionsDropped) return null;
 
@@ -137,8 +149,10 @@ function millisUntilConnected(
 
   const openedBefore = countWhile(connections, ({ first }) => isAfter(failed.first, first));
   const closedBefore = countWhile(closeTimes, (closedAt) => isAfter(failed.first, closedAt));
-  if (openedBefore !== closedBefore) return null;
+  const hadOpenConnection = openedBefore !== closedBefore;
+  if (hadOpenConnection) return null;
 
+  // This is the first connection after the attempt began. Without a captured SYN, it may have been open all along.
   const next = connections[openedBefore];
   const hasSynAfterFailure = next !== undefined && next.synCount > 0 && isAfter(next.first, failed.last);
   return hasSynAfterFailure ? elapsed(failed.first, next.first) : null;

@@ -1,3 +1,6 @@
+// Sentences for a client's page of `describe`, in which "it" is the client. A usage (`ApiUsage`) holds the counts of the requests of one
+// API that one client sent to one server.
+
 import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import type { Percentiles } from '../../../contract/rows.ts';
 import { DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../../protocol/schema/api-keys.ts';
@@ -28,7 +31,10 @@ export function behaviourSentences(facts: ScopeFacts, usages: readonly ApiUsage[
   ];
 }
 
-/** Requests of several APIs can wait at the same time, so the shares may add up to more than 100 %. */
+/**
+ * For each API, the share of the clients' active time in which they waited for a response. Requests of several APIs can wait at the same
+ * time, so the shares may add up to more than 100 %.
+ */
 function waitingSentence(facts: ScopeFacts, usages: readonly ApiUsage[], behaviours: readonly ClientBehaviour[]): Message | null {
   const usagesByClient = groupBy(usages, ({ request }) => request.client);
   const activeMillis = sumOf([...usagesByClient.values()], (clientUsages) => {
@@ -38,12 +44,14 @@ function waitingSentence(facts: ScopeFacts, usages: readonly ApiUsage[], behavio
 
   const shares = unique(usages, ({ request }) => request.apiKey).map((apiKey) => {
     const waitSeconds = sumOf(behaviours, ({ waits }) => waits.get(apiKey)?.seconds ?? 0);
+    // The factor 100 gives a percentage, and 1000 converts the seconds to milliseconds.
     return { apiKey, percent: (100 * 1000 * waitSeconds) / activeMillis };
   });
   const notableShares = shares.filter(({ percent }) => percent >= 1).sort((one, other) => other.percent - one.percent);
   if (notableShares.length === 0) return null;
 
   const texts = notableShares.map(({ apiKey, percent }) => {
+    // The wait for a missing response can't be measured, so the share is then a lower bound.
     const lacksResponses = usagesOfApi(usages, apiKey).some(({ unanswered, notCaptured }) => unanswered + notCaptured > 0);
     const share: Quantity = lacksResponses ? { value: Math.floor(percent), bound: 'lower' } : { value: Math.round(percent) };
     return message`${say.api(apiKey)} ${quantityText(facts, share) ?? ''}%`;
@@ -56,6 +64,10 @@ export function activeSpanOf(usages: readonly ApiUsage[]): Span {
   return spanOf(usages.map(({ request, last }) => ({ first: request.sentAt, last })));
 }
 
+/**
+ * `when sent, a batch's first record was 5 ms old (median; at most 20 ms)`. An age is off scale if it lies at the end of the histogram, so
+ * that the true age may be higher.
+ */
 function ageSentence({ p50, max }: Percentiles): Message {
   const oldest = isOffScale(max) ? [] : message`; at most ${millisCell(max) ?? ''}`;
   return message`when sent, a batch's first record was ${isOffScale(p50) ? 'at least ' : ''}${millisCell(p50) ?? ''} old (median${oldest})`;

@@ -1,3 +1,5 @@
+// A broker's page of `describe`. A usage (`ApiUsage`) holds the counts of the requests of one API that one client sent to one server.
+
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import { BROKER, BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -25,6 +27,10 @@ import { openingSections } from './opening-sections.ts';
 import { brokerFollowerSection } from './replica-sections.ts';
 import { requestSection } from './request-sections.ts';
 
+/** Kafka stores the defaults for all brokers under an empty resource name. */
+const ALL_BROKERS = '';
+
+/** Looks up a broker's usages, including the sums of those that the model dropped at its memory limit. */
 const serverUsagesAt = indexedLookup(
   ({ serverUsages }) => serverUsages,
   ({ request }, { model }) => [brokerAt(model, request.server)],
@@ -39,7 +45,7 @@ export function brokerPage(facts: ScopeFacts, broker: Broker): DescribePage {
   const sections = [
     ...openingSections(facts, { ...NO_SUBJECTS, brokers: [broker] }, broker.clusterId),
     headerSection(facts.scope, facts.style, unreadableConnections),
-    // The section of errors has the closes of the other connections, with their last requests.
+    // Only for the unreadable connections. How the readable ones were closed is in the section of errors, one of the opening sections.
     closeSection(facts.scope, facts.style.maxRows, unreadableConnections),
     availabilitySection(facts, broker),
     leadershipSection(facts, clusterBrokers, broker),
@@ -69,7 +75,7 @@ function configAndLoggerSections(facts: ScopeFacts, broker: Broker): Section[] {
   const configsOfType = (type: number) => (resourceName === undefined ? undefined : configsOf(facts, type, resourceName, broker.clusterId));
   const configs = configsOfType(BROKER);
   const loggers = configsOfType(BROKER_LOGGER);
-  const clusterDefaults = configsOf(facts, BROKER, '', broker.clusterId);
+  const clusterDefaults = configsOf(facts, BROKER, ALL_BROKERS, broker.clusterId);
 
   const sections = brokerConfigSections(facts, configs);
   if (clusterDefaults && !configs) sections.push(configSection(facts, clusterDefaults, 'Defaults for all brokers'));

@@ -15,7 +15,10 @@ import { missingApisSentence } from './connection-section.ts';
 import { omittedSection, textSection } from './empty-sections.ts';
 import { eventSection, type PageEvent } from './events.ts';
 
-/** A broker's rack, and whether its cluster still lists it. */
+/** If a list of events is too long, those with the least weight are dropped first. */
+const WEIGHTS = { outage: 1, outOfSync: 2 };
+
+/** A broker's rack, and whether its cluster still lists it: `rack r1, listed in the latest Metadata response, at 12:03:10`. */
 export function brokerIntroduction(facts: ScopeFacts, broker: Broker): Message {
   const { rack, isListed } = facts.brokers.row(broker);
   const { latest: latestListAt, own: lastListedAt } = facts.brokers.listingsOf(broker);
@@ -52,7 +55,7 @@ function outageEvent(model: Model, broker: Broker, outage: Outage): PageEvent {
   return {
     first,
     last: recoveredAt ?? first,
-    weight: 1,
+    weight: WEIGHTS.outage,
     text: () => [
       message`the ${broker.role} became unavailable, and ${outcome}`,
       newServer && message`it came back at another address, ${say.server(newServer)}`,
@@ -60,7 +63,7 @@ function outageEvent(model: Model, broker: Broker, outage: Outage): PageEvent {
   };
 }
 
-/** One event for all periods in which a broker was out of an ISR. */
+/** One event for all periods in which a broker was out of an ISR. A period's `back` is when the broker rejoined; null if not seen. */
 function outOfSyncEvent(facts: ScopeFacts, broker: Broker): PageEvent | null {
   const { model, scope } = facts;
   const periods = outOfSyncPeriods(model).filter((each) => each.broker === broker && scope.overlapsWindow(each.state.since, each.back));
@@ -70,9 +73,10 @@ function outOfSyncEvent(facts: ScopeFacts, broker: Broker): PageEvent | null {
   const openPeriods = periods.filter(({ back }) => back === null || !facts.hasHappened(back));
   const outcome = isrReturnSentence(openPeriods.length, periods.length);
   const span = spanOf(periods.map(({ state, lastSeen, back }) => ({ first: state.since, last: back ?? lastSeen })));
-  return { ...span, weight: 2, text: () => [message`it was out of the ISR of ${partitions}`, outcome] };
+  return { ...span, weight: WEIGHTS.outOfSync, text: () => [message`it was out of the ISR of ${partitions}`, outcome] };
 }
 
+/** Follows "it was out of the ISR of 3 partitions". A period is open if the broker had not rejoined by the end of the time window. */
 function isrReturnSentence(openPeriods: number, allPeriods: number): Message {
   if (openPeriods === 0) return literal('it was back in all of them afterwards');
   if (openPeriods < allPeriods) return message`it was not seen to return to ${say.number(openPeriods)} of them`;

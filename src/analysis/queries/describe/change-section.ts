@@ -1,3 +1,6 @@
+// The section "Changes" of a page of `describe`. The subjects of a page are the clients, brokers, topics or groups that it is about.
+// `indexedLookup(itemsOf, keysOf)` returns a function that finds the items by any of their keys.
+
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { timeOf, topicEventsOf } from '../../../configs/updates.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
@@ -36,7 +39,10 @@ export function changeSection(facts: ScopeFacts, subjects: Subjects): Section {
   return eventSection(facts, 'Changes', events);
 }
 
-/** By sender, topic or group. Operations on ACLs, quotas and users name none of these, so every lookup returns them. */
+/**
+ * Finds the operations on topics and groups by their sender, topic or group. Every lookup also returns all operations on ACLs, quotas and
+ * users, which the caller must filter. Topic creations are left out, because they are listed as config writes.
+ */
 const operationsNaming = indexedLookup(
   ({ model, scope }) =>
     adminOperations(model).filter(({ kind, request }) => kind !== 'topic-created' && scope.overlapsWindow(request.sentAt)),
@@ -63,14 +69,17 @@ function operationsAbout(facts: ScopeFacts, subjects: Subjects): AdminOperation[
     if ('topic' in operation || 'group' in operation) return true;
 
     if (isConcerned({ clients: [operation.request.client] })) return true;
-    if ('acl' in operation) return access.hasAcl(operation.acl);
+    if ('acl' in operation) return access.includesAcl(operation.acl);
     if ('user' in operation) return refusedUsers.has(operation.user);
-    return access.limitedBy(operation) !== undefined;
+    // Only operations on quotas remain.
+    return access.requestSubjectTo(operation) !== undefined;
   });
 }
 
 /** One event for each operation, however often its client repeated it. */
 function operationEvents(facts: ScopeFacts, operations: readonly AdminOperation[], actor: Actor): PageEvent[] {
+  // Operations are compared as JSON, without the `request`, which differs for each repeat, and without an ACL's `target`, which follows
+  // from the ACL.
   const identityOf = (operation: AdminOperation) => [operation.request.client.serial, { ...operation, request: null, target: null }];
   return groupByFields(operations, identityOf).map((repeats) => ({
     ...spanOf(repeats.map(({ request }) => request.sentAt)),
@@ -81,7 +90,8 @@ function operationEvents(facts: ScopeFacts, operations: readonly AdminOperation[
 
 function operationSentences(facts: ScopeFacts, repeats: NonEmpty<AdminOperation>, actor: Actor): Sentences {
   const [operation] = repeats;
-  const action = message`${actor(operation.request)} ${operationMessage(operation)}${repeatsText(repeats.length, 1)}`;
+  const targetCount = 1;
+  const action = message`${actor(operation.request)} ${operationMessage(operation)}${repeatsText(repeats.length, targetCount)}`;
   if (operation.kind !== 'partitions-added') return [action];
   return [action, ...movedKeySentences(facts, operation.topic, operation.request.sentAt)];
 }

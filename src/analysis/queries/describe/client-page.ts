@@ -1,3 +1,7 @@
+// A client's page of `describe`. A service is the set of clients that are instances of one application. A flow holds the counts of what one
+// client wrote to one topic, or read from it. A usage (`ApiUsage`) holds the counts of the requests of one API that one client sent to one
+// server.
+
 import { groupBy, unique } from '../../../base/collections.ts';
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -36,9 +40,9 @@ import { settingSection } from './setting-section.ts';
 import { timestampSection } from './timestamp-section.ts';
 import { writeSection } from './write-section.ts';
 
-/** A page of more clients than this leaves out the profiles and settings of the others. */
+/** A page shows the profiles and settings of at most this many clients. */
 const MAX_PROFILED_CLIENTS = 20;
-/** A page of several services prints only what is unusual in the profiles, so it can take more. */
+/** The same limit for a page that is divided by service. It is higher because such a page prints only what is unusual in a profile. */
 const MAX_PROFILED_OF_SERVICES = 200;
 /** A page of more clients than this is divided by service, if it has several. */
 const MAX_UNDIVIDED_CLIENTS = 5;
@@ -88,7 +92,7 @@ export function clientPage(facts: ScopeFacts, subjects: Subjects): DescribePage 
 
 const membersOfClients = indexedLookup(
   ({ model }) => [...model.groups.members()],
-  ({ firstRequest: request, lastRequest }) => [request.client, lastRequest.client],
+  ({ firstRequest, lastRequest }) => [firstRequest.client, lastRequest.client],
 );
 
 function activityOf(facts: ScopeFacts, clients: readonly Client[]): ClientActivity {
@@ -119,6 +123,10 @@ function profilesOf({ model, options }: ScopeFacts, clients: readonly Client[]):
   });
 }
 
+/**
+ * Names the host if the client ids are missing or unrelated, the client id if all share one, and otherwise the service. `serviceKey` is the
+ * part of a client id that the instances of a service have in common.
+ */
 function clientTitle({ model }: ScopeFacts, { clients, hosts }: Subjects): Message {
   const where = hosts.length > 2 ? say.pluralize(hosts.length, 'host') : say.list(hosts.map(say.host));
   const [first, ...others] = clients;
@@ -171,5 +179,6 @@ function noTrafficSection({ model }: ScopeFacts, clients: readonly Client[], usa
   if (isUnreadable) return { title, note: literal('unknown, since their topics could not be read') };
 
   const hasRequests = usages.some(({ request }) => recordApis.has(request.apiKey));
+  // If there were Produce or Fetch requests but no flows, the section says why the capture may not show the reads.
   return emptySection(title, 'writes or reads', hasRequests ? blindSpotOf(model, 'reads', { clients }) : null);
 }

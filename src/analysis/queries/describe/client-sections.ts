@@ -1,3 +1,7 @@
+// The tables of clients in `describe`. A service is the set of clients that are instances of one application. A flow holds the counts of
+// what one client wrote to one topic, or read from it. A usage (`ApiUsage`) holds the counts of the requests of one API that one client
+// sent to one server.
+
 import { groupBy, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -51,7 +55,8 @@ export function brokerClientSection(facts: ScopeFacts, usages: readonly ApiUsage
   const rows = rowsOf(facts, clients, usages);
   const connectionsByClient = groupBy(connections, (each) => facts.clientOf(each));
   const connectionsOf = (row: Row) => row.clients.flatMap((client) => connectionsByClient.get(client) ?? []);
-  // Connections that were dropped at the limit are still counted, but for short-lived clients only together, not for each client.
+  // At its memory limit, the model drops connections and keeps only their number. It keeps that number for each long-lived client, but only
+  // one total for the short-lived clients. So the count of a short-lived client may be too low.
   const lacksConnections = (client: Client) => !isLongLived(client) && facts.model.network.withDroppedConnections.has(client);
 
   return table(
@@ -61,7 +66,7 @@ export function brokerClientSection(facts: ScopeFacts, usages: readonly ApiUsage
     [
       ...commonColumns(),
       connectionColumn('connections', connectionsOf, (row) => row.clients.some(lacksConnections)),
-      // A flow covers all brokers, so only the requests show a client's work at this one.
+      // No flows are passed, because a flow sums over all brokers. Only the usages show a client's work at this broker.
       { heading: 'main work', of: (row) => mainWork(row.usages, []), isExtra: true },
       { ...connectionColumn('still open', (row: Row) => connectionsLeftOpen(facts, connectionsOf(row))), isExtra: true },
     ],
@@ -86,7 +91,7 @@ function singleClient(client: Client): ClientSet {
   return { clients: [client], nameCell: () => clientIdCell(client.id) };
 }
 
-/** An instance with another main API than the rest of its service stays apart. */
+/** Groups the clients by service. Instances that differ in their {@link outweighingApi} get separate rows, since their work differs. */
 function servicesOf(model: Model, clients: readonly Client[], usagesOf: (client: Client) => readonly ApiUsage[]): ClientSet[] {
   const byMainApi = groupBy(clients, (client) => outweighingApi(usagesOf(client)));
   const services = [...byMainApi.values()].flatMap((similarClients) => byService(model, similarClients, (client) => client));

@@ -1,3 +1,6 @@
+// The events about configs on a page of `describe`. A write is what one request asked for one resource. A change is what happened to one
+// key. A change's `by` is the write that made it, or null if no captured request altered that key directly.
+
 import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
@@ -45,7 +48,7 @@ function identityOfChange({ by, resource, key, from, to, effect, op, edit, confl
   const mayDeleteNothing = op === 'DELETE' && (effect === 'none' || effect === 'unknown');
   if (mayDeleteNothing) return action;
 
-  // All loggers below a changed one follow it, so their names are ignored.
+  // Changing a logger's level also changes its descendants, without a request for them. They share one event, so the key is ignored.
   const isFollowingLogger = resource.type === BROKER_LOGGER && by === null;
   return [...action, isFollowingLogger ? null : key, from.value, to, edit?.value];
 }
@@ -82,7 +85,7 @@ function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: A
   ];
 }
 
-/** `, 3 times` if there were more writes than configs or resources. */
+/** `, 3 times` for 3 writes to one target (a config or a resource), `, 3 times in all` for two targets, and nothing for three. */
 export function repeatsText(writes: number, targets: number): Message {
   if (writes <= targets) return [];
   return message`, ${say.times(writes)}${targets > 1 ? ' in all' : ''}`;
@@ -113,7 +116,7 @@ function writeSentences(facts: ScopeFacts, writes: NonEmpty<ConfigWrite>, actor:
 }
 
 function verbOfWrite(write: ConfigWrite) {
-  // Any other accepted write is listed as a change.
+  // An accepted write must be a creation here, because accepted alterations go to `configChangeEvents` instead.
   if (isAccepted(write)) return 'created';
   return isCreation(write) ? 'asked to create' : 'asked to alter';
 }
@@ -130,7 +133,8 @@ function requestedText(facts: ScopeFacts, { resource, edits, layout }: ConfigWri
 function editText({ model, options }: ScopeFacts, resourceType: number, { key, op, value }: ConfigWrite['edits'][number]): Message {
   const isHidden = !options.showSecrets && model.configs.history.secrecy.isSecret(resourceType, key);
   const showsValue = op !== 'DELETE' && value !== null && !isHidden;
-  const setting = showsValue ? settingMessage(key, value, true) : literal(visibleText(key));
+  const showsWholeValue = true;
+  const setting = showsValue ? settingMessage(key, value, showsWholeValue) : literal(visibleText(key));
   return op === 'SET' || op === 'REPLACE_ALL' ? setting : message`${literal(op.toLowerCase())} ${setting}`;
 }
 

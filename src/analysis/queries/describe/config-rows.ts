@@ -42,8 +42,9 @@ export function listedValues(
 }
 
 /**
- * When a dynamic broker config is deleted, the static value takes its place. That value may be set elsewhere than the deleted one: in a
- * broker's file instead of for all brokers, or under a key with another unit, such as `log.retention.hours` for `log.retention.ms`.
+ * Whether a static value only appears under this resource and key because a dynamic config was deleted there. There are two cases:
+ * - The resource is the default for all brokers. It has no static values, so the value is from one broker's properties file.
+ * - No response has confirmed the value, and the file may set it in another unit, as `log.retention.hours` for `log.retention.ms`.
  */
 function isSetElsewhere(resource: Resource, { key, source, isDescribed }: LastValue): boolean {
   if (resource.type !== BROKER || source !== STATIC_BROKER_CONFIG) return false;
@@ -69,6 +70,7 @@ export function valueColumns<Item extends PageConfigRow>(
 /** `set on the topic`, `set on the topic, not read back` */
 export function sourceOf(last: LastValue): string {
   const { key, source, origin, isDescribed, isDeleted } = last;
+  // The source 0 is Kafka's UNKNOWN, which is treated like a missing source.
   const text = sourceText({ key, source: source || null, origin });
   if (isDeleted) return `${text}, until the topic was deleted`;
 

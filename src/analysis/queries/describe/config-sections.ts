@@ -1,3 +1,6 @@
+// The tables of configs on a page of `describe`. `last` is always the last value that the capture shows of one key. A symptom is something
+// in the traffic, such as an error, that a config explains. A caveat says why a value may have no effect.
+
 import { visibleText } from '../../../base/text/config-values.ts';
 import type { Configured } from '../../../configs/last-values.ts';
 import { ownSource } from '../../../configs/values.ts';
@@ -30,7 +33,7 @@ const Rank = {
   default: 0,
 } as const;
 
-/** Fewer static configs of a broker stay in one table with its other configs. */
+/** A broker's static configs get a table of their own only if there are at least this many. */
 const MIN_STATIC_ROWS = 8;
 
 interface RankedRow extends PageConfigRow {
@@ -58,6 +61,7 @@ export function configSection(
   const keys = notableKeysOf(resource, values, symptoms);
   const isListedAnyway = (last: LastValue) => keys.pinned.includes(last.key) || (facts.isFull && !isOverride(resource.type, last));
   const rows = listedValues(facts, configured, values, isListedAnyway).map((last) => ({ last, rank: rankOf(resource, last, keys) }));
+  // Within a rank, the keys that aren't pinned (index -1) come first, and then the pinned keys in the order of their list.
   const sortedRows = rows.toSorted(
     (one, other) => other.rank - one.rank || keys.pinned.indexOf(one.last.key) - keys.pinned.indexOf(other.last.key),
   );
@@ -71,6 +75,7 @@ export function configSection(
     note: noteOf(facts, rows, describedAt, omittedDefaults.length),
     prose: remarks.prose,
     footnotes: [...rows.map(({ last }) => overrideSentence(facts, configured, last)), ...explanations],
+    // A table that is too long keeps the rows with the greatest weight. A row with a caveat gets the greatest.
     weightOf: ({ last, rank }) => (last.caveat === null ? rank : Rank.explaining),
     toneOf: (row) => toneOf(resource, row),
   });
@@ -88,6 +93,7 @@ function notableKeysOf({ type }: Resource, values: readonly LastValue[], symptom
   return { explaining, pinned: [...explaining, ...decidingKeysOf(type)] };
 }
 
+/** The keys that matter so much to any topic or group that they are always listed. */
 function decidingKeysOf(resourceType: number): readonly string[] {
   if (resourceType === TOPIC) return decidingConfigs.anyTopic;
   if (resourceType === GROUP) return decidingConfigs.anyGroup;
@@ -133,6 +139,7 @@ function noteOf({ options }: ScopeFacts, rows: readonly PageConfigRow[], describ
   );
 }
 
+/** A footnote that says which inherited value an override replaces; null if there is nothing to say. */
 function overrideSentence(facts: ScopeFacts, configured: Configured, last: LastValue): Message | null {
   const text = overriddenText(facts, configured, last);
   const owner = configured.resource.type === TOPIC ? 'topic' : 'group';

@@ -1,3 +1,6 @@
+// The entry points of `describe`: pages for people, and rows for programs. The choice is what the command line asks for. Its subjects are
+// the matching topics, groups, clients, hosts and brokers. Its resources are the matching config resources.
+
 import type { Configured } from '../../../configs/last-values.ts';
 import type { DescribeRow } from '../../../contract/describe-rows.ts';
 import type { TrafficRow } from '../../../contract/traffic-rows.ts';
@@ -36,6 +39,7 @@ function chosenPages(facts: ScopeFacts, choice: SubjectChoice): DescribePage[] {
   const subjects = chosenSubjects(facts, choice);
   if (choice.filter === null) return [overviewPage(facts, subjects, chosenResources(facts, choice))];
 
+  // Null unless the choice matches exactly one name. Several matches are listed together on one page.
   const subjectsByPage = subjectsOfPages(subjects, choice);
   if (subjectsByPage !== null) return subjectsByPage.map((each) => subjectPage(facts, each));
 
@@ -50,6 +54,7 @@ function chosenResources({ model }: ScopeFacts, choice: SubjectChoice): Configur
   return configuredResources(model).filter(({ resource: { type, name } }) => isChosenResource(choice, type, name));
 }
 
+/** Choosing a broker also chooses its loggers. */
 function isChosenResource(choice: SubjectChoice, type: number, name: string): boolean {
   return choice.filter === null || choice.hasResource(type, name) || (type === BROKER_LOGGER && choice.hasResource(BROKER, name));
 }
@@ -59,7 +64,7 @@ function subjectPage(facts: ScopeFacts, subjects: Subjects): DescribePage {
   return { ...page, related: pagesWithTrouble(facts, page) };
 }
 
-/** For a node id in a capture that shows none: the page of its only broker, or a list of its brokers. */
+/** The user asked for a broker by node id, but the capture shows no node ids. Returns the only broker's page, or a list of the brokers. */
 function unidentifiedBrokerPages(facts: ScopeFacts): DescribePage[] {
   const brokers = unidentifiedBrokers(facts);
   if (brokers.length === 0) return [];
@@ -151,7 +156,9 @@ function* trafficRows(facts: ScopeFacts, { topics, groups, clients }: Subjects):
 /** The replicas of the chosen topics, and those whose follower or leader is a chosen broker. */
 function* replicaRows({ replicas }: ScopeFacts, { topics, brokers }: Subjects): Generator<DescribeRow> {
   const chosenTopics = new Set(topics);
-  for (const partition of replicas.partitions(({ topic }) => chosenTopics.has(topic) || brokers.length > 0))
+  // A chosen broker may have a replica of any topic, so all partitions are then searched.
+  const partitions = replicas.partitions(({ topic }) => chosenTopics.has(topic) || brokers.length > 0);
+  for (const partition of partitions)
     for (const replica of replicas.followersOf(partition))
       if (chosenTopics.has(partition.topic) || brokers.some((broker) => involves(replica, broker))) yield replica.row;
 }

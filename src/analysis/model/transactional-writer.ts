@@ -1,0 +1,61 @@
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { PartitionEvent, Produced } from './traffic-events.ts';
+
+/** See {@link TransactionalWriter.starts}. */
+const KEPT_STARTS = 64;
+
+/** What a transactional producer wrote to a partition, in all its transactions. */
+export interface TransactionalWriter extends PartitionEvent {
+  readonly transactionalId: string;
+  /** The Produce request with the latest batch. */
+  request: RequestInfo;
+  /**
+   * The offsets at which a transaction may have begun: the very first such offset, and the most recent ones. A marker takes an offset, so
+   * only a batch that doesn't directly follow the producer's previous batch can begin a transaction. For example, batches at offsets 0-4,
+   * 5-9 and 11-14 give the starts 0 and 11.
+   */
+  readonly starts: number[];
+  /** When the batch at the latest start was sent. */
+  startedAt: PacketPosition;
+  /** The start with the longest time until the next start, or -1 if there is none yet. It is remembered even after `starts` drops it. */
+  longestStart: number;
+  /** The time from `longestStart` to the next start. */
+  longestMillis: number;
+  /** The offset after the latest batch; -1 before the first batch. */
+  nextOffset: number;
+}
+
+export function newWriter(transactionalId: string, { request, topic, partition }: Produced): TransactionalWriter {
+  return {
+    transactionalId,
+    request,
+    topic,
+    partition,
+    starts: [],
+    startedAt: request.sentAt,
+    longestStart: -1,
+    longestMillis: 0,
+    nextOffset: -1,
+  };
+}
+
+export function recordAcceptedBatches(writer: TransactionalWriter, { request, baseOffset, batches }: Produced): void {
+  if (baseOffset !== writer.nextOffset) recordStart(writer, baseOffset, request.sentAt);
+  writer.nextOffset = baseOffset + batches.records;
+  writer.request = request;
+}
+
+function recordStart(writer: TransactionalWriter, offset: number, at: PacketPosition): void {
+  const millis = elapsed(writer.startedAt, at);
+  if (millis > writer.longestMillis) {
+    writer.longestMillis = millis;
+    writer.longestStart = writer.starts.at(-1) ?? -1;
+  }
+
+  writer.startedAt = at;
+  writer.starts.push(offset);
+  // The very first start is always kept.
+  if (writer.starts.length > KEPT_STARTS) writer.starts.splice(1, 1);
+}
