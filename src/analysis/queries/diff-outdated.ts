@@ -6,13 +6,16 @@ import { isAfter } from '../../request/instants.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import { belongsToSide, type ComparedSide, descriptionsOf, snapshotOf } from './diff-snapshots.ts';
 
+// `diff` compares the values in the DescribeConfigs responses ("descriptions") of two "sides". A side is a capture, a capture up to some
+// time, one server's responses, one broker, or one topic. This file finds the compared values that a later change has made stale.
+
 /** A config that changed after a side of `diff` last described it, so that the compared value is out of date. */
 interface OutdatedConfig extends Pick<ConfigChange, 'resource' | 'key'> {
   /** It was described again after the change, but the response did not show the change's result. */
   readonly hasConflictingRead: boolean;
 }
 
-/** `resources` are those that the side described. */
+/** `resources` are those that the side described. A side that is one server's responses is taken as it is, and not checked. */
 export function outdatedConfigs(side: ComparedSide, resources: readonly ConfigResource[]): OutdatedConfig[] {
   const { kind } = side.selector;
   if (kind === 'server') return [];
@@ -22,7 +25,8 @@ export function outdatedConfigs(side: ComparedSide, resources: readonly ConfigRe
     .map(({ resource, key, conflictingRead }) => ({ resource, key, hasConflictingRead: conflictingRead !== undefined }));
   if (kind !== 'broker' && kind !== 'topic') return alteredConfigs;
 
-  // A side that is one resource doesn't include the changes of other resources, but may inherit from them.
+  // If the side is one topic or broker, `alteredConfigs` has only that resource's own changes. A value also goes stale when the default
+  // that it inherits changes, such as `log.retention.ms` of the brokers for a topic's `retention.ms`.
   return [...alteredConfigs, ...resources.flatMap((resource) => outdatedInheritedConfigs(side, resource))];
 }
 
@@ -30,22 +34,25 @@ export function outdatedConfigs(side: ComparedSide, resources: readonly ConfigRe
 function isLastAlteration(side: ComparedSide, change: ConfigChange): boolean {
   if (!mayHaveEffect(change) || change.op === 'CREATE') return false;
 
+  // `notAfter` is the latest time at which the change can have happened, and `next` is the following change of the same config.
   const isOfSide = ({ resource, server, notAfter }: ConfigChange) => belongsToSide(side, resource, server, notAfter);
   const isSuperseded = change.next !== null && isOfSide(change.next);
   return isOfSide(change) && !isSuperseded;
 }
 
 /**
- * Whether a side described the changed key at or after `shownAt`, the first response with the new value. That response alone doesn't
- * suffice, because it may be about a topic which inherits the value.
+ * Whether the side described the changed key of the changed resource once the new value was visible. `shownAt` is the first response with
+ * the new value, but that response may be about another resource: a topic can be the first to show a broker's new default.
  */
 function isDescribedAfter(side: ComparedSide, { resource, key, shownAt }: ConfigChange): boolean {
   if (shownAt === null) return false;
 
   const descriptions = side.model.configs.get(resource.type, resource.name)?.descriptions ?? [];
   return descriptions.some(({ configs, isComplete, absentKeys, server, last }) => {
-    if (isAfter(shownAt, last)) return false;
+    const predatesNewValue = isAfter(shownAt, last);
+    if (predatesNewValue) return false;
 
+    // A response also settles a key by lacking it, if the response lists all keys or the request asked for this one (`absentKeys`).
     const coversKey = isComplete || configs.get(key) !== undefined || absentKeys.includes(key);
     return coversKey && belongsToSide(side, resource, server, last) && side.scope.overlapsWindow(last);
   });
@@ -55,21 +62,27 @@ function isDescribedAfter(side: ComparedSide, { resource, key, shownAt }: Config
 function outdatedInheritedConfigs(side: ComparedSide, resourceInAnyCluster: ConfigResource): OutdatedConfig[] {
   const { model, scope } = side;
   const descriptions = descriptionsOf(side, resourceInAnyCluster);
+  // The side described the resource, so there is a last description. Several clusters may have a resource of this name, and the server of
+  // that description selects the right one.
   const { server } = descriptions.at(-1) as ResourceDescription;
   const resource = model.configs.get(resourceInAnyCluster.type, resourceInAnyCluster.name, server) ?? resourceInAnyCluster;
 
+  // The snapshot has the values that `diff` compares. `latestConfigs` also applies the changes up to the end of the time window.
   const snapshot = snapshotOf({ side, resource, descriptions });
-  const latestConfigs = model.configs.history.lastConfigs({ resource, server }, (at) => scope.overlapsWindow(at, null));
+  const openEnd = null;
+  const latestConfigs = model.configs.history.lastConfigs({ resource, server }, (at) => scope.overlapsWindow(at, openEnd));
   return latestConfigs
     .filter((latest) => scope.selectsKey(latest.key) && inheritsNewValue(latest, snapshot.configs.get(latest.key)?.inEffect))
     .map(({ key, conflictsWith }) => ({ resource, key, hasConflictingRead: conflictsWith === 'change' }));
 }
 
 function inheritsNewValue(latest: LastConfig, describedEntry: ConfigEntry | undefined): boolean {
+  // `isSet` says whether the resource overrides the default, and is null if that is unknown.
   const isInherited = latest.isSet === false;
   if (!isInherited || describedEntry === undefined) return false;
   if (latest.isOutdated) return true;
 
-  // A value that no broker described was derived from a change.
-  return latest.broker === null && hasChanged(describedEntry, latest);
+  // `broker` is the broker whose response had the value. Without one, the value was worked out from a change.
+  const isDerivedFromChange = latest.broker === null;
+  return isDerivedFromChange && hasChanged(describedEntry, latest);
 }

@@ -40,7 +40,10 @@ export interface ConfigSnapshot {
 
 export interface SnapshotValue {
   readonly entry: ConfigEntry;
-  /** Differs from `entry` for a key in milliseconds whose value comes from a key in another unit. */
+  /**
+   * The entry that applies, which is usually `entry`. But a broker lists `log.retention.ms` as null while `log.retention.hours` applies,
+   * and this entry then has those hours in milliseconds.
+   */
   readonly inEffect: ConfigEntry;
   readonly at: PacketPosition;
 }
@@ -55,23 +58,19 @@ export function descriptionsOf(side: ComparedSide, resource: ConfigResource): Re
 }
 
 /** Whether a side includes what a server showed of a resource at some time. */
-export function belongsToSide(
-  { selector: side, scope }: ComparedSide,
-  { type, name }: Resource,
-  server: Server,
-  at: PacketPosition,
-): boolean {
-  switch (side.kind) {
+export function belongsToSide({ selector, scope }: ComparedSide, { type, name }: Resource, server: Server, at: PacketPosition): boolean {
+  switch (selector.kind) {
     case 'capture':
       return true;
     case 'time':
-      return nanosSince(side.moment, at, scope.start) <= 0;
+      // The side has everything up to and including its moment.
+      return nanosSince(selector.moment, at, scope.start) <= 0;
     case 'server':
-      return server.address === side.server;
+      return server.address === selector.server;
     case 'broker':
-      return type === BROKER && name === side.broker;
+      return type === BROKER && name === selector.broker;
     case 'topic':
-      return type === TOPIC && name === side.topic && isInCluster(scope.model, server, side.cluster);
+      return type === TOPIC && name === selector.topic && isInCluster(scope.model, server, selector.cluster);
   }
 }
 
@@ -81,6 +80,8 @@ function isInCluster(model: Model, server: Server, cluster: string | null): bool
   if (cluster === null || cluster === servers.clusterIdOf(server)) return true;
 
   const namedServer = serverAt(model, cluster);
+  // `isOneCluster` compares cluster ids, but separate clusters may have the same id, for example if they run the same container image.
+  // `clusterOf` tells those apart.
   return servers.isOneCluster(namedServer, server) && servers.clusterOf(namedServer) === servers.clusterOf(server);
 }
 
@@ -102,7 +103,10 @@ export function snapshotOf({ side, resource, descriptions }: SideResource): Conf
   return { configs, isComplete: descriptions.some(({ isComplete }) => isComplete) };
 }
 
-/** A CreateTopics response has the controller's defaults. This replaces such a default with that of the brokers, where that is known. */
+/**
+ * A CreateTopics response lists the controller's defaults, but the brokers apply their own. So for a key that the new topic does not
+ * override, this returns the brokers' default at that time, if it is known. Any other entry is returned as it is.
+ */
 function withBrokerDefault({ model }: ComparedSide, resource: Resource, description: ResourceDescription, entry: ConfigEntry): ConfigEntry {
   const { isOfController, server, last } = description;
   if (!isOfController || entry.source === ownSource(resource)) return entry;

@@ -20,6 +20,9 @@ import {
   snapshotOf,
 } from './diff-snapshots.ts';
 
+// `diff` compares the configs of two "sides", such as two captures, times, brokers or topics. A "description" is a DescribeConfigs result
+// for one resource, and a "snapshot" has the last value of each key over several descriptions.
+
 /** The differences between two sides, and counts of what could and could not be compared. */
 export interface ConfigComparison {
   readonly rows: readonly DifferenceRow[];
@@ -34,7 +37,7 @@ export interface ConfigComparison {
   readonly outdated: number;
   /** Their keys, each once. */
   readonly outdatedKeys: readonly string[];
-  /** Some of them were described after their change, but without its result. */
+  /** An outdated config was described again after its change, but the response did not show the new value. */
   readonly hasConflictingRead: boolean;
 }
 
@@ -132,7 +135,8 @@ function describedBy(side: ComparedSide, resource: ConfigResource): SideResource
 }
 
 function compareResource(left: SideResource, right: SideResource): ResourceComparison {
-  // If all responses share one set of configs, nothing can differ, and no snapshots are needed.
+  // Responses with equal contents share one `configs` object. If all have the same object, nothing can differ, and no snapshots are needed.
+  // Each side has at least one description, since `resourcesOf` selected the resource.
   const { scope } = left.side;
   const { configs } = left.descriptions[0] as ResourceDescription;
   const areIdentical = [...left.descriptions, ...right.descriptions].every((description) => description.configs === configs);
@@ -153,6 +157,7 @@ function compareResource(left: SideResource, right: SideResource): ResourceCompa
 
 /** For each selected key, the pairs of values that should be equal. There are none if a side never asked for the key. */
 function* comparableValues(left: SideResource, right: SideResource): Generator<{ key: string; pairs: ValuePair[] }> {
+  // The overall pair merges the responses of all brokers on each side. A broker pair has the responses of just one broker.
   const overallPair = { left: snapshotOf(left), right: snapshotOf(right) };
   const brokerPairs = snapshotsOfSharedBrokers(left, right);
   const keys = new Set([overallPair, ...brokerPairs].flatMap((pair) => [...pair.left.configs.keys(), ...pair.right.configs.keys()]));
@@ -161,7 +166,8 @@ function* comparableValues(left: SideResource, right: SideResource): Generator<{
   for (const key of keys) {
     if (!left.side.scope.selectsKey(key)) continue;
 
-    // An override is the same on all brokers of a cluster. Defaults may differ between brokers, so they are compared broker by broker.
+    // An override, which is set on the resource itself, is the same whichever broker of a cluster reports it. Defaults may differ between
+    // brokers, so each broker is compared with itself. If no broker answered on both sides, only the overall pair is left.
     const isOverride = [overallPair.left, overallPair.right].some(
       ({ configs }) => configs.get(key)?.entry.source === ownSource(left.resource),
     );
@@ -197,14 +203,18 @@ function coversKey({ isComplete, configs }: ConfigSnapshot, key: string): boolea
   return isComplete || configs.has(key);
 }
 
-/** The values must differ both as listed and in effect, since a key in milliseconds may take its value from a key in another unit. */
+/**
+ * The values must differ both as listed and in effect. For example, `log.retention.ms` is listed as null while `log.retention.hours`
+ * applies. If only the hours differ, the difference is reported for that key, and not again for `log.retention.ms`.
+ */
 function valuesDiffer({ left, right }: ValuePair): boolean {
   return entriesDiffer(left?.entry, right?.entry) && entriesDiffer(left?.inEffect, right?.inEffect);
 }
 
 function entriesDiffer(one: ConfigEntry | undefined, other: ConfigEntry | undefined): boolean {
   if (one === undefined || other === undefined) return one !== other;
-  // A masked value may not be the one in the broker's file, so only its source can be compared.
+  // While `log.retention.ms` is set dynamically, a broker reports Kafka's default for `log.retention.hours` instead of the value in its
+  // file. Such a value is "masked", and only its source can be compared.
   if (one.isMasked || other.isMasked) return one.source !== other.source;
   return hasChanged(one, other);
 }

@@ -5,6 +5,7 @@ import type { BlindSpot } from '../../inference/blind-spots.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
 
+/** Each text completes the note "unknown, since …". */
 const REASONS: Readonly<Record<BlindSpot, string>> = {
   limit: 'entries were dropped at a limit',
   'topic-id': 'the capture does not show which topic id has which name',
@@ -20,7 +21,9 @@ export function omittedSection(title: string): Section {
 
 /** A section with a note beside its title and sentences below it, but no rows. */
 export function textSection(facts: ScopeFacts, title: string, note: Message, footnotes: Sentences): Section {
-  return table(facts, title, [], [], { note, footnotes });
+  const rows: never[] = [];
+  const columns: never[] = [];
+  return table(facts, title, rows, columns, { note, footnotes });
 }
 
 /** A section that found nothing. Its page says "No `noun` were seen", unless a blind spot of the capture may hide them. */

@@ -20,6 +20,10 @@ import { findingsAbout } from './finding-section.ts';
 import { overdueRequests } from './overdue-events.ts';
 import { tlsAlerts } from './tls-alert-events.ts';
 
+// The "subjects" are the topics, groups, clients or brokers that a page is about. An "episode" is one error code that one API returned to
+// one client for one resource, once or repeatedly. A "failure" (`FailurePart`) is the part of an episode that the user's filter selects.
+// The page prints the counts of that part, but whether an error is routine or harmful is judged on the whole episode.
+
 const TITLE = 'Errors and closed connections';
 
 /** With up to this many failures on a page, those with different error messages are listed separately. */
@@ -27,7 +31,7 @@ const MAX_FAILURES_SPLIT_BY_MESSAGE = 6;
 /** Added to an error's count of responses, so that a list that is too long keeps the harmful errors. */
 const HARMFUL_WEIGHT = 1e6;
 
-/** The error responses and connection problems of some subjects, in order of time. `findings` is the section above it. */
+/** The error responses and connection problems of some subjects, in order of time. `findings` is the page's section of findings. */
 export function errorSection(facts: ScopeFacts, subjects: Subjects, findings: Section): Section {
   const failures = failuresOf(facts, subjects);
   const isListed = listingTest(facts, subjects);
@@ -48,7 +52,8 @@ export function errorSection(facts: ScopeFacts, subjects: Subjects, findings: Se
   if (unlistedFailures.length > 0) return eventSection(facts, TITLE, events, unlistedNote(facts, unlistedFailures));
   if (events.length > 0) return eventSection(facts, TITLE, events);
 
-  // It says "unusual" because the model doesn't keep the errors that are a normal step of the protocol.
+  // The page will say that no "unusual errors" were seen, because the model doesn't keep errors that are a normal step of the protocol.
+  // Below a list of findings, the page words that sentence so that it doesn't read as if nothing were wrong.
   return { title: TITLE, absent: 'unusual errors', followsFindings: Boolean(findings.rows?.length) };
 }
 
@@ -69,14 +74,20 @@ function failuresOf(facts: ScopeFacts, subjects: Subjects): FailurePart[] {
   return subjects.brokers.length > 0 ? serverFailuresAbout(facts, keys) : failuresAbout(facts, keys);
 }
 
-/** Maps each failure that a finding reports to whether it did harm. */
-const harmOfReported = oncePerCapture(({ model }) => new Map(reportedErrors(model).map(({ failure, isHarmful }) => [failure, isHarmful])));
+/** Has an entry for each episode that a finding reports. The value says whether the episode did harm. */
+const isHarmfulByReportedEpisode = oncePerCapture(
+  ({ model }) => new Map(reportedErrors(model).map(({ failure, isHarmful }) => [failure, isHarmful])),
+);
 
-/** Returns a test of whether a failure gets a line. Routine ones and those of a leader change get one only if a finding reports them. */
+/**
+ * Returns a test of whether a failure gets a line. A failure that a finding reports always does. Any other failure is only counted in a
+ * note if it is routine (a retry soon succeeded), or if it just told the client of a leader change.
+ */
 function listingTest(facts: ScopeFacts, subjects: Subjects): (failure: FailurePart) => boolean {
   const isOfLeaderChange = leaderChangeCoverage(facts.model, findingsAbout(facts, subjects));
   return ({ episode }) => {
-    if (harmOfReported(facts).has(episode)) return true;
+    const isReported = isHarmfulByReportedEpisode(facts).has(episode);
+    if (isReported) return true;
     return !routineFailures(facts.model).has(episode) && !isOfLeaderChange(episode);
   };
 }
@@ -92,7 +103,7 @@ function groupByError(failures: readonly FailurePart[], splitsByMessage: boolean
 }
 
 function errorEvent(facts: ScopeFacts, subjects: Subjects, failures: NonEmpty<FailurePart>): PageEvent {
-  const isHarmful = failures.some(({ episode }) => harmOfReported(facts).get(episode));
+  const isHarmful = failures.some(({ episode }) => isHarmfulByReportedEpisode(facts).get(episode));
   return {
     ...spanOf(failures),
     weight: countResponses(failures) + (isHarmful ? HARMFUL_WEIGHT : 0),
@@ -100,7 +111,10 @@ function errorEvent(facts: ScopeFacts, subjects: Subjects, failures: NonEmpty<Fa
   };
 }
 
-/** A broker leaves the topics that a client may not describe out of a list of all topics, without an error. */
+/**
+ * An event if a client's latest Metadata response for all topics lists at most half as many topics as its first one. That may be the only
+ * trace of a lost permission: a broker leaves out the topics that a client may not describe, and returns no error.
+ */
 function shrunkListingEvent(facts: ScopeFacts, client: Client): PageEvent | null {
   const listings = facts.details.requests.listings.get(client);
   if (listings === undefined) return null;

@@ -20,12 +20,15 @@ import { unusualRequestSentences } from './request-context.ts';
 export function errorSentences(facts: ScopeFacts, subjects: Subjects, failures: NonEmpty<Failure>): Sentences {
   const { model, end } = facts;
   const [first] = failures;
+  // The model stores throttled responses as failures too, with THROTTLED in place of an error code.
   if (first.code === THROTTLED) return [throttleSentence(subjects, failures)];
 
+  // A refusal is a request that was denied for lack of an ACL. A hint explains the error in this request. Either may name a cause.
   const refusal = refusalOf(model, first);
   const explanation = refusal && explainRefusal(model, refusal);
   const hint = hintOf(model, first, spanOf(failures).last);
   const probableCause = explanation?.probableCause || hint?.probableCause;
+  const hasHint = Boolean(hint?.sentence);
   const batchSizes = batchSizeSentence(failures);
 
   return [
@@ -33,13 +36,14 @@ export function errorSentences(facts: ScopeFacts, subjects: Subjects, failures: 
     refusedRecordsSentence(failures),
     brokerMessageSentence(failures),
     ...loginSentences(model, first),
-    requestFieldsSentence(first, Boolean(hint?.sentence)),
+    requestFieldsSentence(first, hasHint),
     ...missingAclSentences(model, first),
     ...(explanation?.sentences ?? []),
     hint?.sentence,
     probableCause && message`probably ${probableCause}`,
     batchSizes,
     ...errorConfigSentences(model, failures),
+    // The comparison with other requests also states sizes, so it is left out where the batch sizes are already given.
     ...(batchSizes === null ? failedRequestSentences(facts, failures) : []),
     outcomeSentence(model, failures, end),
   ];
@@ -77,14 +81,14 @@ function resourceNamesOf(subjects: Subjects, failures: readonly Failure[]): Mess
   return topics.length === 0 || isTopicPage ? otherResources : [say.topics(topics), ...otherResources];
 }
 
-/** ` to client "a" (User:ann)`; nothing on the page of that client. */
+/** ` to client "a" (User:ann)`. On the page of that client it is `[]`, the empty message. */
 function recipients(subjects: Subjects, failures: NonEmpty<Failure>): Message {
   if (soleClient(subjects) !== undefined) return [];
   const clients = unique(failures, ({ request }) => request.client);
   return message` to ${clients.length === 1 ? say.actor(failures[0].request) : say.clients(clients)}`;
 }
 
-/** Says nothing if each response refused one record. */
+/** "It" and "they" are the responses in the headline. Null if the count of records would only repeat the count of responses. */
 function refusedRecordsSentence(failures: NonEmpty<Failure>): Message | null {
   const records = sumOf(failures, (failure) => failure.records);
   const responses = countResponses(failures);

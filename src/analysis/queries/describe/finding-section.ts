@@ -10,7 +10,7 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { lookupKeysOf, type Mentioned, NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
 import { table } from '../shared/table.ts';
 
-/** A problem, a security risk, a notice, and a symptom of a finding above it. */
+/** ✖ is a problem, ! a security risk, and • a notice. └ is a symptom: a finding that was caused by one above it. */
 type Mark = '✖' | '!' | '•' | '└';
 
 /** A list that is too long loses its symptoms first. */
@@ -21,7 +21,10 @@ interface FindingLine {
   readonly words: Message;
 }
 
-/** The titles of the findings about some subjects, or of all findings if `subjects` is null. */
+/**
+ * The titles of the findings about `subjects`, which are the topics, groups, clients or brokers of a page. The overview has no subjects: it
+ * passes null, and gets all findings. `dependencies` are what the subjects use, such as a group's topics and coordinator.
+ */
 export function findingSection(facts: ScopeFacts, subjects: Subjects | null, dependencies?: Subjects): Section {
   const findings = listedFindings(facts, subjects, dependencies);
   if (findings.length === 0)
@@ -46,6 +49,7 @@ export function findingSection(facts: ScopeFacts, subjects: Subjects | null, dep
 
 function listedFindings(facts: ScopeFacts, subjects: Subjects | null, dependencies?: Subjects): readonly RenderedFinding[] {
   const relevantFindings = subjects === null ? facts.findings : findingsAbout(facts, subjects, dependencies);
+  // Folding merges the findings of one kind into a single finding.
   const findings = facts.style.listsAllFindings ? relevantFindings : foldedFindings(relevantFindings, facts.scope, facts.options.packets);
   if (subjects === null) return findings;
 
@@ -87,20 +91,22 @@ export function findingsAbout(facts: ScopeFacts, subjects: Subjects, dependencie
   for (const { linked } of directFindings) {
     for (let link: LinkedFinding | null = linked; link !== null; link = link.cause) withCauses.add(link);
   }
-  // The lookup returns them in the order of all findings.
+  // A cause is only a `LinkedFinding`, without text. This finds the rendered form of each, in the order of `facts.findings`.
   return findingsByLink(facts, [...withCauses]);
 }
 
-/** A client id without a host, as a quota names it. */
+/** The lookup key for a client id on any host. Some findings have only the id, because a quota names no host. */
 const idKey = (id: string | null) => `id ${JSON.stringify(id)}`;
 
+/** Looks up findings by the subjects that they name. */
 const findingsNaming = indexedLookup(
   ({ findings }) => findings,
   ({ linked: { rule, finding } }) => {
+    // A caveat says that other findings may be missing, so it belongs on every page.
     if (isCaveat(rule)) return [ANY_SUBJECT];
 
     const { servers = [], clientIds = [], clients, hosts } = finding.about;
-    // A host may run many clients, so it counts only where the finding can't name one.
+    // A host may run many unrelated clients, so a finding is indexed by its hosts only if it names no client.
     return [...lookupKeysOf({ ...finding.about, hosts: clients?.length ? [] : hosts }), ...servers, ...clientIds.map(idKey)];
   },
 );
@@ -115,7 +121,7 @@ const findingsByLink = indexedLookup(
   ({ linked }) => [linked],
 );
 
-/** The topics or brokers whose users are all affected by a finding, whether it names them or not. */
+/** The topics or brokers whose fault affects everyone who uses them, including clients and groups that the finding doesn't name. */
 function affectedIn({ rule: { code }, finding: { about } }: LinkedFinding): Mentioned {
   if (code === 'records-lost' || code === 'topic-replaced') return { topics: about.topics };
   return code === 'broker-stopped' || code === 'broker-unresponsive' ? { brokers: about.brokers } : {};

@@ -13,18 +13,22 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { type Column, prefixedWith, topicColumn } from '../shared/table.ts';
 import { emptySection } from './empty-sections.ts';
 
-// What the tables of writes and reads have in common. A flow is what one client wrote to one topic, or read from it.
+// What the tables of writes and reads have in common. A "flow" is what one client wrote to one topic, or read from it. A "service" is one
+// application, and its "instances" are the clients that run it.
 
 /** The flows of a page. */
 export interface FlowView {
   readonly flows: readonly Flow[];
-  /** What the page is about, which its tables needn't name. `services` are many clients of several applications that share an id. */
+  /**
+   * What the page is about, which its tables needn't name. `clients` is a page of several clients that are listed one by one. `services` is
+   * a page of many clients that have the same client id, but belong to different applications.
+   */
   readonly about: 'topic' | 'group' | 'client' | 'clients' | 'services';
-  /** If there are no flows, the section says whether the capture may hide those of this subject. */
+  /** The page's topics or group. A section without flows uses them to say whether the capture may hide their traffic. */
   readonly subject?: ActivitySubject;
 }
 
-/** More instances than this get one row for their service, except with `--full`. */
+/** Where {@link sumsByService} allows sums, a topic with more flows than this gets a row for each service instead of each client. */
 const MAX_INSTANCE_ROWS = 3;
 
 /** A row of a table: the flow of one client, or the sum of the flows of a service's `instances`. */
@@ -39,6 +43,7 @@ export function flowRows(facts: ScopeFacts, flows: readonly Flow[], view: FlowVi
 
   return [...groupBy(flows, ({ topic }) => topic).values()].flatMap((topicFlows) => {
     const services = flowsByService(facts.model, topicFlows, MAX_INSTANCE_ROWS);
+    // Null means that there are too few clients to be worth grouping.
     if (services === null) return topicFlows.map(singleFlowRow);
     return services.map((service) => serviceRow(facts, view, service));
   });
@@ -91,7 +96,8 @@ export function nameColumns({ flows, about }: FlowView): NameColumn[] {
 
 /** Like {@link nameColumns}, but a topic's page has each client's host beside it, unless all have the same host. */
 export function nameAndHostColumns(view: FlowView, rows: readonly FlowTableRow[]): Column<FlowTableRow>[] {
-  const needsHosts = view.about === 'topic' && !hasServiceRows(rows) && commonHostNote(view, rows) === undefined;
+  const isHostInNote = commonHostNote(view, rows) !== undefined;
+  const needsHosts = view.about === 'topic' && !hasServiceRows(rows) && !isHostInNote;
   if (!needsHosts) return nameColumns(view);
 
   return [
@@ -128,7 +134,10 @@ export const compressionColumn: Column<Flow> = {
 
 const flowsOfUnnamedTopics = oncePerCapture(({ flows }) => flows.filter(({ topic }) => topic.isUnnamed));
 
-/** If the capture doesn't show a topic's id, its page names the clients that may have used the topic by that id. */
+/**
+ * The section for a page that has no reads, or no writes. Newer requests identify a topic only by its id. If the id of the page's topic is
+ * unknown, the traffic of any id without a known name may belong to this topic, so the section names the clients of that traffic.
+ */
 export function sectionWithoutFlows(
   facts: ScopeFacts,
   title: string,

@@ -31,7 +31,7 @@ import { writeSection } from './write-section.ts';
 
 export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
   const members = facts.membersOf(group);
-  const clients = [...new Set(members.flatMap(({ firstRequest: request, lastRequest }) => [request.client, lastRequest.client]))];
+  const clients = [...new Set(members.flatMap(({ firstRequest, lastRequest }) => [firstRequest.client, lastRequest.client]))];
   const flows = flowsAbout(facts, [group]);
   const offsets = offsetsAbout(facts, [group]);
   const topics = topicsOfGroup(facts, group, flows, offsets);
@@ -42,6 +42,9 @@ export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
   const hasMembers = members.length > 0 || Boolean(facts.descriptionOf(group)?.members.length);
   const hasOnlyConfigs = configured !== undefined && !hasMembers && offsets.length === 0;
   const isConsuming = offsets.length > 0 || members.some(({ kind }) => kind === 'consumer');
+
+  // The table of offsets covers the whole group, not just the partitions of certain clients.
+  const clientFilter = null;
 
   return {
     title: say.joined(' ', say.group(group), coordinators.length > 0 && message`(coordinator: ${say.brokers(coordinators)})`),
@@ -58,7 +61,7 @@ export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
       ...(configured ? [configSection(facts, configured)] : []),
       ...groupMemberSections(facts, group),
       memberActivitySection(facts, group),
-      offsetSection(facts, [group], flows, null),
+      offsetSection(facts, [group], flows, clientFilter),
       readSection(facts, 'Reads', { flows, about: 'group', subject: { topics, group } }),
       ...(writes.length > 0 ? [writeSection(facts, 'Writes of its members', { flows: writes, about: 'group' })] : []),
       rebalanceSection(facts, group),
@@ -73,7 +76,7 @@ const namedCoordinators = indexedLookup(
   ({ group, server }, { model }) => [groupAt(model, group, server)],
 );
 
-/** A coordinator may have moved, so there can be several. */
+/** The brokers that served the group's requests, or that FindCoordinator named. A coordinator may move, so there can be several. */
 function coordinatorsOf(facts: ScopeFacts, group: Group): Broker[] {
   const { model } = facts;
   const servers = [
@@ -89,13 +92,17 @@ function coordinatorsOf(facts: ScopeFacts, group: Group): Broker[] {
   ];
 }
 
-/** The id may be misspelled: Kafka's `ConfigHelper.describeConfigs` doesn't check whether a group exists. */
+/**
+ * For a group of which only configs were seen. The client that asked for them may have misspelled the group id, since Kafka's
+ * `ConfigHelper.describeConfigs` doesn't check whether a group exists. So the note suggests a similar id.
+ */
 function onlyConfigsNote(facts: ScopeFacts, { id }: Group): Message {
   const { model } = facts;
   const groupIds = [
     ...Array.from(model.configs.resources(GROUP), (resource) => resource.name),
     ...Array.from(model.groups.members(), ({ groupId }) => groupId),
   ];
+  // `countAsVisited` returns the list unchanged, and charges its length to the report's limit on work.
   const otherIds = facts.countAsVisited(groupIds).filter((other) => other !== id);
   const similarId = nearest(id, otherIds);
 
@@ -109,7 +116,8 @@ function settingsText({ model, end }: ScopeFacts, group: Group, members: readonl
   const isOnlyClassic = protocols.length === 1 && protocols[0] === 'classic';
   const assignor = latestAssignor(model, group, end);
 
-  // A profile has the rebalance timeout of a join under `max.poll.interval.ms`, but not every library sends its poll interval there.
+  // A join request has a rebalance timeout, which the model stores as the client's `max.poll.interval.ms`. Only some libraries really send
+  // their poll interval in that field. For the other clients, the same stored value is labelled "rebalance timeout".
   const pollingClients = clientsWithPollInterval(model, group, clients);
   const otherClients = clients.filter((client) => !pollingClients.has(client));
 

@@ -28,7 +28,10 @@ export interface GroupPartition {
 /** An entry takes about 1 kB while the table is built. It counts as five times that, to leave most of the heap to the model. */
 const HEAP_BYTES_PER_ENTRY = 5000;
 
-/** With `clients`, only the partitions that they read or were assigned. */
+/**
+ * A client's page passes its `clients`, and gets only the partitions that they read or were assigned. A group's page passes null, and gets
+ * all partitions of the group. A flow is what one client read from one topic.
+ */
 export function groupPartitionsOf(
   facts: ScopeFacts,
   groups: readonly Group[],
@@ -38,7 +41,8 @@ export function groupPartitionsOf(
   const flowsByGroup = splitByGroup(facts, groups, consumerFlows);
   const pageClients = clients && new Set(clients);
 
-  // A client that uses a new group for each run may have more entries than the heap can hold. The last groups are then kept.
+  // A client that uses a new group each time it starts may have more entries than the heap can hold. The loop goes backwards, so that the
+  // groups at the end of the list are the ones that are kept.
   const entriesByGroup: GroupPartition[][] = [];
   let remainingEntries = spareHeapBytes() / HEAP_BYTES_PER_ENTRY;
   for (const [group, flows] of [...flowsByGroup].reverse()) {
@@ -74,12 +78,14 @@ function entriesOfGroup(
   const knowsAllAssignments = presentMembers.length > 0 && presentMembers.every(({ topics }) => topics?.assignment !== undefined);
   const showsOwners = pageClients === null && knowsAllAssignments;
 
-  // A Fetch names no group, so the reads of a client in several groups are attributed to none of them.
+  // A Fetch names no group. So if a client is in several groups, its partitions get an entry in each group, but without its reads.
   const attributableFlows = flows.filter((flow) => facts.groupsOf(flow).length < 2);
   const reads = byPartition(attributableFlows.flatMap((flow) => partitionReadsOf(facts, flow)));
   const offsets = byPartition(offsetsAbout(facts, [group]));
 
   const readPartitions = flows.flatMap((flow) => partitionReadsOf(facts, flow)).map(({ partition }) => partition);
+  // Partitions that nobody read get an entry too. A client's page adds those that its clients are now assigned. A group's page adds those
+  // that have an offset, were assigned to a present or former member, or belong to a subscribed topic.
   const otherPartitions = pageClients
     ? presentMembers.filter(({ client }) => pageClients.has(client)).flatMap((member) => assignedTo(facts, member))
     : [...offsets.keys(), ...members.flatMap((member) => assignedTo(facts, member)), ...subscribedPartitions(facts, presentMembers)];
@@ -146,7 +152,7 @@ function subscribedPartitions(facts: ScopeFacts, members: readonly Assignee[]): 
   return [...topics].flatMap((topic) => partitionsOf(facts, topic));
 }
 
-/** The owners of one partition. A silent member keeps it only until another one gets it. */
+/** The owners of one partition. A silent member counts as an owner only if no active member is assigned the partition. */
 function currentOwners(assignments: readonly Assignment[]): ClientName[] {
   const activeAssignments = assignments.filter(({ member }) => !member.isSilent);
   return unique(activeAssignments.length > 0 ? activeAssignments : assignments, ({ member }) => member.client);

@@ -20,10 +20,14 @@ const TITLE = 'Leaders and load';
 interface Row {
   readonly broker: Broker;
   readonly state: BrokerRow;
+  /** The broker's traffic counters, one for each partition. */
   readonly logs: readonly PartitionLog[];
 }
 
-/** Several brokers side by side. On the page of `pageBroker`, it also says why that one leads more or fewer partitions than it should. */
+/**
+ * Several brokers side by side. On a broker's page, footnotes say where `pageBroker` is the preferred leader but does not lead, and the
+ * reverse. A partition's preferred leader is its first replica.
+ */
 export function leadershipSection(facts: ScopeFacts, brokers: readonly Broker[], pageBroker?: Broker): Section {
   const rows = brokers
     .filter(({ nodeId }) => nodeId !== null)
@@ -31,9 +35,10 @@ export function leadershipSection(facts: ScopeFacts, brokers: readonly Broker[],
   const hasAnythingToCompare = rows.some(({ state }) => state.leads !== null || state.rack !== null || state.isListed === false);
   if (rows.length < 2 || !hasAnythingToCompare) return omittedSection(TITLE);
 
-  // Traffic shows a partition's leader, but only Metadata shows its replicas, and so its preferred leader.
-  const knownLeaders = countInClusters(facts.brokers.ledPartitions, brokers);
-  const lacksPreferredLeaders = countInClusters(facts.brokers.preferredPartitions, brokers) < knownLeaders;
+  // Traffic shows a partition's leader, but only Metadata shows its preferred leader. If the leader is known for 10 partitions and the
+  // preferred leader for only 6, any broker may be preferred for some of the other 4, so those counts are lower bounds.
+  const knownLeaderCount = countInClusters(facts.brokers.ledPartitions, brokers);
+  const lacksPreferredLeaders = countInClusters(facts.brokers.preferredPartitions, brokers) < knownLeaderCount;
 
   const logsOf = ({ logs }: Row) => logs;
   const columns: (Column<Row> | false)[] = [
@@ -56,7 +61,7 @@ export function leadershipSection(facts: ScopeFacts, brokers: readonly Broker[],
   ];
 
   return table(facts, TITLE, rows, columns, {
-    note: knownLeadersNote(knownLeaders),
+    note: knownLeadersNote(knownLeaderCount),
     weightOf: (row) => weightOf(row, pageBroker),
     footnotes: [
       rows.some(({ logs }) => logs.some(({ recordsUnconfirmed }) => recordsUnconfirmed)) &&
@@ -94,6 +99,7 @@ function weightOf({ broker, state }: Row, pageBroker: Broker | undefined): numbe
 /** `broker 1 holds a replica of 4 of the 6 known partitions`. Null if the capture lists no replicas in the broker's cluster. */
 function replicaSentence({ brokers, leaders }: ScopeFacts, broker: Broker): Message | null {
   const { nodeId } = broker;
+  // Each partition with known replicas has exactly one preferred leader, so this counts the partitions whose replicas are known.
   const knownCount = countInClusters(brokers.preferredPartitions, [broker]);
   if (nodeId === null || knownCount === 0) return null;
 
@@ -144,6 +150,7 @@ function disablesLeaderRebalance(facts: ScopeFacts, { nodeId, clusterId }: Broke
   return lastValuesOf(configured, facts.options).some(({ key, value }) => key === 'auto.leader.rebalance.enable' && value === 'false');
 }
 
+/** Completes "broker 1 is …", as in "broker 1 is in sync for only 2 of those partitions". */
 function inSyncText({ leaders }: ScopeFacts, broker: Broker, partitions: readonly Partition[]): Message {
   const inSyncCount = partitions.filter((partition) => leaders.stateOf(partition)?.isr.includes(Number(broker.nodeId))).length;
   const them = partitions.length === 1 ? 'that partition' : 'those partitions';

@@ -12,11 +12,14 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL_WEIGHT, type Column, prefixedWith, table, topRowsOf } from '../shared/table.ts';
 import { omittedSection } from './empty-sections.ts';
 
-// The traffic that a broker carries, and the data that it stores.
+// The traffic that a broker carries, and the data that it stores. A "log" (`PartitionLog`) has the traffic counters of one partition.
 
-/** A broker's traffic in each topic. For a cluster of one broker, the overview has the same numbers, so this needs `--full`. */
+/**
+ * A broker's traffic in each topic. With only one broker, the overview has the same numbers, so the section is shown only with `--full`.
+ */
 export function brokerTopicSection(facts: ScopeFacts, broker: Broker): Section {
   const logs = facts.brokers.logs.get(broker) ?? [];
+  // Other brokers exist if responses list them, if they have traffic of their own, or if they replicate from this broker.
   const hasPeers = facts.brokers.members.length > 1 || facts.brokers.logs.size > 1 || volumeAt(logs, 'bytesReplicated') !== null;
   if (!hasPeers && !facts.isFull) return omittedSection('Topics');
 
@@ -26,8 +29,9 @@ export function brokerTopicSection(facts: ScopeFacts, broker: Broker): Section {
   const bytesOf = (topic: Topic) => sumOf(logsOf(topic), totalBytesOf);
   const topics = [...new Set([...logsByTopic.keys(), ...ledByTopic.keys()])].sort((one, other) => bytesOf(other) - bytesOf(one));
 
+  const shortTableStyle = topRowsOf(facts, topics.length);
   return table(
-    topRowsOf(facts, topics.length),
+    shortTableStyle,
     'Topics',
     topics,
     [
@@ -65,7 +69,10 @@ const undercountedFlows = indexedLookup(
   ({ role }) => [role],
 );
 
-/** A column with a sum over some partitions. Records that got no response may have been written too, so they make it a lower bound. */
+/**
+ * A column with a sum over some partitions. The sum is a lower bound if some of a topic's traffic could not be counted, or if produced
+ * records got no response, since those may have been written too.
+ */
 export function volumeColumn<Item>(
   facts: ScopeFacts,
   heading: string,

@@ -23,7 +23,11 @@ interface LoggerRow {
 
 type LoggersByName = ReadonlyMap<string, LastValue>;
 
-/** The loggers whose level differs from that of their nearest ancestor. A broker doesn't say whether a level is set or inherited. */
+/**
+ * A broker reports the level of every logger, without saying whether it is set or inherited. So the table lists only the loggers whose
+ * level differs from that of their nearest ancestor. If `kafka` is at INFO, and `kafka.log` and its 5 descendants are at DEBUG, those six
+ * share the row of `kafka.log`. With `--key`, the table lists each matching logger instead.
+ */
 export function loggerSection(facts: ScopeFacts, configured: Configured, title = 'Loggers'): Section {
   const loggers = lastValuesOf(configured, facts.options);
   const byName = new Map(loggers.map((logger) => [logger.key, logger]));
@@ -44,8 +48,8 @@ export function loggerSection(facts: ScopeFacts, configured: Configured, title =
 }
 
 function rowsOf(facts: ScopeFacts, loggers: readonly LastValue[], byName: LoggersByName): LoggerRow[] {
-  const { hasKey } = facts.options;
-  if (hasKey) return loggers.filter(({ key }) => hasKey(key)).map((logger) => ({ logger, descendants: null }));
+  const matchesKeyOption = facts.options.hasKey;
+  if (matchesKeyOption) return loggers.filter(({ key }) => matchesKeyOption(key)).map((logger) => ({ logger, descendants: null }));
 
   const subtrees = groupBy(loggers, (logger) => topmostWithSameLevel(logger, byName));
   return Array.from(subtrees, ([logger, subtree]) => ({ logger, descendants: subtree.length - 1 }));

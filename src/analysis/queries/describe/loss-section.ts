@@ -18,34 +18,39 @@ const lossesInFlows = indexedLookup(
   ({ request, partition: { topic } }) => [flowKey({ request, topic })],
 );
 
-/** The records that the page's producers lost. Losses share a row if they have the same connection, partition and later leader. */
+/**
+ * The acknowledged records of the page's producers that are no longer in the log. Losses share a row if they have the same connection and
+ * partition, and are missing on the same broker (`missingAt`).
+ */
 export function lossSection(facts: ScopeFacts, { flows, about }: FlowView): Section {
   const losses = lossesInFlows(facts, flows.filter(({ role }) => role === 'producer').map(flowKey));
-  const runs = groupByFields(losses, ({ request, partition, missingAt }) => [
+  const rows = groupByFields(losses, ({ request, partition, missingAt }) => [
     request.client.serial,
     request.endpoint,
     partition,
     say.broker(missingAt),
   ]);
   const nameOf = clientNames(losses.map(({ request }) => request.client));
-  const offsetsOf = (run: readonly RecordLoss[]) => run.flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]);
-  const recordsOf = (run: readonly RecordLoss[]) => sumOf(run, ({ records }) => records);
+  const offsetsOf = (row: readonly RecordLoss[]) => row.flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]);
+  const recordsOf = (row: readonly RecordLoss[]) => sumOf(row, ({ records }) => records);
+  // Only the losses that the capture proves are counted, and there may be more.
+  const isLowerBound = true;
 
   return table(
     facts,
     'Lost records',
-    runs,
+    rows,
     [
       about !== 'client' && { heading: 'client', of: ([{ request }]) => nameOf(request.client), noteIfSame: prefixedWith('client') },
       about !== 'topic' && topicColumn(([{ partition }]) => partition.topic),
       { heading: 'partition', of: ([{ partition }]) => message`${partition.index}` },
-      quantityColumn(facts, 'lost', (run: readonly RecordLoss[]) => countOrLowerBound(recordsOf(run), true)),
-      { heading: 'within offsets', of: (run) => rangeMessage(offsetsOf(run), (offset) => message`${offset}`) },
+      quantityColumn(facts, 'lost', (row: readonly RecordLoss[]) => countOrLowerBound(recordsOf(row), isLowerBound)),
+      { heading: 'within offsets', of: (row) => rangeMessage(offsetsOf(row), (offset) => message`${offset}`) },
       { heading: 'acknowledged by', of: ([{ acknowledgedBy }]) => say.broker(acknowledgedBy) },
       { heading: 'missing on', of: ([{ missingAt }]) => say.broker(missingAt) },
     ],
     {
-      note: runs.length > 0 ? literal('acknowledged, but the later leader truncated or reused their offsets') : undefined,
+      note: rows.length > 0 ? literal('acknowledged, but the later leader truncated or reused their offsets') : undefined,
       weightOf: recordsOf,
       toneOf: () => 'bad',
     },

@@ -12,10 +12,11 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 
 /** Returns a function that names a member by its client. Members that share a client id are told apart by their connections. */
 export function memberNames(facts: ScopeFacts, members: readonly Member[]): (member: Member) => Message {
+  // An endpoint is the client's address and port. If all members with an id used the same endpoint, printing it would not tell them apart.
   const byId = groupBy(members, ({ lastRequest }) => lastRequest.client.id);
   const hasOneEndpoint = (namesakes: readonly Member[]) => unique(namesakes, ({ lastRequest }) => lastRequest.endpoint).length === 1;
   const idsWithOneEndpoint = new Set([...byId].filter(([, namesakes]) => hasOneEndpoint(namesakes)).map(([id]) => id));
-  const nameOf = clientNames(members.flatMap(({ firstRequest: request, lastRequest }) => [request.client, lastRequest.client]));
+  const nameOf = clientNames(members.flatMap(({ firstRequest, lastRequest }) => [firstRequest.client, lastRequest.client]));
 
   return (member) => {
     const { client, endpoint } = facts.requestOf(member);
@@ -24,18 +25,21 @@ export function memberNames(facts: ScopeFacts, members: readonly Member[]): (mem
   };
 }
 
-export function joinedText(
-  facts: ScopeFacts,
-  { isNew, generation, firstRequest: request, assumedSessionTimeoutMillis: sessionTimeoutMillis }: Member,
-): Message {
-  if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.timeText(request.sentAt)}`;
+/** When a member joined. `isNew` means that its first request in the capture was its join. */
+export function joinedText(facts: ScopeFacts, { isNew, generation, firstRequest, assumedSessionTimeoutMillis }: Member): Message {
+  // Generations count from 1, so a member without a positive one never completed its join.
+  if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.timeText(firstRequest.sentAt)}`;
 
-  // A member that is first seen late, and without a join, may have joined at a coordinator outside the capture.
-  const isEarly = elapsed(facts.model.capture.start, request.sentAt) <= sessionTimeoutMillis;
-  return isEarly ? literal('before the capture') : message`before ${facts.timeText(request.sentAt)}`;
+  // The join is not in the capture. A member sends a heartbeat at least once per session timeout, so one that joined before the capture
+  // appears within that time. A member that appears later may have joined meanwhile, at a coordinator outside the capture.
+  const isEarly = elapsed(facts.model.capture.start, firstRequest.sentAt) <= assumedSessionTimeoutMillis;
+  return isEarly ? literal('before the capture') : message`before ${facts.timeText(firstRequest.sentAt)}`;
 }
 
-/** Whether a member's assignment names all the topics of its subscription, if that is known. */
+/**
+ * Whether a member is assigned a partition of each topic that it subscribes to, so that printing the subscription would add nothing. That
+ * is also true of an unknown subscription, but never of a pattern.
+ */
 export function readsAllItsTopics(facts: ScopeFacts, memberTopics: MemberTopics | undefined): boolean {
   if (memberTopics === undefined) return true;
   if (memberTopics.pattern) return false;

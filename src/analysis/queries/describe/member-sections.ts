@@ -33,8 +33,10 @@ export function groupMemberSections(facts: ScopeFacts, group: Group): Section[] 
 export function memberSection(facts: ScopeFacts, title: string, groups: readonly Group[]): Section {
   const members = groups.flatMap((group) => facts.membersOf(group));
   const committers = committersOutside(facts, groups);
-  if (members.length + committers.length === 0)
-    return emptySection(title, 'members', hasDroppedAtLimit(facts.model, 'members') ? 'limit' : null);
+  if (members.length + committers.length === 0) {
+    const blindSpot = hasDroppedAtLimit(facts.model, 'members') ? 'limit' : null;
+    return emptySection(title, 'members', blindSpot);
+  }
 
   return table(facts, title, members, memberColumns(facts, groups, members), {
     note: members.length === 0 ? literal('none seen') : undefined,
@@ -55,6 +57,7 @@ const outsideCommitsToGroups = indexedLookup(
 
 /** The clients that committed offsets to the groups without being members. */
 function committersOutside(facts: ScopeFacts, groups: readonly Group[]): Client[] {
+  // `outsideCommitsToGroups` covers the whole capture. The request counters ("usages") show whether a client committed in the time window.
   const hasCommitted = (client: Client) => usagesAbout(facts, [client]).some(({ request }) => request.apiKey === OFFSET_COMMIT);
   return outsideCommitsToGroups(facts, groups)
     .filter(({ request }) => facts.hasHappened(request.sentAt) && hasCommitted(request.client))
@@ -103,9 +106,10 @@ function weightOf({ end, fencedAt }: Member): number {
   return end === null ? 1 : 0;
 }
 
-function takeoverSentence(facts: ScopeFacts, { firstRequest: request, lastRequest, instanceId }: Member): Message | null {
-  if (instanceId === null || request.client === lastRequest.client || !facts.hasHappened(lastRequest.sentAt)) return null;
-  return message`${say.clientOnHost(lastRequest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(request.client)}`;
+/** For a static member (`group.instance.id`) whose last request came from another client than its first request. */
+function takeoverSentence(facts: ScopeFacts, { firstRequest, lastRequest, instanceId }: Member): Message | null {
+  if (instanceId === null || firstRequest.client === lastRequest.client || !facts.hasHappened(lastRequest.sentAt)) return null;
+  return message`${say.clientOnHost(lastRequest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(firstRequest.client)}`;
 }
 
 function leaveReasonSentences(facts: ScopeFacts, members: readonly Member[]): Message[] {
@@ -128,7 +132,10 @@ function streamsStatusSentences(facts: ScopeFacts, member: Member): Message[] {
   );
 }
 
-/** The members that only the coordinator's description lists, or that it lists none. Null if it adds nothing to the captured requests. */
+/**
+ * A "description" is the coordinator's response to DescribeGroups or a similar API. This section has the described members whose own
+ * requests are not in the capture, or says that the group was described as empty. Null if there is neither to report.
+ */
 function describedMemberSection(facts: ScopeFacts, title: string, group: Group): Section | null {
   const description = facts.descriptionOf(group);
   if (description === undefined) return null;
@@ -155,9 +162,10 @@ function describedMemberSection(facts: ScopeFacts, title: string, group: Group):
   );
 }
 
-function descriptionText(facts: ScopeFacts, { request, confirmedAt: confirmed, state }: GroupDescription): Message {
-  const at = facts.timeText(facts.hasHappened(confirmed) ? confirmed : request.answeredAt);
-  // Kafka's states are single words, which need neither quotes nor a pseudonym.
+function descriptionText(facts: ScopeFacts, { request, confirmedAt, state }: GroupDescription): Message {
+  // `confirmedAt` is the latest response that repeated the description. If that is after the time window, the original response is cited.
+  const at = facts.timeText(facts.hasHappened(confirmedAt) ? confirmedAt : request.answeredAt);
+  // Kafka's states are single words, which are safe to print. Anything else is marked as captured text, so that `--redact` can replace it.
   const stateName = /^[A-Za-z]+$/.test(state) ? literal(state) : name('text', state);
   return message`${say.api(request.apiKey)} at ${at}, when the group's state was ${stateName}`;
 }

@@ -14,7 +14,9 @@ import { indexedLookup, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { PartitionRead } from './partition-reads.ts';
 
-/** A consumer that fetches an offset twice may just have been restarted. */
+// The footnotes of the table of offsets. A "position" (`FetchPosition`) is the fetch history of one client in one partition.
+
+/** An offset must be fetched this often to be mentioned, since a consumer that fetches it twice may just have been restarted. */
 const MIN_REREADS = 3;
 
 /** What a table of offsets can't show: where consumers and committed offsets went back, or jumped. */
@@ -24,7 +26,7 @@ export function offsetSentences(facts: ScopeFacts, positions: readonly FetchPosi
     resetSentence(facts, positions),
     stableOffsetSentence(facts, positions),
     rewindSentence(facts, offsets),
-    lossSentence(facts, offsets),
+    vanishedOffsetSentence(facts, offsets),
     ...unknownLagSentences(offsets),
   ];
 }
@@ -47,8 +49,9 @@ const resetsByClient = oncePerCapture(({ positions }) => {
 });
 
 /**
- * Consumers use `auto.offset.reset` only where their group has no committed offset, or where that offset is out of range. That concerns
- * the group, so a client's page says it only if it explains why the client read nothing.
+ * Says that consumers began at their committed offsets, so that `auto.offset.reset` had no effect: that setting applies only if the
+ * committed offset is missing or out of range. A client's page has this sentence only if those offsets are at the log ends, because it then
+ * explains why the client read nothing.
  */
 export function resumeSentence(facts: ScopeFacts, reads: readonly PartitionRead[], page: 'group' | 'client'): Message | null {
   const resumedReads = reads.flatMap(({ partition, began }) => {
@@ -73,12 +76,12 @@ function wasReset(facts: ScopeFacts, client: Client, partition: Partition): bool
   return resets.some((position) => position.partition === partition);
 }
 
-/** The offset that was fetched most often. */
+/** The offset that was fetched most often. A position keeps two candidates: its latest reread, and the most repeated one before that. */
 function rereadSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
   const rereads = eventsIn(positions, ({ reread, longestReread }) => [reread, longestReread]).filter(
     ({ count, first, last }) => count >= MIN_REREADS && facts.scope.overlapsWindow(first, last),
   );
-  const reread = largest(rereads, ({ count }) => count);
+  const reread = largestPositive(rereads, ({ count }) => count);
   if (reread === undefined) return null;
 
   const { client, partition, offset, count, first, last } = reread;
@@ -90,7 +93,7 @@ function resetSentence({ scope }: ScopeFacts, positions: readonly FetchPosition[
   const resets = eventsIn(positions, ({ reset }) => [reset]).filter(
     ({ from, to, last }) => from >= 0 && to >= 0 && scope.overlapsWindow(last),
   );
-  const reset = largest(resets, ({ from, to }) => Math.abs(to - from));
+  const reset = largestPositive(resets, ({ from, to }) => Math.abs(to - from));
   if (reset === undefined) return null;
 
   const { client, partition, from, to, logStart } = reset;
@@ -101,7 +104,7 @@ function resetSentence({ scope }: ScopeFacts, positions: readonly FetchPosition[
 /** The consumer that waits at the last stable offset with the most records beyond it. */
 function stableOffsetSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
   const waits = eventsIn(positions, ({ wait }) => [wait]).filter(({ first }) => facts.hasHappened(first));
-  const wait = largest(waits, ({ highWatermark, offset }) => highWatermark - offset);
+  const wait = largestPositive(waits, ({ highWatermark, offset }) => highWatermark - offset);
   if (wait === undefined) return null;
 
   const { client, partition, offset } = wait;
@@ -117,7 +120,7 @@ function eventsIn<Item>(positions: readonly FetchPosition[], eventsOf: (position
 }
 
 /** The item with the largest positive amount. */
-function largest<Item>(items: readonly Item[], amountOf: (item: Item) => number): Item | undefined {
+function largestPositive<Item>(items: readonly Item[], amountOf: (item: Item) => number): Item | undefined {
   return items.filter((item) => amountOf(item) > 0).sort((one, other) => amountOf(other) - amountOf(one))[0];
 }
 
@@ -137,8 +140,9 @@ function isBeyondLogEnd({ committed, log }: CommittedOffset): boolean {
   return logEnd !== null && (committed.value ?? 0) > logEnd;
 }
 
-function furtherTimesText({ length }: readonly unknown[]): Message {
-  return length > 1 ? message` (and ${say.pluralize(length - 1, 'more time')}, in this or other partitions)` : [];
+/** A sentence describes only the first of its events. This suffix counts the rest. */
+function furtherTimesText(events: readonly unknown[]): Message {
+  return events.length > 1 ? message` (and ${say.pluralize(events.length - 1, 'more time')}, in this or other partitions)` : [];
 }
 
 function rewindSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | null {
@@ -160,20 +164,22 @@ function rewindsOf({ partition, committed }: CommittedOffset) {
   });
 }
 
-const uncommittedInGroups = indexedLookup(
+/** The OffsetFetch results which said that a group has no committed offset in a partition. */
+const emptyOffsetFetchesOfGroups = indexedLookup(
   ({ details }) => [...details.partitions.uncommitted.values()],
   ({ group, request }, { model }) => [groupAt(model, group, request.server)],
 );
 
 /** A committed offset that an OffsetFetch no longer returned, because it had expired or was deleted. */
-function lossSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | null {
+function vanishedOffsetSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | null {
   const { model } = facts;
   const byPartition = groupBy(offsets, ({ partition }) => partition);
   const groups = unique(offsets, ({ group }) => group);
 
-  const losses = uncommittedInGroups(facts, groups).flatMap((event) => {
+  const losses = emptyOffsetFetchesOfGroups(facts, groups).flatMap((event) => {
     const { partition, request, at } = inPartition(model, event);
     const groupOffset = byPartition.get(partition)?.find(({ group }) => group === groupAt(model, event.group, request.server));
+    // An empty result is a loss only if the group had an offset in that partition before.
     const lastCommit = groupOffset?.committed.points().findLast(({ time }) => time < secondsOf(at));
     return lastCommit && facts.scope.overlapsWindow(at) ? { partition, at, value: lastCommit.value } : [];
   });

@@ -29,17 +29,20 @@ export function openingSections(
   clusterId: string | null,
   dependencies: Dependencies = {},
 ): Section[] {
+  // A page has topics either as its subjects (a topic's page) or as dependencies (the topics that a group reads). Likewise for groups.
   const topics = dependencies.topics ?? subjects.topics;
   const groups = dependencies.groups ?? subjects.groups;
 
+  // Every finding about a client's groups is listed as if it were about the client. Of the findings about the other dependencies, only
+  // those that affect all their users are listed, such as a stopped broker.
   const findings = findingSection(facts, { ...subjects, groups }, { ...NO_SUBJECTS, ...dependencies });
   const errors = errorSection(facts, subjects, findings);
   const hasOnlyErrors = !findings.rows?.length && Boolean(errors.rows?.length);
 
-  // The changes that a group's members made, their quotas, and their ACLs on other resources are on their own pages.
+  // On a group's page, `subjects.clients` are the members. Their admin changes, quotas and ACLs are left to each client's own page.
   const isGroupPage = subjects.groups.length > 0;
   const clients = isGroupPage ? [] : subjects.clients;
-  const server = serversByCluster(facts).get(clusterId)?.[0];
+  const anyServerOfCluster = serversByCluster(facts).get(clusterId)?.[0];
 
   return [
     hasOnlyErrors
@@ -47,6 +50,6 @@ export function openingSections(
       : findings,
     errors,
     changeSection(facts, { ...subjects, topics, groups, clients }),
-    accessSection(facts, { ...subjects, clients }, server),
+    accessSection(facts, { ...subjects, clients }, anyServerOfCluster),
   ];
 }

@@ -19,6 +19,10 @@ import { type Column, type TableOptions, table } from '../shared/table.ts';
 import { listedValues, type PageConfigRow, remarksBelow, sourceOf, valueColumns, valuesOf } from './config-rows.ts';
 import { loggerSection } from './logger-section.ts';
 
+// A "resource" is anything that has configs: a topic, a group, a broker, or a broker's loggers. `Configured` is a resource in one cluster.
+// An "override" is a value other than the default. Throughout, `last` is the last known value of one config key, and `options.hasKey` is
+// set only if the user gave `--key`.
+
 /** Without `--full`, these tables have this many times the rows of other sections. */
 const ROWS_FACTOR = 3;
 /** With more resources than this, a table has a row for each value instead of each resource. */
@@ -42,8 +46,11 @@ export function overrideSections(facts: ScopeFacts, resources: readonly Configur
   const noteFor = (tableEntries: readonly ResourceValues[]) =>
     entries.length === 0 ? noConfigsNote(facts) : rowlessResourcesNote(facts, tableEntries);
 
-  if (facts.options.hasKey)
-    return [sectionByResource(facts, 'Configs', entries, noteFor(entries)), ...perBrokerSections(facts, [], loggers)];
+  if (facts.options.hasKey) {
+    // With `--key`, brokers are in the same table as all other resources.
+    const separateBrokers: ResourceValues[] = [];
+    return [sectionByResource(facts, 'Configs', entries, noteFor(entries)), ...perBrokerSections(facts, separateBrokers, loggers)];
+  }
 
   const brokers = entries.filter(({ configured }) => configured.resource.type === BROKER);
   const nonBrokers = entries.filter(({ configured }) => configured.resource.type !== BROKER);
@@ -84,7 +91,10 @@ function noConfigsNote({ model }: ScopeFacts): Message {
   return literal(`no config was described or set${inReadPart(hasUnreadTraffic(model))}`);
 }
 
-/** Counts the resources that have no row. Those whose keys were not all described may still have overrides, so it counts them too. */
+/**
+ * Counts the resources that have no row, as in "no current override is known for 3 of 10 resources". The note adds how many of those were
+ * described only in part, since they may have overrides that the capture doesn't show.
+ */
 function rowlessResourcesNote({ options }: ScopeFacts, entries: readonly ResourceValues[]): Message | undefined {
   const resources = entries.filter(({ values }) => values.length === 0).map(({ configured }) => configured.resource);
   if (resources.length === 0) return undefined;
@@ -92,6 +102,7 @@ function rowlessResourcesNote({ options }: ScopeFacts, entries: readonly Resourc
   const share = message`${say.number(resources.length)} of ${say.pluralize(entries.length, 'resource')}`;
   const note = options.hasKey ? message`no matching key was seen for ${share}` : message`no current override is known for ${share}`;
 
+  // `isComplete` is null for a response to a request that asked only for certain keys.
   const partialCount = resources.filter((resource) => allDescriptions(resource).every(({ isComplete }) => isComplete === null)).length;
   if (partialCount === 0) return note;
   if (partialCount < resources.length) return message`${note}; not all of the keys of ${say.number(partialCount)} of them were described`;
@@ -107,6 +118,7 @@ function groupByValues({ model }: ScopeFacts, entries: readonly ResourceValues[]
   ]);
 }
 
+/** A table with a higher row limit than usual, which prints the caveat of a value below its row. */
 function configTable<Item extends PageConfigRow>(
   facts: ScopeFacts,
   title: string,
@@ -149,8 +161,11 @@ interface ValueRow extends PageConfigRow {
 function sectionByValue(facts: ScopeFacts, title: string, entries: readonly ResourceValues[], note?: Message): Section {
   const rows = valueRowsOf(facts, entries);
   const names: Column<ValueRow> = { heading: 'resources', of: ({ resources }) => resourceList(facts, resources) };
-  const section = configTable(facts, title, rows, [...valueColumns(facts), names], { note, weightOf: ({ rank }) => 1 / (1 + rank) });
+  // The weights are 1, 1/2, 1/3 and so on, so every key's most common value outweighs any key's second value.
+  const weightOf = ({ rank }: ValueRow) => 1 / (1 + rank);
+  const section = configTable(facts, title, rows, [...valueColumns(facts), names], { note, weightOf });
 
+  // Only the finished table shows whether a list of names was shortened. A section's `facts` are its footnotes.
   const omitsNames = section.rows?.some(({ cells }) => cells.some((cell) => messageText(cell).endsWith(MORE_NAMES)));
   return omitsNames ? { ...section, facts: [literal('To see all names, use describe with --full.')] } : section;
 }
@@ -170,7 +185,7 @@ function valueRowsOf(facts: ScopeFacts, entries: readonly ResourceValues[]): Val
 
 /** A section for each set of brokers with the same overrides, and one for the loggers of each broker. */
 function perBrokerSections(facts: ScopeFacts, brokers: readonly ResourceValues[], loggers: readonly Configured[]): Section[] {
-  // A title is never redacted, so it may contain only a node id from the capture.
+  // `--redact` does not apply to titles. So the resource's name, which is text from the capture, is printed only if it is a plain node id.
   const loggerTitle = ({ resource }: Configured) => `Loggers of broker ${/^\d+$/.test(resource.name) ? resource.name : '?'}`;
   const sections = [
     ...groupByValues(facts, brokers).map((equalBrokers) => brokerOverrideSection(facts, equalBrokers)),
@@ -184,7 +199,10 @@ function perBrokerSections(facts: ScopeFacts, brokers: readonly ResourceValues[]
   return [...sections.slice(0, maxSections), { title: 'Other brokers', note }];
 }
 
-/** A broker withholds the values of the keys that it doesn't know, so those keys are only named, unless they have a caveat. */
+/**
+ * The overrides of some brokers that have the same values. A broker returns null for secrets, and treats the keys that it doesn't know as
+ * secrets too. A footnote names such keys. They get a row only if there is a caveat to print below it.
+ */
 function brokerOverrideSection(facts: ScopeFacts, brokers: NonEmpty<ResourceValues>): Section {
   const [{ values }] = brokers;
   const isWithheld = ({ value, isSecret, caveat }: NotedValue) => value === null && isSecret && caveat === null;

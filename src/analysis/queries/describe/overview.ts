@@ -24,6 +24,11 @@ import { overrideSections } from './override-sections.ts';
 import { abnormalSubjects } from './related-pages.ts';
 import { brokerSection, groupSection, topicSection } from './subject-sections.ts';
 
+/** Makes `findingSection` list the findings about every subject. */
+const NO_SUBJECT_FILTER = null;
+/** `abnormalSubjects` skips the subjects that a page's title names. An overview skips none. */
+const EMPTY_TITLE: Message = [];
+
 /** The page of `describe` without a subject: all findings, the config overrides, and a list of each kind of subject. */
 export function overviewPage(facts: ScopeFacts, subjects: Subjects, resources: readonly Configured[]): DescribePage {
   const point = capturePoint(facts.model);
@@ -35,7 +40,7 @@ export function overviewPage(facts: ScopeFacts, subjects: Subjects, resources: r
   if (facts.options.hasKey) return pageOfConfigs(facts, heading, overrides);
 
   return pageWithTraffic(facts, heading, [
-    findingSection(facts, null),
+    findingSection(facts, NO_SUBJECT_FILTER),
     otherFailureSection(facts),
     loadShareSection(facts.scope),
     openConnectionsSection(facts.scope),
@@ -48,7 +53,7 @@ export function overviewPage(facts: ScopeFacts, subjects: Subjects, resources: r
 export function matchesPage(facts: ScopeFacts, subjects: Subjects, resources: readonly Configured[]): DescribePage {
   const counts = subjectCounts(subjects);
   const hasSubjects = counts.length > 0;
-  const heading = { title: choiceTitle(resources, hasSubjects), introduction: say.joined(', ', ...counts) };
+  const heading = { title: matchesTitle(resources, hasSubjects), introduction: say.joined(', ', ...counts) };
   const overrides = resources.length > 0 ? overrideSections(facts, resources) : [];
   if (facts.options.hasKey || !hasSubjects) return pageOfConfigs(facts, heading, overrides);
 
@@ -64,7 +69,7 @@ export function matchesPage(facts: ScopeFacts, subjects: Subjects, resources: re
 type Heading = Pick<DescribePage, 'title' | 'introduction'>;
 
 function pageOfConfigs(facts: ScopeFacts, heading: Heading, sections: readonly Section[]): DescribePage {
-  return { ...heading, caveats: generalCaveats(facts), sections, related: abnormalSubjects([], sections) };
+  return { ...heading, caveats: generalCaveats(facts), sections, related: abnormalSubjects(EMPTY_TITLE, sections) };
 }
 
 function pageWithTraffic(facts: ScopeFacts, heading: Heading, sections: readonly Section[]): DescribePage {
@@ -73,7 +78,7 @@ function pageWithTraffic(facts: ScopeFacts, heading: Heading, sections: readonly
     captureNote: soleClientHostNote(facts),
     caveats: [...generalCaveats(facts), ...punctuated(trafficCaveats(facts))],
     sections,
-    related: abnormalSubjects([], sections),
+    related: abnormalSubjects(EMPTY_TITLE, sections),
   };
 }
 
@@ -100,13 +105,14 @@ function serverCounts(brokers: readonly Broker[]): Message[] {
   const hasIds = brokers.some(({ nodeId }) => nodeId !== null);
   const kindOf = (broker: Broker) => {
     if (broker.isController) return 'controller';
-    // A server without a node id may be a controller, or another listener of a broker.
+    // Beside brokers with known ids, a server without one may be a controller or another listener of those brokers, so it is counted apart.
+    // If no id is known at all, every server counts as a broker.
     return hasIds && broker.nodeId === null ? 'unidentified listener' : 'broker';
   };
   return Array.from(groupBy(brokers, kindOf), ([noun, servers]) => say.pluralize(servers.length, noun));
 }
 
-function choiceTitle(resources: readonly Configured[], hasSubjects: boolean): Message {
+function matchesTitle(resources: readonly Configured[], hasSubjects: boolean): Message {
   if (hasSubjects) return literal('Several subjects match; name one for its page');
   return say.list(resources.map(({ resource }) => say.resource(codeName(resourceTypes, resource.type), resource.name)));
 }

@@ -21,7 +21,7 @@ export function pageOf(facts: ScopeFacts, subjects: Subjects): DescribePage {
   return {
     ...page,
     title: clusterId ? message`${page.title} of cluster ${typed('cluster', clusterId)}` : page.title,
-    // The title of a client's page has its host.
+    // The note says that all clients are on one host. A client's page, the only kind with `hosts`, already has the host in its title.
     captureNote: subjects.hosts.length === 0 ? soleClientHostNote(facts) : undefined,
     caveats: [...captureCaveats(facts), ...(page.caveats ?? [])],
     related: [...abnormalSubjects(page.title, page.sections), ...page.related],

@@ -11,7 +11,10 @@ import { deliveriesByFlow, offsetsByFlow } from '../shared/lookups.ts';
 import type { ScopeFacts, SeenOffsets } from '../shared/scope-facts.ts';
 import { flowKey } from '../traffic.ts';
 
-/** If a client was given its first fetch offset in several ways, the first of these kinds explains it. */
+/**
+ * The kinds of offset that a client can look up with OffsetFetch or ListOffsets, in order of precedence. If it began at offset 0, and 0 was
+ * both its committed offset and the log start, it counts as having begun at the committed offset.
+ */
 const OFFSET_KINDS: readonly OffsetKind[] = ['committed', 'log start', 'log end', 'by time'];
 /** The words of `auto.offset.reset` and ListOffsets. "Log start" and "log end" would mislead, since both may have moved by now. */
 const KIND_WORDS = { committed: 'committed', 'log start': 'earliest', 'log end': 'latest', 'by time': 'time-based' } as const;
@@ -28,7 +31,10 @@ export interface PartitionRead {
 
 /** The first offset that a client fetched or acquired. */
 interface ReadStart extends SeenOffset {
-  /** Where the client got that offset from; null if the capture doesn't show it. */
+  /**
+   * Where the client got that offset from. 'already reading' means that the real start was probably before the capture or the time window.
+   * Null if the capture doesn't show the reason.
+   */
   readonly reason: OffsetKind | 'already reading' | null;
 }
 
@@ -54,6 +60,7 @@ function fetchRead(facts: ScopeFacts, partition: Partition, entries: readonly Se
   };
 }
 
+/** An offset that a broker `told` the client explains the start if the first Fetch came afterwards, and asked for exactly that offset. */
 function reasonForStart({ model }: ScopeFacts, start: SeenOffset, entries: readonly SeenOffsets[]): ReadStart['reason'] {
   const explainsStart = (answer: SeenOffset | undefined) =>
     answer?.offset === start.offset && !isAfter(answer.request.answeredAt, start.request.sentAt);
@@ -89,7 +96,10 @@ export function firstOffsetText(start: ReadStart | null): Message | null {
   return message`${start.offset}${reason === null ? '' : literal(` (${reason})`)}`;
 }
 
-/** `before the capture`, `at offset 100`, `at the committed offsets (12 to 90)` */
+/**
+ * Completes "began reading …": `before the capture`, `at offset 100`, `at the committed offsets (12 to 90)`. It says `partly at offset 100`
+ * if some of the partitions were already being read.
+ */
 export function beginningText(starts: readonly ReadStart[]): Message | null {
   if (starts.length === 0) return null;
 

@@ -17,14 +17,14 @@ import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/tab
 
 /** What the table shows of one partition. */
 interface PartitionValues {
-  /** A node id, which is negative if the partition has no leader. */
+  /** A node id, which is negative if the partition has no leader. It is a `Quantity` so that it can carry the time at which it was seen. */
   readonly leader: Quantity | null;
   readonly replicas: readonly number[] | null;
   readonly isr: readonly number[] | null;
   readonly offlineReplicas: readonly number[] | null;
   readonly logStart: number | null;
   readonly logEnd: Message | null;
-  /** Null unless it holds consumers back. */
+  /** Null unless an open transaction keeps it below the high watermark, which holds back consumers with read_committed. */
   readonly lastStableOffset: number | null;
   readonly written: Quantity | null;
   /** The records that were sent, and may or may not be in the log. */
@@ -106,16 +106,18 @@ function valueReader(
   };
 }
 
+/** The log end at the start of the time window, or as soon after that as the capture shows it. */
 function firstLogEndOf(facts: ScopeFacts, partition: Partition, writes: ScopeFacts['sent']): Quantity | null {
   const first = firstValueOf(facts, facts.logOf(partition)?.highWatermark);
   if (first === null) return null;
 
-  // With acks=1, records are appended before any response shows a high watermark, so their offsets may be lower than the first one.
+  // With acks=1, records are appended before any response shows a high watermark. If a write got offset 100 and the first high watermark
+  // seen is 130, the log had ended at 100. So the lowest of these offsets is the first log end.
   const firstOffsets = writes.flatMap(({ firstOffset }) => firstOffset ?? []);
   return { ...first, value: firstOffsets.reduce((one, other) => Math.min(one, other), first.value) };
 }
 
-/** The time of a partition's state, if that was seen only after the time window. */
+/** When a partition's leader and replicas were first seen, if that was only after the time window; otherwise null. */
 function stateTimeAfterWindow(facts: ScopeFacts, partition: Partition): string | null {
   const since = facts.leaders.stateOf(partition)?.since;
   return since && !facts.hasHappened(since) ? isoTime(since) : null;
@@ -125,7 +127,8 @@ function blockingStableOffset(facts: ScopeFacts, partition: Partition, hasTransa
   const log = facts.logOf(partition);
   if (log === undefined || log.lastStableOffset === log.highWatermark.value) return null;
 
-  // Without transactions, the two differ only because the log end is more recent: Produce responses update it too.
+  // The stored high watermark may just be more recent than the stored last stable offset, since Produce responses update only the former.
+  // So a difference counts only if the topic has transactions, or a consumer was seen to wait at the last stable offset.
   const hasWaitingConsumer = facts.positions.get(partition)?.some(({ wait }) => wait !== null);
   return hasTransactions || hasWaitingConsumer ? log.lastStableOffset : null;
 }
@@ -168,6 +171,7 @@ function perPartition({ indexes }: Row, amount: Message | null): Message | null 
 
 function unconfirmedCell(row: Row): CellValue {
   if (row.unconfirmed !== 0) return perPartition(row, say.number(row.unconfirmed));
+  // If the writes are unknown, so is this count. Otherwise the cell is the number 0, not text, so that `omitIfAllZero` recognises it.
   return row.written === null ? null : 0;
 }
 
@@ -191,7 +195,7 @@ function diskTotalSentence(replicaSizes: ReplicaSizes): Message | null {
   return message`the ${replicaSizes.size} partitions have ${say.bytes(totalBytes)} on disk together${withReplicas}`;
 }
 
-/** How old the states in the table are. That doesn't matter for a partition with a single replica. */
+/** When the replicas and ISRs in the table were seen. That doesn't matter for a partition with a single replica. */
 function stateTimeSentence(facts: ScopeFacts, partitions: readonly Partition[]): Message | null {
   const times = partitions.flatMap((partition) => {
     const { replicas, stateTime } = facts.leaders.stateMembers(partition);

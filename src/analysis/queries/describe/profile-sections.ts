@@ -13,6 +13,10 @@ import { name, namesOnOwnPage } from '../shared/cells.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
 
+/**
+ * A client with its profile: the settings that its requests reveal (`row.configs`), and sentences on what it did (`row.lines`). A page of
+ * many clients has the profiles of only a sample of them.
+ */
 export interface Profiled {
   readonly client: Client;
   readonly row: ProfileRow;
@@ -47,7 +51,7 @@ interface ActivityRow {
   readonly profiles: NonEmpty<Profiled>;
   readonly lines: readonly ProfileSentence[];
   readonly isUnusual: boolean;
-  /** Only the first row of some clients names them. */
+  /** The same clients may have several consecutive rows. Only the first of those rows prints their names. */
   readonly isFirst: boolean;
 }
 
@@ -59,7 +63,8 @@ export function activitySection(
   isOnlyUnusual: boolean,
 ): Section {
   const sample = sampleNote(profiles, clients);
-  // In a sample, the names matter less, so clients with the same sentences are listed together.
+  // In a sample, the names matter less, so clients with the same sentences are listed together. Otherwise the key is the client's unique
+  // serial number, which keeps every client apart.
   const profileGroups = groupByFields(profiles, ({ client, row }) =>
     sample ? row.lines.map((line) => textOf(facts, line)) : client.serial,
   );
@@ -87,7 +92,10 @@ export function activitySection(
   );
 }
 
-/** The brief form leaves out the totals that the page's tables have. With a filter, the tables have other totals than the profile. */
+/**
+ * A sentence may have a brief form, without the totals that the page's tables already show. With a filter the full text is used, because
+ * the tables then count only the selected traffic, while the profile counts the whole capture.
+ */
 function textOf({ scope }: ScopeFacts, line: ProfileSentence): Message | null {
   if (scope.filter) return messageOf(line, 'text');
   return messageOf(line, 'brief') ?? messageOf(line, 'text');
@@ -115,6 +123,7 @@ function describedConfigsSentence(facts: ScopeFacts, clients: readonly Client[])
   // The model has only the ids of the clients that described a resource, not their hosts.
   const isByPageClient = ({ clientId, otherClients }: ResourceDescription) =>
     clients.some(({ id }) => id === clientId || otherClients?.has(id));
+  // `countAsVisited` returns the list unchanged, and charges its length to the report's limit on work.
   const resources = facts.countAsVisited([...model.configs.resources()]).filter(({ descriptions }) => descriptions.some(isByPageClient));
   if (resources.length === 0) return null;
   return message`described the configs of ${resourcesMessage(resources.map((resource) => ({ resource })))}`;

@@ -24,7 +24,7 @@ import {
 } from './flow-rows.ts';
 import { beginningText, type PartitionRead, partitionReadsOf } from './partition-reads.ts';
 
-/** What each consumer read from each topic. */
+/** What each consumer read from each topic. A flow is one client's traffic in one topic, and a row sums the flows in its `instances`. */
 export function readSection(facts: ScopeFacts, title: string, view: FlowView): Section {
   const flows = view.flows.filter(({ role }) => role === 'consumer');
   if (flows.length === 0) return sectionWithoutFlows(facts, title, 'reads', view);
@@ -99,7 +99,7 @@ function severalGroupsSentence(facts: ScopeFacts, flows: readonly Flow[]): Messa
   return message`a Fetch names no group, so the counts of ${say.clients(clients)} are of several groups together`;
 }
 
-/** About a client that fetches only some partitions of a topic. That is known only for the whole capture, so not with a filter. */
+/** Says that a client fetches only some partitions of a topic. This is judged on the whole capture, so a filtered page leaves it out. */
 function partialConsumerSentence({ model, scope }: ScopeFacts, { request: { client }, topic }: Flow): Message | undefined {
   const consumer = scope.filter === null ? partialConsumersOf(model, topic).get(client) : undefined;
   if (consumer === undefined) return undefined;

@@ -46,9 +46,15 @@ export function reassignmentSection(facts: ScopeFacts, topic: Topic): Section {
   );
 }
 
+/** The name of the broker resource that has the defaults for all brokers. */
+const ALL_BROKERS = '';
+
 type ThrottleSide = 'leader' | 'follower';
 
-/** A broker's rate applies to the replicas that the topic lists as throttled (KIP-73), and only if it is set dynamically. */
+/**
+ * Looks up the replication throttles of a topic (KIP-73). A throttle needs two configs: the topic lists its throttled replicas, as
+ * `partition:broker` or `*`, and the broker sets the rate. Kafka ignores a rate in the broker's static configuration.
+ */
 class Throttles {
   readonly #facts: ScopeFacts;
   readonly #topic: Topic;
@@ -69,11 +75,11 @@ class Throttles {
     const where = message`on broker ${say.node(nodeId)}`;
     const throttledReplicas = this.#valueOf(TOPIC, this.#topic.name, `${side}.replication.throttled.replicas`);
     const namesReplica = (item: string) => item === '*' || item === `${partition}:${nodeId}`;
-    if (throttledReplicas !== null && !listItems(throttledReplicas).some(namesReplica)) return message`none ${where}`;
+    const isKnownToBeUnthrottled = throttledReplicas !== null && !listItems(throttledReplicas).some(namesReplica);
+    if (isKnownToBeUnthrottled) return message`none ${where}`;
 
-    // The broker resource with an empty name has the defaults for all brokers.
     const key = `${side}.replication.throttled.rate`;
-    const rate = this.#valueOf(BROKER, `${nodeId}`, key) ?? this.#valueOf(BROKER, '', key);
+    const rate = this.#valueOf(BROKER, `${nodeId}`, key) ?? this.#valueOf(BROKER, ALL_BROKERS, key);
     if (rate === null) return null;
     return message`${name('value', rate)} B/s ${where}${throttledReplicas === null ? ', if the topic is throttled' : ''}`;
   }

@@ -35,11 +35,13 @@ export function rebalanceSection(facts: ScopeFacts, group: Group): Section {
       { heading: 'did not rejoin', of: ({ absent }) => names(absent) },
       {
         heading: 'session timeout',
+        // The timeout of the first member that did not rejoin.
         of: ({ absent: [member] }) => (member ? say.duration(member.assumedSessionTimeoutMillis) : null),
         isNumber: true,
         noteIfSame: prefixedWith('session timeout'),
       },
     ],
+    // A long table keeps the slowest rebalances. The duration is NaN if the packets have no time.
     { weightOf: (rebalance) => durationOf(rebalance).value || 0 },
   );
 }

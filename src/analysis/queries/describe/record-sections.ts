@@ -25,6 +25,7 @@ export function recordSection(facts: ScopeFacts, topic: Topic, flows: readonly F
   const writes = sentToTopics(facts, [topic]);
   const sentRecords = sumOf(writes, ({ records }) => records);
   const acknowledgedRecords = sumOf(writes, ({ acknowledged }) => acknowledged);
+  // Without any counters of writes, the sum of 0 proves nothing. An undercounted 0 is shown as unknown.
   const isUndercounted = writes.length === 0 || producers.some((flow) => facts.isUndercounted(flow));
   const mayLackAcks = isUndercounted || writes.some(lacksResponses);
 
@@ -47,7 +48,7 @@ function appendedRecords(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]
   const counts = [...partitions].map(writtenCounter(facts, topic, flows));
 
   const total = sumOf(counts, (each) => each?.value ?? 0);
-  const isIncomplete = counts.some((each) => each === null || each.bound);
+  const isIncomplete = counts.some((each) => each === null || each.bound !== undefined);
   return countOrLowerBound(total, isIncomplete);
 }
 
@@ -57,10 +58,15 @@ export function keySection(facts: ScopeFacts, topic: Topic): Section {
   if (tally === undefined) return omittedSection('Keys and values');
 
   const hasReachedLimit = facts.details.records.isFull;
-  const hasNoAcks = tally.source === 'written' && topic.flows.some(({ acks }) => acks === 0);
+  const includesAcksZero = tally.source === 'written' && topic.flows.some(({ acks }) => acks === 0);
+  // For example, "the first 1,000 records written" or "20 records read". Only a limited number of records is inspected.
   const records = message`${hasReachedLimit ? 'the first ' : ''}${say.pluralize(tally.records, 'record')} ${tally.source}`;
 
-  const clauses = [message`${records}${hasNoAcks ? ' or sent with acks=0' : ''}`, missingContentText(tally), distinctKeysText(tally)];
+  const clauses = [
+    message`${records}${includesAcksZero ? ' or sent with acks=0' : ''}`,
+    missingContentText(tally),
+    distinctKeysText(tally),
+  ];
   return { title: 'Keys and values', note: say.joined('; ', ...clauses.filter(({ length }) => length > 0)) };
 }
 
@@ -104,6 +110,7 @@ export function movedKeySentences(facts: ScopeFacts, topic: Topic, since: Packet
   const tally = tallyOf(facts, topic);
   if (tally?.source !== 'written') return [];
 
+  // `keyMoves` has one time for each key that occurs in several partitions: when the key was first seen in a second partition.
   const movedCount = tally.keyMoves.filter((at) => isAfter(at, since)).length;
   const earlierCount = tally.keyMoves.length - movedCount;
   if (movedCount === 0) return [];

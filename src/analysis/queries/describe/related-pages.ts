@@ -19,13 +19,17 @@ export function abnormalSubjects(title: Message, sections: readonly Section[]): 
     .filter((options) => !titleSubjects.has(String(options)));
 }
 
-/** The cells of the abnormal rows. Each row also gets the section's note, which has the cells that all rows have in common. */
+/**
+ * The cells of the rows that show something wrong. If all rows name the same subject, a table moves that name into the section's note, so
+ * the note counts as a cell of each row.
+ */
 function abnormalTexts({ rows = [], note = [] }: Section): Message[] {
   return rows.filter(({ isAbnormal }) => isAbnormal).flatMap(({ cells }) => [...cells, note]);
 }
 
 /** Those of a page's related pages whose subject has a problem, or an abnormal row on this page. */
 export function pagesWithTrouble({ findings }: ScopeFacts, { title, sections, related }: DescribePage): DescribePage['related'] {
+  // A finding that another finding caused counts too, whatever its own severity.
   const problems = findings.filter(({ row }) => row.severity === 'problem' || row.causedBy);
   const subjectsWithProblem = problems.flatMap(({ linked: { finding } }) => {
     const { topics = [], groups = [], clients = [] } = finding.about;
@@ -36,7 +40,7 @@ export function pagesWithTrouble({ findings }: ScopeFacts, { title, sections, re
   return related.filter((options) => troubledSubjects.has(String(options)));
 }
 
-/** The first few pages, each of another kind. */
+/** The first page for each option (`--topic`, `--group` and so on), up to {@link MAX_COMMANDS} pages. */
 export function firstOfEachKind(related: DescribePage['related']): DescribePage['related'] {
   const byKind = groupBy(related, ([option]) => option);
   return Array.from(byKind.values(), ([first]) => first).slice(0, MAX_COMMANDS);
@@ -47,6 +51,7 @@ function optionsFor(text: Message): string[][] {
   return text.flatMap((part) => {
     if (typeof part === 'string') return [];
     if (part.kind === 'broker') return [['--resource', `broker:${part.name}`]];
+    // A pattern stands for all instances of an application, not for one client.
     if (part.kind === 'client') return part.isPattern ? [] : [['--client-id', exactPattern(part.value)]];
     return part.kind === 'topic' || part.kind === 'group' ? [[`--${part.kind}`, exactPattern(part.value)]] : [];
   });

@@ -14,6 +14,9 @@ import { ANY_SUBJECT, indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { concerning, lookupKeysOf, type Mentioned, NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
 
+// A "write" is a request that sets configs. A "change" is a new value of one key, and its `by` is the write that caused it, if captured.
+// The "subjects" are the topics, groups, clients or brokers that the page is about.
+
 /** The config changes that concern the subjects, or that they made. */
 export function configChangesAbout(facts: ScopeFacts, subjects: Subjects): ConfigChange[] {
   const isConcerned = concerning(subjects);
@@ -22,7 +25,10 @@ export function configChangesAbout(facts: ScopeFacts, subjects: Subjects): Confi
   );
 }
 
-/** Likewise, the creations of topics, and the writes that led to no known change: those refused, only validated, or unanswered. */
+/**
+ * The writes that concern the subjects or that they sent, and that are not listed as changes: the creations of topics, and the writes that
+ * were refused, only validated, or unanswered without a visible effect.
+ */
 export function otherWritesAbout(facts: ScopeFacts, subjects: Subjects): ConfigWrite[] {
   const isConcerned = concerning(subjects);
   return candidateWrites(facts, lookupKeysOf(subjects)).filter((write) => isConcerned(mentionedIn(facts, targetOfWrite(write), subjects)));
@@ -71,7 +77,10 @@ function isOfBroker({ type }: Resource): boolean {
   return type === BROKER || type === BROKER_LOGGER;
 }
 
-/** The sender and the affected resources. Where all topics or brokers are affected, only those among `subjects` are returned. */
+/**
+ * The sender of a change or write, and the resources that it affects. A broker config may affect every topic or broker of its cluster.
+ * Instead of listing them all, this picks those among `subjects`. For other configs, `subjects` is not used.
+ */
 function mentionedIn({ model }: ScopeFacts, { resource, configKeys, server, clients }: Target, subjects: Subjects): Mentioned {
   const { type, name } = resource;
   if (type === TOPIC) return { clients, topics: [topicAt(model, name, server)] };

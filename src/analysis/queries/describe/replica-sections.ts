@@ -13,12 +13,19 @@ import { indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/table.ts';
 
+// The tables show two times. "delay" runs from a Fetch response to the follower's next Fetch, and comes from `followerDelayOf`. "replicated
+// in" runs from the Produce of a batch to the follower's first Fetch beyond that batch. Despite their names, a replica's `delayMs` and
+// `delays`, and `delayOf`, are this second time.
+
 const DELAY_NOTE = literal(`"delay" runs from a Fetch response to the follower's next Fetch`);
 const WRITE_NOTE = literal('"replicated in" runs from a Produce to that Fetch, and acks=all waits for it');
 const BEYOND_LOG_END = literal(`the ${LOG_END} is the high watermark, and followers also fetch the records beyond it`);
 
-/** The replicas in a row of a table. They have the same follower and the same leader. */
-type Row = NonEmpty<Replica>;
+/**
+ * The replicas that make up one row of a table. They have the same follower and the same leader. The member `row` of a `Replica` is
+ * something else: that replica's measured values, in which `broker` is the follower's node id.
+ */
+type ReplicaGroup = NonEmpty<Replica>;
 
 export const replicatedPartitions = indexedLookup(
   ({ replicas }) => replicas.partitions(() => true),
@@ -28,7 +35,7 @@ export const replicatedPartitions = indexedLookup(
 /** The followers whose requests are in the capture. */
 export function topicFollowerSection(facts: ScopeFacts, topic: Topic): Section {
   const replicas = replicatedPartitions(facts, [topic]).flatMap((partition) => facts.replicas.followersOf(partition));
-  const rows = replicas.filter(({ row }) => row.fetchOffset !== null || row.delayMs !== null).map((replica): Row => [replica]);
+  const rows = replicas.filter(({ row }) => row.fetchOffset !== null || row.delayMs !== null).map((replica): ReplicaGroup => [replica]);
 
   return table(
     facts,
@@ -48,7 +55,7 @@ export function topicFollowerSection(facts: ScopeFacts, topic: Topic): Section {
     ],
     {
       note: timesNote(facts, rows),
-      weightOf: (row) => weightOf(facts, row),
+      weightOf: (group) => weightOf(facts, group),
       footnotes: [rows.some(([replica]) => showsUnreplicatedRecords(facts, replica)) && BEYOND_LOG_END],
     },
   );
@@ -60,7 +67,10 @@ function inSyncCell({ isInSync, isAdding }: Replica['row']): Message | null {
   return isInSync === null ? null : literal('no');
 }
 
-/** Whether a follower's fetch offset and lag add up to more than the high watermark. */
+/**
+ * Whether a follower's numbers reach beyond the high watermark, which the page calls the log end. Fetch offset 100 with a lag of 20 would
+ * seem to contradict a log end of 100, so a footnote explains it.
+ */
 function showsUnreplicatedRecords(facts: ScopeFacts, { partition, row: { fetchOffset, lag } }: Replica): boolean {
   const highWatermark = facts.logOf(partition)?.highWatermark.value ?? null;
   return highWatermark !== null && fetchOffset !== null && fetchOffset + (lag ?? 0) > highWatermark;
@@ -89,7 +99,7 @@ export function brokerFollowerSection(facts: ScopeFacts, broker: Broker): Sectio
       ...timeColumns(facts, (replicas) => delayOf(replicas.flatMap(({ delays }) => delays))),
       !hasPartialLag && { heading: 'partitions', of: (replicas) => replicas.length, isExtra: true },
     ],
-    { note: timesNote(facts, rows), weightOf: (row) => weightOf(facts, row) },
+    { note: timesNote(facts, rows), weightOf: (group) => weightOf(facts, group) },
   );
 }
 
@@ -99,24 +109,25 @@ function replicasInvolving(facts: ScopeFacts, broker: Broker): Replica[] {
 
   // Listing the replicas of a large cluster is slow, and a capture without replication traffic usually gives no row.
   const mayHaveRows = partitions.some((partition) => facts.replicas.mayShowReplication(partition) && replicasOf(partition).length > 0);
+  // `countAsVisited` returns the list unchanged, and charges its length to the report's limit on work.
   return mayHaveRows ? facts.countAsVisited(partitions).flatMap(replicasOf) : [];
 }
 
-function groupByLeaderAndFollower(replicas: readonly Replica[]): Row[] {
+function groupByLeaderAndFollower(replicas: readonly Replica[]): ReplicaGroup[] {
   const byLeader = groupBy(replicas, ({ leader }) => leader);
   return [...byLeader.values()].flatMap((leaderReplicas) => [...groupBy(leaderReplicas, ({ row }) => row.broker).values()]);
 }
 
 /** A replica that a reassignment is still adding doesn't count. */
-function countOutOfSync(replicas: Row): number {
+function countOutOfSync(replicas: ReplicaGroup): number {
   return replicas.filter(({ row }) => row.isInSync === false && !row.isAdding).length;
 }
 
-function knownLags(replicas: Row): number[] {
+function knownLags(replicas: ReplicaGroup): number[] {
   return replicas.flatMap(({ row }) => row.lag ?? []);
 }
 
-const lagColumn: Column<Row> = {
+const lagColumn: Column<ReplicaGroup> = {
   heading: 'lag in records',
   of(replicas) {
     const lags = knownLags(replicas);
@@ -124,7 +135,7 @@ const lagColumn: Column<Row> = {
   },
 };
 
-function timeColumns(facts: ScopeFacts, replicationTime: (replicas: Row) => Replica['row']['delayMs']): Column<Row>[] {
+function timeColumns(facts: ScopeFacts, replicationTime: (replicas: ReplicaGroup) => Replica['row']['delayMs']): Column<ReplicaGroup>[] {
   const roundTripOf = (replicas: readonly Replica[]) => {
     const [fetch] = replicas.flatMap((replica) => replica.fetch ?? []);
     return fetch && paths(facts.model).get(pathKey({ client: fetch.endpoint, server: fetch.server }))?.rttMillis;
@@ -152,15 +163,18 @@ function followerDelayOf({ model, scope }: ScopeFacts, replicas: readonly Replic
   return replica?.fetch ? model.confirmations.delayMillisOf(replica.row.broker, replica.fetch) : null;
 }
 
-function timesNote(facts: ScopeFacts, rows: readonly Row[]): Message | undefined {
+function timesNote(facts: ScopeFacts, rows: readonly ReplicaGroup[]): Message | undefined {
   const hasDelay = rows.some((replicas) => followerDelayOf(facts, replicas) !== null);
   const hasReplicationTime = rows.flat().some(({ row }) => row.delayMs);
   if (!hasDelay && !hasReplicationTime) return undefined;
   return say.joined('; ', literal('times are medians'), hasDelay && DELAY_NOTE, hasReplicationTime && WRITE_NOTE);
 }
 
-/** A row weighs as much as its worst replica. One that is slow or out of sync makes it abnormal. */
-function weightOf(facts: ScopeFacts, replicas: Row): number {
+/**
+ * A long table keeps the rows with the worst replicas, above all those that are slow or out of sync. The sum of milliseconds and records is
+ * only a heuristic for ranking, and is never printed.
+ */
+function weightOf(facts: ScopeFacts, replicas: ReplicaGroup): number {
   const followerDelayMillis = followerDelayOf(facts, replicas) ?? 0;
   return maxOf(replicas, ({ row: { isInSync, delayMs, lag } }) => {
     const slowestMillis = Math.max(followerDelayMillis, delayMs?.p50 ?? 0);

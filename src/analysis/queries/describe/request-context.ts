@@ -8,13 +8,14 @@ import type { Model } from '../../model/model.ts';
 import { SparseTimeHistogram } from '../../model/percentiles.ts';
 import * as say from '../../wording/say.ts';
 
-// Compares the requests that came just before an error or a close with the client's other requests, and with the limits that it declared.
+// Compares the requests that came just before an error or a closed connection with the client's other requests. A request's `usage` has the
+// counters of all requests with the same client, server and API. `declared` has the request's own settings, such as acks.
 
 /** Sizes and silences are worth a sentence if they are this many times the usual ones. */
 const UNUSUAL_FACTOR = 2;
 const MIN_LARGE_BYTES = 1000;
 const MIN_SILENCE_MILLIS = 5000;
-/** Worth a sentence even if the client has no usual interval: firewalls drop idle connections from about this long. */
+/** The threshold for a silence if the client has no usual interval. Firewalls may drop a connection that has been idle for this long. */
 const LONG_SILENCE_MILLIS = 60_000;
 
 /** A size in binary units, like the limits that the reader compares it with. */
@@ -33,15 +34,17 @@ export function unusualRequestSentences(model: Model, requests: NonEmpty<SentReq
   return [sizeSentence(requests, consequence), silenceSentence(requests), versionSentence(model, requests[0])];
 }
 
+/** For example, "that request had 2 MiB; the other 40 Produce requests averaged 3 KiB". Null unless a request was unusually large. */
 function sizeSentence(requests: NonEmpty<SentRequest>, consequence: Consequence): Message | null {
   const usages = unique(requests, ({ usage }) => usage);
   const affected = affectedTotals(requests, usages, consequence);
   const otherCount = sumOf(usages, (usage) => usage.requests) - affected.count;
   const otherMeanBytes = (sumOf(usages, ({ requestBytes }) => requestBytes) - affected.bytes) / otherCount;
 
-  // Without other requests the mean is NaN, so that only the minimum size applies.
   const largestBytes = maxOf(requests, ({ bytes }) => bytes);
-  if (largestBytes < MIN_LARGE_BYTES || largestBytes < otherMeanBytes * UNUSUAL_FACTOR) return null;
+  // Without other requests the mean is NaN (0 / 0), so this is false, and only the minimum size applies.
+  const isUsualSize = largestBytes < otherMeanBytes * UNUSUAL_FACTOR;
+  if (largestBytes < MIN_LARGE_BYTES || isUsualSize) return null;
 
   const sizes = requests.map(({ bytes }) => bytes);
   const sizeText = message`${whichRequests(requests.length, affected.count)} had ${rangeMessage(sizes, messageSize)}`;
@@ -56,7 +59,7 @@ function sizeSentence(requests: NonEmpty<SentRequest>, consequence: Consequence)
 function affectedTotals(requests: readonly SentRequest[], usages: readonly ApiUsage[], consequence: Consequence) {
   if (consequence === 'closes') return { count: requests.length, bytes: sumOf(requests, ({ bytes }) => bytes) };
 
-  // Of a run of equal errors, only the first request is kept. The client's counters include the others.
+  // When an error repeats, `requests` has only the first request that got it. The counters in `usages` include the repeats.
   return { count: sumOf(usages, ({ failed }) => failed), bytes: sumOf(usages, ({ failedBytes }) => failedBytes) };
 }
 
@@ -86,6 +89,7 @@ function usualIntervalMillis(requests: NonEmpty<SentRequest>): number | null {
 }
 
 function versionSentence({ servers }: Model, { call: { apiKey, apiVersion }, usage }: SentRequest): Message | null {
+  // The offer is the server's ApiVersions response, if the capture has one.
   const { offer } = servers.of(usage.request.server);
   if (offer === null) return null;
 

@@ -59,9 +59,13 @@ export function requestSection(facts: ScopeFacts, usages: readonly ApiUsage[], p
   );
 }
 
-/** `usages` are of one API. The numbers are those of its row in `summary`. */
+/** Adds up the counters of one API, in the same way as the `summary` command. */
 function apiTotals(facts: ScopeFacts, usages: NonEmpty<ApiUsage>) {
-  const missing = usages.map((usage) => missingResponses(usage, usage.inFlight === 0 ? 0 : overdueCount(facts, usage.request)));
+  // A request in flight is "overdue" if it has waited so long that its client may time out. It then counts as unanswered instead.
+  const missing = usages.map((usage) => {
+    const overdue = usage.inFlight === 0 ? 0 : overdueCount(facts, usage.request);
+    return missingResponses(usage, overdue);
+  });
   const latency = SparseTimeHistogram.percentilesOf(usages.map((each) => each.latency));
 
   return {
@@ -110,7 +114,10 @@ interface Destination {
   readonly usages: readonly ApiUsage[];
 }
 
-/** How a client's requests are spread over the brokers. If it used only one, the table matters only for that broker's rack. */
+/**
+ * How a client's requests are spread over the brokers. If the client used only one of several brokers, the table is shown only if it can
+ * name that broker's rack. A page leaves out a table without rows.
+ */
 export function destinationSection(facts: ScopeFacts, usages: readonly ApiUsage[]): Section {
   const byBroker = groupBy(usages, ({ request }) => brokerAt(facts.model, request.server));
   const rows = Array.from(byBroker, ([broker, usages]): Destination => ({ broker, usages, rack: facts.brokers.rackOf(broker) }));

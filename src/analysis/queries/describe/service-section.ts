@@ -20,7 +20,7 @@ interface ServiceSummary {
 /** The applications that share a generic client id, each with its groups, main topics and hosts. */
 export function serviceSection(facts: ScopeFacts, services: readonly ClientService<Client>[]): Section {
   const summaries = services.map((service) => summaryOf(facts, service));
-  // Services may differ only in what this table doesn't show, such as the group of another client on their hosts. They then share a row.
+  // A service is the clients of one application. Two services share a row if all their cells but the hosts would be the same.
   const rows = groupByFields(summaries, ({ groups, writtenTopic, readTopic }) => [unshortened(groups), writtenTopic, readTopic]).map(
     (equalServices) => ({ ...equalServices[0], clients: equalServices.flatMap(({ clients }) => clients) }),
   );

@@ -10,16 +10,16 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
 import { type Profiled, sampleNote } from './profile-sections.ts';
 
-/** One setting of one client. */
+/** One setting of one client. The inherited `row` is the client's profile, which has its library and all its settings. */
 interface Setting extends Profiled {
   readonly key: string;
   readonly value: string;
   /** Null if no default is known. */
-  readonly byDefault: string | null;
+  readonly defaultValue: string | null;
 }
 
-const isDefault = ({ value, byDefault }: Setting) => value === byDefault;
-const isChanged = ({ value, byDefault }: Setting) => byDefault !== null && value !== byDefault;
+const isDefault = ({ value, defaultValue }: Setting) => value === defaultValue;
+const isChanged = ({ value, defaultValue }: Setting) => defaultValue !== null && value !== defaultValue;
 
 /** The heading of the page has the mechanism, and its tables have the group. */
 const isShownElsewhere = (key: string) => key === 'group.id' || key === 'sasl.mechanism';
@@ -29,10 +29,11 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
   const settings = profiles.flatMap(settingsOf);
   if (settings.length === 0) return { title: 'Settings', note: literal('not seen') };
 
-  // Each key has a list of settings, one for each client. A key that has the same default value in all is only counted, except in full.
+  // Each key has a list of settings, one for each client. If all clients leave a key at the same default value, the key gets no row and is
+  // only counted in the note. With `--full`, every key is listed.
   const settingsPerKey = [...groupBy(settings, ({ key }) => key).values()];
   const relevantKeys = facts.isFull ? settingsPerKey : settingsPerKey.filter(([{ key }]) => !isShownElsewhere(key));
-  const listedKeys = facts.isFull ? relevantKeys : relevantKeys.filter((keySettings) => !haveSameDefault(keySettings));
+  const listedKeys = facts.isFull ? relevantKeys : relevantKeys.filter((keySettings) => !areAllAtSameDefault(keySettings));
   const rows = listedKeys.toSorted((one, other) => rankOf(other) - rankOf(one)).flatMap(groupByValue);
 
   const libraries = unique(settings, ({ row }) => libraryOf(row)?.name);
@@ -49,8 +50,9 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
       { heading: 'key', of: ([{ row, key }]) => literal(keyInLibrary(row, key)) },
       { heading: 'value', of: ([{ row, key, value }]) => withMeaning(key, value, messageOf(row.configs, key) ?? []) },
       {
+        // An unknown library has no name, but no known defaults either, and the table leaves out an empty column.
         heading: libraries.length > 1 ? "its library's default" : `${libraries[0]}'s default`,
-        of: ([{ key, byDefault }]) => (byDefault === null ? null : withMeaning(key, byDefault, literal(byDefault))),
+        of: ([{ key, defaultValue }]) => (defaultValue === null ? null : withMeaning(key, defaultValue, literal(defaultValue))),
       },
       differsByClient && { heading: 'clients', of: clientsCell },
     ],
@@ -68,16 +70,16 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
 }
 
 function settingsOf({ client, row }: Profiled): Setting[] {
-  return Object.entries(row.configs).map(([key, value]) => ({ client, row, key, value, byDefault: defaultOf(row, key) }));
+  return Object.entries(row.configs).map(([key, value]) => ({ client, row, key, value, defaultValue: defaultOf(row, key) }));
 }
 
-function haveSameDefault(settings: NonEmpty<Setting>): boolean {
+function areAllAtSameDefault(settings: NonEmpty<Setting>): boolean {
   return settings.every((setting) => isDefault(setting) && setting.value === settings[0].value);
 }
 
-/** Clients share a row if they have the same value, and their libraries have the same name and default for the key. */
+/** Clients share a row if they have the same value, and their libraries agree on what the key is called and on its default. */
 function groupByValue(settings: readonly Setting[]): NonEmpty<Setting>[] {
-  return groupByFields(settings, ({ row, key, value, byDefault }) => [keyInLibrary(row, key), value, byDefault]);
+  return groupByFields(settings, ({ row, key, value, defaultValue }) => [keyInLibrary(row, key), value, defaultValue]);
 }
 
 /** Changed settings rank highest, then those with an unknown default, and then the defaults. */

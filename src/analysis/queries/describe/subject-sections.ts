@@ -1,4 +1,4 @@
-// The lists of topics, groups and brokers.
+// The lists of topics, groups and brokers. A "flow" is what one client wrote to one topic, or read from it.
 
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import type { Section } from '../../../wording/description.ts';
@@ -65,11 +65,15 @@ interface GroupRow extends Lag {
   readonly members: readonly Member[];
 }
 
-/** On the page of `pageTopic`, the lag is only that in this topic, and the volumes are left to the page's table of readers. */
+/**
+ * A row for each group. On a topic's page, the lag covers only `pageTopic`, and there are no columns for records and bytes, because that
+ * page has them in its table of readers.
+ */
 export function groupSection(facts: ScopeFacts, groups: readonly Group[], pageTopic?: Topic): Section {
   const rows = groupRowsOf(facts, groups, pageTopic);
   const isOverview = pageTopic === undefined;
-  const readVolume = ({ flows }: GroupRow, unit: 'records' | 'bytes') => volumeOf(facts, flows, 'consumer', unit, true);
+  const isOfGroup = true;
+  const readVolume = ({ flows }: GroupRow, unit: 'records' | 'bytes') => volumeOf(facts, flows, 'consumer', unit, isOfGroup);
 
   return table(
     facts,
@@ -115,11 +119,15 @@ function presentMemberCount(facts: ScopeFacts, members: readonly Member[]): Quan
   if (members.length === 0) return null;
 
   const presentMembers = members.filter((member) => absenceOf(facts, member) === null);
+  // A member that lost its coordinator without leaving the group may still be a member, at a coordinator outside the capture.
   const mayHaveMore = members.some((member) => member.end === null && isOutOfSight(facts, member));
   return countOrLowerBound(presentMembers.length, mayHaveMore);
 }
 
-/** A long table keeps the groups that are furthest behind. Among equals, it prefers those that were reading. */
+/**
+ * A long table keeps the groups that are furthest behind: by their lag, plus what was written since the lag was measured. The extra 1
+ * breaks ties in favour of groups that were reading.
+ */
 function weightOfGroup({ lag, writtenSince, flows }: GroupRow): number {
   return (lag?.value ?? 0) + writtenSince + (flows.length > 0 ? 1 : 0);
 }

@@ -17,7 +17,10 @@ const TITLE = 'Record timestamps';
 /** The greatest time that a Date can hold. */
 const MAX_DATE_MILLIS = 8.64e15;
 
-/** The oldest and newest record that each client sent or read. It needs `--full` if all records have a recent time of their producer. */
+/**
+ * The oldest and newest record of each flow, which is what one client sent to one topic or read from it. Without `--full`, the section is
+ * shown only if a timestamp is missing, is far from the time window, or was set by the broker (LogAppendTime).
+ */
 export function timestampSection(facts: ScopeFacts, view: FlowView): Section {
   const flows = view.flows.filter((flow) => countWithoutTimestamp(facts, flow) > 0 || sortedTimestamps(facts, flow).length > 0);
   if (flows.length === 0) return omittedSection(TITLE);
@@ -55,7 +58,7 @@ function countWithoutTimestamp(facts: ScopeFacts, flow: Flow): number {
   return sumOf(partitionTimesOf(facts, flow), ({ times }) => times.missing);
 }
 
-/** The oldest and the newest timestamp of each partition that has any, in milliseconds. */
+/** The oldest and the newest timestamp of each partition, in milliseconds. Both are infinite, and left out, if a partition has none. */
 function sortedTimestamps(facts: ScopeFacts, flow: Flow): number[] {
   return partitionTimesOf(facts, flow)
     .flatMap(({ times }) => [times.oldest, times.newest])

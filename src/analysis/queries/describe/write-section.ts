@@ -24,7 +24,10 @@ import {
   sectionWithoutFlows,
 } from './flow-rows.ts';
 
-/** What each producer sent to each topic, and what became of those records. */
+/**
+ * What each producer sent to each topic, and what became of those records. A flow is one client's traffic in one topic, and a row sums the
+ * flows in its `instances`.
+ */
 export function writeSection(facts: ScopeFacts, title: string, view: FlowView): Section {
   const flows = view.flows.filter(({ role }) => role === 'producer');
   if (flows.length === 0) return sectionWithoutFlows(facts, title, 'writes', view);
@@ -86,12 +89,14 @@ function totalSent(facts: ScopeFacts, row: FlowTableRow, counter: 'records' | 'a
 
 function outcomeColumns(facts: ScopeFacts): Column<FlowTableRow>[] {
   const unconfirmedOf = (row: FlowTableRow) => sentInRow(facts, row).flatMap(({ unconfirmed }) => unconfirmed ?? []);
-  // Later requests are queued behind an overdue one, so all records in flight are overdue if the oldest request is.
+  // A request is "overdue" if it has been in flight for so long that its client may time out. Later requests are queued behind it, so all
+  // records in flight are overdue if the oldest request is. They are counted as unanswered instead of in flight.
   const overdueRecords = ({ oldestInFlight, inFlight }: UnconfirmedRecords) =>
     oldestInFlight && isOverdue(facts.model, oldestInFlight) ? inFlight : 0;
 
   return [
     quantityColumn(facts, 'acknowledged', (row) => (row.acks === 0 ? null : totalSent(facts, row, 'acknowledged'))),
+    // `recordsRefused` counts only the records whose last attempt was refused, so the other refused attempts were retried.
     { heading: 'refused, then retried', of: (flow) => flow.recordsInRefusedAttempts - flow.recordsRefused, omitIfAllZero: true },
     { heading: 'refused', of: ({ recordsRefused }) => recordsRefused, omitIfAllZero: true },
     {
@@ -140,6 +145,8 @@ function deduplicationSentences(facts: ScopeFacts, flow: Flow): Sentences {
   if (deduplicatedRecords === 0) return [];
 
   const who = say.client(flow.request.client);
+  // A real retry repeats the contents of the earlier batch. These records had the same sequence number but other contents, so the broker
+  // dropped new data. They are counted separately, and the minimum keeps "3 of those" from exceeding the total that it refers to.
   const recordsWithUsedSequence = sumOf(sentInFlow(facts, flow), (each) => each.withUsedSequence);
   const newRecords = Math.min(deduplicatedRecords, recordsWithUsedSequence);
   return [
@@ -149,11 +156,9 @@ function deduplicationSentences(facts: ScopeFacts, flow: Flow): Sentences {
   ];
 }
 
-function transactionSentence(
-  { model, scope }: ScopeFacts,
-  { request, topic, transactionsCommitted, transactionsAborted }: Flow,
-): Message | null {
-  const openTransactions = model.transactions.openOf(request.client).filter((each) => scope.overlapsWindow(each.request.sentAt, null));
+function transactionSentence(facts: ScopeFacts, { request, topic, transactionsCommitted, transactionsAborted }: Flow): Message | null {
+  const { model } = facts;
+  const openTransactions = model.transactions.openOf(request.client).filter((each) => facts.hasHappened(each.request.sentAt));
   const hasOpen = openTransactions.some((each) => topicsWrittenBy(model, each).includes(topic));
   if (transactionsCommitted + transactionsAborted === 0 && !hasOpen) return null;
 
