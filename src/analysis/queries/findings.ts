@@ -59,18 +59,21 @@ export function findingsIn(scope: Scope, packets: PacketNames): RenderedFinding[
   return findings.filter((linked) => matchingFindings.has(linked)).map((linked) => renderFinding(linked, idOf, scope, packets));
 }
 
-/** Leaves out the finding that the capture has no Kafka connection, if a finding about failed connections explains why. */
+/** Leaves out the finding "the capture has no Kafka connection" if a harmful finding about a server is there to explain it. */
 export function withoutRedundant(findings: readonly RenderedFinding[]): readonly RenderedFinding[] {
   const hasServerFailure = findings.some(({ linked: { finding } }) => finding.harm && finding.about.servers?.length);
   return hasServerFailure ? findings.filter(({ linked }) => !linked.finding.isAboutNoKafka) : findings;
 }
 
-/** Findings as people read them: those of one kind are merged into one fold, and security risks come last. */
+/**
+ * The findings as people read them, with security risks last. Similar findings are merged into one, which is called a fold and has them as
+ * its `members`. A finding that is merged with no other becomes a fold with one member.
+ */
 export function foldedFindings(findings: readonly RenderedFinding[], scope: Scope, packets: PacketNames): RenderedFinding[] {
   const originals = new Map(withoutRedundant(findings).map((found) => [found.linked, found]));
   const folds = fold(scope.model, [...originals.keys()]);
 
-  // A fold takes the id of its first member.
+  // A fold has no id of its own. Mapping it to its first member makes `idOf` return the id of that member.
   for (const each of folds) originals.set(each, originals.get(each.members[0]) as RenderedFinding);
   const originalOf = (linked: LinkedFinding) => originals.get(linked) as RenderedFinding;
   const idOf = (linked: LinkedFinding) => originals.get(linked)?.row.id as string;
@@ -84,7 +87,10 @@ function standsAlone(candidate: Fold): boolean {
   return !isFolded(candidate) && candidate.cause === null && candidate.members[0].symptoms.length === 0;
 }
 
-/** Adds the lines to a finding's row, in place. A copy of the row would lose its messages and commands, which are not enumerable. */
+/**
+ * Adds a finding's labelled lines ("Cause", "Do" and so on) to its row, and returns that same row. A copy would lose the messages and
+ * commands that are attached to the row, since they are not enumerable.
+ */
 export function labelledRow({ row, wording, linked }: RenderedFinding): LabelledFindingRow {
   const lines = wording.lines.map(({ text, ...line }) =>
     withMessages({ ...line, text: messageText(text) }, { label: literal(line.label), text }),
@@ -124,7 +130,8 @@ function renderFinding(
     advice: advice && messageText(advice),
   };
 
-  // The page is chosen by the names in the title. What folded findings have in common, such as their client, may be only in their text.
+  // `suggestedPage` picks a page of `describe` from the names in the title. The title of a fold may omit what its members have in common,
+  // such as their client, so the fold's text is searched too.
   const titleForPage = isFolded(linked) ? [...finding.title, ...text] : finding.title;
 
   // These attach hidden members to the row, for the terminal and for `--redact`.
@@ -146,6 +153,7 @@ function wordingOf(linked: LinkedFinding, { model }: Scope): Wording {
 }
 
 function timeMembers({ first, last }: Finding, packets: PacketNames) {
+  // `first` is either a packet, which has a number, or only a time.
   const beginsAtPacket = first !== null && 'number' in first;
   return {
     firstTime: first && isoTime(first),

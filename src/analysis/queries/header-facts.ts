@@ -23,7 +23,8 @@ export function headerMembers(scope: Scope, connections: readonly CapturedConnec
   const backToBackReplies = replies.filter(({ isBackToBack }) => isBackToBack);
   const otherReplies = replies.filter(({ isBackToBack }) => !isBackToBack);
 
-  // A long poll would have waited for a part of a silence anyway, so the waits of other connections replace its wait.
+  // A silence is a period in which the server sent no data to any client. A long poll overstates it, since it would have waited for a part
+  // of that time anyway. So the waits of back-to-back connections count only for a silence in which no other connection waited.
   const silences = waitsBySilence(scope, backToBackReplies);
   for (const [id, waits] of waitsBySilence(scope, otherReplies)) silences.set(id, waits);
   const [longestWait] = [...silences.values()].flat().sort((one, other) => other.millis - one.millis);
@@ -40,15 +41,16 @@ export function headerMembers(scope: Scope, connections: readonly CapturedConnec
   };
 }
 
-/** A silence is a period in which the server sent no reply. Each connection that waited in it has an entry with the silence's id. */
+/** Each `Silence` object is the wait of one connection. The waits during the same silence of the server have the same id. */
 function waitsBySilence(scope: Scope, replies: readonly Replies[]): Map<number, Silence[]> {
   const isInWindow = ({ first, millis }: Silence) => scope.overlapsWindow(first, instantAt(secondsOf(first) + millis / 1000));
   const waits = replies.flatMap(({ silences }) => silences).filter((wait) => notableSilences(scope.model).has(wait) && isInWindow(wait));
   return groupBy(waits, ({ id }) => id);
 }
 
-function beganInCapture({ synCount: attempts, clientFirstBytes }: CapturedConnection): boolean {
-  return attempts > 0 || clientFirstBytes.length > 0;
+/** `clientFirstBytes` is empty if the capture lacks the beginning of the connection. */
+function beganInCapture({ synCount, clientFirstBytes }: CapturedConnection): boolean {
+  return synCount > 0 || clientFirstBytes.length > 0;
 }
 
 function replyTime(replies: readonly Replies[]): ReplyTime | null {

@@ -9,8 +9,8 @@ export function incompleteReasons(scope: Scope): string[] {
 }
 
 /**
- * Unread data may concern any topic or client, and findings use the whole capture, so a filter normally excludes none of it. The exception
- * is a filter that leaves out every undecrypted TLS listener, which also removes their `tls` rows.
+ * The data that could not be decoded, and that may matter under the filter. Such data may concern any topic or client, so normally all of
+ * it matters. Undecrypted TLS connections are the exception: they are left out if the filter matches none of their listeners.
  */
 function relevantUnreadData(scope: Scope): readonly Unread[] {
   const unread = unreadData(scope.model);
@@ -22,6 +22,7 @@ function relevantUnreadData(scope: Scope): readonly Unread[] {
 
 function matchesUndecryptedListener(scope: Scope): boolean {
   const listeners = Array.from(scope.model.connections.tls.values(), ({ facts }) => withCorrectSides(scope.model, facts));
+  // `reason` says why a listener's traffic was not decrypted. `last: null` is an open end.
   return listeners.some(({ reason, server, first }) => reason !== null && scope.selectsNetworkEvent({ server, first, last: null }));
 }
 

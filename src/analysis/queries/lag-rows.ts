@@ -11,9 +11,9 @@ import { hasLag, isCommitted, type LagQuery, lagOf, lagSum, type Offset } from '
 import { largestFirst } from './largest-first.ts';
 import { partitionMembers, topicMembers } from './topic-members.ts';
 
-/** Rows are sorted by their lag. With this weight, an unknown lag comes last. */
+/** Rows are sorted by a weight, which is normally their lag. This weight puts an unknown lag after a lag of 0. */
 const UNKNOWN_LAG_WEIGHT = -1;
-/** A group that resumed at the log end comes after all groups with lag, but before the others without. */
+/** Puts a group that resumed at the log end (see {@link resumedAfter}) between the groups with a lag of 1 and those with a lag of 0. */
 const RESUMED_WEIGHT = 0.5;
 
 /** The `group` rows of `traffic`: one for each group and topic, the largest lag first. */
@@ -47,7 +47,10 @@ function weightOf(model: Model, offsets: NonEmpty<Offset>): number {
   return lag;
 }
 
-/** If a consumer group started with its commits at the log end of every partition: how many offsets precede them. Otherwise null. */
+/**
+ * Explains why a group reads nothing from a topic that has records. If its consumers started from earlier commits that equal the log end in
+ * every partition, this returns how many offsets the logs have before those commits. Otherwise it returns null.
+ */
 function resumedAfter(model: Model, offsets: NonEmpty<Offset>): number | null {
   const hasAllPartitions = offsets.length >= (offsets[0].topic.partitionCount ?? 0);
   return hasAllPartitions && offsets.every(isCommitted) ? offsetsBeforeResumption(model, offsets) : null;
@@ -73,6 +76,6 @@ export function* lagRows({ model, filteredCounts }: Scope, lag: LagQuery, offset
 function committedMembers(offset: Offset): Pick<LagRow, 'committed' | 'committedTime'> {
   if (!isCommitted(offset)) return { committed: offset.latest.startOffset, committedTime: isoTime(offset.latest.request.answeredAt) };
 
-  const { value, lastSeenAt: seen } = offset.committed;
-  return { committed: value, committedTime: seen && isoTime(seen) };
+  const { value, lastSeenAt } = offset.committed;
+  return { committed: value, committedTime: lastSeenAt && isoTime(lastSeenAt) };
 }

@@ -1,8 +1,10 @@
 // A partition's lag is its high watermark minus the group's committed offset. This file adds up the lags of partitions in three ways:
 //
 // - `firstLag` and `lag`: at the start and at the end of the time window.
-// - `lastKnown`: at an earlier time, if the capture would not show the group's later commits, as when its coordinator has moved.
-// - `measuredLag`: at the group's first and last commit. Any lag rises between two commits, so only these two show a trend.
+// - `lastKnown`: at the cutoff, if there is one. That is the time after which the capture would not show the group's commits, for example
+//   because its coordinator has moved to a broker that isn't captured.
+// - `measuredLag`: at the group's first and last commit. Even a healthy group's lag rises between commits and drops at each one, so a
+//   trend shows only in lags that were both taken at a commit.
 //
 // All times are in seconds since 1970.
 
@@ -14,7 +16,6 @@ import type { Group } from '../entities/groups.ts';
 import { isGone, memberships } from '../entities/memberships.ts';
 import { type CommittedOffset, commitTimes, committedOffsetsOf, firstUncommittedOffset, knownSince, lagAt } from '../entities/offsets.ts';
 import type { ShareOffset } from '../entities/shares.ts';
-import { isInDoubt, plus } from '../entities/traffic.ts';
 import { commitsSeenUntil, isLogEndOld, knownLagSums } from '../inference/consumers/lag-coverage.ts';
 import { GroupProgress, type ProgressResult } from '../inference/progress/progress.ts';
 import type { Member } from '../model/members.ts';
@@ -22,6 +23,11 @@ import type { Model } from '../model/model.ts';
 import { MIN_STALL_SECONDS } from '../model/offsets.ts';
 import { instantAt, secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
+import { hasLag, isCommitted, isShareOffset, lagOf, lagSum, type Offset } from './offset-lag.ts';
+
+export { hasLag, isCommitted, lagOf, lagSum, type Offset } from './offset-lag.ts';
+
+const AFTER_ALL_EVENTS = Number.POSITIVE_INFINITY;
 
 const UNKNOWN_LAG: LagMembers = {
   lag: null,
@@ -34,9 +40,6 @@ const UNKNOWN_LAG: LagMembers = {
   measuredLag: null,
 };
 
-/** How far a consumer group or a share group has got in a partition. */
-export type Offset = CommittedOffset | ShareOffset;
-
 interface TimeWindow {
   readonly start: number;
   readonly end: number;
@@ -48,7 +51,7 @@ export class LagQuery {
   /** Null if the capture has no timestamps. */
   readonly #window: TimeWindow | null;
   readonly #counts: Scope['filteredCounts']['offsets'];
-  /** By {@link groupAndTopic}; computed at the first use. */
+  /** The time from the first to the last commit, by {@link groupAndTopic}. The map is computed at its first use. */
   #commitPeriods: Map<string, TimeWindow | null> | null = null;
   #progress: GroupProgress | null = null;
 
@@ -90,7 +93,7 @@ export class LagQuery {
 
     const markers = sumOf(offsets, markersIn);
     const window = this.#window;
-    if (window === null) return { ...UNKNOWN_LAG, lag, markers, measuredLag: plainMeasurement(null, lag) };
+    if (window === null) return { ...UNKNOWN_LAG, lag, markers, measuredLag: measuredWithoutCommits({ first: null, latest: lag }) };
 
     return {
       lag,
@@ -103,29 +106,35 @@ export class LagQuery {
     };
   }
 
-  /** How long the oldest uncommitted record has waited. */
+  /**
+   * How long the oldest uncommitted record has waited. Only a lower bound is known if the capture lacks the arrival of such a record, or if
+   * a cutoff hides whether it was committed later.
+   */
   #lagInSeconds(offsets: readonly CommittedOffset[], { end }: TimeWindow): Pick<LagMembers, 'lagSeconds' | 'lagSecondsAtLeast'> {
     const laggingOffsets = offsets.filter(hasUncommittedRecords);
-    const seconds = rounded(maxOf(laggingOffsets, (offset) => secondsWaited(offset, this.#unknownAfter(offset) ?? end)));
-    const isExact = laggingOffsets.every((offset) => arrivalOfOldestRecord(offset) !== null && this.#unknownAfter(offset) === null);
+    const seconds = rounded(maxOf(laggingOffsets, (offset) => secondsWaited(offset, this.#cutoffOf(offset) ?? end)));
+    const isExact = laggingOffsets.every((offset) => arrivalOfOldestRecord(offset) !== null && this.#cutoffOf(offset) === null);
     return { lagSeconds: isExact ? seconds : null, lagSecondsAtLeast: seconds };
   }
 
-  /** The sum of each partition's last known lag, with the earliest of their times. Null if all lags are known at the end. */
+  /** The sum of each partition's last known lag, dated at the earliest cutoff. Null if no partition has a cutoff. */
   #lastKnown(offsets: readonly CommittedOffset[]): LagMembers['lastKnown'] {
-    const cutoffTimes = offsets.flatMap((offset) => this.#unknownAfter(offset) ?? []);
+    const cutoffTimes = offsets.flatMap((offset) => this.#cutoffOf(offset) ?? []);
     if (cutoffTimes.length === 0) return null;
 
     const earliestCutoff = cutoffTimes.reduce((one, other) => Math.min(one, other));
     const time = isoTime(instantAt(earliestCutoff));
     if (time === null) return null;
 
-    const lag = sumOf(offsets, (offset) => lagAt(offset, this.#unknownAfter(offset) ?? Number.POSITIVE_INFINITY));
+    const lag = sumOf(offsets, (offset) => lagAt(offset, this.#cutoffOf(offset) ?? AFTER_ALL_EVENTS));
     return { time, lag };
   }
 
-  /** The last time at which the lag is known; null if it is known at the end. A lag of 0 counts as known without any later commit. */
-  #unknownAfter(offset: CommittedOffset): number | null {
+  /**
+   * The time after which the capture would not show a commit of this offset; null if it would show one up to the end of the window. A final
+   * lag of 0 has no cutoff, since an unseen commit could not have lowered it.
+   */
+  #cutoffOf(offset: CommittedOffset): number | null {
     if (this.#window === null || lagOf(offset) === 0) return null;
     return commitsSeenUntil(this.#model, offset, this.#window.end);
   }
@@ -148,13 +157,14 @@ export class LagQuery {
     this.#commitPeriods ??= this.#findCommitPeriods(window);
     const commitPeriod = this.#commitPeriods.get(groupAndTopic(offset)) ?? null;
     const { start, end } = commitPeriod ?? window;
-    const measuredAt = this.#unknownAfter(offset) ?? end;
+    const measuredAt = this.#cutoffOf(offset) ?? end;
+    const finalLag = lagOf(offset) ?? 0;
 
     return {
       first: lagAt(offset, start),
-      latest: measuredAt === window.end ? (lagOf(offset) ?? 0) : lagAt(offset, measuredAt),
+      latest: measuredAt === window.end ? finalLag : lagAt(offset, measuredAt),
       isAtCommits: commitPeriod !== null,
-      // If the high watermark was last seen long before, the log may have grown since.
+      // If the high watermark was last seen long before `measuredAt`, the log may have grown in between.
       isLowerBound: offset.log ? isLogEndOld(this.#model, offset.log, measuredAt, offset.committed) : false,
     };
   }
@@ -167,9 +177,12 @@ export class LagQuery {
     return new Map(Array.from(byTopic, ([key, offsets]) => [key, this.#commitPeriod(offsets, window)]));
   }
 
-  /** From a group's first to its last commit in a topic at which its lag is known. Null unless it is still committing at the end. */
+  /**
+   * The time from a group's first to its last commit in a topic, counting only the commits at which the whole lag is known. Null unless the
+   * group is seen to commit up to the end of the window: the lag at an old commit would hide all that has piled up since.
+   */
   #commitPeriod(offsets: readonly CommittedOffset[], { start, end }: TimeWindow): TimeWindow | null {
-    if (offsets.some((offset) => this.#unknownAfter(offset) !== null)) return null;
+    if (offsets.some((offset) => this.#cutoffOf(offset) !== null)) return null;
 
     const lastCommit = maxOf(offsets, ({ committed }) => committed.last?.time ?? 0);
     if (end - lastCommit >= MIN_STALL_SECONDS) return null;
@@ -195,8 +208,10 @@ function emptyGroupsAt(model: Model, time: number): Set<Group> {
 }
 
 /**
- * The first time from `start` on at which the lags of all partitions are known. They may become known one by one, and a sum of lags from
- * different times would be one that the group never had. A partition whose first lag is 0 adds nothing, so it need not be known yet.
+ * The first time from `start` on at which the lags of all partitions are known. If one lag is known from second 2 and another from second
+ * 5, both are taken at second 5, because the group never had the sum of lags from different times.
+ *
+ * A partition whose first known lag is 0 adds nothing, and is not waited for. (`lagAt` returns the first known lag for any earlier time.)
  */
 function allKnownSince(offsets: readonly CommittedOffset[], start: number): number {
   const laggingOffsets = offsets.filter((offset) => lagAt(offset, start) > 0);
@@ -224,7 +239,7 @@ function secondsWaited(offset: CommittedOffset, until: number): number {
   return Math.max(0, until - since);
 }
 
-function plainMeasurement(first: number | null, latest: number): MeasuredLag {
+function measuredWithoutCommits({ first, latest }: Pick<MeasuredLag, 'first' | 'latest'>): MeasuredLag {
   return { first, latest, isAtCommits: false, isLowerBound: false };
 }
 
@@ -237,15 +252,6 @@ function markersIn({ committed, log }: CommittedOffset): number {
   return log.markers.filter((offset) => offset >= committedOffset && offset < highWatermark).length;
 }
 
-/** Whether an offset is that of a consumer group, and not of a share group. */
-export function isCommitted(offset: Offset): offset is CommittedOffset {
-  return 'committed' in offset;
-}
-
-function isShareOffset(offset: Offset): offset is ShareOffset {
-  return !isCommitted(offset);
-}
-
 /** The broker reports a share group's lag for each partition. The sum gets the time of the least recent of these reports. */
 function shareGroupLag(offsets: readonly ShareOffset[]): LagMembers {
   const lag = lagSum(offsets);
@@ -253,26 +259,8 @@ function shareGroupLag(offsets: readonly ShareOffset[]): LagMembers {
 
   const time = isoTime(spanOf(offsets.map(({ latest }) => latest.request.answeredAt)).first);
   const firstLag = offsets.every(({ first }) => first.lag !== null) ? sumOf(offsets, ({ first }) => first.lag ?? 0) : null;
-  const measuredLag = plainMeasurement(firstLag, lag);
+  const measuredLag = measuredWithoutCommits({ first: firstLag, latest: lag });
   return { ...UNKNOWN_LAG, lag, firstLag, lastKnown: time === null ? null : { time, lag }, isShareGroup: true, measuredLag };
-}
-
-/** The last lag of one partition; null if it is unknown. */
-export function lagOf(offset: Offset): number | null {
-  if (!isCommitted(offset)) return offset.latest.lag;
-
-  const committed = offset.committed.value;
-  const highWatermark = offset.log?.highWatermark.value ?? null;
-  if (committed === null || highWatermark === null || highWatermark < committed || isInDoubt(offset)) return null;
-  return highWatermark - committed;
-}
-
-export function hasLag(offset: Offset): boolean {
-  return lagOf(offset) !== null;
-}
-
-export function lagSum(offsets: readonly Offset[]): number | null {
-  return offsets.map(lagOf).reduce(plus, null);
 }
 
 /** Rounds to three decimals. */

@@ -1,3 +1,6 @@
+// A service is a set of clients that are instances of one application, such as `cart-1` and `cart-2`. A share is what one service
+// contributes to a measure with one API, such as the response bytes of the Fetch requests of `cart-*`.
+
 import { groupBy, type NonEmpty, sumOf } from '../../base/collections.ts';
 import type { LoadMeasure, LoadRow } from '../../contract/load-row.ts';
 import { apiNames, FETCH } from '../../protocol/schema/api-keys.ts';
@@ -15,14 +18,14 @@ import { hostText } from './host-text.ts';
 const MEASURES: readonly LoadMeasure[] = ['requests', 'requestBytes', 'responseBytes', 'newConnections'];
 const SHARES_PER_MEASURE = 10;
 const LISTED_CLIENTS = 20;
-/** An instance is named if it has more than this many times the amount of all other instances together. */
+/** An instance is dominant, and is named in the row, if its amount is over this many times that of all other instances together. */
 const TIMES_THE_REST = 3;
 
 /** The load of one service with one API. */
 interface Share {
   /** The loads of the service's instances. */
   readonly service: readonly ClientLoad[];
-  /** Null for connections. */
+  /** Null for the measure `newConnections`, which belongs to no API. */
   readonly apiKey: number | null;
   readonly amount: number;
 }
@@ -126,6 +129,7 @@ function amountsByApi(loads: readonly ClientLoad[], measure: LoadMeasure): Map<n
 
 /** The name of the service, followed by `, mostly 10.0.0.8` if one instance stands out. */
 function shareName(model: Model, { apiKey, amount }: Share, instances: NonEmpty<InstanceLoad>): Message {
+  // All the instances belong to one service, so grouping them only serves to get its name.
   const [service] = byService(model, instances, ({ client }) => client) as NonEmpty<ClientService<InstanceLoad>>;
   const name = apiKey === FETCH ? consumerName(model, service) : service.name;
   if (!hasDominantInstance(instances, amount)) return name;

@@ -1,5 +1,6 @@
 import { groupBy, type NonEmpty, unique } from '../../base/collections.ts';
 import type { OpenConnectionsRow } from '../../contract/open-connections-row.ts';
+import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Client } from '../../request/request-info.ts';
 import { type Message, message, messageText, withMessages } from '../../wording/message.ts';
 import { connectionCount, countConnections } from '../entities/connection-counts.ts';
@@ -14,7 +15,7 @@ import { largestFirst } from './largest-first.ts';
 
 const LISTED_SERVICES = 10;
 
-/** The services with the most open connections among `connections`. */
+/** The services with the most open connections among `connections`. A service is all the clients of one application. */
 export function openConnectionRows(
   scope: Scope,
   connections: readonly CapturedConnection[] = tcpConnections(scope.model),
@@ -32,9 +33,7 @@ export function openConnectionRows(
       type: 'openConnections',
       service: messageText(service),
       open: connectionCount(serviceConnections),
-      newlyOpened: connectionCount(
-        serviceConnections.filter(({ synCount: attempts, first }) => attempts > 0 && scope.overlapsWindow(first)),
-      ),
+      newlyOpened: connectionCount(serviceConnections.filter(({ synCount, first }) => synCount > 0 && scope.overlapsWindow(first))),
       hostCount: byHost.size,
       topHost: topHostMembers(model, byHost),
       total,
@@ -54,27 +53,29 @@ function topHostMembers(model: Model, byHost: ReadonlyMap<string, NonEmpty<Captu
 
 /** The established connections that had begun, and had not ended, by the end of the selected time. */
 function openAtEnd(scope: Scope, connections: readonly CapturedConnection[]): CapturedConnection[] {
-  // A connection whose port was reused has ended, even if the capture missed that.
+  const isByWindowEnd = (time: PacketTime) => scope.overlapsWindow(time, null);
+
+  // Only the latest connection between two endpoints can be open. The earlier ones have ended, even if the capture missed their close.
   const latestByEndpoints = new Map<string, CapturedConnection>();
   for (const connection of connections) {
-    const hasBegun = predatesCapture(connection) || scope.overlapsWindow(connection.first, null);
+    const hasBegun = predatesCapture(connection) || isByWindowEnd(connection.first);
     if (hasBegun) latestByEndpoints.set(`${connection.client} ${connection.server.address}`, connection);
   }
 
   return [...latestByEndpoints.values()].filter((connection) => {
     const { answer, clientBytes, outcome, ended } = connection;
     const isEstablished = predatesCapture(connection) || answer === 'accepted' || clientBytes > 0;
-    const endsAfterWindow = ended !== null && !scope.overlapsWindow(ended, null);
+    const endsAfterWindow = ended !== null && !isByWindowEnd(ended);
     return isEstablished && (outcome === 'open' || endsAfterWindow);
   });
 }
 
 /** The capture has no SYN of such a connection. */
-function predatesCapture({ synCount: attempts }: CapturedConnection): boolean {
-  return attempts === 0;
+function predatesCapture({ synCount }: CapturedConnection): boolean {
+  return synCount === 0;
 }
 
-/** False for other protocols, and for the second leg of a proxied connection, which would count its client twice. */
+/** False for other protocols. Also false for a proxy's connection to the broker, since the client's connection to the proxy is counted. */
 function isKafkaClient(model: Model, connection: CapturedConnection): boolean {
   if (model.network.forwarded.has(connection.stream)) return false;
   return clientOf(model, connection) !== undefined || isExpectedToBeKafka(model, connection.server);

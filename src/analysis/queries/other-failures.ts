@@ -42,7 +42,7 @@ const coordinatorErrors = errorCodesOf('NOT_COORDINATOR', 'COORDINATOR_LOAD_IN_P
 const sessionErrors = errorCodesOf('FETCH_SESSION_ID_NOT_FOUND');
 /** If more client ids than this got the same error, they share an entry. Brokers always share one. */
 const MAX_SEPARATE_CLIENTS = 2;
-/** Of more clients or resources than this, an entry names only the first. */
+/** If an entry has more clients or resources than this, it names them in a brief form instead of listing them. */
 const MAX_NAMED = 4;
 
 /** Errors with one API and code, or connection attempts with one destination and outcome. */
@@ -54,8 +54,8 @@ export interface OtherFailure extends Span {
   text(): Sentences;
 }
 
-/** A test of whether something else in the output already accounts for an error. */
-type Coverage = (failure: Failure) => boolean;
+/** Tests whether something else in the output covers an error: it already accounts for the error, which is then not listed again. */
+type IsAccountedFor = (failure: Failure) => boolean;
 
 /** The failures that match the filter and that none of `found` reports, the most frequent first. */
 export function otherFailures(scope: Scope, found: readonly RenderedFinding[]): OtherFailure[] {
@@ -64,16 +64,18 @@ export function otherFailures(scope: Scope, found: readonly RenderedFinding[]): 
 
 function otherErrors(scope: Scope, found: readonly RenderedFinding[]): OtherFailure[] {
   const { model, filteredCounts } = scope;
-  const coverages = [errorCoverage(found), leaderChangeCoverage(model, found), restartCoverage(model)];
+  const tests = [errorCoverage(found), leaderChangeCoverage(model, found), restartCoverage(model)];
   const hasMatchingTopic = ({ topic }: Failure) => topic === null || scope.selectsResource({ type: TOPIC, name: topic.name });
   const isExplained = (episode: Failure) =>
-    outageBehindFailure(model, episode) !== undefined || coverages.some((covers) => covers(episode));
+    outageBehindFailure(model, episode) !== undefined || tests.some((isAccountedFor) => isAccountedFor(episode));
 
-  // An episode is a series of responses with one error. Only its part that matches the filter is counted, but it is judged as a whole.
+  // An episode is a series of responses with one error, and a part is those of its responses that match the filter. An entry counts only
+  // the part, but the whole episode decides whether the error is routine or already explained.
   const unexplainedFailures = failurePartsOf(model, filteredCounts.requests.errors)
     .filter(({ code, episode }) => code !== THROTTLED && !reportedFailures(model).has(episode) && !routineFailures(model).has(episode))
     .filter((part) => hasMatchingTopic(part) && !isExplained(part.episode));
 
+  // `effectiveCode` differs from `code` where Kafka sends one error in place of another.
   return groupByFields(inOrder(unexplainedFailures), ({ request, effectiveCode, broker }) => [
     broker.clusterId,
     request.apiKey,
@@ -100,8 +102,11 @@ function errorEntry(scope: Scope, failures: NonEmpty<Failure>): OtherFailure {
   };
 }
 
-/** Covers an error that is the subject of a finding, or whose code and sender are named by a finding of that time. */
-function errorCoverage(found: readonly RenderedFinding[]): Coverage {
+/**
+ * Covers an error that a finding lists among its `subjects`, the objects that it reports. Also covers an error that occurred during a
+ * finding which names both its code and its client or group.
+ */
+function errorCoverage(found: readonly RenderedFinding[]): IsAccountedFor {
   const findings = found.map(({ linked }) => linked.finding).filter(({ about }) => about.errors?.length);
   const subjects = new Set(findings.flatMap((finding) => finding.subjects ?? []));
   const findingsByCode = indexFindings(findings, ({ about }) => about.errors);
@@ -119,7 +124,7 @@ function namesSender({ about: { clients = [], groups = [] } }: Finding, { reques
 }
 
 /** Covers an error that only told a client of a new leader or coordinator, after an event that a finding reports. */
-export function leaderChangeCoverage(model: Model, found: readonly RenderedFinding[]): Coverage {
+export function leaderChangeCoverage(model: Model, found: readonly RenderedFinding[]): IsAccountedFor {
   const leaderChanges = found.filter(({ linked }) => linked.rule.code === 'leader-changed').map(({ linked }) => linked.finding);
   const changesByTopic = indexFindings(leaderChanges, ({ about }) => about.topics);
   const movedCoordinatorTopics = [...changesByTopic.keys()].filter(({ name }) => coordinatorTopics.has(name));
@@ -132,12 +137,13 @@ export function leaderChangeCoverage(model: Model, found: readonly RenderedFindi
 
     if (!leaderErrors.has(code) || topic === null) return false;
     if (isDuringLeaderChange(failure, topic)) return true;
+    // The leader also changes during the outage of a broker that may have a replica of the topic.
     return outageAt(model, request.server, first, (outage) => mayHost(outage, topic)) !== undefined;
   };
 }
 
 /** Covers an error that only told a client that a broker had restarted, which ends all its fetch sessions (KIP-227). */
-function restartCoverage(model: Model): Coverage {
+function restartCoverage(model: Model): IsAccountedFor {
   const stops = outages(model).filter(({ kind }) => kind !== 'unresponsive');
   const stopsBefore = ({ server, answeredAt }: RequestInfo) =>
     stops.filter(({ servers, first }) => servers.includes(server) && isAfter(answeredAt, first));
@@ -149,7 +155,7 @@ function restartCoverage(model: Model): Coverage {
     const stopsBeforeLast = stopsBefore(lastRequest);
     if (stopsBeforeFirst.length === 0 || stopsBeforeLast.length === 0) return false;
 
-    // Each restart explains one error.
+    // A client opens a new session after this error, so each restart explains only one. Three errors after one restart are not covered.
     return count <= new Set([...stopsBeforeFirst, ...stopsBeforeLast]).size;
   };
 }
@@ -165,6 +171,7 @@ function indexFindings<Key>(findings: readonly Finding[], keysOf: (finding: Find
 
 /** Whether a span overlaps a finding, give or take the time that clients need to recover. An unknown time counts as an overlap. */
 export function isDuring({ first, last, until }: Finding, span: Span): boolean {
+  // A finding has `until` if its effects outlast its last event. `elapsed(a, b)` is b minus a, and NaN if either time is unknown.
   const findingEnd = until === undefined ? last : until;
   const isLongBefore = elapsed(span.last, first) > RECOVERY_MILLIS;
   const isLongAfter = elapsed(findingEnd, span.first) > RECOVERY_MILLIS;
@@ -174,7 +181,7 @@ export function isDuring({ first, last, until }: Finding, span: Span): boolean {
 function errorSentence({ model }: Scope, failures: NonEmpty<Failure>): Message {
   const [{ request, code }] = failures;
   const resources = describeResources(failures.flatMap((each) => resourceOfFailure(each) ?? []));
-  // Without a topic, the group is the resource itself.
+  // The sentence reads "for <topics> in <groups>". If an error has no topic, its group is already among `resources`.
   const groups = describeResources(failures.filter(({ topic }) => topic !== null).flatMap(({ group }) => group ?? []));
   const clients = unique(failures, (each) => each.request.client);
 
@@ -202,7 +209,8 @@ function otherAttempts(scope: Scope): OtherFailure[] {
   // A connection without a request has no client id, topic or API that a filter could match.
   if (filter !== null && !filter.isNetworkOnly) return [];
 
-  // This uses all findings. A connection can outlast its finding, so a time range may leave out the finding but not the connection.
+  // The findings are not filtered here. A connection can outlast the finding that reports it, so a time window may contain only the
+  // connection, which would then look unexplained.
   const findings = linkedFindings(model).map(({ finding }) => finding);
   const findingsByServer = indexFindings(findings, ({ about }) => about.servers);
   const isInFinding = (connection: CapturedConnection) =>

@@ -21,7 +21,7 @@ export function* partitionRows(scope: Scope, logs: readonly PartitionLog[]): Gen
     for (const log of topicLogs.sort(busiestFirst)) {
       const { partition, recordsProduced } = log;
       // `log` has only the exchanges that match the filter, but the offsets come from all exchanges.
-      const state = logsOf(scope.model, scope.filteredCounts.offsets.traffic).get(partition) ?? log;
+      const unfilteredLog = logsOf(scope.model, scope.filteredCounts.offsets.traffic).get(partition) ?? log;
       yield {
         type: 'partition',
         ...partitionMembers(partition),
@@ -35,10 +35,10 @@ export function* partitionRows(scope: Scope, logs: readonly PartitionLog[]): Gen
         bytesProduced: log.bytesProduced,
         bytesConsumed: log.bytesConsumed,
         bytesReplicated: log.bytesReplicated,
-        highWatermark: state.highWatermark.value,
-        lastStableOffset: state.lastStableOffset,
-        logStartOffset: state.logStartOffset,
-        timestampType: state.timestampType,
+        highWatermark: unfilteredLog.highWatermark.value,
+        lastStableOffset: unfilteredLog.lastStableOffset,
+        logStartOffset: unfilteredLog.logStartOffset,
+        timestampType: unfilteredLog.timestampType,
       };
     }
   }

@@ -17,7 +17,7 @@ export function* pathRows(scope: Scope): Generator<PathRow> {
   for (const { path, kinds } of worstPathsFirst(scope)) {
     const { host, server, clients, connections, resets, rttMillis, toServer, toClient } = path;
     const mtus = [toServer, toClient].flatMap(({ mtu }) => mtu ?? []);
-    const unreadConnections = headerOnlyByPath.get(path);
+    const headerOnlyConnections = headerOnlyByPath.get(path);
     yield {
       type: 'path',
       client: host,
@@ -30,7 +30,7 @@ export function* pathRows(scope: Scope): Generator<PathRow> {
       toServer: directionMembers(scope, toServer, toClient),
       toClient: directionMembers(scope, toClient, toServer),
       faults: kinds,
-      ...(unreadConnections && { fromHeaders: headerMembers(scope, unreadConnections) }),
+      ...(headerOnlyConnections && { fromHeaders: headerMembers(scope, headerOnlyConnections) }),
     };
   }
 }
@@ -79,7 +79,8 @@ export function chosenPaths(scope: Scope): NetworkPath[] {
   const candidates = [...paths(model)].filter(([key]) => matchingKeys.has(key)).map(([, path]) => path);
   if (filter.isNetworkOnly) return candidates;
 
-  // Any other filter narrows the paths to those of the matching clients, unless it neither asks for a client nor matched one.
+  // The filter also tests Kafka fields, so only the paths of clients with a matching request are kept. If no request matched, a filter by
+  // client id or principal selects no path, while other filters, such as one by topic, keep all the candidates.
   const asksForClient = Boolean(filter.head.clientId || filter.head.principal);
   if (!asksForClient && matches.clients.size === 0) return candidates;
   return candidates.filter(({ clients }) => clients.some((client) => matches.clients.has(client)));

@@ -36,6 +36,7 @@ export function* rebalanceRows(scope: Scope, packets: PacketNames): Generator<Re
       lastTime: isoEndTime(first, last),
       ...packets.ref(first),
       durationMs: Number.isNaN(millis) ? null : millis,
+      // Only the JoinGroup response to the group leader lists all members.
       hasAllMembers: leader !== undefined,
       members: membersOf(scope.model, rebalance),
     };
@@ -54,6 +55,7 @@ function matchesFilter(scope: Scope, { group, participants, absent, left, first,
 }
 
 function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {
+  // The group had to wait both for the members that joined late and for those that never joined (`absent`).
   const awaitedMembers = new Set([...rebalance.late, ...rebalance.absent]);
   const unsyncedMembers = new Set(rebalance.unsynced);
 
@@ -61,7 +63,7 @@ function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {
     const { memberId, member, topics, assignment } = facts;
     return {
       memberId,
-      ...senderMembers(facts),
+      ...clientFields(facts),
       outcome: facts.outcome,
       statedReason: facts.reason ?? null,
       isLeader: memberId === facts.leaderId,
@@ -97,7 +99,7 @@ function removalOutcome(member: Member): MemberOutcome {
   return { member, memberId: member.id, reason: member.end?.reason ?? undefined, outcome: member.end?.how === 'left' ? 'left' : 'absent' };
 }
 
-function senderMembers({ join, sync, member }: MemberOutcome): Pick<RebalanceMember, 'clientId' | 'client'> {
+function clientFields({ join, sync, member }: MemberOutcome): Pick<RebalanceMember, 'clientId' | 'client'> {
   const request = join ?? sync ?? member?.lastRequest;
   return { clientId: request?.client.id ?? null, client: request?.endpoint ?? null };
 }

@@ -1,3 +1,5 @@
+// A service is one application, and its instances are the clients that run it, such as `cart-1` and `cart-2`.
+
 import { groupByFields, sumOf } from '../../base/collections.ts';
 import type { Flow } from '../entities/topics.ts';
 import type { Model } from '../model/model.ts';
@@ -20,6 +22,7 @@ export function flowsByService(model: Model, flows: readonly Flow[], maxRows: nu
   const servicesOf = (instances: readonly Flow[]) => byServiceInTopic(model, instances, ({ request }) => request.client);
   const services = servicesOf(flows).flatMap((service) => {
     const groups = groupSimilarInstances(service);
+    // If the instances differ, each set of similar ones is listed as a service of its own.
     return groups.length === 1 ? [service] : groups.flatMap(servicesOf);
   });
   return largestFirst(services, ({ items }) => sumOf(items, ({ bytes }) => bytes));

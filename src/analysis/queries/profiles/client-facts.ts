@@ -11,7 +11,7 @@ import { type Flow, flowsByClient, type Topic } from '../../entities/topics.ts';
 import { hasDroppedAtLimit, wouldShowCommitsOf } from '../../inference/blind-spots.ts';
 import { type Departure, departuresWithoutLeaving } from '../../inference/connections/departures.ts';
 import { THROTTLED } from '../../model/errors.ts';
-import type { Member } from '../../model/members.ts';
+import { type Member, NO_GENERATION } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Commits, Profile } from '../../model/profiles.ts';
 import type { DeliveryCounts } from '../../model/shares.ts';
@@ -21,8 +21,9 @@ export const LISTED_TOPICS = 1000;
 
 /** What a client wrote to one topic, or read from it. */
 export interface TopicUse {
-  /** Null beyond {@link LISTED_TOPICS}. */
+  /** The same as `flow.topic`, but null if the topic is not among the {@link LISTED_TOPICS} largest, and so is not examined. */
   readonly topic: Topic | null;
+  /** The client's counts of records, batches and bytes in the topic. */
   readonly flow: Flow;
 }
 
@@ -59,11 +60,11 @@ const departuresByClient = memoized((model) => groupBy(departuresWithoutLeaving(
 const failuresByClient = memoized((model) => groupBy(failuresOf(model), ({ request }) => request.client));
 const deliveriesByClient = memoized((model) => groupBy(shareDeliveriesIn(model), ({ client }) => client));
 
-/** A {@link commitKey} for each commit. */
+/** Which hosts committed offsets for which topic and group, as a set of {@link commitKey}s. */
 const commitKeys = memoized((model) => {
   const keys = new Set<string>();
-  for (const { lastCommit: committer, group, topic } of committedOffsetsOf(model)) {
-    if (committer) keys.add(commitKey(committer.client.host, topic, group.id));
+  for (const { lastCommit, group, topic } of committedOffsetsOf(model)) {
+    if (lastCommit) keys.add(commitKey(lastCommit.client.host, topic, group.id));
   }
   return keys;
 });
@@ -75,7 +76,8 @@ function commitKey(host: string, topic: Topic, groupId: string | null): string {
 export function factsOf(model: Model, profile: Profile): ClientFacts {
   const { client } = profile;
   const flows = (flowsByClient(model).get(client) ?? []).toSorted((one, other) => other.bytes - one.bytes);
-  const members = (membersByClient(model).get(client) ?? []).filter(({ generation }) => generation > 0);
+  // A member without a generation never completed a join.
+  const members = (membersByClient(model).get(client) ?? []).filter(({ generation }) => generation > NO_GENERATION);
   const failures = failuresByClient(model).get(client) ?? [];
   const writes = usesInRole(flows, 'producer');
   const reads = readsOf(model, profile, members, usesInRole(flows, 'consumer'));
@@ -107,7 +109,7 @@ function readsOf(model: Model, profile: Profile, members: readonly Member[], use
     const deliveries = flow.shareGroup === null ? null : totalDeliveries(deliveriesByTopic.get(flow.topic) ?? []);
     const recordsAborted = countAbortedRecords(model, flow, positions);
 
-    // Both results list all their members, because a spread takes several times the memory for each of a client's many topics.
+    // The two results below share no spread object, because that takes several times the memory for each of a client's many topics.
     const isExamined = topic !== null;
     if (!isExamined) return { flow, topic, group, deliveries, recordsAborted, recordsAgain: 0, commits: sentCommits[0] ?? null };
 
@@ -155,9 +157,10 @@ function wouldShowCommit(model: Model, profile: Profile, members: readonly Membe
  * since compaction and transaction markers leave offsets without records.
  */
 function countRereadRecords({ records }: Flow, positions: readonly FetchPosition[]): number {
-  // Each position is the range of offsets that one connection received from one partition. `offsetsAgain` counts the repeats within it.
+  // A position has the range of offsets that one connection received from one partition; `deliveredFrom` is -1 if it received nothing.
+  // `redeliveredOffsets` counts the repeats within that range.
   const ranges = positions.filter(({ deliveredFrom }) => deliveredFrom >= 0);
-  let repeatedOffsets = sumOf(ranges, ({ redeliveredOffsets: offsetsAgain }) => offsetsAgain);
+  let repeatedOffsets = sumOf(ranges, ({ redeliveredOffsets }) => redeliveredOffsets);
   let distinctOffsets = 0;
 
   // Ranges may also overlap each other: [0, 10) and [6, 15) have 4 repeated offsets, and 15 distinct ones.
@@ -171,12 +174,14 @@ function countRereadRecords({ records }: Flow, positions: readonly FetchPosition
     }
   }
 
-  // A Fetch also returns the records before the fetch offset that are in the same batch. The client drops them, so the surplus of records
-  // counts only as far as offsets were repeated.
+  // Either number alone may be too high, so the smaller one is used. A repeated offset may have no record. And `records` includes those
+  // that precede the fetch offset in the same batch, which the client drops: a Fetch at offset 6 of the batch [0, 10) gives 10 records for
+  // 4 distinct offsets, although nothing was read twice.
   return Math.max(0, Math.min(repeatedOffsets, records - distinctOffsets));
 }
 
 function stagesOf(profile: Profile, members: readonly Member[], writes: readonly TopicUse[], reads: readonly TopicRead[]): Stage[] {
+  // For each server, `served` maps the key of each API that got a response without an error to its version.
   const successfulApis = new Set([...(profile.served?.values() ?? [])].flatMap((versions) => versions.keys()));
   const reached: Record<Stage, boolean> = {
     connect: true,

@@ -1,4 +1,5 @@
 import type { Trait } from '../../../contract/profile-row.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
@@ -23,13 +24,16 @@ const SILENCE_MILLIS = 60_000;
 /** When the client's last connection was closed, and by which side. */
 type LastClose = NonNullable<LifeCycle['end']>;
 
-/** The sentence of a profile on how often the client restarted or rejoined, and how it ended. Null if it just kept running. */
+/**
+ * The sentence of a client's profile on how often it restarted or rejoined, and how it ended. Null if it just kept running. The traits of a
+ * sentence, such as `ended` or `silent`, are tags that mark the client as unusual.
+ */
 export function lifeCycleLine(model: Model, facts: ClientFacts): ProfileSentence | null {
   const { profile, members, departures } = facts;
   const { starts, restarts, quickRuns, end } = profile.lifeCycle;
   const removalCount = members.filter((member) => member.end?.how === 'removed').length;
   const joinCount = members.filter(({ isNew }) => isNew).length;
-  // A departure is a disconnect without leaving the group. If the client ended with one, `ending` reports that one.
+  // A departure is a disconnect without leaving the group. A departure at the client's very end is reported by `ending` instead.
   const earlierDepartureCount = endsWithoutLeaving(facts) ? departures.length - 1 : departures.length;
   const ending = end === null ? silenceClause(model, facts) : closeClause(model, facts, end);
 
@@ -38,6 +42,7 @@ export function lifeCycleLine(model: Model, facts: ClientFacts): ProfileSentence
     restarts > 0 && message`restarted ${say.times(restarts)}`,
     quickRuns > 0 && message`bootstrapped again ${say.times(quickRuns)} right after closing its connections`,
     removalCount > 0 && message`was removed from its group ${say.times(removalCount)}`,
+    // One join as a new member is normal for each start of the client, and also for a client whose start was not captured.
     joinCount > Math.max(1, starts) && message`joined as a new member ${say.times(joinCount)}`,
     earlierDepartureCount > 0 && message`disconnected ${say.times(earlierDepartureCount)} without leaving its group`,
     ending?.text,
@@ -53,7 +58,7 @@ function endsWithoutLeaving({ profile, members, departures }: ClientFacts): bool
 function unusualTraits(facts: ClientFacts, ending: ProfileSentence | null): Trait[] {
   const { profile, members, departures, writes, reads } = facts;
 
-  // Restarts and closes are unusual only for applications. They are normal for tools and scripts, and brokers don't count either.
+  // Restarts and closes are marked as unusual only for applications: not for brokers, nor for tools, which normally run briefly.
   const isBroker = profile.client.nodeId !== null;
   const isTool = writes.length === 0 && reads.length === 0 && members.length === 0;
   if (isBroker || isTool) return [];
@@ -66,6 +71,7 @@ function unusualTraits(facts: ClientFacts, ending: ProfileSentence | null): Trai
   const traits: Trait[] = [];
   if (profile.lifeCycle.restarts > 0) traits.push('restarted');
   if (hasUnusualDeparture) traits.push('closed-without-leaving');
+  // If the client ended with an unusual departure, `closed-without-leaving` takes the place of the trait `ended`.
   if (ending !== null && !endsWithUnusualDeparture) traits.push(...ending.traits);
   return traits;
 }
@@ -82,7 +88,7 @@ function silenceClause(model: Model, facts: ClientFacts): ProfileSentence | null
   if (!wouldShowCloseOrRequest) return null;
 
   const duration = say.duration(silenceMillis);
-  const broker = dispensableBroker(model, facts);
+  const broker = possiblyAbandonedBroker(model, facts);
   if (broker) return line(message`sent nothing to ${say.broker(broker)} in the last ${duration}; it may have used other brokers`);
 
   const destination = wouldShowAllBrokers(model) ? '' : ' to the captured brokers';
@@ -90,14 +96,14 @@ function silenceClause(model: Model, facts: ClientFacts): ProfileSentence | null
 }
 
 /**
- * The only broker at which the capture shows the client, if the client may have stopped using it and gone on with the others. Null for a
- * group member, which always needs its coordinator.
+ * If the capture shows the client at only one broker of the cluster, returns that broker. A silence or a close there doesn't prove that the
+ * client stopped, since it may have gone on with other brokers. Null for a group member, which always needs its coordinator.
  */
-function dispensableBroker(model: Model, { profile, members }: ClientFacts): Broker | null {
+function possiblyAbandonedBroker(model: Model, { profile, members }: ClientFacts): Broker | null {
   return members.length === 0 ? onlyCapturedBrokerFor(model, profile.client) : null;
 }
 
-/** Who closed the client's last connection, and when. */
+/** Who closed the client's last connection, and when: `left its group and closed its connections 5 s before the capture ended`. */
 function closeClause(model: Model, facts: ClientFacts, close: LastClose): ProfileSentence {
   const { profile, members } = facts;
   const { lifeCycle } = profile;
@@ -110,7 +116,7 @@ function closeClause(model: Model, facts: ClientFacts, close: LastClose): Profil
   const connections = lifeCycle.connections === 1 ? 'its connection' : 'its connections';
   if (members.at(-1)?.end?.how === 'left') return line(message`left its group and closed ${connections}${when}`, 'ended');
 
-  const broker = dispensableBroker(model, facts);
+  const broker = possiblyAbandonedBroker(model, facts);
   if (broker) return line(message`closed ${connections} to ${say.broker(broker)}${when}`);
 
   if (!endsWithoutLeaving(facts)) return line(message`closed ${connections}${when}`, 'ended');
@@ -119,7 +125,8 @@ function closeClause(model: Model, facts: ClientFacts, close: LastClose): Profil
 
 /** Null if the client itself closed its last connection. */
 function closeByOthersText(model: Model, { client, lifeCycle }: Profile, close: LastClose): Message | null {
-  const lastConnections = connectionsOf(model, client).filter(({ ended }) => ended && !isAfter(close.at, ended));
+  const isBeforeLastClose = (time: PacketPosition) => isAfter(close.at, time);
+  const lastConnections = connectionsOf(model, client).filter(({ ended }) => ended && !isBeforeLastClose(ended));
   const connection = lifeCycle.connections === 1 ? 'its connection' : 'its last connection';
 
   if (lastConnections.some(({ outcome }) => outcome === 'reset-by-network')) return message`a firewall or proxy reset ${connection}`;

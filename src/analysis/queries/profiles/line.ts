@@ -14,7 +14,7 @@ export interface ProfileSentence {
   readonly traits: readonly Trait[];
 }
 
-/** Traits that are false are left out. */
+/** Makes a sentence. `false` stands for no trait, so that a caller can write `line(text, hasNoAcks && 'no-acks')`. */
 export function line(text: Message, ...traits: readonly (Trait | false)[]): ProfileSentence {
   return { text, traits: traits.filter((trait) => trait !== false) };
 }

@@ -107,6 +107,7 @@ function lastSeenAt({ lifeCycle: { end, lastRequest } }: Profile): PacketPositio
 function volumeOf({ flow: { topic, records, batches, codecs, uncounted } }: TopicUse): TopicWrites {
   return {
     topic: topic.name,
+    // `uncounted` is how often batches were truncated or malformed. If no others were seen, the number of records is unknown.
     records: records === 0 && uncounted > 0 ? null : records,
     compression: codecsText(codecs),
     recordsPerBatch: batches === 0 ? null : Number((records / batches).toFixed(1)),
@@ -141,7 +142,8 @@ function configuredCodecs({ writes, profile }: ClientFacts): string[] {
 
 /** The values that one setting had: `500`, `gzip or lz4`, `29000 to 30000`. */
 function valuesText(key: string, values: readonly (string | number)[]): Message {
-  // A full list of numbers may lack some values, but it always has the least and the greatest.
+  // A profile keeps at most LISTED_VALUES values of a setting, always including the least and the greatest number. A list of that length
+  // may have lost some values in between, so it is shown as a range.
   const numbers = values.filter((value) => typeof value === 'number');
   if (numbers.length === LISTED_VALUES) return literal(`${Math.min(...numbers)} to ${Math.max(...numbers)}`);
   if (numbers.length > 0) return literal(numbers.join(' or '));

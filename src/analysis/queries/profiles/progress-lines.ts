@@ -37,7 +37,10 @@ const SETUP_STEPS = [
   { apiKey: INIT_PRODUCER_ID, name: 'asking for a producer id' },
 ];
 
-/** Clients with an unanswered request other than a setup request. A request that is too large or malformed appears in no profile. */
+/**
+ * The clients with an unanswered request other than a setup request. A request that is too large or malformed is missing from the client's
+ * profile, so the profile alone would suggest that the client never got beyond its setup.
+ */
 const clientsWithUnansweredWork = memoized(({ connections }) => {
   const unansweredWork = connections.unanswered.all().filter(({ request }) => !preparingApis.has(request.apiKey));
   return new Set(unansweredWork.map(({ request }) => request.client));
@@ -48,7 +51,10 @@ export function progressLines(model: Model, facts: ClientFacts): ProfileSentence
   return lines.filter((each) => each !== null);
 }
 
-/** Lists the unusual errors first, and among those and the others the most frequent first. */
+/**
+ * `Got NOT_COORDINATOR for Heartbeat ×3`. The unusual errors, which a finding reports, come before the others. Both parts are sorted by
+ * frequency. The empty `brief` leaves the sentence out of the client's page.
+ */
 function errorLine(model: Model, { failures }: ClientFacts): ProfileSentence | null {
   if (failures.length === 0) return null;
 
@@ -78,6 +84,7 @@ function stoppedEarlyLine(model: Model, facts: ClientFacts): ProfileSentence | n
   const { profile } = facts;
   if (!isWithoutWork(model, profile)) return null;
 
+  // This setting is known only from a request to join a group, which carries it as the rebalance timeout.
   const isConsumer = profile.settings.has('max.poll.interval.ms');
   const text = isConsumer ? lastGroupStepText(model, facts) : lastSetupStepText(model, profile);
   return text === null ? null : line(text, 'stopped-early');

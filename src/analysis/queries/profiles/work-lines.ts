@@ -13,7 +13,8 @@ import type { ClientFacts, TopicRead, TopicUse } from './client-facts.ts';
 import { line, type ProfileSentence } from './line.ts';
 
 // The sentences of a profile on what a client produced, consumed and requested. A sentence may have traits, which mark it as unusual, and
-// a `brief` form for the client's page, whose tables already have the topics and totals.
+// a `brief` form for the client's page, whose tables already have the topics and totals. Without `brief`, the page shows the full text;
+// with an empty one, it omits the sentence. A `flow` has the counts of what one client wrote to one topic, or read from it.
 
 /** The number of consumer groups that get a sentence each. */
 const LISTED_GROUPS = 3;
@@ -58,7 +59,7 @@ function requestsLine({ profile }: ClientFacts): ProfileSentence {
   return { text: message`Sent ${say.list(texts)}`, traits: [], brief: [] };
 }
 
-/** A sentence for a client whose requests of one other API outweigh its records. */
+/** A sentence for a client that caused more requests and bytes with one API, such as Metadata, than with all its writing and reading. */
 function mainApiLines({ requests }: Model, { profile }: ClientFacts): ProfileSentence[] {
   const apis = requests.byClient.get(profile.client)?.apis ?? [];
   const mainApi = apiOutweighingRecords(Array.from(apis, ([apiKey, counts]) => ({ apiKey, ...counts })));
@@ -146,23 +147,25 @@ function commitCountClause({ profile }: ClientFacts, reads: readonly TopicRead[]
   if (topicCounts.length === 0) return null;
   const { sent, refused } = topicCounts.reduce((highest, each) => (each.sent > highest.sent ? each : highest));
 
+  // With 8 commits for one topic and 5 for another, there were 8 to 13 requests. The 8 is exact if the client sent no more in total.
   const requestCount = sumOf([...commitApis], (apiKey) => profile.requests.get(apiKey) ?? 0);
   const isLowerBound = reads.length > 1 && requestCount > sent;
   return line(say.joined(', ', say.atLeastIf(isLowerBound, say.pluralize(sent, 'commit')), ifAny(refused, 'of them refused')));
 }
 
-/** Says that the client got records and did not commit them, if the capture proves that. */
+/** For topics without any captured commit: says that the client got records and did not commit them, if the capture proves that. */
 function noCommitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRead>): ProfileSentence | null {
   const [{ group }] = reads;
   const { firstDelivery, lifeCycle } = profile;
-  // `commits` is null if the capture could have missed one.
+  // Here `commits` is either a proven count of 0, or null if the capture could have missed a commit.
   const hasUncommittedRecords = reads.some(({ flow, commits }) => flow.records > 0 && commits !== null);
   if (firstDelivery === null || !hasUncommittedRecords) return null;
 
-  // The client may commit for topics that it fetches from brokers outside the capture.
+  // A client that commits other topics in this group does commit. It may fetch those topics from brokers outside the capture.
   const commitsOtherTopics = [...(profile.commits?.values() ?? [])].some((commits) => commits.group === group);
   if (commitsOtherTopics) return null;
 
+  // "Never" requires a whole membership in the capture, from the join to the end. A second start implies that the first run has ended.
   const groupMembers = members.filter(({ groupId }) => groupId === group);
   const hasJoinedInCapture = groupMembers.every(({ isNew }) => isNew);
   const hasEnded = lifeCycle.end !== null || lifeCycle.starts > 1 || groupMembers.some(({ end }) => end?.how === 'left');
@@ -214,7 +217,7 @@ function recordsPerBatch(uses: readonly TopicUse[]): number {
   return Number(mean.toFixed(mean < 10 ? 1 : 0));
 }
 
-/** `Wrote 3.6 records per batch`, over the batches that could be counted; undefined if there are none. */
+/** `Wrote 3.6 records per batch`, as a `brief` form. Undefined if no records were counted, so that the page shows the full text. */
 function batchClause(verb: 'Wrote' | 'Read', uses: readonly TopicUse[]): Message | undefined {
   const isCounted = uses.some(({ flow }) => flow.records > 0);
   return isCounted ? message`${verb} ${say.pluralize(recordsPerBatch(uses), 'record')} per batch` : undefined;

@@ -27,11 +27,12 @@ export class Axis {
     if (firstMillis === null || lastMillis === null) return;
 
     const start = firstMillis / 1000;
+    // `millisOf` rounds down, so one more millisecond is needed to include the last packet.
     const end = (lastMillis + 1) / 1000;
     const step = stepSecondsFor(end - start);
 
     // The inner edges are multiples of the step. They keep half a step away from both ends, because a very short interval would show a
-    // false peak or dip in a rate.
+    // false peak or dip in a rate. From 10.8 to 40.2 with a step of 1, the edges are 10.8, 12, 13, …, 39, 40.2.
     const firstMultiple = Math.ceil(start / step + 0.5);
     const multiples = Array.from({ length: AXIS_INTERVALS }, (_, index) => (firstMultiple + index) * step);
     const innerEdges = multiples.filter((edge) => edge <= end - step / 2);
@@ -82,6 +83,8 @@ export class Axis {
     const isOutsideAxis = start + width <= this.#edge(0) || start > this.#edge(this.edges.length - 1);
     if (isOutsideAxis) return;
 
+    // The widths of buckets and steps are powers of two, so a bucket either lies within one step or consists of whole steps. With a step of
+    // 1, the bucket [8, 12) ends with the step that starts at 11. Its end, 12, already belongs to the next interval.
     const lastStepStart = start + Math.max(0, width - this.#stepSeconds);
     const firstIndex = this.indexOf(start);
     const lastIndex = this.indexOf(lastStepStart);
@@ -101,7 +104,8 @@ export class Axis {
 /** The narrowest allowed width of an interval. It is rounded up to a power of two, as the widths of the model's buckets are. */
 function stepSecondsFor(durationSeconds: number): number {
   const minToFitAxis = durationSeconds / AXIS_INTERVALS;
-  // This is half a second for a capture of SHORT_SECONDS, so any longer one is rounded up to a whole second.
+  // After the rounding below, this gives 1 s for a capture of over 16 s (SHORT_SECONDS), 0.5 s for one of over 8 s, and so on. The division
+  // by 2 allows for that rounding: 17 / 16 / 2 = 0.53 becomes 1.
   const minToAvoidNoise = Math.min(1, durationSeconds / SHORT_SECONDS / 2);
   return 2 ** Math.ceil(Math.log2(Math.max(FINEST_SECONDS, minToFitAxis, minToAvoidNoise)));
 }

@@ -27,7 +27,7 @@ export function flattened(layers: readonly Band[], background: Band): Band[] {
   return bands.map((each, index) => ({ ...each, end: bands[index + 1]?.start ?? background.end }));
 }
 
-/** The last outage (`down`) covers any other band. Without an outage, the first band is on top. */
+/** Of the bands that contain `time`, the visible one is the last with the tone `down`, or the first if none has that tone. */
 function topLayerAt(layers: IntervalIndex<Band>, time: number): Band | undefined {
   const activeLayers = layers.overlapping([time, time]).filter(({ end }) => time < end);
   return activeLayers.findLast(({ tone }) => tone === 'down') ?? activeLayers[0];

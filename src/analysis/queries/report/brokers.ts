@@ -22,14 +22,15 @@ interface BrokerBands extends SubjectLabel {
 }
 
 /**
- * A broker's lane, its row of the timeline, shows its outages and offline log directories. It is up around its responses, and otherwise
- * unknown. Brokers with identical bands share a lane, unless a problem names them.
+ * A lane is a row of the report's timeline, and a band is a coloured period in it. A broker is drawn as down during its outages and while a
+ * log directory is offline, as up around its responses, and otherwise as not seen.
  */
 export function brokerLanes(context: ReportContext, activity: ChartActivity): Lane[] {
   const { span } = context.axis;
   if (span === null) return [];
 
   const allBands = [...outageBands(context, span), ...offlineLogDirBands(context, span), ...upBands(context, activity)];
+  // A `subject` is a key such as `broker 2`. The servers beyond the model's limit are summed up as "others", which get no lane.
   const namedBands = allBands.filter(({ subject }) => subject !== OTHERS_LABEL.subject);
   const background = band('unknown', 'not seen', span.start, span.end);
   const lanes = groupByFields(namedBands, ({ subject }) => subject).map((parts) => {
@@ -37,10 +38,12 @@ export function brokerLanes(context: ReportContext, activity: ChartActivity): La
     return { ...parts[0], detail: '', bands: flattened(layers, background) };
   });
 
+  // Brokers with identical bands share a lane. A featured broker, which is one that a problem names, keeps a lane of its own.
   const identicalLanes = groupByFields(lanes, ({ subject, bands }) => (context.isFeatured(subject) ? subject : bands));
   return context.takeAndCountOmitted(identicalLanes, BROKER_LANES, 'broker lane').map(sharedLane);
 }
 
+/** `back` is the time at which the broker returned. Without one, the band lasts to the end of the axis. */
 function outageBands(context: ReportContext, { start, end }: TimeSpan): BrokerBands[] {
   return outages(context.model).map((outage) => ({
     ...context.broker(outage.observedServer, outage.nodeId),

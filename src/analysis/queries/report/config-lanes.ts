@@ -21,7 +21,11 @@ import type { RenderedFinding } from '../findings.ts';
 import { millisOf } from './axis.ts';
 import type { ReportContext } from './context.ts';
 
-// A lane is a row of the report's timeline. That of a config has a coloured band for each value that the config had.
+// A lane is a row of the report's timeline. A config's lane has a coloured band for each value that the config had.
+//
+// A history is all changes of one key on one resource, in order. In a change, `by` is the request that wrote the key (null if none was
+// captured), and `inherited` has the requests that changed a default which the key follows. In a value, `isSet` says whether the resource
+// overrides the default (null if that is unknown).
 
 const CONFIG_LANES = 8;
 /** With more bands in a lane, they would be narrower than a pixel. */
@@ -68,9 +72,8 @@ export function findingsInLanes(
 ): string[] {
   const changes = chosenChanges(scope).filter((change) => isShownSeparately(change) && mayHaveEffect(change));
   const isInLanes = ({ first, last, about }: Finding) => {
-    const reportedChanges = changes.filter(
-      ({ key, at }) => about.configKeys?.includes(key) && elapsed(first, at) >= 0 && elapsed(at, last) >= 0,
-    );
+    const isDuringFinding = ({ at }: ConfigChange) => elapsed(first, at) >= 0 && elapsed(at, last) >= 0;
+    const reportedChanges = changes.filter((change) => about.configKeys?.includes(change.key) && isDuringFinding(change));
     return reportedChanges.length > 0 && reportedChanges.every((change) => drawnChanges.has(change));
   };
   return found.filter(({ row, linked }) => CHANGE_FINDINGS.has(row.code) && isInLanes(linked.finding)).flatMap(({ row }) => row.id ?? []);
@@ -81,10 +84,11 @@ export function findingsInLanes(
  * not for each resource that inherits it.
  */
 export function isShownSeparately({ op, by, inherited }: ConfigChange): boolean {
-  return op !== 'CREATE' && (by !== null || inherited.length === 0);
+  const onlyFollowsDefault = by === null && inherited.length > 0;
+  return op !== 'CREATE' && !onlyFollowsDefault;
 }
 
-/** A history has all changes of one key on one resource. It is notable if any of them matches the filter and is worth showing. */
+/** The histories in which at least one change matches the filter and is worth showing. */
 function notableHistories({ model, scope }: ReportContext): Changes[] {
   const changes = model.configs.changes().filter((change) => change.op !== 'CREATE' && mayHaveEffect(change));
   const histories = groupByFields(changes, ({ resource, key, broker, server }) => [
@@ -139,6 +143,7 @@ function laneOf(context: ReportContext, { histories, subject }: LaneCandidate): 
   const [firstChange] = history;
   const { key, broker, server } = firstChange;
 
+  // A change has a `broker` only if it applies to that broker alone.
   const location = broker === null ? context.ofCluster(clusterIdOf(context.model, server)) : `, on ${context.broker(server).name}`;
   const firstResource = context.text(resourcesMessage([firstChange]));
   const otherResources = histories.length > 1 ? ` and ${histories.length - 1} more` : '';
@@ -162,6 +167,7 @@ function bandsOf(context: ReportContext, history: Changes): Band[] {
   const states = [{ ...lookOf(context, config, firstChange.from, 'original'), start: creationMillis(context, firstChange) ?? span.start }];
   for (const change of history.slice(0, LANE_BANDS)) {
     const look = lookOf(context, config, change.to, restores(change.to, firstChange.from) ? 'original' : 'changed');
+    // A conflicting read is a later response with another value, while no response had the new one.
     if (change.conflictingRead) states.push({ text: `not confirmed: ${look.text}`, tone: 'unknown', start: startOf(change) });
     else states.push({ ...look, start: startOf(change) });
   }
@@ -179,12 +185,16 @@ function creationMillis({ model }: ReportContext, { resource, server, at }: Conf
   return creation ? millisOf(creation.sentAt) : null;
 }
 
-/** If the new value is unknown, removing an override counts as a return to an original state that had no known override. */
+/**
+ * Whether a config is back in its original state. If its new value is unknown, it counts as restored if it has no override now, and was not
+ * known to have one originally.
+ */
 function restores(state: ConfigValue, original: ConfigValue): boolean {
   if (state.value !== null) return isSameValue(state.value, original.value);
   return state.isSet === false && !original.isSet;
 }
 
+/** A band's text is the value if that can be shown, or else the source of the value, or else the reason why there is no value. */
 function lookOf(
   context: ReportContext,
   { resource, key, isSecret }: Pick<ConfigChange, 'resource' | 'key' | 'isSecret'>,

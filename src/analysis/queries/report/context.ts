@@ -34,7 +34,10 @@ export class ReportContext extends Labels {
   readonly unseen: readonly (string | null)[];
   /** How many items {@link takeAndCountOmitted} has left out, by their noun. */
   readonly omitted: Record<string, number> = {};
-  /** The subjects of problems, each with a rank that follows the order of the first problem that names it. */
+  /**
+   * A subject is a broker, topic, group or the like, with a key such as `topic orders`. It is featured if a problem or a symptom names it.
+   * The earlier that finding is in the report, the lower is the subject's rank.
+   */
   readonly #featuredRanks = new Map<SubjectKey, number>();
 
   constructor(model: Model, axis: Axis, { scope, show }: ReportOptions) {
@@ -50,12 +53,14 @@ export class ReportContext extends Labels {
     return this.axis.sums(counters, measure).map((sum, index) => (sum === 0 && this.unseen[index] !== null ? null : sum));
   }
 
-  /** The values of a gauge. Where the capture may lack traffic, an unchanged value is unknown. */
+  /**
+   * Takes a gauge, such as a lag, for each interval. Where the capture may lack traffic, an unchanged value may be stale and becomes null.
+   */
   levels(values: Values): Values {
     return values.map((value, index) => (value === values[index - 1] && this.unseen[index] !== null ? null : value));
   }
 
-  /** Prefers the subjects of problems and symptoms from now on. */
+  /** Records the featured subjects. Call this before {@link isFeatured}, {@link ranked} and {@link chart}, which depend on them. */
   featureSubjectsOf(findings: readonly ReportFinding[]): void {
     for (const { severity, causedBy, subjects } of findings) {
       const isProblemOrSymptom = severity === 'problem' || causedBy !== null;

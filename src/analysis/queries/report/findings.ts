@@ -45,7 +45,7 @@ function findingOf(context: ReportContext, { linked: { finding }, wording, row }
   };
 }
 
-/** The packet that proves a finding, or else its first one. Null if the finding begins at a time that is no packet's. */
+/** The packet that proves a finding, or else its first packet. Null if the finding's start is only a time, without a packet number. */
 function evidencePacket({ proof, first }: Finding): ReportFinding['at'] {
   if (proof) return { capture: proof.capture, number: proof.number };
   if (first !== null && 'number' in first) return { capture: first.capture, number: first.number };

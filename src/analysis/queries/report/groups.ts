@@ -1,3 +1,5 @@
+// A lane is a row of the report's timeline, and a band is a coloured period in it. A band's tone, such as `down`, selects its colour.
+
 import { groupBy } from '../../../base/collections.ts';
 import { pluralize } from '../../../base/text/quantities.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';

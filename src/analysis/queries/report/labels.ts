@@ -33,7 +33,9 @@ export class Labels {
     return this.#show(message.map(shortened));
   }
 
-  /** Like {@link text}, with the key of each subject that the message names. */
+  /**
+   * Like {@link text}, but each name that may have a page becomes a link, a pair of text and key: `['Read ', ['orders', 'topic orders']]`.
+   */
   linked(message: Message): LinkedText {
     const parts: LinkedText[number][] = [];
     let plainText = '';
@@ -54,11 +56,15 @@ export class Labels {
     return [...parts, plainText].filter((part) => part !== '');
   }
 
-  /** The key has no cluster, since a message doesn't say it. So it leads to the pages of that name in all clusters. */
+  /**
+   * The key to which a part of a message links, if any. A message doesn't say which cluster a name belongs to, so the key has no cluster,
+   * and leads to the pages of that name in all clusters.
+   */
   #subjectOf(part: Message[number]): SubjectKey | null {
     if (typeof part === 'string') return null;
     if (part.kind === 'broker') return `broker ${part.name}`;
     if (part.kind === 'endpoint') return `broker ${this.text([part])}`;
+    // A client id pattern, such as `cart-*`, stands for all instances of a service.
     if ('isPattern' in part) return `service ${this.text([part])}`;
 
     const { kind } = part;
@@ -81,12 +87,12 @@ export class Labels {
     return this.label('group', id, clusterId);
   }
 
-  /** Follows a name where the capture has several clusters. */
+  /** The suffix ` of "<cluster id>"` for a name. `clusterId` is null, and the suffix empty, unless the capture has several clusters. */
   ofCluster(clusterId: string | null): string {
     return clusterId === null ? '' : ` of ${this.text(typed('cluster', clusterId))}`;
   }
 
-  /** The label of the broker at `server`, or with `nodeId` of that node in the same cluster. */
+  /** The label of the broker at `server`. If `nodeId` is given, it identifies the broker, and `server` only selects the cluster. */
   broker(server: Server, nodeId: number | null = null): SubjectLabel {
     return this.brokerLabel(nodeId === null ? brokerAt(this.model, server) : brokerWithId(this.model, nodeId, server));
   }
@@ -103,6 +109,7 @@ export class Labels {
   }
 }
 
+/** A part is plain text, a term with a `name` (a node id, an error name or a config key), or a value from the capture. */
 function shortened(part: Message[number]): Message[number] {
   if (typeof part === 'string') return cut(part, LONGEST_TEXT);
   if ('name' in part) return cut(part.name, LONGEST_TEXT);

@@ -5,7 +5,8 @@ import type { Labels } from './labels.ts';
 
 /** A section of the body of `summary`, with its names as links. */
 export function linkedBlocks(row: BlocksRow, labels: Labels): BlocksRow<LinkedText> {
-  // Each text member has the message from which it was rendered attached to its owner. Only that message says which words are names.
+  // A member such as `clause.text` is a plain string. `messageOf(clause, 'text')` returns the structured message from which that string was
+  // rendered, and only the message says which words are names.
   const linked = (owner: object, member: string) => labels.linked(messageOf(owner, member) as Message);
   const clauseOf = (clause: Clause) => ({ ...clause, text: linked(clause, 'text') });
   const statementOf = (statement: Statement) => ({ name: linked(statement, 'name'), clauses: statement.clauses.map(clauseOf) });

@@ -26,6 +26,7 @@ import type { SubjectLabel } from './labels.ts';
 /** An event that may become a mark on the report's timeline. Its texts are built only if it does. */
 interface AdminEvent {
   readonly at: PacketPosition;
+  /** The request that caused the event; null if it is not in the capture. */
   readonly by: RequestInfo | null;
   readonly isHarmful: boolean;
   /** The timeline already shows it in the lane of its config. */
@@ -47,6 +48,7 @@ export function marksOf(context: ReportContext, findings: readonly ReportFinding
 /** The changes of configs, and the writes that only repeated a value. */
 function configEvents({ scope, model }: ReportContext, drawnChanges: ReadonlySet<ConfigChange>): AdminEvent[] {
   const shownChanges = chosenChanges(scope).filter(isShownSeparately);
+  // The effect `none` means that the config already had the value, and `not-applied` that brokers kept reporting the old value.
   const realChanges = shownChanges.filter(({ effect }) => effect !== 'none');
   const harmfulChanges = new Set(realChanges.filter((change) => change.effect === 'not-applied' || isHarmful(change, model)));
   const changesPerEvent = groupByFields(realChanges, (change) => eventIdentity(change, harmfulChanges.has(change)));
@@ -57,6 +59,7 @@ function configEvents({ scope, model }: ReportContext, drawnChanges: ReadonlySet
     isHarmful: harmfulChanges.has(changes[0]),
     isInLane: changes.every((change) => drawnChanges.has(change)),
     text: () => describe(changes),
+    // For example: `min.insync.replicas from 2 to 1, with no effect, topic "orders"`.
     label: () => message`${keysMessage(changes)}${resultText(changes)}${effectSuffix(changes)}, ${resourcesMessage(changes)}`,
   });
   return [
@@ -65,7 +68,10 @@ function configEvents({ scope, model }: ReportContext, drawnChanges: ReadonlySet
   ];
 }
 
-/** Equal changes in one packet are one event. So are all of its harmless blind deletes, which remove keys that may never have been set. */
+/**
+ * The key by which changes are merged into events. The same change to several resources in one packet is one event. A packet's harmless
+ * blind deletes, which remove keys that may never have been set, are one event even if their keys differ.
+ */
 function eventIdentity(change: ConfigChange, doesHarm: boolean): unknown {
   const { at, resource, key, from, to } = change;
   if (isBlindDelete(change) && !doesHarm) return [at.capture, at.number, resource.type];
@@ -103,6 +109,7 @@ function operationEvents({ scope, model }: ReportContext, findings: readonly Rep
 
 /** The topics that gained partitions without a request for that in the capture. */
 function partitionIncreaseEvents({ scope, model }: ReportContext): AdminEvent[] {
+  // `to.request` is the exchange that showed the new number of partitions.
   const matchingIncreases = unrequestedIncreases(model).filter(({ to }) => scope.selectsPacket(to.request.sentAt));
   return groupIncreasesByCounts(matchingIncreases).map((increases) => ({
     at: increases[0].to.request.answeredAt,
@@ -112,7 +119,7 @@ function partitionIncreaseEvents({ scope, model }: ReportContext): AdminEvent[] 
   }));
 }
 
-/** Harmful events come first. Within both parts, those whose packet a finding cites come first, in the order of the findings. */
+/** Sorts harmful events before harmless ones, and then by the first finding that cites the event's packet, with uncited events last. */
 function mostImportantFirst(events: readonly AdminEvent[], findings: readonly ReportFinding[]): AdminEvent[] {
   const citedPackets = findings.map(({ at }) => at?.number);
   const rankByPacket = new Map(citedPackets.map((packet) => [packet, citedPackets.indexOf(packet)]));

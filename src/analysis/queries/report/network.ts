@@ -1,3 +1,6 @@
+// A lane is a row of the report's timeline, and a band is a coloured period in it; the tone `down` is red. Layers are bands that may still
+// overlap. A path is all traffic between one client host and one server.
+
 import { groupByFields, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { durationText, pluralize } from '../../../base/text/quantities.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
@@ -15,7 +18,7 @@ import { band, flattened, MIN_BAND_SHARE } from './bands.ts';
 import type { ReportContext } from './context.ts';
 
 const NETWORK_LANES = 5;
-/** Longer than within any one region. */
+/** A round trip of this length is mentioned even without a fault, since it is longer than those within one geographic region. */
 const LONG_ROUND_TRIP_MILLIS = 100;
 
 /** A time of trouble on the path between one client host and one server. */
@@ -78,7 +81,10 @@ function silenceIncidents(model: Model): Incident[] {
   return stalls.map((stall) => ({ ...stall, path: paths(model).get(pathKey(stall)), text: 'server silent', isHarmful: true }));
 }
 
-/** These span the whole axis. Only the shortest round trip of a path is recorded, so if that is long, all of them were. */
+/**
+ * The incident of a follower with a slow network spans the whole axis. The round trip that is recorded for a path is its shortest one, so a
+ * long one means that the path was slow all the time.
+ */
 function followerIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubject>, { start, end }: TimeSpan): Incident[] {
   return slowFollowers(model)
     .filter(hasSlowNetwork)
@@ -95,6 +101,7 @@ function followerIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubjec
 function visibleBand({ first, millis, text, isHarmful }: Incident, axisSpan: TimeSpan): Band | null {
   const minWidthMillis = MIN_BAND_SHARE * (axisSpan.end - axisSpan.start);
   const start = millisOf(first) ?? axisSpan.start;
+  // Unlike `Math.max`, this comparison gives an unknown duration (NaN) the minimum width.
   const end = start + (millis > minWidthMillis ? millis : minWidthMillis);
   if (start >= axisSpan.end || end <= axisSpan.start) return null;
   return band(isHarmful ? 'down' : 'notice', text, start, end);
@@ -127,7 +134,10 @@ function faultText({ kind, episodes, paths }: PathFault): string {
   return `${faultNames[kind]}: ${pluralize(segmentCount, 'segment')} retransmitted${extent}`;
 }
 
-/** A fault with stalls is drawn at the time of each stall, since hours may lie between the resets of one fault. */
+/**
+ * Where and when to draw a fault. If it consists of `stalls`, which are events on single connections, each is drawn separately, since hours
+ * may lie between them. Any other fault is drawn for its whole duration on each of its paths.
+ */
 function occurrencesOf({ paths, stalls, first, millis }: PathFault) {
   if (stalls.length === 0) return paths.map((path) => ({ path, first, millis }));
 

@@ -14,17 +14,17 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { brokerOption, chosenSubjects, clientOption, groupOption, type Subjects, topicOption } from '../shared/subjects.ts';
 import type { Labels, SubjectLabel } from './labels.ts';
 
-/** A subject that may get a page in the report. */
+/** A subject (a broker, topic, group, client id or host) that may get a page in the report. */
 export interface PageCandidate {
   readonly label: SubjectLabel;
-  /** The keys of other names that link to the page, such as a broker's addresses. */
+  /** Other keys that link to the page: a broker's addresses, or the name without its cluster, which is how sentences refer to it. */
   readonly aliases: readonly SubjectKey[];
-  /** For a client id of a service that has several: their pattern, such as `cart-*`. */
+  /** If the client id is one of several ids of the same application: the pattern that matches them all, such as `cart-*`. */
   readonly service?: string | undefined;
-  /** The options of `describe`. */
+  /** The options with which the `describe` command prints this page, such as `--topic orders`. */
   readonly options: readonly string[];
   readonly subjects: Partial<Subjects>;
-  /** Compares subjects of one kind: bytes, or else requests. */
+  /** Ranks the subjects of one kind. It is the bytes of a topic or group, and the requests of a broker, client or host. */
   readonly weight: number;
   /** Unless a finding names it, its page is built after all others. */
   readonly isMinor?: boolean;
@@ -99,7 +99,7 @@ const reachedServers = memoized(
   (model) => new Set(tcpConnections(model).flatMap(({ server, answer }) => (answer === 'accepted' ? server : []))),
 );
 
-/** An address that accepted no connection and that no broker is known to advertise may be a stale bootstrap address. */
+/** Adds a warning to the name of a server that was never reached and has no known node id. It may be only a stale bootstrap address. */
 function serverLabel(labels: Labels, broker: Broker): SubjectLabel {
   const { model } = labels;
   const { name, subject } = labels.brokerLabel(broker);

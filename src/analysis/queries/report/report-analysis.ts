@@ -45,12 +45,14 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
   const context = new ReportContext(model, new Axis(scope.span), options);
   const packets = new PacketNames(options.captures);
 
-  // The findings come first, because their subjects are preferred wherever the report has no room for everything.
+  // The findings must be computed first. Wherever the report has no room for everything, `context` prefers the brokers, topics and clients
+  // that problems name.
   const singleFindings = findingsIn(scope, packets);
   const mergedFindings = foldedFindings(singleFindings, scope, packets);
   const findings = findingsOf(context, mergedFindings);
   context.featureSubjectsOf(findings);
 
+  // These `subjects` are objects of the model, such as a network fault. The network lanes draw those of harmful findings in red.
   const harmfulFindings = singleFindings.map(({ linked }) => linked.finding).filter(({ harm }) => harm);
   const harmfulSubjects = new Set(harmfulFindings.flatMap(({ subjects }) => subjects ?? []));
 
@@ -61,6 +63,7 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
 
   const throughputCharts = throughputChart(context);
   const describeCharts = countChart(context, 'describes', activity.describesByClientId, (id) => context.label('client', id));
+  // The chart of TCP bytes is drawn if the network had a fault, or if the capture has TLS connections, since it needs no decryption.
   const showsBytes = pathFaults(model).length > 0 || Boolean(model.capture.record?.connections.tls);
 
   return {
@@ -96,6 +99,7 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
     topics: topicTraffic(context),
     clients: clientTraits(context, options),
     topicNames: topicNames(context),
+    // The calls above have counted in `context` what they left out.
     omitted: context.omitted,
   };
 }
@@ -106,6 +110,7 @@ function failureOf(context: ReportContext, failure: OtherFailure): ReportFailure
   const end = millisOf(last);
   return {
     text: context.linked(failureText(failure)),
+    // A failure without `error` is a connection attempt, which has no exchange to refer to.
     at: error && { capture: first.capture, number: first.number },
     span: start === null || end === null ? null : { start, end },
   };
@@ -147,6 +152,7 @@ function countChart<Key>(
 ): Chart[] {
   const candidates = Array.from(counters, ([key, counter]) => ({
     ...(key === OTHERS ? OTHERS_LABEL : labelOf(key)),
+    // In these counters, `records` is the number of errors or requests.
     weight: sumOf(counter.buckets(), ({ records }) => records),
     values: () => context.counts([counter]),
   }));

@@ -17,8 +17,8 @@ import { candidatesByKind, type PageCandidate } from './page-candidates.ts';
 import { subjectCharts } from './subject-charts.ts';
 
 /**
- * No page is built after the earlier ones have visited this many items. Without a limit the time could be quadratic: for example, the page
- * of each member of a group visits all members.
+ * Building a page adds the number of items that it goes through to `facts.visitedItems`. At this total, no more pages are built. Without a
+ * limit the time could be quadratic: for example, the page of each member of a group visits all members.
  */
 const MAX_VISITED_ITEMS = 1_000_000;
 /** This many pages are built however many items they visit. */
@@ -62,6 +62,7 @@ export function subjectPages(
     if (remainingChars > 0 && hasTimeLeft) {
       const json = JSON.stringify(contentOf(label, { ...NO_SUBJECTS, ...subjects }));
       if (json.length <= remainingChars) content = json;
+      // A page that doesn't fit makes this negative, so that no further page is built.
       remainingChars -= json.length;
     }
 
@@ -88,6 +89,8 @@ function rankCandidates(facts: ScopeFacts, labels: Labels, analysis: ReportAnaly
       const keys = [...new Set([candidate.label.subject, ...candidate.aliases])] as NonEmpty<SubjectKey>;
       if (isFiltered && !keys.some((key) => namedKeys.has(key))) continue;
 
+      // With 3 featured keys, those have the ranks 0 to 2, the busiest subject of each kind has 3, the second busiest 4, and so on. Adding
+      // MAX_REPORT_SUBJECTS puts a minor page (one that only repeats other pages) behind every other page that can be listed.
       const ordinaryRank = featuredKeys.size + rankInKind + (candidate.isMinor ? MAX_REPORT_SUBJECTS : 0);
       const rank = Math.min(...keys.map((key) => featuredRanks.get(key) ?? ordinaryRank));
       rankedCandidates.push({ candidate, keys, rank });

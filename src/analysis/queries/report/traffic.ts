@@ -1,3 +1,6 @@
+// A flow is what one client wrote to one topic, or read from it. The users of a topic are the groups and services that write or read it,
+// and a service is all the clients of one application.
+
 import { groupBy, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { typed } from '../../../wording/message.ts';
@@ -27,7 +30,10 @@ interface TrafficLine extends Candidate {
 /** Divides items among lines: {@link perTopic} or {@link perUser}. */
 type Split = (context: ReportContext, items: readonly TrafficItem[]) => TrafficLine[];
 
-/** The records produced to each topic. The records consumed are drawn too if the capture has no producer, or none for a problem's topic. */
+/**
+ * A chart of the records produced to each topic. A chart of the records consumed is added if nothing was produced, or if a problem names a
+ * topic that was only read, and so is missing from the first chart.
+ */
 export function throughputChart(context: ReportContext): Chart[] {
   const { flows } = context.traffic;
   const producedCharts = recordsChart(context, 'producer', flows, perTopic);
@@ -65,6 +71,7 @@ export function topicTraffic(context: ReportContext): TopicTraffic[] {
   const clientFlows = flows.filter(({ role }) => role !== 'follower');
   const topicLines = context.takeAndCountOmitted(context.ranked(perTopic(context, [...clientFlows, ...lags])), MAX_REPORT_ROWS, 'topic');
 
+  // All cells get an equal part of the table's lines.
   const linesPerCell = Math.min(MAX_LINES_PER_CELL, Math.floor(CLIENT_LINES / topicLines.length / CELLS_PER_TOPIC));
   const topUsers = (items: readonly TrafficItem[], noun: string) =>
     context.takeAndCountOmitted(context.ranked(perUser(context, items)), linesPerCell, noun);
@@ -118,7 +125,10 @@ function lineOf({ name, subject }: SubjectLabel, items: TrafficLine['items']): T
   return { name, subject, weight: sumOf(items, (item) => (isFlow(item) ? item.records : 0)), items };
 }
 
-/** A service links to the page of its largest client. It also takes that client's id as its name, if that describes it unambiguously. */
+/**
+ * A service links to the page of its largest client. A service with a single client is also named by that client's id, unless the id is a
+ * generic one, such as a library's default, that another service has too.
+ */
 function serviceLabel(context: ReportContext, service: ClientService<Flow>, services: readonly ClientService<Flow>[]): SubjectLabel {
   const { id } = service.clients[0];
   const label = context.label('client', id);

@@ -45,6 +45,7 @@ export function unseenReasons(labels: Labels, axis: Axis): (string | null)[] {
     const coveringPeriods = periodsByTime.overlapping(middleOf([start, end])).filter(({ period }) => coversHalf(period));
 
     const reasons = unique(coveringPeriods, ({ reason }) => reason);
+    // Several different reasons are summed up by the general one.
     if (reasons.length > 1) return NOT_CAPTURED;
     return reasons[0] ?? null;
   });
@@ -54,7 +55,7 @@ function interruptionPeriods({ model }: Labels): UnseenPeriod[] {
   return interruptionsOfCapture(model).map((period) => ({ period, reason: NOT_CAPTURED }));
 }
 
-/** For each server that clients wrote to or read from: the times before and after it was captured, and the pauses in between. */
+/** For each server that clients wrote to or read from: the times before and after it was captured, and the gaps in between. */
 function uncapturedServerPeriods(labels: Labels): UnseenPeriod[] {
   const { model } = labels;
   const clientFlows = flowsOf(model).filter(({ role }) => role !== 'follower');
@@ -62,13 +63,15 @@ function uncapturedServerPeriods(labels: Labels): UnseenPeriod[] {
   return unique(clientFlows, ({ request }) => request.server).flatMap((server) => {
     const since = capturedSince(model, server);
     const until = capturedUntil(model, server);
-    const pauses = uncapturedPeriods(model).get(server)?.overlapping(interval(since, until)) ?? [];
+    const gaps = uncapturedPeriods(model).get(server)?.overlapping(interval(since, until)) ?? [];
     const reason = `${labels.broker(server).name} ${NOT_CAPTURED}`;
-    return [interval(null, since), ...pauses, interval(until, null)].map((period) => ({ period, reason }));
+    const beforeCapture = interval(null, since);
+    const afterCapture = interval(until, null);
+    return [beforeCapture, ...gaps, afterCapture].map((period) => ({ period, reason }));
   });
 }
 
-/** While a captured broker is down, its clients go on with brokers outside the capture. */
+/** While a captured broker is down, from `first` until it is `back`, its clients go on with brokers outside the capture. */
 function failoverPeriods({ model }: Labels): UnseenPeriod[] {
   const capturedBrokers = capturedPartOfCluster(model);
   return outages(model)

@@ -9,7 +9,7 @@ import { literal, type Message, message, messageText, typed } from '../../../wor
 import type { Topic } from '../../entities/topics.ts';
 import * as say from '../../wording/say.ts';
 
-/** A list that a table can shorten to fit. It returns its text with about `maxItems` items, and the number of the others. */
+/** A list that a table can shorten to fit. For a `maxItems` of 2, it returns a text such as `a, b and 7 more`. */
 export type ShortenableList = (maxItems: number) => Message;
 
 /** A number is a count. Null is what the capture doesn't show, or what doesn't apply; it never stands for 0. */
@@ -37,7 +37,7 @@ export function listOf(items: readonly Message[]): ShortenableList | null {
   };
 }
 
-/** `0 to 3, 7, … (25 in all)`, because the 20 in `7 and 20 more` would read as another of the numbers. */
+/** A list that is shortened to `0 to 3, 7, … (25 in all)`. In the usual form, `7 and 20 more`, the 20 would look like an item. */
 export function numberList(numbers: readonly number[]): ShortenableList {
   const sorted = numbers.toSorted((one, other) => one - other);
   return (maxItems) => {

@@ -49,6 +49,7 @@ export function closeSection(
   const candidates = connections.filter(
     (each) => closeMatchesFilter(scope, each) && !failedConnections(model).has(each) && !outageConnections(model).has(each),
   );
+  // A row is a set of similar closes. It is dropped only if findings report all of them.
   const rows = recurringCloses(model, candidates).filter((closes) => closes.some(({ connection }) => !isInFinding(model, connection)));
 
   return table(
@@ -88,6 +89,7 @@ function hostsOf({ hosts = [], clients = [] }: About): string[] {
 
 function isInFinding(model: Model, connection: CapturedConnection): boolean {
   const { host, server, stream } = connection;
+  // A readable TLS alert already says why the connection was closed, so the connection counts as reported.
   const hasTlsAlert = model.network.alerted.has(stream);
   if (hasTlsAlert) return true;
 
@@ -97,6 +99,7 @@ function isInFinding(model: Model, connection: CapturedConnection): boolean {
 }
 
 function countCell(closes: readonly TimedClose[]): Message {
+  // The model keeps a limited number of connections, so there may have been more closes than it has.
   const isLowerBound = closes.some(({ connection }) => wereSimilarConnectionsDropped(connection));
   return say.atLeastIf(isLowerBound, message`${say.number(closes.length)} ×`);
 }

@@ -29,7 +29,10 @@ function hasLists({ cells }: ColumnCells): boolean {
   return cells.some((cell) => typeof cell === 'function');
 }
 
-/** Each column gets an equal share of the remaining width. The narrowest goes first, so that the wider ones get what it doesn't need. */
+/**
+ * Replaces the `texts` of the list columns. Each gets an equal share of the remaining width, the narrowest first. If two columns have 100
+ * characters and the narrower one needs only 30 of its 50, the wider one gets 70.
+ */
 function shortenLists(columns: readonly RenderedColumn[], width: number): void {
   const listColumns = columns.filter(hasLists).sort((one, other) => widthOf(one) - widthOf(other));
   const fixedColumns = columns.filter((column) => !hasLists(column));
@@ -42,7 +45,7 @@ function shortenLists(columns: readonly RenderedColumn[], width: number): void {
   }
 }
 
-/** An extra column takes no width from the lists. */
+/** An `isExtra` column counts as 0, since it is dropped if there is no room, and so no list should be shortened for it. */
 function widthOf({ heading, isExtra, texts }: RenderedColumn): number {
   return isExtra ? 0 : GAP + Math.max(heading.length, maxOf(texts, lengthOf));
 }

@@ -15,6 +15,8 @@ import type { ScopeFacts, SeenOffsets } from './scope-facts.ts';
 
 /** The default of `log.retention.check.interval.ms`. Any record may outlive its retention by this much. */
 const RETENTION_CHECK_MILLIS = 300_000;
+/** Without a time, the model returns a config's last value. */
+const AT_CAPTURE_END = undefined;
 
 /** Something in the capture that the configs of a resource explain. */
 export interface ConfigSymptom {
@@ -40,7 +42,7 @@ function oldRecords(facts: ScopeFacts, configured: Configured): ConfigSymptom[] 
   const [oldest] = expiredRecords.sort((one, other) => other.ageMillis - one.ageMillis);
   if (oldest === undefined) return [];
 
-  const segmentMillis = Number(model.configs.undisputedValueAt(resource, 'segment.ms', undefined, server)?.value);
+  const segmentMillis = Number(model.configs.undisputedValueAt(resource, 'segment.ms', AT_CAPTURE_END, server)?.value);
   const sentences = [
     message`records with a timestamp ${say.duration(oldest.ageMillis)} old were read, although retention.ms was ${valueMessage('retention.ms', oldest.retention)}`,
     literal('a broker deletes only whole segments, and only when their newest record has expired'),
@@ -51,9 +53,11 @@ function oldRecords(facts: ScopeFacts, configured: Configured): ConfigSymptom[] 
 }
 
 function oldestExpiredRecord({ model }: ScopeFacts, { resource, server }: Configured, read: SeenOffsets): ExpiredRecord | null {
+  // `began` is the client's first fetch of the partition in the time window. Measuring from it doesn't overstate a record's age.
   const readAt = (read.began?.request ?? read.request).sentAt;
   const configValue = (key: string) => model.configs.undisputedValueAt(resource, key, readAt, server)?.value;
 
+  // Records expire only under the policy `delete`, which is the default. A negative retention means that they are kept forever.
   const retention = configValue('retention.ms');
   const policies = listItems(configValue('cleanup.policy') ?? 'delete');
   if (retention === undefined || Number(retention) < 0 || !policies.includes('delete')) return null;
@@ -62,7 +66,10 @@ function oldestExpiredRecord({ model }: ScopeFacts, { resource, server }: Config
   return ageMillis > Number(retention) + RETENTION_CHECK_MILLIS ? { ageMillis, retention } : null;
 }
 
-/** A broker leaves a key of another resource type out of its response, without an error (`ConfigHelper.createResponseConfig`). */
+/**
+ * Explains the keys that a client asked for on the wrong type of resource, such as a topic config on a broker. The broker leaves such a key
+ * out of its DescribeConfigs response, without an error (`ConfigHelper.createResponseConfig`).
+ */
 function misplacedKeys({ scope }: ScopeFacts, { resource }: Configured): ConfigSymptom[] {
   const descriptions = resource.descriptions.filter(({ first, last }) => scope.overlapsWindow(first, last));
   const absentKeys = new Set(descriptions.flatMap((description) => description.absentKeys));
@@ -70,6 +77,7 @@ function misplacedKeys({ scope }: ScopeFacts, { resource }: Configured): ConfigS
 
   return [...keysByReason].flatMap(([reason, keys]) => {
     if (reason === null) return [];
+    // "a client asked for max.message.bytes, and got no value: it is a topic config, which brokers call message.max.bytes"
     const asked = message`a client asked for ${say.list(keys.map(say.configKey))}, and got no value`;
     return { keys: [], sentences: [message`${asked}: ${keys.length === 1 ? 'it' : 'each'} is ${literal(reason)}`] };
   });

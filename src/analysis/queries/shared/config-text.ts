@@ -22,12 +22,13 @@ const MAX_NAMES = 12;
 /** Ends a list that was shortened. */
 export const MORE_NAMES = ', …';
 
-/** A value without a source counts as an override only if Kafka has another default. */
+/** Whether a value replaces Kafka's default. If its origin is unknown, any non-empty value that differs from that default counts. */
 export function isOverride(type: number, { origin, key, value }: LastValue): boolean {
   if (origin !== 'unknown') return origin !== 'default';
   return value !== null && value !== '' && !isBuiltIn(type, key, value);
 }
 
+/** Whether a value equals Kafka's own default for the key on this type of resource. */
 export function isBuiltIn(type: number, key: string, value: string | null): boolean {
   return isSameValue(configKey(type, key)?.default ?? null, value);
 }
@@ -56,7 +57,7 @@ export function settingText(
   return message`${literal(visibleText(key))}=${valueText(facts, last)}${doubt ? literal(` (${doubt})`) : ''}`;
 }
 
-/** Why a value may not be the one in effect. */
+/** Why a value may not be the one in effect, as a note to follow it: `retention.ms=1000 (may have changed since)`. */
 export function doubtOf({ isOutdated, conflictsWith }: Pick<LastValue, 'isOutdated' | 'conflictsWith'>): string | null {
   if (conflictsWith === 'change') return 'despite a write';
   if (conflictsWith === 'response') return 'but a later response differs';
@@ -74,6 +75,7 @@ export function overriddenText(facts: ScopeFacts, configured: Configured, last: 
   const fallback = fallbackOf(facts, configured, last);
   if (fallback === null) return null;
 
+  // A fallback with another key is a broker config, as `log.retention.hours` is for a topic's `retention.ms`.
   const hasSameKey = fallback.key === last.key;
   const origin = originOf(hasSameKey ? resource.type : BROKER, fallback);
   const whose = fallback.source === DEFAULT_CONFIG ? literal(sourceText({ ...fallback, origin })) : "the broker's";
@@ -83,11 +85,13 @@ export function overriddenText(facts: ScopeFacts, configured: Configured, last: 
 
 /** The config that would apply without an override: its synonym of the highest precedence. Null if it is unknown or differs by broker. */
 function fallbackOf({ model, scope }: ScopeFacts, { resource, server }: Configured, last: LastValue) {
+  // The levels are the places at which the cluster can set a value: for one broker, for all brokers, in a broker's file, or by default.
   const levels = model.configs.history.levelsAt(server);
+  // `last.broker` reported the value. Given null instead of one broker, `brokersLike` returns all brokers that the resource may follow.
   const describingBrokers = last.broker === null ? [] : [last.broker];
   const brokers = new Set([...describingBrokers, ...levels.brokersLike(resource, null)]);
-  const hasHappened = (at: PacketTime) => scope.overlapsWindow(at, null);
-  const fallbacks = [...brokers].flatMap((broker) => levels.synonyms(resource, last.key, broker, hasHappened).slice(0, 1));
+  const isByWindowEnd = (at: PacketTime) => scope.overlapsWindow(at, null);
+  const fallbacks = [...brokers].flatMap((broker) => levels.synonyms(resource, last.key, broker, isByWindowEnd).slice(0, 1));
 
   const [first] = fallbacks;
   if (first === undefined || first.value === null) return null;
@@ -98,25 +102,28 @@ function fallbackOf({ model, scope }: ScopeFacts, { resource, server }: Configur
 type Resources = NonEmpty<{ readonly configured: Configured }>;
 
 /** `topic orders`, `topics a, b, c` */
-export function resourceNames(facts: ScopeFacts, parts: Resources): Message {
-  const [{ configured: first }] = parts;
-  if (parts.length === 1 && isClusterDefault(first.resource)) return inCluster(facts, first, literal('the default for all brokers'));
+export function resourceNames(facts: ScopeFacts, resources: Resources): Message {
+  const [{ configured: first }] = resources;
+  if (resources.length === 1 && isClusterDefault(first.resource)) return inCluster(facts, first, literal('the default for all brokers'));
 
-  const namedParts = facts.isFull || parts.length <= MAX_NAMES + 1 ? parts : parts.slice(0, MAX_NAMES);
-  const names = say.joined(', ', ...namedParts.map(({ configured }) => resourceName(configured)));
-  const more = namedParts.length < parts.length ? message` and ${say.number(parts.length - namedParts.length)} more` : '';
-  return inCluster(facts, first, message`${say.plural(parts.length, nounOf(first))} ${names}${more}`);
+  // A single name beyond the limit is listed too, since "and 1 more" would save no room.
+  const namedResources = facts.isFull || resources.length <= MAX_NAMES + 1 ? resources : resources.slice(0, MAX_NAMES);
+  const names = say.joined(', ', ...namedResources.map(({ configured }) => resourceName(configured)));
+  const more = namedResources.length < resources.length ? message` and ${say.number(resources.length - namedResources.length)} more` : '';
+  return inCluster(facts, first, message`${say.plural(resources.length, nounOf(first))} ${names}${more}`);
 }
 
 /** `40 topics: a, b, …`, with as many names as a table has room for. */
-export function resourceList(facts: ScopeFacts, parts: Resources): ShortenableList {
-  if (parts.length === 1) return () => resourceNames(facts, parts);
+export function resourceList(facts: ScopeFacts, resources: Resources): ShortenableList {
+  if (resources.length === 1) return () => resourceNames(facts, resources);
 
-  const [{ configured: first }] = parts;
-  const count = inCluster(facts, first, say.pluralize(parts.length, nounOf(first)));
-  return (most) => {
-    const names = parts.slice(0, most).flatMap(({ configured }, index) => message`${index > 0 ? ', ' : ''}${resourceName(configured)}`);
-    return message`${count}: ${names}${most < parts.length ? MORE_NAMES : ''}`;
+  const [{ configured: first }] = resources;
+  const count = inCluster(facts, first, say.pluralize(resources.length, nounOf(first)));
+  return (maxItems) => {
+    const names = resources
+      .slice(0, maxItems)
+      .flatMap(({ configured }, index) => message`${index > 0 ? ', ' : ''}${resourceName(configured)}`);
+    return message`${count}: ${names}${maxItems < resources.length ? MORE_NAMES : ''}`;
   };
 }
 
