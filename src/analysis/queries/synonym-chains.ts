@@ -37,6 +37,8 @@ function showsChain(resource: ConfigResource, key: string, scope: Scope): boolea
 function* rowsOf(resourceInAnyCluster: ConfigResource, key: string, { scope, onlySet }: ConfigOptions): Generator<SynonymRow> {
   const { servers } = scope.model.configs.history;
   const resourcesByCluster = servers.split(resourceInAnyCluster);
+  // `showsChain` has excluded secrets.
+  const isRedacted = false;
 
   for (const resource of resourcesByCluster.values()) {
     const chains = chainsByBroker(resource, key, scope);
@@ -54,7 +56,7 @@ function* rowsOf(resourceInAnyCluster: ConfigResource, key: string, { scope, onl
         key,
         broker: isSameOnAllBrokers ? null : servers.of(server).name,
         clusterId: resourcesByCluster.size > 1 ? servers.clusterIdOf(server) : null,
-        synonyms: chain.map((synonym) => ({ key: synonym.key, ...sourcedValue(resource.type, synonym, false) })),
+        synonyms: chain.map((synonym) => ({ key: synonym.key, ...sourcedValue(resource.type, synonym, isRedacted) })),
       };
     }
   }

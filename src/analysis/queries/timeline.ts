@@ -71,7 +71,12 @@ export function* topicEventRows({ configs }: Model, options: ConfigOptions): Gen
   }
 }
 
-/** Two changes of one config may be timed by different clocks. To keep their order, none gets an earlier time than the previous one. */
+/**
+ * Gives each change the time by which it is sorted. That is normally `notAfter`, the latest time at which the change can have happened.
+ *
+ * The changes of one config arrive in their true order, but their times may come from different clocks. So that sorting keeps that order,
+ * no change gets an earlier time than the previous change of its config: the times 10, 8, 12 become 10, 10, 12.
+ */
 function withTimes(changes: readonly ConfigChange[]): TimedChange[] {
   const latestTimes = new Map<string, PacketPosition>();
   return changes.map((change) => {
@@ -84,6 +89,7 @@ function withTimes(changes: readonly ConfigChange[]): TimedChange[] {
   });
 }
 
+/** The changes that match the filter. With `onlySet`, a change from one default value to another is left out. */
 function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
   const hasOnlyDefaults = ({ resource, key, from, to }: ConfigChange) =>
     [from, to].every((state) => isDefaultConfig(resource.type, { key, ...state }));
@@ -96,6 +102,7 @@ function historyRow(change: ConfigChange, model: Model, options: ConfigOptions):
     Object.assign(sourcedValue(change.resource.type, { key: change.key, ...state }, isSecret && !options.showSecrets), {
       isSet: state.isSet,
     });
+  // `write` is the request that made the change, if the capture shows it, and `edit` is that request's entry for this key.
   const causes = causeMembers({ by: write && edit ? [{ write, edit }] : [], inherited }, isSecret, options);
   const clusterId = model.configs.history.servers.clusterIdOf(change.server);
 

@@ -14,9 +14,9 @@ import { type ShareDelivery, type ShareOffset, shareDeliveriesIn, shareOffsetsIn
 import { type Flow, flowsOf, logsOf, type Topic } from '../entities/topics.ts';
 import { codecsText, plus, sumOfFlows } from '../entities/traffic.ts';
 import type { Model } from '../model/model.ts';
-import type { FlowRole } from '../model/traffic-events.ts';
 import type { Scope } from '../scope/scope.ts';
 import { type ClientService, serviceCell } from '../wording/services.ts';
+import { flowKey, isCounted, totalOfRole } from './flow-totals.ts';
 import { hostText } from './host-text.ts';
 import { LagQuery, type Offset, rounded } from './lag.ts';
 import { groupRows, lagRows } from './lag-rows.ts';
@@ -26,6 +26,8 @@ import { partitionRows } from './partition-rows.ts';
 import { flowsByService } from './service-flows.ts';
 import { topicMembers } from './topic-members.ts';
 
+export { flowKey, totalOfRole } from './flow-totals.ts';
+
 const NAMED_PRODUCERS = 3;
 /** When the output is piped, the table has a line for each flow, up to this many. */
 const MAX_UNFOLDED_FLOWS = 1000;
@@ -34,7 +36,8 @@ const SUMMARY_ROWS = 10;
 
 /**
  * The rows of `traffic`: producers, consumers and consumer lag. Within each type of row, the largest comes first. A flow is what one client
- * wrote to one topic, or read from it.
+ * wrote to one topic, or read from it. A service is an application whose instances have similar client ids, and folding adds up the
+ * flows of those instances in one row.
  */
 export class TrafficQuery {
   readonly #model: Model;
@@ -69,6 +72,7 @@ export class TrafficQuery {
     this.#lag = new LagQuery(scope);
   }
 
+  /** All rows, without folding. */
   *rows(): Generator<TrafficRow> {
     yield* this.topics();
     yield* this.flows();
@@ -77,10 +81,7 @@ export class TrafficQuery {
     yield* this.lags();
   }
 
-  /**
-   * The rows in the order of the printed tables, which show each topic's flows instead of a topic row. With `mayFold`, the flows of a
-   * service's instances are added up if there are too many to read.
-   */
+  /** The rows for full tables, which list each topic's flows instead of a topic row. With `mayFold`, very many flows are folded. */
   *tableRows(mayFold: boolean): Generator<TrafficRow> {
     if (mayFold && this.#flows.length > MAX_UNFOLDED_FLOWS) yield* this.#serviceFlows();
     else yield* this.flows(this.#flowsByTopic().flat());
@@ -89,7 +90,7 @@ export class TrafficQuery {
     yield* this.partitions();
   }
 
-  /** The rows for a terminal, on which the flows of a service's instances are added up. */
+  /** The rows for a terminal, where space is short, so flows are folded by service. */
   *screenRows(): Generator<TrafficRow> {
     yield* this.topics();
     yield* this.#serviceFlows();
@@ -98,6 +99,7 @@ export class TrafficQuery {
     yield* this.lags();
   }
 
+  /** The flow rows of each topic and role, folded by service where that is worthwhile. Followers are never folded. */
   *#serviceFlows(): Generator<FlowRow> {
     const flowsPerTopic = this.#flowsByTopic();
     const isFilteredToOneTopic = this.#scope.filter !== null && flowsPerTopic.length === 1;
@@ -108,6 +110,7 @@ export class TrafficQuery {
         const mayFold = role !== 'follower' && !hasRoomForEach;
         const services = mayFold ? flowsByService(this.#model, flows, SHOWN_FLOWS) : null;
 
+        // `flowsByService` also returns null if folding isn't worthwhile for a list with room for SHOWN_FLOWS rows.
         if (services === null) yield* this.flows(flows);
         else yield* services.map((service) => this.#serviceRow(service));
       }
@@ -125,7 +128,7 @@ export class TrafficQuery {
     return [...largestTopics.map((flows) => this.#topicRow(flows)), ...this.groups(SUMMARY_ROWS)];
   }
 
-  /** The flows of clients and the offsets of groups that match the filter, those of the largest topic first. */
+  /** The topics and groups that are in use: first those of the clients' flows, the largest topic first, then those with offsets. */
   get uses(): Pick<Flow, 'topic' | 'group'>[] {
     return [...this.#flowsByTopic().flatMap((flows) => flows.filter(({ role }) => role !== 'follower')), ...this.#offsets];
   }
@@ -176,6 +179,7 @@ export class TrafficQuery {
       group: flow.group?.id ?? null,
       ...topicMembers(flow.topic),
       requests,
+      // Unlike the flow's own members, `totalOfRole` gives null instead of 0 if the count is unknown, or if the flow has another role.
       records: totalOfRole([flow], role, 'records'),
       bytes: totalOfRole([flow], role, 'bytes'),
       recordsRefused: totalOfRole([flow], 'producer', 'recordsRefused'),
@@ -227,6 +231,7 @@ export class TrafficQuery {
 
   #matchesFilter(topic: Topic, group: Group | null): boolean {
     const scope = this.#scope;
+    // A filter on configs, such as `--key`, matches no traffic.
     if (scope.filter?.choosesConfigs) return false;
     return (
       scope.selectsResource({ type: TOPIC, name: topic.name }) || (group !== null && scope.selectsResource({ type: GROUP, name: group.id }))
@@ -240,38 +245,17 @@ export class TrafficQuery {
 }
 
 /** Returns a test of whether a group took part in the exchanges that match the filter. `flows` are those of the matching exchanges. */
-function participationTest(
-  { exchangeFilter: exchanges, matches, span }: Scope,
-  flows: readonly Flow[],
-): (group: Group, server: Server) => boolean {
-  if (exchanges === null) return () => true;
-  // A time window selects every group, unless it lies outside the capture.
-  if (exchanges.isTimeOnly) return () => span.start !== null;
+function participationTest({ exchangeFilter, matches, span }: Scope, flows: readonly Flow[]): (group: Group, server: Server) => boolean {
+  if (exchangeFilter === null) return () => true;
+  // A filter on time alone selects every group. The exception is a time window outside the capture, whose `span.start` is null.
+  if (exchangeFilter.isTimeOnly) return () => span.start !== null;
 
+  // `matches.groups` has the groups that a matching exchange names. A Fetch names no group, so the groups of the flows are added.
   const fetchingGroups = new Set(flows.map(({ group }) => group));
   return (group, server) => matches.groups.get(server, group.id) !== undefined || fetchingGroups.has(group);
-}
-
-/** Identifies a client and a topic, to join a flow with other facts about them, such as deliveries and fetch positions. */
-export function flowKey({ request, topic }: Pick<Flow, 'request' | 'topic'>): string {
-  return `${request.client.serial} ${topic.serial}`;
 }
 
 function deliveryMembers(deliveries: readonly ShareDelivery[]): Deliveries {
   const { deliveredAgain, highestDeliveryCount, accepted, released, rejected, refused } = totalDeliveries(deliveries);
   return { deliveredAgain, highestDeliveryCount, accepted, released, rejected, refused };
-}
-
-/** Whether a flow's counts are known. If no batch was seen, only completely decoded exchanges prove that there were no records. */
-function isCounted({ bytes, recordsRefused, uncounted, hasResponse }: Flow): boolean {
-  return bytes > 0 || recordsRefused > 0 || (uncounted === 0 && hasResponse);
-}
-
-/** The sum over the flows of a role; null if none of them was counted. */
-export function totalOfRole(flows: readonly Flow[], role: FlowRole, member: 'records' | 'bytes' | 'recordsRefused'): number | null {
-  let sum: number | null = null;
-  for (const flow of flows) {
-    if (flow.role === role && isCounted(flow)) sum = plus(sum, flow[member]);
-  }
-  return sum;
 }

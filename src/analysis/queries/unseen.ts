@@ -11,6 +11,9 @@ import type { Scope } from '../scope/scope.ts';
 
 // An `unseen` row is a caveat: it says what the capture doesn't show, so that an empty result isn't taken as proof that nothing happened.
 
+/** The `count` of a caveat that isn't about a number of things. */
+const NO_COUNT = 0;
+
 const ONE_SIDE_TEXTS = {
   requests: "Incomplete capture: it has only the requests, so it can't show errors or what clients received",
   responses: "Incomplete capture: it has only the responses, which can't be decoded without their requests",
@@ -32,7 +35,7 @@ export function unseenRows(scope: Scope): UnseenRow[] {
 /** What is missing from the capture, or could not be read. */
 export function unreadRows(model: Model): UnseenRow[] {
   const { record } = model.capture;
-  if (record === null || record.packets === 0) return [unseen('no-packets', 0, 'The capture has no packets')];
+  if (record === null || record.packets === 0) return [unseen('no-packets', NO_COUNT, 'The capture has no packets')];
 
   const rows = Array.from(model.limits.dropped, ([what, count]) =>
     unseen('limit', count, `A limit was reached, and ${count} ${what} were dropped: narrow the question with --resource or --since`),
@@ -41,7 +44,7 @@ export function unreadRows(model: Model): UnseenRow[] {
   const unread = unreadData(model).filter(hidesTraffic);
   const encrypted = undecryptedConnections(unread);
   if (encrypted.length > 0) rows.push(unreadRow('encrypted', encrypted));
-  else if (record.connections.kafka === 0) rows.push(unseen('no-kafka', 0, 'The capture has no Kafka traffic'));
+  else if (record.connections.kafka === 0) rows.push(unseen('no-kafka', NO_COUNT, 'The capture has no Kafka traffic'));
 
   // `answer-limited` is about a limit of the analysis, and not about data that the capture lacks.
   const missingData = unread.filter((each) => each.diagnostic !== 'answer-limited' && !encrypted.includes(each));
@@ -51,6 +54,7 @@ export function unreadRows(model: Model): UnseenRow[] {
   return rows;
 }
 
+/** A caveat for the config changes whose response wasn't seen, so that their `errorCode` is null. */
 export function unconfirmedWriteRows(scope: Scope): UnseenRow[] {
   const writes = scope.model.configs.writes();
   const count = writes.filter((write) => write.errorCode === null && !write.validateOnly && scope.selectsRequest(write)).length;
@@ -64,7 +68,8 @@ export function unconfirmedWriteRows(scope: Scope): UnseenRow[] {
 export function unalignedClockRows({ capture }: Model): UnseenRow[] {
   const explanation =
     "The captures' clocks could not be aligned. If they differ, changes may be in the wrong order and have wrong old values";
-  return capture.hasUnalignedClocks || capture.offsetChanges.length > 0 ? [unseen('clocks', 0, explanation)] : [];
+  const hasUnsteadyClockOffset = capture.offsetChanges.length > 0;
+  return capture.hasUnalignedClocks || hasUnsteadyClockOffset ? [unseen('clocks', NO_COUNT, explanation)] : [];
 }
 
 /** A `no-configs` row if the capture has Kafka traffic, but no client read or wrote a config that matches the filter. */
@@ -75,7 +80,7 @@ export function noConfigRows(scope: Scope): UnseenRow[] {
   }
   if (!capture.record?.connections.kafka) return [];
 
-  return [unseen('no-configs', 0, `The capture shows no ${scope.filter === null ? '' : 'matching '}config being read or written`)];
+  return [unseen('no-configs', NO_COUNT, `The capture shows no ${scope.filter === null ? '' : 'matching '}config being read or written`)];
 }
 
 /** Whether a matching key of a resource is in the metadata log, in a matching request, or in a matching response. */

@@ -20,9 +20,10 @@ import { isAfter } from '../../request/instants.ts';
 
 /** The config source that is shown for a config which the metadata log doesn't set. */
 const UNKNOWN_SOURCE = 0;
+const NO_VALUE = null;
 
 export interface CausedRun extends ResponseRun {
-  /** Present if a record of the metadata log began the run. It has the accepted request of that record, if the capture shows one. */
+  /** Present if a record of the metadata log began the run. Holds the request that caused the record, or is empty if none was captured. */
   readonly by?: Cause[];
 }
 
@@ -33,6 +34,7 @@ export function describedRuns(
   history: ConfigHistory,
   isWanted: (key: string) => boolean,
 ): Map<string, ResponseRun[]> {
+  // The callback ends a run even though the next response has the same value and source.
   const runsByKey = runsOf(descriptions, isWanted, (run, response) => isSecretRewritten(resource, history, run, response));
   if (!isClusterDefault(resource)) return runsByKey;
 
@@ -55,19 +57,21 @@ function isSecretRewritten(resource: ConfigResource, history: ConfigHistory, run
 }
 
 /**
- * Brokers list only the cluster-wide defaults that are set. This adds the unset periods before and after the runs, from the requests that
- * are known to have set and deleted the key.
+ * Brokers list a cluster-wide default only while it is set, so responses yield no run for the time in which it was unset. This adds such a
+ * run at the start if a captured request set the key before the first response, and at the end if one deleted the key after the last
+ * response.
  */
 function withUnsetPeriods(runs: readonly ResponseRun[], changes: readonly ConfigChange[]): ResponseRun[] {
   const { first, entry } = runs[0] as ResponseRun;
   const { last } = runs.at(-1) as ResponseRun;
+  // `notAfter` is the latest time at which a change can have happened, and `by` is the request that made the change.
   const changeBefore = changes.findLast((change) => mayHaveEffect(change) && !isAfter(change.at, first));
   const changeAfter = changes.find((change) => mayHaveEffect(change) && isAfter(change.notAfter, last));
 
+  const unsetRunAt = (at: PacketPosition) => runAt(at, entry.key, NO_VALUE, DEFAULT_CONFIG);
   const periods = [...runs];
-  if (changeBefore?.by && changeBefore.from.isSet === false)
-    periods.unshift(runAt(changeBefore.by.sentAt, entry.key, null, DEFAULT_CONFIG));
-  if (changeAfter?.by && changeAfter.to.isSet === false) periods.push(runAt(changeAfter.by.answeredAt, entry.key, null, DEFAULT_CONFIG));
+  if (changeBefore?.by && changeBefore.from.isSet === false) periods.unshift(unsetRunAt(changeBefore.by.sentAt));
+  if (changeAfter?.by && changeAfter.to.isSet === false) periods.push(unsetRunAt(changeAfter.by.answeredAt));
   return periods;
 }
 
@@ -98,10 +102,13 @@ export function loggedRuns(resource: ConfigResource, records: readonly LogRecord
   return runsByKey;
 }
 
-/** A record changes a config from an unknown value. But a record in a snapshot changes nothing: its value was set earlier. */
+/**
+ * The first record of a key replaces a value that the capture doesn't show. A placeholder run stands for that value, so that the record
+ * appears as a change. A record in a snapshot gets no placeholder, because it only repeats a value that was set earlier.
+ */
 function runsBeforeFirstRecord({ offset, at }: LogRecord, key: string): CausedRun[] {
   const isInSnapshot = offset === null;
-  return isInSnapshot ? [] : [runAt(at, key, null, UNKNOWN_SOURCE)];
+  return isInSnapshot ? [] : [runAt(at, key, NO_VALUE, UNKNOWN_SOURCE)];
 }
 
 function runAt(at: PacketPosition, key: string, value: string | null, source: number, isSensitive = false): ResponseRun {

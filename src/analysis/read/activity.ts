@@ -49,8 +49,12 @@ function distinctErrorCodes(apiKey: number, response: Decoded): number[] {
 }
 
 /**
- * The latency, minus the wait that the request allowed and the time it was queued behind such a waiting request. Negative or NaN if waiting
- * can't be distinguished from processing, as for a Fetch that returned before its `maxWaitMs`.
+ * The latency without deliberate waiting. Brokers hold the requests of `heldApis`, such as Fetch and JoinGroup, on purpose. This subtracts
+ * the wait that the request allowed, and any time for which it was queued behind a held request. A Fetch with a `maxWaitMs` of 500 that
+ * took 520 ms counts as 20 ms.
+ *
+ * If that Fetch took 300 ms, waiting can't be told from processing. The result in such cases is negative or NaN, and the latency histogram
+ * ignores both.
  */
 function latencyWithoutWaitNanos(exchange: ReadExchange): number {
   const { apiKey, request, response, waited } = exchange.decoded.exchange;

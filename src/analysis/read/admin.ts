@@ -19,6 +19,9 @@ const MATCH_ANY = 2;
 /** `DeleteRecordsRequest.HIGH_WATERMARK`: delete all records. */
 const HIGH_WATERMARK = -1;
 
+/** `ElectionType.PREFERRED`, the only type of election in version 0 of ElectLeaders. */
+const PREFERRED_ELECTION = 0;
+
 const succeeded = (result: { readonly errorCode: number } | undefined) => result?.errorCode === 0;
 const anyPartitionSucceeded = ({ partitions }: { readonly partitions: readonly { readonly errorCode: number }[] }) =>
   partitions.some(succeeded);
@@ -99,8 +102,9 @@ const aclAndQuotaHooks: Handler = {
 export const aclsAndQuotas: Handler = { ...aclAndQuotaHooks, Envelope: forwardedTo(aclAndQuotaHooks) };
 
 /**
- * DeleteRecords also succeeds for an offset at or before the log start, and then deletes nothing
- * (`UnifiedLog.maybeIncrementLogStartOffset`).
+ * Whether a DeleteRecords may have deleted anything in a topic. The request also succeeds for an offset at or before the log start, and
+ * then deletes nothing (`UnifiedLog.maybeIncrementLogStartOffset`). `lowWatermark` is the log start after the request, so nothing was
+ * deleted if it is still 0, or if it is beyond the requested offset.
  */
 function mayHaveMovedLogStart(
   { topics }: Bodies['DeleteRecordsRequest'],
@@ -121,6 +125,7 @@ const adminHooks: Handler = {
 
   DeleteRecords: recordActions((requestBody, { topics }) =>
     // Kafka Streams purges what it has read from its repartition topics (`TaskManager.maybePurgeCommittedRecords`).
+    // Those deletions are routine, so they aren't recorded as admin operations.
     topics
       .filter((topic) => mayHaveMovedLogStart(requestBody, topic) && !REPARTITION_TOPIC.test(topic.name))
       .map(({ name }) => ({ kind: 'records-deleted', topic: name })),
@@ -133,7 +138,7 @@ const adminHooks: Handler = {
       .map(({ name, count }) => ({ kind: 'partitions-added', topic: name, count }));
   }),
 
-  ElectLeaders: recordActions(({ electionType = 0 }, { replicaElectionResults }) => {
+  ElectLeaders: recordActions(({ electionType = PREFERRED_ELECTION }, { replicaElectionResults }) => {
     const kind = electionTypes.get(electionType) === 'UNCLEAN' ? 'unclean-election' : 'preferred-election';
     return replicaElectionResults.filter(({ partitionResult }) => partitionResult.some(succeeded)).map(({ topic }) => ({ kind, topic }));
   }),
@@ -154,7 +159,7 @@ const adminHooks: Handler = {
   ),
 
   OffsetCommit: recordActions(({ groupId, generationIdOrMemberEpoch }, responseBody) => {
-    // Members commit with their generation, admin clients with -1.
+    // Members commit with their generation, admin clients with -1. Version 0 has no such field, and counts as a member's commit.
     const isFromMember = (generationIdOrMemberEpoch ?? 0) >= 0;
     return isFromMember ? [] : offsetActions('offsets-set', groupId, responseBody.topics.filter(anyPartitionSucceeded));
   }),
@@ -206,7 +211,7 @@ function aclOnResource(resource: AclResource, pattern: number | undefined, entry
   return {
     typeName: codeName(aclResourceTypes, resource.resourceType),
     name: resource.resourceName,
-    isPrefixed: patternTypes.get(pattern ?? 0) === 'PREFIXED',
+    isPrefixed: pattern !== undefined && patternTypes.get(pattern) === 'PREFIXED',
     principal: entry.principal,
     host: entry.host,
     operation: codeName(aclOperations, entry.operation),

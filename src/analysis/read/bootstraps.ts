@@ -8,10 +8,15 @@ import { endpointOf } from '../model/brokers.ts';
 import { preparingApis } from '../model/life-cycle.ts';
 import type { Handler } from './handler.ts';
 
+// A client bootstraps by asking a configured server for the addresses of the brokers. It counts as bootstrapped once it sends a request for
+// its actual work, that is, one outside `preparingApis`. Until then it is listed in `bootstraps.unfinished`, where a client that can't
+// reach the advertised addresses stays.
+
 /** How many of the advertised addresses are kept for each client. */
 const LISTED_ADDRESSES = 3;
+const NO_BROKERS: readonly never[] = [];
 
-/** Reads the API versions that servers support, and which clients get past their bootstrap. */
+/** Reads each server's offer (the API versions that it supports), and which clients get past their bootstrap. */
 export const offers: Handler = {
   ApiVersions({ request, responseBody, decoded, connectionState }, { servers }) {
     if (responseBody === null) return;
@@ -37,6 +42,7 @@ export const offers: Handler = {
     const { server } = connectionState;
     connectionState.isBootstrapped = client.isBootstrapped = true;
     bootstraps.unfinished.delete(client);
+    // The server has proved to be usable from another host.
     if (isRemote({ client, server })) bootstraps.reached.set(server, true);
   },
 };
@@ -49,7 +55,7 @@ export const bootstraps: Handler = {
     // A server without the Metadata API, such as a controller, can't send the client to any broker.
     const { offer } = model.servers.of(request.server);
     if (offer === null || offer.versions.has(METADATA)) return;
-    model.bootstraps.unfinished.ensure(request.client, () => newBootstrap(request, []));
+    model.bootstraps.unfinished.ensure(request.client, () => newBootstrap(request, NO_BROKERS));
   },
 
   Metadata({ request, requestBody, responseBody }, { bootstraps: store }) {
@@ -64,7 +70,8 @@ export const bootstraps: Handler = {
     if (request.client.isBootstrapped || responseBody.brokers.length === 0) return;
     const bootstrap = store.unfinished.ensure(request.client, () => newBootstrap(request, responseBody.brokers.slice(0, LISTED_ADDRESSES)));
 
-    // A request with an error isn't counted, because a client that can reach its brokers also repeats it while a topic is missing.
+    // Repeated Metadata requests suggest that the client can't reach the brokers. A response with an error isn't counted, because a healthy
+    // client also repeats its request while a topic is missing.
     if (responseBody.topics.some(({ errorCode }) => errorCode !== 0)) return;
     bootstrap.requests++;
     bootstrap.namesTopics ||= Boolean(requestBody?.topics?.length);

@@ -16,10 +16,13 @@ export const commits: Handler = {
 
     const { groupId, memberId } = requestBody;
     const generation = requestBody.generationIdOrMemberEpoch ?? NO_GENERATION;
-    if (memberId && counts === model) model.groups.recordRequest(request, groupId, memberId, generation);
+    // Groups are stored only in the model, so the second reading must not record the request again.
+    const isFirstReading = counts === model;
+    if (memberId && isFirstReading) model.groups.recordRequest(request, groupId, memberId, generation);
 
     const member = memberId ? model.groups.member(groupId, memberId, request.server) : undefined;
     const events = acceptedCommits(exchange, member ?? null);
+    // Admin tools, and consumers that assign partitions to themselves, commit with generation -1.
     const isFromNonMember = generation < 0;
     if (isFromNonMember && events.length > 0) offsets.recordNonMemberCommit(request, groupId, events);
     for (const event of events) offsets.recordCommit(event);
@@ -33,6 +36,7 @@ export const commits: Handler = {
     for (const event of acceptedCommits(exchange, member)) offsets.recordTransactionalCommit(requestBody, event);
   },
 
+  // For a client that commits without being a member, the store also keeps whether that client has described the group.
   DescribeGroups({ request, requestBody }, model, { offsets } = model) {
     for (const group of requestBody?.groups ?? []) offsets.recordDescribe(request, group);
   },

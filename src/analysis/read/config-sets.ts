@@ -13,19 +13,26 @@ import { BROKER, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
 
 export type DescribedResult = Bodies['DescribeConfigsResponse']['results'][number];
 
+/** Kafka's `ConfigSource.UNKNOWN`. */
+const UNKNOWN_SOURCE = 0;
+/** The memory that a cached set adds: none, because `ConfigSets` holds the set anyway. */
+const EXTRA_BYTES_PER_SET = 0;
+
 /** For the config sets of each model, a cache from the wire bytes of a list of configs to its set. */
 const memos = new WeakMap<ConfigSets, WireMemo<ConfigSet>>();
 
 /**
- * The config set of a DescribeConfigs or CreateTopics result; null if there is no room for it. Most topics have identical bytes here, so a
- * known set is found by comparing bytes, without decoding them.
+ * The config set of a DescribeConfigs or CreateTopics result: its list of configs, stored once for all resources with an equal list. Null
+ * if the store of sets is full. The lists of most topics are identical on the wire, so a known set is found by comparing bytes, without
+ * decoding them.
  */
 export function configSetOf(result: DescribedResult, resource: Resource, response: Decoded, sets: ConfigSets): ConfigSet | null {
   const memo = getOrCreate(memos, sets, newMemo);
   // The entries depend on which source means "set on this resource", so that is part of the cache key.
-  const overrideSource = ownSource(resource) ?? 0;
+  const overrideSource = ownSource(resource) ?? UNKNOWN_SOURCE;
 
-  // The tape holds the position of each decoded field in the message.
+  // Find the bytes of the list. The tape is an array of numbers with an entry for each decoded field. Two words of an entry say where the
+  // field starts and ends, relative to `origin`.
   const { bytes, origin, tape } = response;
   const listEntry = entryOf(result, 'configs');
   const schemaNode = nodeAt(response, listEntry);
@@ -34,12 +41,13 @@ export function configSetOf(result: DescribedResult, resource: Resource, respons
   const cachedSet = memo.get(schemaNode, overrideSource, bytes, start, end);
   if (cachedSet !== null) return cachedSet;
 
+  // The decoder has skipped the list of configs, so it is decoded now.
   const { configs } = withDeferredConfigs(response, result);
   const entries = configs.map((config) => entryFrom(config, overrideSource));
   const set = sets.of(resource.type === BROKER ? unmasked(entries) : entries);
 
-  // Only bytes that have occurred before are worth caching.
-  if (set !== null && memo.wasSeenBefore) memo.keep(schemaNode, overrideSource, bytes, start, end, set, 0);
+  // Only bytes that repeat are worth caching. The call of `memo.get` above has set `wasSeenBefore` for these bytes.
+  if (set !== null && memo.wasSeenBefore) memo.keep(schemaNode, overrideSource, bytes, start, end, set, EXTRA_BYTES_PER_SET);
   return set;
 }
 
@@ -65,8 +73,11 @@ function fallbacksOf({ synonyms }: DescribedResult['configs'][number], overrideS
 }
 
 /**
- * For some keys that have a synonym in a smaller unit, a broker may report Kafka's default instead of the value in its properties file.
- * This restores the file's value where it is certain, and sets `isMasked` where it is unknown.
+ * Corrects masked values. For example, while `log.retention.ms` is set dynamically, a broker reports Kafka's default for
+ * `log.retention.hours`, which masks the value in its properties file. There are three outcomes for such an entry:
+ * - The response shows the file's value among the synonyms. That value replaces the reported one.
+ * - The entry is certainly masked, but the file's value is unknown. The value becomes null, and `isMasked` is set.
+ * - The entry may be masked. It keeps the reported value, and `isMasked` is set.
  */
 function unmasked(entries: readonly ConfigEntry[]): ConfigEntry[] {
   return entries.map((entry) => {

@@ -1,5 +1,5 @@
 import { elapsed } from '../../request/instants.ts';
-import type { Handler } from './handler.ts';
+import { followerIdOf, type Handler } from './handler.ts';
 
 /**
  * Measures how long each follower takes from a response with uncommitted records to its next Fetch, which confirms them.
@@ -9,13 +9,14 @@ import type { Handler } from './handler.ts';
  */
 export const confirmations: Handler = {
   Fetch({ request, decoded, connectionState, requestOutline }, model) {
-    const nodeId = requestOutline?.replicaId ?? -1;
+    const nodeId = followerIdOf(requestOutline);
     const { replicationLink, unconfirmedSince, transitTime } = connectionState;
     connectionState.unconfirmedSince = null;
-    if (nodeId < 0 || decoded.isOfMetadataLog) return;
+    if (nodeId === null || decoded.isOfMetadataLog) return;
     if (replicationLink === null || unconfirmedSince === null) return;
 
-    // The leader also waits while the packets travel between it and the capture point.
+    // The leader waits longer than the capture shows: the response travels from the leader to the capture point, and the next Fetch travels
+    // back. That round trip is `toServerMillis`, plus `betweenTapsMillis` if there are several capture points.
     const beyondCaptureMillis = transitTime === null ? 0 : transitTime.betweenTapsMillis + transitTime.toServerMillis;
     const delayMillis = elapsed(unconfirmedSince, request.sentAt) + beyondCaptureMillis;
     model.confirmations.recordConfirmation(replicationLink, unconfirmedSince, request.sentAt, delayMillis);
@@ -23,8 +24,8 @@ export const confirmations: Handler = {
 
   partitions: {
     fetched({ request, batches, highWatermark }, { decoded, connectionState, requestOutline }, model) {
-      const nodeId = requestOutline?.replicaId ?? -1;
-      if (nodeId < 0 || batches.bytes === 0) return;
+      const nodeId = followerIdOf(requestOutline);
+      if (nodeId === null || batches.bytes === 0) return;
 
       // The high watermark is the lowest log end offset in the ISR (`Partition.maybeIncrementLeaderHW`). So a follower that gets records
       // from below it is not in the ISR, and no write waits for it.
@@ -36,6 +37,7 @@ export const confirmations: Handler = {
     },
   },
 
+  // The confirming Fetch may be among the bytes that the capture lacks, so the measurement is abandoned.
   gap(connectionState) {
     connectionState.unconfirmedSince = null;
   },

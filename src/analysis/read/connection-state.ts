@@ -16,25 +16,29 @@ import type { ProfiledConnection } from '../model/profiles.ts';
 import type { ConfigClient } from '../model/requests.ts';
 import type { ServerDirectory } from '../model/server-directory.ts';
 
-/** What is known about one connection and its client, such as its software and its latest response. */
+/**
+ * What is known so far about one connection and its client. The handlers in this folder use the public fields to carry facts from one
+ * exchange to the next.
+ */
 export class ConnectionState {
   software: Software | null = null;
   /** The client id of the latest request. */
   clientId: Uint8Array | null = null;
 
-  /** Bytes were missing before the first response that needs a login, so a SASL exchange may have been missed. */
+  /** The capture lacks bytes from before the connection {@link isServed}, and those bytes may have held a SASL login. */
   #mayHaveMissedLogin = false;
   hasRequest = false;
+  /** The capture lacks some bytes of this connection. */
   hasGap = false;
   /** The current period in which the capture is incomplete: from when bytes go missing until the next complete exchange. */
   hole: Hole | null = null;
 
   /** The client sent more than bootstrap requests on this connection. */
   isBootstrapped = false;
-  /** Its latest ApiVersions was refused. */
+  /** The latest ApiVersions request was refused, so the client and the broker have not agreed on versions. */
   isUnnegotiated = false;
 
-  /** The latest response, and the stream offset of its request. */
+  /** The latest response, and the byte offset of its request in the TCP stream. */
   answeredAt: PacketPosition | null = null;
   answeredOffset = 0;
   /** The latest response that the server was slow to send. */
@@ -49,14 +53,15 @@ export class ConnectionState {
 
   /** The DescribeConfigs statistics whose number of connections already includes this one. */
   configClients: WeakSet<ConfigClient> | null = null;
-  /** Its entry in `Model.network`, and the network delays on its path. Both are set when its first request finishes. */
+  /** The connection's entry in `Model.network`, and the network delays on its path. Both are set when the first request finishes. */
   use: ConnectionUse | null = null;
   transitTime: TransitTime | null = null;
-  /** For a follower: its link, and its latest response if that had records that its next Fetch will confirm. */
+  /** If the client is a follower: the statistics on how fast it confirms the records of this leader. */
   replicationLink: ReplicationLink | null = null;
+  /** If the client is a follower: the latest Fetch response, if that had records which the next Fetch will confirm. */
   unconfirmedSince: PacketPosition | null = null;
 
-  /** Nearly always has one entry, but a proxy may forward the requests of several clients. */
+  /** What each client's profile records about this connection. There is nearly always one client, but a proxy may forward several. */
   readonly profiled = new Map<Client, ProfiledConnection>();
   #lastProfiled: ProfiledConnection | undefined;
 
@@ -65,8 +70,9 @@ export class ConnectionState {
   knowsLifetime = false;
   /** When the broker accepted the latest login, and how long it lasts (KIP-368); null if it doesn't expire. */
   login: { readonly at: PacketPosition; readonly lifetimeMillis: number } | null = null;
-  /** The nonce in the broker's latest SASL token, and whether the client's latest token had another one. */
+  /** The SCRAM nonce in the broker's latest SASL token. */
   scramNonce: string | null = null;
+  /** The client's latest token had a different nonce, although SCRAM requires the client to send `scramNonce` back. */
   hasOtherNonce = false;
   #mechanism: string | null = null;
   /** The client has sent a SASL token without a Kafka header in its current login. */
@@ -95,13 +101,16 @@ export class ConnectionState {
     return this.connection.fromStart && !this.#mayHaveMissedLogin && !this.usesSasl;
   }
 
-  /** The entry of {@link profiled} for a client. Several handlers ask for it in each exchange. */
+  /** The entry of {@link profiled} for a client. The last result is cached, because several handlers ask for it in each exchange. */
   profiledOf(client: Client): ProfiledConnection | undefined {
     if (this.#lastProfiled?.profile.client !== client) this.#lastProfiled = this.profiled.get(client);
     return this.#lastProfiled;
   }
 
-  /** Describes a request on this connection, which begins in the packet `sentAt`. */
+  /**
+   * Describes a request that begins in the packet `sentAt`, and registers its sender with {@link ensureClient}. Without a response,
+   * `answeredAt` equals `sentAt`.
+   */
   requestInfo(clients: Clients, { clientId, apiKey, response, responseState }: Call | Exchange, sentAt: PacketPosition): RequestInfo {
     const answeredAt = response?.last ?? sentAt;
     const { server, connection } = this;
@@ -109,13 +118,17 @@ export class ConnectionState {
     return { client: this.ensureClient(clients, clientId), endpoint, principal, server, apiKey, sentAt, answeredAt, responseState };
   }
 
-  /** The sender of a request on this connection. */
+  /**
+   * Finds or creates the client that sent a request, and makes it the connection's current sender. If the client id has changed, the
+   * connection moves from the previous client's `openConnections` to those of the new client.
+   */
   ensureClient(clients: Clients, clientId: Uint8Array | null): Client {
     // Requests with the same client id share one array of bytes, so comparing the references is enough.
     if (this.#sender?.clientId === clientId) return this.#sender.client;
 
     const client = clients.ensure(clientId && utf8Text(clientId), this.clientHost);
     if (!this.#isClosed) {
+      // A connected period is a time in which a client has at least one open connection.
       if (client.openConnections === 0) client.connectedPeriods++;
       client.openConnections++;
     }

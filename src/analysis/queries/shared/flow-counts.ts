@@ -8,7 +8,12 @@ import { oncePerCapture } from './lookups.ts';
 import { countOrLowerBound, type Quantity } from './quantity.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
-/** The records or bytes of those flows that have a role, as `traffic` counts them. It is a lower bound if the capture lacks some. */
+// A flow is what one client wrote to one topic, or read from it. Its role says whether the client is a producer, consumer or follower.
+
+/**
+ * The total records or bytes of the flows with the given role, as `traffic` counts them. The total is a lower bound if the capture lacks
+ * some records. Set `isOfGroup` if the total will be presented as what one consumer group read.
+ */
 export function volumeOf(
   facts: ScopeFacts,
   flows: readonly Flow[],

@@ -45,6 +45,7 @@ export function headerSection(
       { heading: 'server', of: ({ address }) => say.endpoint(address) },
       !hasOneHost && { heading: 'clients', of: ({ connections }) => hostsCell(connections), isExtra: true },
       {
+        // Old connections were already open when the capture began. New ones opened during the capture.
         heading: 'connections',
         of: (row) => say.atLeastIf(row.isLowerBound, message`${say.number(row.oldConnections)} old, ${say.number(row.newConnections)} new`),
       },

@@ -41,15 +41,20 @@ export function lastValuesOf(configured: Configured, { scope }: ConfigOptions): 
     .sort((one, other) => (one.key < other.key ? -1 : 1));
 }
 
-/** A topic exists again if it was written or described after its deletion. */
+/**
+ * The last deletion of a topic up to the end of the time window. The topic counts as created again if its configs were written or described
+ * after that deletion.
+ */
 function lastDeletionOf(scope: Scope, { resource }: Configured): Deletion | null {
   // Only a request or a record of the metadata log can show a deletion.
   if (resource.deletions.length === 0 && resource.records.length === 0) return null;
 
+  // `overlapsWindow(time, null)` tests the period from `time` onwards, so it holds for any time up to the end of the time window.
   const updates = updatesOf(resource).filter((update) => scope.overlapsWindow(timeOf(update), null));
   const deletion = updates.findLast(({ kind }) => kind === 'deletion');
   if (deletion === undefined) return null;
 
+  // A response that was sent while the DeleteTopics request was still pending doesn't prove that the topic was created again.
   const completedAt = deletion.write?.answeredAt ?? deletion.at;
   const isDescribedLater = resource.descriptions.some(({ last }) => isAfter(last, completedAt) && scope.overlapsWindow(last, null));
   const isWrittenLater = deletion !== updates.at(-1);
@@ -65,7 +70,7 @@ function lastConfigsOf(scope: Scope, configured: Configured, deletion: Deletion 
   if (!deletion.isCreatedAgain) return history.lastConfigs(configured, (at) => hasHappened(at) && !isAfter(at, deletion.at));
 
   // A new topic doesn't inherit the overrides of a deleted one with the same name.
-  const isOverrideOfDeletedTopic = ({ isSet, at }: LastConfig) => isSet && isAfter(deletion.at, at);
+  const isOverrideOfDeletedTopic = ({ isSet: isOverride, at: lastSeenAt }: LastConfig) => isOverride && isAfter(deletion.at, lastSeenAt);
   return history.lastConfigs(configured, hasHappened).filter((last) => !isOverrideOfDeletedTopic(last));
 }
 
@@ -91,6 +96,7 @@ export function lastValueRow({ resource, server }: Configured, last: LastValue, 
 
 const resourcesByName = memoized((model) => groupBy(configuredResources(model), ({ resource }) => resource.name));
 
+/** Finds the configs of one resource in one cluster. `type` is Kafka's code for the resource type. */
 export function configsOf(
   { model }: Pick<Scope, 'model'>,
   type: number,

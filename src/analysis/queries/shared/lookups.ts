@@ -36,6 +36,7 @@ export function indexedLookup<Item>(
     const { items, positions } = indexOf(facts);
     const matches = new Set([ANY_SUBJECT, ...keys].flatMap((key) => positions.get(key) ?? []));
     const sortedMatches = [...matches].sort((one, other) => one - other);
+    // `countAsVisited` returns its argument, and adds the length to a statistic of the work that pages do.
     return facts.countAsVisited(sortedMatches.map((position) => items[position] as Item));
   };
 }
@@ -56,7 +57,7 @@ function positionsByKey<Item>(items: readonly Item[], keysOf: (item: Item) => re
   return positions;
 }
 
-// The lookups that several sections use.
+// The lookups that several sections use. A flow is what one client wrote to one topic, or read from it.
 
 /** By topic, group or client. */
 export const flowsAbout = indexedLookup(
@@ -70,6 +71,7 @@ export const offsetsAbout = indexedLookup(
   (offset) => [offset.topic, offset.group, isCommitted(offset) ? offset.lastCommit?.client : null],
 );
 
+/** What each client sent to each partition, by topic. */
 export const sentToTopics = indexedLookup(
   ({ sent }) => sent,
   ({ topic }) => [topic],
@@ -77,12 +79,13 @@ export const sentToTopics = indexedLookup(
 
 export const sentByFlow = oncePerCapture(({ sent }) => groupBy(sent, flowKey));
 
+/** The offsets that each client fetched or was told in each partition, by topic. */
 export const clientOffsetsInTopics = indexedLookup(
   ({ clientOffsets }) => [...clientOffsets.values()].flat(),
   ({ topic }) => [topic],
 );
 
-/** By client or broker. */
+/** The request counters of each API, by client or broker. */
 export const usagesAbout = indexedLookup(
   ({ usages }) => usages,
   ({ request }, { model }) => [request.client, brokerAt(model, request.server)],

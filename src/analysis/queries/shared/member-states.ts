@@ -23,7 +23,10 @@ export function describedMembersOf(facts: ScopeFacts, group: Group): (DescribedM
     .map((member) => ({ ...member, request: description.request }));
 }
 
-/** Whether a member's coordinator redirected or disconnected it, so that it may have continued at a broker outside the capture. */
+/**
+ * Whether the coordinator had redirected or disconnected a member by the end of the time window. Such a member may have continued at a
+ * broker outside the capture, so its silence doesn't show that it is gone.
+ */
 export function isOutOfSight(facts: ScopeFacts, { lastRequest, hasLostCoordinator }: Member): boolean {
   if (hasLostCoordinator) return facts.hasHappened(lastRequest.sentAt);
 
@@ -36,7 +39,7 @@ const disconnectTimes = memoized((model) => new Map(departuresWithoutLeaving(mod
 
 /** What had become of a member by the end of the time window; null if it was still there. */
 export function absenceOf(facts: ScopeFacts, member: Member): Message | null {
-  const { end, fencedAt, lastRequest, assumedSessionTimeoutMillis: sessionTimeoutMillis } = member;
+  const { end, fencedAt, lastRequest, assumedSessionTimeoutMillis } = member;
   if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.timeText(fencedAt)}`;
 
   if (end && facts.hasHappened(end.request.sentAt)) {
@@ -50,11 +53,12 @@ export function absenceOf(facts: ScopeFacts, member: Member): Message | null {
     return message`disconnected at ${facts.timeText(disconnectedAt)} without leaving`;
 
   const lastSeenAt = lastRequest.answeredAt;
-  const removal = removalsOf(facts.model).get(member);
-  if (removal && facts.hasHappened(removal.first)) return message`gone, last seen at ${facts.timeText(lastSeenAt)}`;
+  const rebalanceWithoutMember = removalsOf(facts.model).get(member);
+  if (rebalanceWithoutMember && facts.hasHappened(rebalanceWithoutMember.first))
+    return message`gone, last seen at ${facts.timeText(lastSeenAt)}`;
   if (isOutOfSight(facts, member)) return message`last group request at ${facts.timeText(lastSeenAt)}`;
 
   // Without a rebalance, nothing proves that a silent member is gone, so the text says only when it was last seen.
-  const sessionMillis = sessionTimeoutOf(facts.model, member)?.millis ?? sessionTimeoutMillis;
+  const sessionMillis = sessionTimeoutOf(facts.model, member)?.millis ?? assumedSessionTimeoutMillis;
   return elapsed(lastSeenAt, facts.end) > sessionMillis ? message`last seen at ${facts.timeText(lastSeenAt)}` : null;
 }

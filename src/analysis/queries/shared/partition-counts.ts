@@ -20,7 +20,10 @@ export function growthOf(facts: ScopeFacts, partition: Partition): number {
   return Math.max(0, (highWatermark?.value ?? 0) - first.value);
 }
 
-/** Returns a lookup of the records that were appended to a partition, as far as responses confirm that. `flows` are those of its topic. */
+/**
+ * Returns a function that tells how many records were appended to a partition of `topic`, as far as Produce responses confirm them. `flows`
+ * has the traffic of each client in that topic.
+ */
 export function writtenCounter(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): (partition: Partition) => Quantity | null {
   const traffic = logsOf(facts.model, facts.scope.filteredCounts.volumes.traffic);
   const isUndercounted = flows.some((flow) => flow.role === 'producer' && facts.isUndercounted(flow));
@@ -29,8 +32,9 @@ export function writtenCounter(facts: ScopeFacts, topic: Topic, flows: readonly 
   return (partition) => {
     const log = traffic.get(partition);
     const recordsProduced = log?.recordsProduced ?? null;
-    // Transaction markers have offsets too, so with transactions a log grows by more than the records that were written.
-    const hasOtherWriters = !hasTransactions && growthOf(facts, partition) > (recordsProduced ?? 0);
-    return countOrLowerBound(recordsProduced, isUndercounted || hasOtherWriters || Boolean(log?.recordsUnconfirmed));
+    // If the log grew by 100 offsets and the capture shows only 60 records, producers outside the capture wrote the rest. That doesn't
+    // follow in a topic with transactions, because transaction markers take offsets too.
+    const hasUncapturedWriters = !hasTransactions && growthOf(facts, partition) > (recordsProduced ?? 0);
+    return countOrLowerBound(recordsProduced, isUndercounted || hasUncapturedWriters || Boolean(log?.recordsUnconfirmed));
   };
 }

@@ -14,18 +14,22 @@ import type { ScopeFacts } from './scope-facts.ts';
 import type { Column } from './table.ts';
 
 // The offsets of a partition at the end of a time window, and the lag of groups, each with its certainty.
+// A `Gauge` is the history of one offset: a series of points, each with a time in seconds and a value.
 
-/** The high watermark. It carries its time if it is out of date: if it is old, or if a group has committed a higher offset since. */
+/**
+ * A partition's high watermark. If the value is out of date, `asOf` says when it was seen. A value is out of date if it was seen long ago,
+ * or if the group has since `committed` a higher offset.
+ */
 export function logEndOf(facts: ScopeFacts, partition: Partition, committed?: Gauge): Quantity | null {
   const log = facts.logOf(partition);
   if (log === undefined) return null;
 
-  const { value, lastSeenAt: seen } = log.highWatermark;
-  if (value === null || seen === null) return null;
+  const { value, lastSeenAt } = log.highWatermark;
+  if (value === null || lastSeenAt === null) return null;
 
   const isOld = isLogEndOld(facts.model, log, secondsAt(facts.end));
-  const isOvertaken = committed?.lastSeenAt && (committed.value ?? 0) > value && isAfter(committed.lastSeenAt, seen);
-  return { value, asOf: isOld || isOvertaken ? isoTime(seen) : null };
+  const isOvertaken = committed?.lastSeenAt && (committed.value ?? 0) > value && isAfter(committed.lastSeenAt, lastSeenAt);
+  return { value, asOf: isOld || isOvertaken ? isoTime(lastSeenAt) : null };
 }
 
 /** An offset at the start of the time window, or else when it was first seen. */
@@ -34,7 +38,8 @@ export function firstValueOf({ scope }: ScopeFacts, gauge: Gauge | undefined): Q
   const point = gauge?.points().findLast(({ time }) => time <= start) ?? gauge?.first;
   if (!point) return null;
 
-  // A long series keeps only some of its points. If the interpolated value is higher, the offset may have risen since this point.
+  // A long series keeps only some of its points, and `at` interpolates where points were dropped. With offset 100 at 10 s, offset 200 at 20
+  // s and a window that starts at 15 s, `at` gives 150, but all that is certain is "at least 100".
   const mayHaveRisen = (gauge?.at(start) ?? 0) > point.value;
   return { value: point.value, bound: mayHaveRisen ? 'lower' : undefined };
 }
@@ -67,6 +72,8 @@ export function lagOver(facts: ScopeFacts, offsets: readonly Offset[], topics: r
   const { lag: lagToLogEnd, measuredLag, lastKnown, lagSeconds, lagSecondsAtLeast, markers } = facts.lag.rowMembers(offsets);
   if (lagToLogEnd === null || measuredLag === null) return UNKNOWN_LAG;
 
+  // While a group commits, its lag is measured at its commits. If it last committed offset 90 when the log ended at 100, and the log now
+  // ends at 130, then the measured lag is 10, the lag to the log end is 40, and 30 offsets were written since.
   const writtenSince = lagToLogEnd - measuredLag.latest;
   const isTimeLagExact = lagSeconds !== null;
   const isTimeLagUseful = isTimeLagExact || (lagSecondsAtLeast ?? 0) >= 1;
@@ -81,6 +88,7 @@ export function lagOver(facts: ScopeFacts, offsets: readonly Offset[], topics: r
     isAtCommits: measuredLag.isAtCommits && writtenSince !== 0,
     writtenSince,
     seconds: isTimeLagUseful ? countOrLowerBound(lagSecondsAtLeast, !isTimeLagExact) : null,
+    // The markers were counted up to the current log end. If the log has grown, some of them may lie outside the measured lag.
     markers: writtenSince === 0 ? (markers ?? 0) : 0,
   };
 }
@@ -97,9 +105,14 @@ function totalPartitions(facts: ScopeFacts, topics: readonly Topic[], offsets: r
   return total;
 }
 
-/** Whether a current lag has records that were already in the log when it was first seen. Their time lag is only a lower bound. */
+/**
+ * Whether a group's oldest uncommitted records may have been written before the capture first showed the log end. The time of such a write
+ * is unknown, so the time lag is only a lower bound.
+ */
 export function mayPredateCapture({ lag, seconds }: Lag): boolean {
-  return seconds?.bound !== undefined && lag?.value !== 0 && !lag?.asOf;
+  const isTimeLagLowerBound = seconds?.bound !== undefined;
+  const isLagUpToDate = !lag?.asOf;
+  return isTimeLagLowerBound && isLagUpToDate && lag?.value !== 0;
 }
 
 function timeLagCell({ lag, seconds }: Lag): Message | null {
@@ -107,7 +120,7 @@ function timeLagCell({ lag, seconds }: Lag): Message | null {
   return literal(timeLagText(seconds.value, seconds.bound === 'lower'));
 }
 
-/** Says why a lag leaves out what was written since the last commit, if one does. */
+/** The footnote for a table in which some lag was measured at the last commit, and so leaves out later writes. */
 export function lagLegend(items: readonly Lag[]): Message | null {
   return items.some(({ isAtCommits }) => isAtCommits) ? literal(LAG_AT_COMMITS) : null;
 }

@@ -38,6 +38,7 @@ export function progressText(progress: ProgressResult): Message {
   if (progress.state === 'unknown') return message`${state} (${literal(OBSTACLE_TEXTS[progress.obstacle])})`;
   if (progress.state === 'no-progress') return message`${state} ${stallText(progress.stalled, progress.topicCount > 1)}`;
 
+  // A partial result may not cover all of the group's partitions, so the text says what the result rests on.
   if (!isPartial) return state;
   if (judgedCount === 0) return message`${state} (judged by the captured fetches)`;
   if (judgedCount === partitionCount) return message`${state} (judged by the ${say.pluralize(judgedCount, 'partition')} seen)`;
@@ -65,19 +66,26 @@ export function ratesText(facts: ScopeFacts, progress: ProgressResult): Message 
   return say.joined(' ', rates, placeText(progress, advance), timeText(facts, advance));
 }
 
+/** An `Advance` says by how many offsets the commits and the log ends moved in a period. `lengthOf` gives that period in seconds. */
 function rateText(offsets: number, advance: Advance): Message {
   return offsets === 0 ? literal('nothing') : message`${roughly(offsets / lengthOf(advance))}/s`;
 }
 
+/**
+ * The number of written offsets is known only between two bounds. If the bounds are close, the text gives their midpoint. Otherwise it
+ * gives the bound that supports the verdict: a group falls behind even at the lowest possible rate of writes, or catches up even at the
+ * highest.
+ */
 function writesText({ state }: ProgressResult, advance: Advance): Message | null {
   const { writtenAtLeast, writtenAtMost } = advance;
-  if (showsWrites(advance)) return message`${rateText((writtenAtLeast + writtenAtMost) / 2, advance)} written`;
+  const areBoundsClose = showsWrites(advance);
+  if (areBoundsClose) return message`${rateText((writtenAtLeast + writtenAtMost) / 2, advance)} written`;
   if (state === 'falls-behind') return message`at least ${rateText(writtenAtLeast, advance)} written`;
   if (state === 'catches-up') return message`at most ${rateText(writtenAtMost, advance)} written`;
   return null;
 }
 
-/** Which partitions the rates cover. Null if that goes without saying: there is one topic, and its progress was judged by the same ones. */
+/** Which partitions the rates cover. Null if the group reads one topic, and the rates cover all partitions that were judged. */
 function placeText(progress: ProgressResult, { partitions }: Advance): Message | null {
   const judgedCount = progress.isPartial ? progress.judgedCount : progress.partitionCount;
   const coversAllJudged = partitions.length === judgedCount;
@@ -93,6 +101,8 @@ function placeText(progress: ProgressResult, { partitions }: Advance): Message |
 function timeText(facts: ScopeFacts, { from, to }: Advance): Message | null {
   const start = secondsAt(facts.scope.span.start);
   const end = secondsAt(facts.end);
+  // Both thresholds are heuristics. The period may leave out the first third of the window without a mention, but at the end only a time
+  // that is too short to count as a stall.
   const beginsLate = from - start > Math.max(MIN_STALL_SECONDS, (end - start) / 3);
   const endsEarly = end - to > MIN_STALL_SECONDS;
 

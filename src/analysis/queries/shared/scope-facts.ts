@@ -53,7 +53,10 @@ export interface SectionStyle {
   explain(resourceType: number, key: string): string | null;
   /** No table gets more rows than this, so that rows which can't be shown aren't built. */
   readonly maxRows: number;
-  /** The terminal's width, to which lists in tables are shortened. Null in a pipe, where each row must be complete for grep. */
+  /**
+   * The terminal's width, to which lists in tables are shortened. Null in a pipe, where each row must be complete for grep. Undefined in
+   * the HTML report, which uses a fixed width.
+   */
   readonly width?: number | null;
   /** Findings of one kind are listed separately, and so are routine events. */
   readonly listsAllFindings?: boolean;
@@ -68,7 +71,13 @@ export interface DescribeOptions extends ConfigOptions {
   readonly hasKey: ((key: string) => boolean) | null;
 }
 
-/** The facts for pages and `summary`, limited to the time window. Counts are of the window, and offsets and states are as of its end. */
+/**
+ * The facts from which `summary` and the pages are built. A page describes one topic, group, client or broker, in `describe` or in the HTML
+ * report.
+ *
+ * The facts are limited to the time window, which is the period that `--since` and `--until` select, or else the whole capture. Counts
+ * cover the window, and offsets and states are as of its end.
+ */
 export class ScopeFacts {
   readonly options: DescribeOptions;
   readonly style: SectionStyle;
@@ -87,22 +96,27 @@ export class ScopeFacts {
   /** For the pages of brokers: the same errors, counted apart for each server. */
   readonly failuresByServer: readonly FailurePart[];
   readonly connections: readonly CapturedConnection[];
-  /** The client of each connection that carried a request. */
+  /** The clients of each broker. A client is listed once for each of its connections that carried a request. */
   readonly clientsByBroker: ReadonlyMap<Broker, readonly Client[]>;
   /** The request counters of each client, server and API. */
   readonly usages: readonly ApiUsage[];
-  /** For totals by server or API: `usages`, and the sums of those that were dropped at the limit. */
+  /** For totals by server or API: `usages`, plus the sums of the counters that were dropped to limit memory. */
   readonly serverUsages: readonly ApiUsage[];
   /** Those of `serverUsages` that have exchanges which can't be read whole. */
   readonly damagedUsages: readonly ApiUsage[];
   /** What each client sent to each partition. */
   readonly sent: readonly InPartition<Sent>[];
+  /** The offsets that each client fetched or was told. */
   readonly clientOffsets: ReadonlyMap<Partition, readonly SeenOffsets[]>;
   readonly positions: ReadonlyMap<Partition, readonly FetchPosition[]>;
+  /** What Metadata and other responses that list topics said about each topic. */
   readonly listedTopics: ReadonlyMap<Topic, readonly ListedTopic[]>;
   /** The items that all pages so far have gone through: a measure of their work that is the same on any machine. */
   visitedItems = 0;
-  /** Each member's joins up to `--until`; null without that option, since the model has the latest ones. */
+  /**
+   * A `Participant` holds the subscription and assignment of a member in one join. These are each member's joins up to `--until`. Null
+   * without that option, because only the latest join is needed then, and the model provides it.
+   */
   readonly #participantsInWindow: ReadonlyMap<Member | undefined, readonly Participant[]> | null;
   readonly #damagedUsagesByClient: ReadonlyMap<Client, readonly ApiUsage[]>;
   #findings: readonly RenderedFinding[] | null = null;
@@ -161,6 +175,7 @@ export class ScopeFacts {
   }
 
   #groupParticipantsByMember(): Map<Member | undefined, Participant[]> {
+    // A join counts from its SyncGroup request, if it has one, because that exchange delivers the assignment.
     const participants = [...this.model.groups.participants.all()].filter(({ sync, request }) =>
       this.hasHappened((sync ?? request).sentAt),
     );
@@ -191,6 +206,7 @@ export class ScopeFacts {
 
   /** Whether something had happened by the end of the time window. */
   hasHappened(at: PacketTime): boolean {
+    // Null is an open end, so this tests the period from `at` onwards.
     return this.scope.overlapsWindow(at, null);
   }
 
@@ -201,9 +217,10 @@ export class ScopeFacts {
 
   /** A topic's number of partitions. If that was seen only after the time window, it carries the time at which it was seen. */
   partitionCountOf(topic: Topic): Quantity | null {
-    const { count = topic.partitionCount, at = null } = this.listedTopics.get(topic)?.[0]?.partitions ?? {};
+    const listing = this.listedTopics.get(topic)?.[0]?.partitions;
+    const count = listing?.count ?? topic.partitionCount;
     if (count === null) return null;
-    return { value: count, asOf: at && !this.hasHappened(at) ? isoTime(at) : null };
+    return { value: count, asOf: listing && !this.hasHappened(listing.at) ? isoTime(listing.at) : null };
   }
 
   groupsOf(flow: Flow): Group[] {
@@ -236,21 +253,27 @@ export class ScopeFacts {
     return description && this.hasHappened(description.request.sentAt) ? description : undefined;
   }
 
-  /** Whether a member had left its group, or been removed from it. */
+  /** Whether a member had left its group, been removed, or let its session expire by the end of the time window. */
   isGone(member: Member): boolean {
     if (member.end !== null) return this.hasHappened(member.end.request.sentAt);
-    return isGone(this.model, member) && elapsed(member.lastRequest.answeredAt, this.end) > member.assumedSessionTimeoutMillis;
+
+    const isGoneByEndOfCapture = isGone(this.model, member);
+    const silentMillisAtEndOfWindow = elapsed(member.lastRequest.answeredAt, this.end);
+    return isGoneByEndOfCapture && silentMillisAtEndOfWindow > member.assumedSessionTimeoutMillis;
   }
 
   /** The members that a group had during the time window. */
   membersOf(group: Group): Member[] {
     const members = this.countAsVisited(membersOf(this.model, group));
-    return members.filter(({ firstRequest: request, end }) => this.scope.overlapsWindow(request.sentAt, end?.request.answeredAt ?? null));
+    return members.filter(({ firstRequest, end }) => this.scope.overlapsWindow(firstRequest.sentAt, end?.request.answeredAt ?? null));
   }
 
-  /** A request that shows a member's client and coordinator in the time window. Both may change later. */
-  requestOf({ firstRequest: request, lastRequest }: Member): RequestInfo {
-    return this.hasHappened(lastRequest.sentAt) ? lastRequest : request;
+  /**
+   * A request that shows a member's client and coordinator. Both can change over time, so the member's last request is used only if it was
+   * sent by the end of the time window.
+   */
+  requestOf({ firstRequest, lastRequest }: Member): RequestInfo {
+    return this.hasHappened(lastRequest.sentAt) ? lastRequest : firstRequest;
   }
 
   /** The client that sent the first request on a connection; null if it carried none. */

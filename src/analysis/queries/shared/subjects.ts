@@ -13,6 +13,9 @@ import { type Topic, topicAt } from '../../entities/topics.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
+// A subject is a topic, group, client or broker that `describe` can show a page about. A `SubjectChoice` holds the options by which the
+// user chose subjects, such as `--topic`. Its `filter` is null if there were no such options.
+
 /** Some topics, groups, clients and brokers. `hosts` are those of the clients, and those whose connections carried no request. */
 export interface Subjects {
   readonly topics: readonly Topic[];
@@ -30,6 +33,7 @@ export function hasAnySubject(subjects: Subjects): boolean {
 
 /** The client of a page that is about one client; its sentences needn't name it. */
 export function soleClient({ clients, hosts }: Subjects): Client | undefined {
+  // The page of a topic or group may list clients too, but only the page of a client has `hosts`.
   return clients.length === 1 && hosts.length > 0 ? clients[0] : undefined;
 }
 
@@ -90,12 +94,13 @@ function chosenOfKind<Item>(facts: ScopeFacts, choice: SubjectChoice, { type, fi
   return [...new Set(findAll(facts))].filter((item) => namesOf(item).some(isChosenName));
 }
 
-/** This also finds the hosts whose connections carried no request. */
+/** The hosts that `--client` matches. They are taken from the connections, so a host that sent no request is found too. */
 function hostsChosenByAddress({ connections }: ScopeFacts, choice: SubjectChoice): string[] {
   if (!isByHost(choice)) return [];
   return unique(connections, ({ host }) => host).filter((host) => choice.hasHost(host));
 }
 
+/** Whether clients were chosen by `--client` alone, without `--client-id`. */
 function isByHost(choice: SubjectChoice): boolean {
   return choice.isClient && choice.filter?.options.clientId === undefined;
 }
@@ -134,6 +139,7 @@ export function unidentifiedBrokers(facts: ScopeFacts): Broker[] {
 
 function allBrokers({ model, brokers, serverUsages, connections }: ScopeFacts): Broker[] {
   const contactedServers = unique(connections, ({ server }) => server).filter((server) => isExpectedToBeKafka(model, server));
+  // The config resource of a broker is named by its node id. The cluster-wide defaults have the same type, but an empty name.
   const brokerConfigs = [...model.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
   const namedBrokers = [
     ...[...unique(serverUsages, ({ request }) => request.server), ...contactedServers].map((server) => brokerAt(model, server)),
@@ -144,9 +150,10 @@ function allBrokers({ model, brokers, serverUsages, connections }: ScopeFacts): 
 }
 
 /**
- * The subjects of each page that a choice asks for. Null unless it matches exactly one name; several names get an overview instead.
- * A topic, group or broker has a page for each cluster with that name. A client id or a service has one page for all its hosts, and a
- * host has one for all its client ids.
+ * Divides the chosen subjects into pages. Returns null unless they all have one name, because several names get an overview instead.
+ *
+ * A topic, group or broker gets one page for each cluster in which its name occurs. A client id or a service (the client ids of one
+ * application's instances) gets one page for all its hosts. A host gets one page for all its client ids.
  */
 export function subjectsOfPages({ topics, groups, clients, hosts, brokers }: Subjects, choice: SubjectChoice): Subjects[] | null {
   if (choice.isClient) {
@@ -157,6 +164,7 @@ export function subjectsOfPages({ topics, groups, clients, hosts, brokers }: Sub
   const distinctNames = new Set([
     ...topics.map(({ name }) => `topic ${name}`),
     ...groups.map(({ id }) => `group ${id}`),
+    // A broker whose node id is unknown counts as a name of its own.
     ...brokers.map((broker) => broker.nodeId ?? broker),
   ]);
   if (distinctNames.size !== 1) return null;

@@ -14,7 +14,7 @@ import type { SectionStyle } from './scope-facts.ts';
 export interface Column<Item> {
   readonly heading: string;
   of(item: Item): CellValue;
-  /** The cells are quantities. Counts are right-aligned without this. */
+  /** Right-aligns cells that are formatted quantities, such as `3 kB`. Cells of type `number` are right-aligned anyway. */
   readonly isNumber?: true;
   /** If the terminal is too narrow, the column is printed only with `--full`. */
   readonly isExtra?: boolean;
@@ -44,6 +44,7 @@ export interface TableOptions<Item> extends Pick<Section, 'note' | 'prose'> {
   toneOf?(item: Item): SectionRow['tone'];
 }
 
+/** `width` is a number on a terminal, null in a pipe, and undefined in the HTML report. `maxRows` is infinite with `--full`. */
 interface Styled {
   readonly style: Pick<SectionStyle, 'maxRows' | 'width'>;
 }
@@ -68,8 +69,9 @@ export function table<Item>(
   const filledColumns = columns.map((column) => ({ ...column, cells: printedRows.map((row) => cellOf(column, row)) })).filter(hasValues);
 
   const width = availableWidth(style);
-  // In a pipe, each row must be complete for grep.
-  const mayReplaceColumns = rows.length > 1 && style.width !== null;
+  const isPiped = style.width === null;
+  // A column with the same cell in every row can become a note beside the title, except in a pipe, where grep needs complete rows.
+  const mayReplaceColumns = rows.length > 1 && !isPiped;
   const columnNotes = mayReplaceColumns ? notesReplacingColumns(filledColumns, items, width) : new Map<Column<Item>, Message>();
   const printedColumns = filledColumns.filter((column) => !columnNotes.has(column));
 
@@ -79,6 +81,10 @@ export function table<Item>(
 
   const notes = [say.joined(', ', ...columnNotes.values()), note, unseenNote(columns, items)].filter(({ length }) => length > 0);
   const footnoteTexts = punctuated(footnotes);
+  // `maxRows` limits the rows and the footnotes separately.
+  const omittedRows = rows.length - printedRows.length;
+  const omittedFootnotes = Math.max(0, footnoteTexts.length - maxRows);
+
   return {
     title,
     note: notes.length > 0 ? say.joined('; ', ...notes) : undefined,
@@ -88,7 +94,7 @@ export function table<Item>(
       tone: toneOf?.(row[0]),
       isAbnormal: row.some((item) => weightOf(item) >= ABNORMAL_WEIGHT || toneOf?.(item) === 'bad'),
     })),
-    omittedLines: rows.length - printedRows.length + Math.max(0, footnoteTexts.length - maxRows),
+    omittedLines: omittedRows + omittedFootnotes,
     facts: footnoteTexts.slice(0, maxRows),
     prose,
   };
@@ -149,12 +155,16 @@ function commonCellNote<Item>({ of, noteIfSame }: Column<Item>, items: readonly 
   const textOf = (item: Item) => messageText(cellText(of(item)));
   const firstText = textOf(first);
   if (items.some((item) => textOf(item) !== firstText)) return null;
-  return noteIfSame(shortened(of(first), width - MIN_LIST_WIDTH), first);
+
+  // The note shares its line with the title, so the cell doesn't get the whole width.
+  const cellWidth = width - MIN_LIST_WIDTH;
+  return noteIfSame(shortened(of(first), cellWidth), first);
 }
 
-/** The first cell of a row that stands for several items says that its numbers are not sums. */
+/** Appends `(each of 3)` to the first cell of a row that three items share, so that the row's numbers aren't taken for sums. */
 function withItemCount(cell: CellValue, itemCount: number): CellValue {
   if (itemCount === 1) return cell;
+  // A cell that holds a list is a function, so that `fitColumns` can choose how many items of the list to show.
   return (maxItems) => message`${cellText(cell, maxItems)} (each of ${say.number(itemCount)})`;
 }
 
@@ -170,7 +180,7 @@ function sectionColumnOf<Item>({ heading, isNumber, isExtra = false, cells }: Fi
   return { heading, isNumber: isNumber ?? cells.some((cell) => typeof cell === 'number'), isExtra };
 }
 
-/** The style for a table of the largest items, beside other tables. If it has to be cut anyway, it keeps only a few rows. */
+/** The style for a table of the largest items. If not all `count` items fit, the table is cut to at most {@link TOP_ROWS} rows. */
 export function topRowsOf({ style }: Styled, count: number): Styled {
   const { maxRows } = style;
   return { style: { ...style, maxRows: count > maxRows ? Math.min(maxRows, TOP_ROWS) : maxRows } };
@@ -185,7 +195,7 @@ export function topicColumn<Item>(topicOf: (item: Item) => Topic): Column<Item> 
   return { heading: 'topic', of: (item) => topicName(topicOf(item)), noteIfSame: (_, item) => say.topic(topicOf(item)) };
 }
 
-/** Adds the capital letters and full stops, and leaves out the entries that are no sentence. */
+/** Adds the capital letters and full stops, and leaves out the entries that are false or missing. */
 export function punctuated(sentences: Sentences): Message[] {
   return sentences.flatMap((words) => (words ? [sentence(words)] : []));
 }

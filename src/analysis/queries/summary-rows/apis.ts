@@ -14,7 +14,7 @@ import { missingResponses } from '../../model/requests.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { chosenPaths } from '../paths.ts';
 
-/** Paths with less than this share of the segments hardly move a median. */
+/** A heuristic: network paths that together carry at most this share of the TCP segments hardly move a median latency. */
 const MINOR_SHARE = 0.1;
 
 /** The counts and latencies of each API, in the order of the API keys. */
@@ -22,6 +22,7 @@ export function apiRows(scope: Scope): ApiRow[] {
   const overdueRequests = requestsOverdue(scope.model).filter((request) => scope.selectsRequest(request));
   const overdueByApi = groupBy(overdueRequests, ({ apiKey }) => apiKey);
   const retriedByApi = groupBy(routinelyRetriedFailures(scope), ({ request }) => request.apiKey);
+  // The transit time is the part of a latency that is spent on the network.
   const isTransitUnknown = !isTransitMostlyKnown(scope);
 
   const apis = [...scope.filteredCounts.requests.requests.apis].sort(([oneKey], [otherKey]) => oneKey - otherKey);
@@ -50,6 +51,7 @@ export function apiRows(scope: Scope): ApiRow[] {
   });
 }
 
+/** The errors that clients retried as part of normal operation. Throttling is stored with the errors, but a row reports it separately. */
 function routinelyRetriedFailures({ model, filteredCounts }: Scope): FailurePart[] {
   const failures = failurePartsOf(model, filteredCounts.requests.errors);
   return failures.filter(({ episode, code }) => code !== THROTTLED && routineFailures(model).has(episode));

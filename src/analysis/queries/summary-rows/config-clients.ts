@@ -10,8 +10,14 @@ import type { Scope } from '../../scope/scope.ts';
 import { knownIds, shouldGroupByService } from '../../wording/services.ts';
 import { ratio } from './ratio.ts';
 
+// A service is an application whose instances have similar client ids. Folding puts those instances into one row. A storm is an excessive
+// rate of DescribeConfigs requests from one client id to one cluster.
+
 /** A table of this many client ids is short enough without folding them into services. */
 const MAX_UNFOLDED_CLIENTS = 3;
+
+const AVERAGE_DECIMALS = 2;
+const SHARE_DECIMALS = 4;
 
 interface ClientRowOptions {
   readonly captureSeconds: number | null;
@@ -51,11 +57,12 @@ function serviceRow(model: Model, instances: NonEmpty<ClientUsage>, options: Cli
   const clients = instances.map(({ id }) => ({ id, host: '' })) as NonEmpty<ClientOnHost>;
   const service = countedServiceId(clients, knownIds(model));
   const pattern = serviceId(clients, knownIds(model));
+  // `service` is the label of the row. `pattern` is for `--client-id`, so it is built from the raw values, without formatting.
   const row: ServiceClientRow = { ...totals, service: messageText(service), pattern: messageText(pattern, ({ value }) => value) };
   return withMessages(row, { service });
 }
 
-/** Counts are summed over clusters. But the busiest minute, and whether it is a storm, are those of one cluster, as in the finding. */
+/** Counts are summed over all clusters. The busiest minute and storms are judged for each cluster alone, as the finding on storms does. */
 function clientRow(usage: ClientUsage, { captureSeconds, packets }: ClientRowOptions): ClientRow {
   const { id: clientId, countsPerCluster } = usage;
   const sum = (member: 'connections' | 'decoded' | 'resources' | 'allKeys' | keyof RequestCounts) =>
@@ -77,10 +84,11 @@ function clientRow(usage: ClientUsage, { captureSeconds, packets }: ClientRowOpt
     requests: sum('requests'),
     answered: sum('answered'),
     versions: Object.fromEntries(versions.map((version) => [version, requestsWithVersion(version)])),
-    requestsPerMinute: captureSeconds === null ? null : ratio(sum('requests') * 60, captureSeconds, 2),
+    requestsPerMinute: captureSeconds === null ? null : ratio(sum('requests') * 60, captureSeconds, AVERAGE_DECIMALS),
     mostIn60Seconds: peakRequests === 0 ? null : peakRequests,
-    resourcesPerRequest: ratio(sum('resources'), sum('decoded'), 2),
-    allKeysShare: ratio(sum('allKeys'), sum('resources'), 4),
+    // Resources are counted only in fully `decoded` requests. `allKeys` counts the resources for which all keys were requested.
+    resourcesPerRequest: ratio(sum('resources'), sum('decoded'), AVERAGE_DECIMALS),
+    allKeysShare: ratio(sum('allKeys'), sum('resources'), SHARE_DECIMALS),
     requestBytes: sum('requestBytes'),
     responseBytes: sum('responseBytes'),
     storm: hasStorm(usage),

@@ -12,10 +12,11 @@ import type { Scope } from '../../scope/scope.ts';
 
 /** The TLS connections to one listener that have the same parameters and the same outcome. */
 interface TlsGroup {
-  /** Those of the first connection. */
+  /** The TLS facts of the group's first connection. */
   readonly facts: TlsFacts;
   readonly connections: number;
   readonly decrypted: number;
+  /** Some connections come from another client host than the first one. */
   readonly hasOtherHosts: boolean;
 }
 
@@ -28,7 +29,7 @@ export function* connectionRows(scope: Scope, packets: PacketNames): Generator<S
 
 function* notKafkaRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
   for (const connection of scope.model.connections.foreign.all()) {
-    // `oriented` swaps the client and the server if they were mistaken for each other.
+    // `withCorrectSides` swaps the client and the server if they were mistaken for each other.
     const { at, ...members } = connection.protocol === 'TLS' ? withCorrectSides(scope.model, connection) : connection;
     if (scope.selectsNetworkEvent({ ...members, first: at })) yield { type: 'notKafka', ...members, ...packets.ref(at) };
   }
@@ -42,6 +43,9 @@ function* tlsRows(scope: Scope, packets: PacketNames): Generator<TlsRow> {
   for (const group of [...unreadGroups, ...readGroups]) yield tlsRow(scope.model, group, packets);
 }
 
+/**
+ * The model has already grouped the connections. They are grouped again, because correcting a swapped client and server changes the key.
+ */
 function tlsGroups(model: Model): TlsGroup[] {
   return groupByFields(model.connections.tls.values(), ({ facts }) => tlsKey(withCorrectSides(model, facts))).map((entries) => ({
     facts: withCorrectSides(model, entries[0].facts),
@@ -97,11 +101,14 @@ function* exposureRows(scope: Scope, packets: PacketNames): Generator<SummaryRow
     yield { type: 'exposure', ...packets.ref(first), apiName, field: path, clientId: client.id, principal: sender.principal ?? null, key };
 }
 
-/** A SASL login exposes its password regardless of the later requests on its connection, so only the filters on its sender apply to it. */
+/**
+ * Whether an exposed secret matches the user's filter. A SASL login exposes its password whatever the client requests afterwards, so a
+ * login is tested only against the filters on the client id and the principal.
+ */
 function isExposureChosen({ apiName, first, client, sender }: Exposure, scope: Scope): boolean {
   if (!/^sasl/i.test(apiName)) return scope.selectsExchange(first);
 
-  const tests = scope.filter?.head;
-  const matchesClientId = tests?.clientId?.(client.id) ?? true;
-  return matchesClientId && (tests?.principal?.(sender.principal ?? null) ?? true);
+  const senderFilters = scope.filter?.head;
+  const matchesClientId = senderFilters?.clientId?.(client.id) ?? true;
+  return matchesClientId && (senderFilters?.principal?.(sender.principal ?? null) ?? true);
 }

@@ -11,6 +11,8 @@ import { replicaDetails } from './replicas.ts';
 import { damagedRequests, requestDetails } from './requests.ts';
 import { keySamples, writerDetails } from './writers.ts';
 
+// A subject is a topic, group, client or broker. Details are facts about subjects that are collected only for the commands that show them.
+
 /** Reads the details of all subjects, for the HTML report. It leaves out the counts of keys, which need the records. */
 export function everySubjectHandlers(details: Details, scope: Scope): Handler[] {
   const choice = new EverySubject(scope.model);

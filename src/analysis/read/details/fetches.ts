@@ -9,8 +9,9 @@ import { followerIdOf, type Handler } from '../handler.ts';
 import { isAfterWindow } from './time-window.ts';
 
 const NO_TIMESTAMP = -1;
+const UNKNOWN_OFFSET = -1;
 
-/** Reads where the subject's consumers began and how far they got. */
+/** Reads at which offsets consumers began and how far they got, for the topic, group or client that the user chose. */
 export function fetchDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Handler {
   return {
     partitions: {
@@ -31,8 +32,9 @@ export function fetchDetails({ partitions: details }: Details, choice: SubjectCh
         if (!choice.mayNeed(request.client, topic, isId) || !scope.overlapsWindow(request.sentAt)) return;
 
         const offsets = details.ensureOffsets(event);
-        // A request in a fetch session repeats an offset only if that has changed (KIP-227), which may have been before the capture.
-        const requestedOffset = event.position?.offset ?? -1;
+        // In a fetch session, a request names a partition's offset only when the offset changes (KIP-227). If no captured request has named
+        // it, the first offset in the response stands in for it.
+        const requestedOffset = event.position?.offset ?? UNKNOWN_OFFSET;
         const fetchOffset = requestedOffset >= 0 ? requestedOffset : batches.firstOffset;
         if (fetchOffset >= 0) offsets.recordFetchOffset(fetchOffset, request);
 
@@ -61,10 +63,12 @@ export function oldRecordDetails(details: Details, choice: SubjectChoice, scope:
 function readBatches(offsets: ClientOffsets, fetchOffset: number, batch: BatchHeaders): void {
   while (batch.next()) {
     if (batch.isControl || batch.records === 0) continue;
+    // With LogAppendTime, or after compaction, `baseTimestamp` may not be the time of the first record, so it is left out.
     offsets.times.add(batch.records, batch.hasCreateTimes ? batch.baseTimestamp : NO_TIMESTAMP, batch.maxTimestamp);
 
-    // A broker returns whole batches, and the consumer discards the records before its fetch offset. If compaction has left gaps in the
-    // batch, this count of them is a lower bound.
+    // A broker returns whole batches, and the consumer discards the records before its fetch offset. Of a batch with offsets 10 to 19, a
+    // fetch at 17 wants 3 records and discards 7. If compaction has removed some of the offsets 17 to 19, fewer than 3 records are wanted,
+    // so the count of discarded records is a lower bound.
     const maxWantedRecords = Math.max(0, batch.lastOffset + 1 - fetchOffset);
     offsets.discarded += Math.max(0, batch.records - maxWantedRecords);
     if (maxWantedRecords > 0) offsets.lastRecord = Math.max(offsets.lastRecord ?? 0, batch.lastOffset);

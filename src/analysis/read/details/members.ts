@@ -16,10 +16,13 @@ type JoinApi = 'JoinGroup' | 'SyncGroup';
 type CommitApi = 'OffsetCommit' | 'TxnOffsetCommit';
 type MemberExchange = ReadExchange<HeartbeatApi | JoinApi | CommitApi>;
 
-/** Reads when the members of the chosen groups sent heartbeats, fetches and commits. It must come after the handler of members. */
+/**
+ * Reads when the members of the chosen groups sent heartbeats, fetches and commits. This handler looks members up in `model.groups`, so it
+ * must run after the handler that records them there.
+ */
 export function memberDetails({ activities, lastFetches }: Details, choice: SubjectChoice, scope: Scope): Handler {
-  /** The activity of a request's sender; undefined if that is no known member of a chosen group. */
-  function activityOf({ request, requestBody, responseBody }: MemberExchange): MemberActivity | undefined {
+  /** Finds or creates the activity of a request's sender; undefined if the sender is not a known member of a chosen group. */
+  function ensureActivity({ request, requestBody, responseBody }: MemberExchange): MemberActivity | undefined {
     if (requestBody === null || !choice.hasResource(GROUP, requestBody.groupId) || isAfterWindow(scope, request.sentAt)) return undefined;
 
     const member = senderOf(request, requestBody, responseBody, scope.model);
@@ -28,26 +31,28 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
   }
 
   function readHeartbeat(exchange: ReadExchange<HeartbeatApi>): void {
-    activityOf(exchange)?.recordHeartbeat(exchange.request, scope.overlapsWindow(exchange.request.sentAt));
+    ensureActivity(exchange)?.recordHeartbeat(exchange.request, scope.overlapsWindow(exchange.request.sentAt));
   }
 
   function readJoin(exchange: ReadExchange<JoinApi>): void {
-    activityOf(exchange)?.recordJoin(exchange.request);
+    ensureActivity(exchange)?.recordJoin(exchange.request);
   }
 
   function readCommit(exchange: ReadExchange<CommitApi>): void {
-    const activity = activityOf(exchange);
+    const activity = ensureActivity(exchange);
     if (activity === undefined) return;
 
     const isRefused = exchange.responseBody?.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode !== 0)) ?? false;
     activity.recordCommit(exchange.request, isRefused);
   }
 
+  /** Keeps the time of each client's latest fetch. A Fetch names no group member, so the time is stored by client. */
   function readFetch({ request: { client, sentAt } }: ReadExchange): void {
     if (isAfterWindow(scope, sentAt)) return;
 
     const lastFetch = lastFetches.get(client);
-    if (lastFetch === undefined || !isAfter(lastFetch, sentAt)) lastFetches.set(client, sentAt);
+    const hasLaterFetch = lastFetch !== undefined && isAfter(lastFetch, sentAt);
+    if (!hasLaterFetch) lastFetches.set(client, sentAt);
   }
 
   return {

@@ -18,20 +18,21 @@ function sizeOrNull(bytes: number | undefined): number | null {
 
 /** Reads which brokers a cluster lists, and their disks. */
 export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: Scope): Handler {
-  // A response after the time window still shows a broker's address, but not that the broker was up within the window.
-  const listedAt = ({ sentAt, answeredAt }: RequestInfo) => (isAfterWindow(scope, sentAt) ? null : answeredAt);
+  // The time at which a response shows that the brokers it lists were up. It is null for a response after the time window, which still
+  // shows their addresses, but not that they were up within the window.
+  const seenUpAt = ({ sentAt, answeredAt }: RequestInfo) => (isAfterWindow(scope, sentAt) ? null : answeredAt);
 
   return {
     readsMalformed: true,
 
     Metadata({ request, responseBody }) {
-      for (const broker of responseBody?.brokers ?? []) nodes.recordListener(broker, request.server, listedAt(request));
+      for (const broker of responseBody?.brokers ?? []) nodes.recordListener(broker, request.server, seenUpAt(request));
     },
 
     DescribeCluster({ request, responseBody }) {
       if (responseBody === null || responseBody.endpointType === CONTROLLERS) return;
       for (const { brokerId: nodeId, host, port, rack, isFenced } of responseBody.brokers)
-        nodes.recordListener({ nodeId, host, port, rack }, request.server, isFenced ? null : listedAt(request));
+        nodes.recordListener({ nodeId, host, port, rack }, request.server, isFenced ? null : seenUpAt(request));
     },
 
     DescribeLogDirs({ request, requestBody, responseBody }) {
@@ -44,13 +45,17 @@ export function nodeDetails({ nodes }: Details, _choice: SubjectChoice, scope: S
           totalBytes: sizeOrNull(totalBytes),
           usableBytes: sizeOrNull(usableBytes),
           replicaBytes: sumOf(topics, ({ partitions }) => sumOf(partitions, ({ partitionSize }) => partitionSize)),
+          // A null list of topics asks for all topics.
           hasAllReplicas: requestBody?.topics === null,
         });
     },
   };
 }
 
-/** Counts the errors again for each server, since the model's episodes span the brokers of a cluster. */
+/**
+ * Counts the errors separately for each server, into `details.errorsByServer`. The model merges the errors of a cluster's brokers, so this
+ * runs the same `errors` handler a second time, with stores of its own.
+ */
 export function serverErrors(details: Details, _choice: SubjectChoice, scope: Scope): Handler {
   const counts = emptyCounts(scope.model);
   counts.errors.separatesServers = true;

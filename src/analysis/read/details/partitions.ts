@@ -14,7 +14,10 @@ import { isAfterWindow } from './time-window.ts';
 const LATEST_TIMESTAMP = -1;
 const EARLIEST_TIMESTAMP = -2;
 
-/** Reads what the subject's producers sent, which offsets its clients were told, and the sizes of its partitions. */
+/**
+ * For the topic, group or client that the user chose: reads what producers sent, which offsets brokers told the clients, and the sizes of
+ * the partitions on disk.
+ */
 export function partitionDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Handler {
   /** Keeps the first offset of each kind that a client was told in the time window. */
   function recordFirstOffset(event: PartitionEvent, kind: OffsetKind, offset: number): void {
@@ -56,6 +59,7 @@ export function partitionDetails({ partitions: details }: Details, choice: Subje
         if (!choice.mayNeed(request.client, topic, isId)) continue;
 
         const event = { request, topic, partition };
+        // The offset is -1 if the group has committed none in this partition.
         if (offset >= 0) recordFirstOffset(event, 'committed', offset);
         else details.uncommitted.set(request.server, `${partition} ${topic} ${group}`, { ...event, group, at: request.sentAt });
       }

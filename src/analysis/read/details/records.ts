@@ -11,7 +11,7 @@ import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { followerIdOf, type Handler, type ReadExchange } from '../handler.ts';
 import { batchesOf, type ProducedPartition } from '../partitions.ts';
 
-/** A longer key is told apart from others by its length, its CRC and this many of its last bytes. */
+/** Keys up to this size are compared whole. A longer key is identified by its length, its CRC and this many of its last bytes. */
 const WHOLE_KEY_BYTES = 40;
 
 /** Counts the keys and values in the records of the chosen topic. Fetched records are read only until a producer is seen. */
@@ -28,6 +28,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
   ): void {
     for (const batch of decoded.context?.records(message, recordsEntry)?.batches() ?? []) {
       if (batch.isControl || !batch.holdsRecords || counts.isFull) continue;
+      // Several consumers may fetch the same batch. The tally remembers each fetched batch, so that its records are counted once.
       const wasReadBefore = tally.source === 'read' && !tally.addBatchIfNew(partition, batch.baseOffset);
       if (wasReadBefore) continue;
 
@@ -73,6 +74,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
     if (!isRetry) tallyRecords(exchange, decoded.request, event.partition, event.recordsEntry, tally);
   }
 
+  /** Tells the pipeline whether to keep the records of a large message, instead of only its batch headers. */
   function readsRecords(apiKey: number): boolean {
     if (counts.isFull) return false;
     if (apiKey === FETCH || apiKey === SHARE_FETCH) return !hasWrites;
@@ -103,6 +105,7 @@ function fieldOf(record: Decoded, name: 'key' | 'value'): number {
   const entry = memberEntry(record, bodyEntry(record), name);
   if (entry === NO_ENTRY) return NO_ENTRY;
 
+  // The decoder stores a field's length prefix as its auxiliary value. A negative length encodes null.
   const length = auxAt(record, entry);
   return length < 0 ? NO_ENTRY : entry;
 }

@@ -11,8 +11,10 @@ import { ByPartition } from '../partitions.ts';
 import { isAfterWindow } from './time-window.ts';
 
 /**
- * Reads how followers copy the chosen topics, or for a broker all topics, and which partitions are being reassigned. Must come after
- * `fetches`.
+ * Reads how followers copy the chosen topics, and which partitions are being reassigned. If the user chose a broker, all topics count.
+ *
+ * Each batch that a leader appends is unconfirmed until a follower fetches from an offset beyond it, which shows how long the follower took
+ * to copy the batch. This handler must come after the `fetches` handler, which calls `partitions.fetched`.
  */
 export function replicaDetails({ replicas }: Details, choice: SubjectChoice, scope: Scope): Handler {
   const isChosen = (topic: string) => choice.asksFor(BROKER) || choice.hasTopic(topic);
@@ -26,7 +28,8 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
         if (!isAppended || !isChosen(topic) || !scope.overlapsWindow(request.sentAt)) return;
 
         const queuedNanos = decoded.exchange.waited?.nanos ?? 0;
-        replicas.recordAppend(withTopicName(event), baseOffset + batches.records, queuedNanos);
+        const offsetAfterBatches = baseOffset + batches.records;
+        replicas.recordAppend(withTopicName(event), offsetAfterBatches, queuedNanos);
       },
 
       fetched(event, { request, requestOutline }) {
@@ -35,12 +38,14 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
 
         const log = replicas.ensureLog(withTopicName(event));
         const follower = log.ensureFollower(nodeId, event.request);
+        // After an error, the follower may get the unconfirmed batches from another leader, so they can't be timed. A successful response
+        // shows that the log reaches both the high watermark and the end of the returned batches, which for a follower can be higher.
         if (event.errorCode) follower?.forgetUnconfirmedBatches();
         else log.raiseEnd(Math.max(event.highWatermark, event.batches.nextOffset), event.request);
       },
     },
 
-    // This runs after `fetched` has seen the errors in the response, so that the offset of a failed Fetch confirms no waiting batch.
+    // This hook runs after `fetched`. If the Fetch failed, the unconfirmed batches are already forgotten, so its offset confirms none.
     Fetch({ request, decoded, requestOutline }) {
       if (requestOutline === null || decoded.isOfMetadataLog) return;
       const nodeId = followerIdOf(requestOutline);
@@ -87,6 +92,7 @@ function readAlteredReassignments(exchange: ReadExchange<'AlterPartitionReassign
       }
 
       const currentReplicas = topics.partition(topic, partition, request.server)?.replicas ?? [];
+      // If the capture doesn't show the current replicas, it is unknown (null) which replicas of the target are new.
       const adding = currentReplicas.length > 0 ? target.filter((nodeId) => !currentReplicas.includes(nodeId)) : null;
       const isRemoving = currentReplicas.some((nodeId) => !target.includes(nodeId));
       details.recordReassignment({ request, topic, partition, target: [...target], adding, isRemoving });
@@ -99,6 +105,7 @@ function readListedReassignments(exchange: ReadExchange<'ListPartitionReassignme
   if (requestBody === null || responseBody?.errorCode !== 0) return;
 
   const asksForAllTopics = requestBody.topics === null;
+  // Only the latest complete listing of each cluster is kept, so the key is a constant.
   if (asksForAllTopics) details.listings.set(request.server, 'latest', request);
 
   // The response leaves out the partitions that aren't being reassigned (KIP-455), so all requested ones are reset first.
