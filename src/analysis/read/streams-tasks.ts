@@ -16,7 +16,10 @@ const MAX_EXPANDED_PARTITIONS = 10_000;
 
 type SentSubtopology = NonNullable<Bodies['StreamsGroupHeartbeatRequest']['topology']>['subtopologies'][number];
 
-/** StreamsGroupDescribe has no patterns: it lists the topics that they match among the sources. */
+/**
+ * Converts a subtopology of a StreamsGroupHeartbeat request or a StreamsGroupDescribe response. The latter has no `sourceTopicRegex`: its
+ * `sourceTopics` already include the topics that match the patterns.
+ */
 export function subtopologyOf(
   sent: Omit<SentSubtopology, 'sourceTopicRegex' | 'copartitionGroups'> & { sourceTopicRegex?: string[] },
 ): Subtopology {
@@ -52,7 +55,8 @@ export function partitionsOfTasks(
     expandedPartitions += subtopology.sources.length * partitions.length;
     if (expandedPartitions > MAX_EXPANDED_PARTITIONS) return undefined;
 
-    // A subtopology has as many tasks as its largest source has partitions, so its other sources may lack some of them.
+    // A subtopology has as many tasks as its largest source topic has partitions. With sources of 6 and 4 partitions there are 6 tasks, and
+    // tasks 4 and 5 read nothing from the smaller topic.
     const hasSeveralSources = subtopology.sources.length > 1;
     for (const topic of subtopology.sources) {
       const partitionCount = hasSeveralSources ? topics.partitionCount(topic, server) : null;

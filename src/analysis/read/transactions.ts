@@ -14,14 +14,16 @@ export const transactions: Handler = {
     const { request, requestBody } = exchange;
     if (!requestBody?.transactionalId) return;
 
-    const errorCode = readCoordinatorResponse(exchange, model, requestBody.transactionalId);
+    const errorCode = recordCoordinatorResponse(exchange, model, requestBody.transactionalId);
+    // CONCURRENT_TRANSACTIONS means that the coordinator is still ending the previous transaction, so that response is recorded too.
     const isProcessed = errorCode === 0 || errorCode === CONCURRENT_TRANSACTIONS;
     if (!isProcessed) return;
 
     // With two-phase commit, a transaction may outlive its producer, and has no timeout (KIP-939).
     if (requestBody.keepPreparedTxn) return;
     const timeoutMillis = requestBody.enable2Pc ? Number.POSITIVE_INFINITY : requestBody.transactionTimeoutMs;
-    model.transactions.recordInitProducerId(request, requestBody.transactionalId, errorCode === 0 ? timeoutMillis : null);
+    const acceptedTimeoutMillis = errorCode === 0 ? timeoutMillis : null;
+    model.transactions.recordInitProducerId(request, requestBody.transactionalId, acceptedTimeoutMillis);
   },
 
   AddPartitionsToTxn(exchange, model) {
@@ -32,7 +34,7 @@ export const transactions: Handler = {
     if (transactionalId) {
       const producerId = requestBody.v3AndBelowProducerId ?? -1;
       const producerEpoch = requestBody.v3AndBelowProducerEpoch ?? -1;
-      const errorCode = readCoordinatorResponse(exchange, model, transactionalId);
+      const errorCode = recordCoordinatorResponse(exchange, model, transactionalId);
       recordResult(model, request, { transactionalId, producerId, producerEpoch }, errorCode);
     }
 
@@ -47,7 +49,7 @@ export const transactions: Handler = {
     const { request, requestBody } = exchange;
     if (requestBody === null) return;
 
-    const errorCode = readCoordinatorResponse(exchange, model, requestBody.transactionalId);
+    const errorCode = recordCoordinatorResponse(exchange, model, requestBody.transactionalId);
     recordResult(model, request, requestBody, errorCode);
   },
 
@@ -61,7 +63,8 @@ export const transactions: Handler = {
     const { request, requestBody } = exchange;
     if (requestBody === null) return;
 
-    const errorCode = readCoordinatorResponse(exchange, model, requestBody.transactionalId);
+    const errorCode = recordCoordinatorResponse(exchange, model, requestBody.transactionalId);
+    // Without a response, the producer is known to have asked for the end, but the outcome is unknown (null).
     if (errorCode === null) model.transactions.recordEndTxn(request, requestBody, null);
     else if (errorCode === 0) model.transactions.recordEndTxn(request, requestBody, requestBody.committed ? 'committed' : 'aborted');
     else model.transactions.recordRefusal(request, requestBody, errorCode, requestBody.committed);
@@ -72,11 +75,12 @@ export const transactions: Handler = {
       model.transactions.recordWrittenMarker(request, producerId, producerEpoch, transactionResult ? 'committed' : 'aborted');
   },
 
+  // Not an API: this is called when the capture lacks a part of a connection's data.
   gap: (connectionState, model) => model.transactions.recordGap(connectionState.connection.stream),
 };
 
 /** Records whether a server responded as the transaction coordinator of an id. Returns the error code, like {@link errorCodeOf}. */
-function readCoordinatorResponse<Name extends Api>(exchange: ReadExchange<Name>, model: Model, transactionalId: string): number | null {
+function recordCoordinatorResponse<Name extends Api>(exchange: ReadExchange<Name>, model: Model, transactionalId: string): number | null {
   const errorCode = errorCodeOf(exchange);
   if (errorCode === null) return null;
 

@@ -21,6 +21,7 @@ export const answerOverdue: Rule = {
   causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses, 'answers-slow'],
   *find(model) {
     for (const { cause, server, words, fields } of unansweredWaits(model, 'overdue')) {
+      // The cause is an outage, a server or a network fault. Only a network fault has `paths`.
       const isNetworkFault = 'paths' in cause;
       yield {
         ...fields,

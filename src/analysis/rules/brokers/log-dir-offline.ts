@@ -34,6 +34,7 @@ export const logDirOffline: Rule = {
 
 function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): Finding {
   const [{ request }] = dirs;
+  // `back` is the first later response that listed the directory without the error.
   const isRepaired = dirs.every((dir) => dir.back !== null);
   const repairedAt = isRepaired ? spanOf(dirs.flatMap((dir) => dir.back ?? [])).last : null;
 
@@ -58,6 +59,7 @@ function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): 
     ...spanOf(dirs.map((dir) => ({ first: dir.request.answeredAt, last: dir.last }))),
     server: request.server,
     evidence: { view: 'lines', apis: apiKeysOf('DescribeLogDirs'), server: request.server },
+    // The directory counts as one partition if the capture doesn't show which partitions it holds.
     harm: { kind: 'data-at-risk', count: Math.max(partitions.size, 1) },
     subjects: [...states.map(({ state }) => state), ...outOfSync, ...errors],
   };

@@ -1,3 +1,7 @@
+// A "run" is a period in which one broker kept reporting one value for a config key, from its first such response to its last. Two brokers
+// disagree if they have runs with different values at the same time. A "static" value comes from a broker's properties file or from Kafka's
+// default.
+
 import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { type ConfigResource, LOOK_BACK } from '../../../configs/facts.ts';
 import { type ResponseRun, runsOf, varyingKeys } from '../../../configs/series.ts';
@@ -20,10 +24,10 @@ import { joinSentences } from '../../findings/wording/sentences.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
-/** Runs are compared in pairs, so their number for one key is limited. */
+/** Each run of a key is compared with every other, so this limit bounds the quadratic work. Its size is a heuristic. */
 const MAX_COMPARED_RUNS = 4 * LOOK_BACK;
 
-/** A run is a period in which one broker kept reporting one value for a key. */
+/** A run, with the broker that reported it. */
 interface BrokerRun extends ResponseRun {
   readonly broker: Broker;
   readonly server: Server;
@@ -100,7 +104,7 @@ function runsOfVaryingKeys(model: Model, resource: ConfigResource): BrokerRun[] 
 /** Whether a run has a visible value that is more than a passing state. */
 function isComparable(run: BrokerRun): boolean {
   if (run.entry.value === null || run.entry.isSensitive) return false;
-  return isStatic(run) || elapsed(run.first, run.last) >= PROPAGATION_MILLIS;
+  return isFinalStaticValue(run) || elapsed(run.first, run.last) >= PROPAGATION_MILLIS;
 }
 
 function firstDisagreeingPair(model: Model, runs: readonly BrokerRun[]): Disagreement['sides'] | null {
@@ -114,7 +118,10 @@ function firstDisagreeingPair(model: Model, runs: readonly BrokerRun[]): Disagre
   return null;
 }
 
-/** Whether two runs overlap for longer than a change takes to reach all brokers: each end is that long after each start. */
+/**
+ * Whether two runs overlap for at least as long as a change takes to reach all brokers. The overlap is the shortest time from either start
+ * to either end: runs at 0-30 s and 25-60 s overlap for 30 - 25 = 5 s.
+ */
 function overlapLongEnough(one: ResponseRun, other: ResponseRun): boolean {
   const starts = [one.first, other.first];
   const ends = [one.last, other.last];
@@ -123,25 +130,30 @@ function overlapLongEnough(one: ResponseRun, other: ResponseRun): boolean {
 
 /** Static values don't spread from broker to broker, so they can disagree without a long overlap. */
 function areConcurrentStaticValues(model: Model, one: BrokerRun, other: BrokerRun): boolean {
-  if (!isStatic(one) || !isStatic(other)) return false;
-  if (mayHaveFollowed(one, other) || mayHaveFollowed(other, one)) return false;
+  if (!isFinalStaticValue(one) || !isFinalStaticValue(other)) return false;
+  if (mayHaveSwitchedUnseen(one, other) || mayHaveSwitchedUnseen(other, one)) return false;
   if (spansStartOf(one, other) || spansStartOf(other, one)) return true;
 
-  // The values were reported one after the other. On Apache Kafka only a restart changes a static value, but Redpanda reports the same
-  // sources for defaults that change while it runs.
+  // The values were reported one after the other. On Apache Kafka only a restart changes a static value, so the earlier value is assumed to
+  // hold still. That can't be assumed for Redpanda, which also reports defaults that change at run time as static.
   return [one, other].every(({ server }) => kafkaServers(model).has(server));
 }
 
-/** Whether the other broker changed its value after this one was last asked. In a rolling restart, this one may have followed unseen. */
-function mayHaveFollowed(run: BrokerRun, other: BrokerRun): boolean {
-  return !other.isOnlyValue && !isAfter(run.last, other.first);
+/**
+ * Whether the broker of `run` may have switched to the value of `other` unseen, as in a rolling restart. For example, broker 1 last reports
+ * A at 10 s, and broker 2 changes from A to B at 20 s. Nobody asks broker 1 again, so it may have B by now too.
+ */
+function mayHaveSwitchedUnseen(run: BrokerRun, other: BrokerRun): boolean {
+  const hasOtherBrokerChanged = !other.isOnlyValue;
+  const isConfirmedAfterChange = isAfter(run.last, other.first);
+  return hasOtherBrokerChanged && !isConfirmedAfterChange;
 }
 
 function spansStartOf(run: ResponseRun, other: ResponseRun): boolean {
   return isAfter(other.first, run.first) && isAfter(run.last, other.first);
 }
 
-/** The servers that describe all configs, as Apache Kafka does. */
+/** The servers that are taken to run Apache Kafka, because they list every config key when they are asked for all. */
 const kafkaServers = memoized(({ configs }) => {
   const servers = new Set<Server>();
   for (const { descriptions } of configs.resources())
@@ -150,7 +162,7 @@ const kafkaServers = memoized(({ configs }) => {
 });
 
 /** Whether this is the broker's last value, and comes from its properties file or from Kafka's default. */
-function isStatic({ entry, isLastValue }: BrokerRun): boolean {
+function isFinalStaticValue({ entry, isLastValue }: BrokerRun): boolean {
   return isLastValue && isOfFile(entry);
 }
 

@@ -20,6 +20,7 @@ export const changeRedundant: Rule = {
   *find(model) {
     for (const changes of repeatsAmong(model.configs.changes(), model)) {
       const finding = changeFinding(model, changes);
+      // Setting the path of a keystore or truststore to its current value makes the broker reload the file.
       const reloads = changes.filter(isReload);
       // A broker may describe a value in another spelling than the client wrote.
       const spellingDifference = changes.map(readBackMessage).find(Boolean);
@@ -45,6 +46,7 @@ export const changeRedundant: Rule = {
 
 /** Why the writes changed nothing. */
 function reasonOf(changes: Changes): Message {
+  // `conflictingRead` is a response after the previous change that did not have the new value.
   const repeatsUnconfirmedChange = changes.some(({ previous }) => previous?.conflictingRead);
   if (repeatsUnconfirmedChange) return literal('an earlier request had asked for the same, and no response confirms that it took effect');
 

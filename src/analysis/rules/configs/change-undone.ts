@@ -22,6 +22,7 @@ export const changeUndone: Rule = {
     action: 'Agree on one value. If one of the clients is a reconciler, change the value in its desired state.',
   },
   find(model) {
+    // A conflict is a series of changes in which two clients take turns, so its first two changes identify both clients.
     const byClientPair = groupByFields(conflictingWrites(model), ([first, second]) => [
       senderKeyOf(model, first),
       second?.by?.client.serial,

@@ -65,23 +65,29 @@ function* notAppliedFindings(model: Model, notApplied: readonly ConfigChange[]):
   const groups = groupByFields(notApplied, (change) => [
     senderKeyOf(model, change),
     change.key,
+    // A finding names either where the key belongs or the old value, so its changes must agree on that.
     misplacementOf(change) ?? change.from.value,
     change.to.isSet,
   ]);
 
   for (const changes of groups) {
     const [first] = changes;
-    // A change without a request is an old entry in the metadata log, and nobody is waiting for it to take effect.
+    // `by` is the request that made the change. A change without one is an old entry in the metadata log, and nobody is waiting for it to
+    // take effect.
     const isFailedRequest = first.by !== null && !mayBeUndoneUnseen(model, first);
     yield {
       ...changeFinding(model, changes),
+      // `contradictedAt` is the last response that still had the old value. It is null for a key that brokers are known to ignore.
       ...(first.contradictedAt === null ? describeIgnored(changes) : describeContradicted(changes, model)),
       harm: isFailedRequest ? { kind: 'failed', count: changes.length } : null,
     };
   }
 }
 
-/** Accepted keys that a later description lacks, unless a new replica count in Metadata shows that the change did work. */
+/**
+ * Accepted keys that a later DescribeConfigs response lacks. Redpanda's `replication.factor` is left out if a new replica count in Metadata
+ * shows that the change did work.
+ */
 function missingKeyFindings(model: Model): Finding[] {
   const missing = model.configs.changes().filter((change) => isMissing(change, model) && replicasAfter(change, model) === null);
   const groups = groupByFields(missing, (change) => [senderKeyOf(model, change), change.op === 'CREATE', misplacementOf(change)]);
@@ -109,6 +115,7 @@ function* ignoredValueFindings(model: Model, reportedKeys: ReadonlySet<string>):
 }
 
 function* ignoredValuesOf(resource: ConfigResource) {
+  // Prefer the last response to a request for all keys. `isComplete` is null if the request named only some keys.
   const lastOfAllKeys = resource.descriptions.findLast(({ isComplete }) => isComplete !== null);
   const description = lastOfAllKeys ?? resource.descriptions.at(-1);
   if (description === undefined) return;
@@ -131,8 +138,9 @@ function describeIgnored(changes: Changes): PartialFinding {
 }
 
 /** Whether the capture was interrupted between a change and the response with the old value. */
-function mayBeUndoneUnseen(model: Model, { server, notAfter, contradictedAt }: ConfigChange): boolean {
-  return elapsed(interruptionAfter(model, server, notAfter), contradictedAt) > 0;
+function mayBeUndoneUnseen(model: Model, { server, notAfter: changedAt, contradictedAt }: ConfigChange): boolean {
+  const interruptedAt = interruptionAfter(model, server, changedAt);
+  return interruptedAt !== null && elapsed(interruptedAt, contradictedAt) > 0;
 }
 
 /** Describes changes after which a broker kept reporting the old value. */
@@ -150,7 +158,7 @@ function describeContradicted(changes: Changes, model: Model): PartialFinding {
     ],
   };
 
-  const stateAtEnd = isSecret ? null : model.configs.valueAt(resource, key, undefined, server);
+  const stateAtEnd = isSecret ? null : model.configs.valueAt(resource, key, /* at: the end of the capture */ undefined, server);
   const hasChangedSince = stateAtEnd !== null && !isSameValue(stateAtEnd.value, from.value);
   if (hasChangedSince) {
     const isOneResource = changes.every((change) => change.resource.name === resource.name);
@@ -227,6 +235,7 @@ function keyAdvice(change: ConfigChange): Message {
   const { resource, key } = change;
   const keyName = say.configKey(key);
 
+  // The broker config that holds the default of a topic config, such as log.retention.ms for retention.ms.
   const brokerKey = configKey(TOPIC, key)?.fallbacks[0];
   const isTopicKeyOnBroker = resource.type === BROKER && brokerKey !== undefined && brokerKey !== key;
   if (isTopicKeyOnBroker)

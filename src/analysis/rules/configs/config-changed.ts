@@ -1,3 +1,6 @@
+// A dynamic config is changed by a request, and a static one in a broker's properties file. A "batch" holds the changes that one client
+// made to the same keys of one or more resources. A "blind delete" deletes a key that may never have been set.
+
 import { groupByFields } from '../../../base/collections.ts';
 import { effectMessage, fallbackMessage, isReload, isShortValue, readBackMessage, valueMessage } from '../../../configs/wording.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
@@ -65,13 +68,13 @@ function titleOf(batch: Batch): Message {
   return message`${configsInShort(changes)} were ${verb}`;
 }
 
-/** Completes "config … was", for a batch with a single key. */
-function whatHappenedToKey({ changes, changesOfOneRequest: parts }: Batch): Message {
+/** The end of the title for a batch with a single key: the words after "was" in `config … was changed to 2`. */
+function whatHappenedToKey({ changes, changesOfOneRequest }: Batch): Message {
   if (changes.every(isBlindDelete)) return message`deleted`;
   if (changes.every(isReload)) return message`set again, which reloads the file if it changed`;
 
   const verb = message`${changedOrSet(changes)}`;
-  const hasVaryingValues = parts === null;
+  const hasVaryingValues = changesOfOneRequest === null;
   if (hasVaryingValues) return verb;
 
   // `isSet` says whether there is an override, and is null if that is unknown.

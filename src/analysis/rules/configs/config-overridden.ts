@@ -36,14 +36,14 @@ export const configOverridden: Rule = {
       'deletes records. Delete or change an override only if the default suits that topic.',
   },
   *find(model) {
-    const byDefault = groupByFields(lastingBrokerChanges(model), ({ key, resource, server, to }) => [
+    const changesPerDefault = groupByFields(lastingBrokerChanges(model), ({ key, resource, server, to }) => [
       key,
       isClusterDefault(resource),
       clusterIdOf(model, server),
       to.isSet,
     ]);
 
-    for (const [first, ...others] of byDefault) {
+    for (const [first, ...others] of changesPerDefault) {
       // A client may set the same value on one broker after the other.
       const repeats = others.filter(({ to, by }) => to.value === first.to.value && by?.client === first.by?.client);
       for (const overrides of overridesOf(first, model)) yield describe(model, [first, ...repeats], overrides);
@@ -51,7 +51,10 @@ export const configOverridden: Rule = {
   },
 };
 
-/** The last change of each broker config, unless it is an undo. A deletion counts even if it changed nothing. */
+/**
+ * The last change of each broker config, unless that change only undid the previous one. A deletion counts even if the config was not set
+ * on the brokers: the value that the client tried to remove may be an override elsewhere.
+ */
 function lastingBrokerChanges(model: Model): ConfigChange[] {
   const effectiveChanges = new Set(alterations(model));
   return model.configs
@@ -63,6 +66,7 @@ function lastingBrokerChanges(model: Model): ConfigChange[] {
 /** `changes` set or deleted a default on brokers, and `overrides` are the topics or brokers whose own value takes precedence. */
 function describe(model: Model, changes: Changes, overrides: NonEmpty<Override>): Finding {
   const [change] = changes;
+  // A topic's key may differ from the broker's `change.key`, as retention.ms does from log.retention.ms.
   const [{ key }] = overrides;
   const isDeleted = change.op === 'DELETE';
   const newDefault = change.to.value ?? '';

@@ -9,7 +9,7 @@ import * as say from '../../wording/say.ts';
 
 /** Hosts that share a client id and ask about once each are starting up, as in a deployment. They are not polling. */
 const MIN_REQUESTS_PER_HOST = 2;
-/** From this average on, the title names the average instead of the busiest minute. */
+/** If the average rate over the whole capture is at least this high, the title names that rate instead of the busiest minute's. */
 const HIGH_REQUESTS_PER_MINUTE = 100;
 
 export const configStorm: Rule = {
@@ -50,6 +50,7 @@ function describe(model: Model, clientId: string | null, usage: ConfigClient): F
       averageRate && message`that is ${averageRate} on average`,
       allKeysSentence(usage),
     ],
+    // The servers show which cluster the finding belongs to.
     about: hasSeveralClusters(model) ? { clients, servers: usage.servers } : { clients },
     count: usage.requests,
     first: usage.first,
@@ -68,6 +69,7 @@ function highAverageRate({ capture }: Model, requestCount: number): Message | nu
   return minutes >= 1 && perMinute >= HIGH_REQUESTS_PER_MINUTE ? message`${say.number(perMinute)} times a minute` : null;
 }
 
+/** The members are counts: `decoded` of the `requests` could be decoded, and asked for all keys of `allKeys` of their `resources`. */
 function allKeysSentence({ allKeys, resources, decoded, requests }: ConfigClient): Message {
   if (allKeys < resources) {
     const percent = Math.floor((100 * allKeys) / resources);

@@ -33,14 +33,15 @@ export const configsReset: Rule = {
   },
 };
 
-function describe(model: Model, { changes, changesOfOneRequest: parts }: Batch): Finding {
+/** A batch holds one client's resets of the same keys. `changesOfOneRequest` is null if the values vary too much to list. */
+function describe(model: Model, { changes, changesOfOneRequest }: Batch): Finding {
   const [first] = changes;
   const edits = requestedEdits(changes);
   const isDeliberate = changes.every((change) => isDeliberateUndo(change, edits));
   const isRetentionCut = changes.some((change) => cutsRetention(change, model));
   const risk = changes.map((change) => riskOf(change, model)).find(Boolean);
 
-  const lostOverrides = parts ? say.list(parts.map(lostMessage)) : keysMessage(changes);
+  const lostOverrides = changesOfOneRequest ? say.list(changesOfOneRequest.map(lostMessage)) : keysMessage(changes);
   const fallback = changes.length === 1 ? fallbackMessage(first.resource, first.to) : literal('the default');
   const finding = findingWithOutcome(model, changes, {
     title: message`AlterConfigs reset ${configsInShort(changes)} to ${fallback}`,
@@ -59,7 +60,10 @@ function describe(model: Model, { changes, changesOfOneRequest: parts }: Batch):
   return { ...finding, harm: { kind: isRetentionCut ? 'records-lost' : 'data-at-risk', count: changes.length } };
 }
 
-/** The configs that the requests did name. All requests of a batch reset the same keys, so selecting one key gives each request once. */
+/**
+ * The configs that the requests did name. A request (`by`) appears in `changes` once for each key that it reset, and all requests of a
+ * batch reset the same keys. So the changes of the first key contain each request once.
+ */
 function requestedEdits(changes: Changes): ConfigWrite['edits'] {
   return changes.filter(({ key }) => key === changes[0].key).flatMap(({ by }) => by?.edits ?? []);
 }
@@ -71,7 +75,11 @@ function undoAdvice(changes: Changes, reset: { readonly endangersRecords: boolea
   return message`unless the reset was intended, ${undoMessage(changes)}${warning}. Move the client to IncrementalAlterConfigs, which leaves other configs alone`;
 }
 
-/** Whether a reset was an intentional undo. With AlterConfigs, leaving a key out is the only way to remove an override. */
+/**
+ * Whether a reset was an intentional undo. With AlterConfigs, leaving a key out is the only way to remove an override. An undo counts as
+ * intentional if the same client had set the override through the same API, or if the requests name no config, so that removing overrides
+ * is all they do.
+ */
 function isDeliberateUndo({ isUndo, by, previous }: ConfigChange, edits: ConfigWrite['edits']): boolean {
   const isOwnOverride = by?.apiKey === previous?.by?.apiKey && by?.client === previous?.by?.client;
   return isUndo && (isOwnOverride || edits.length === 0);

@@ -16,7 +16,7 @@ import type { Model } from '../../model/model.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 import * as say from '../../wording/say.ts';
 
-const KEY = 'min.insync.replicas';
+const MIN_ISR_KEY = 'min.insync.replicas';
 
 /** A topic with fewer replicas than it requires. Partition 0 stands for the whole topic. */
 interface Shortfall {
@@ -49,7 +49,7 @@ function* shortfallsOf(model: Model): Generator<Shortfall> {
     if (!partition?.replicas.length) continue;
 
     const replicas = partition.replicas.length;
-    const minIsr = model.configs.valueAt(resource, KEY, undefined, server);
+    const minIsr = model.configs.valueAt(resource, MIN_ISR_KEY, /* at: the end of the capture */ undefined, server);
     if (minIsr !== null && Number(minIsr.value) > replicas) yield { resource, topic, server: partition.server, replicas, minIsr };
   }
 }
@@ -61,29 +61,29 @@ function describe(model: Model, shortfalls: NonEmpty<Shortfall>): Finding {
   const wasWriteAccepted = shortfalls.some((each) => acceptedAcksAll(model, each.topic, each.minIsr.at));
 
   const isOneSource = shortfalls.every((each) => each.minIsr.source === minIsr.source);
-  const value = isOneSource ? valueWithSourceMessage(resource, KEY, minIsr) : valueMessage(KEY, minIsr.value);
+  const value = isOneSource ? valueWithSourceMessage(resource, MIN_ISR_KEY, minIsr) : valueMessage(MIN_ISR_KEY, minIsr.value);
   return {
-    title: message`config ${say.configKey(KEY)} of ${resourcesInShort(shortfalls)} exceeds the replication factor`,
+    title: message`config ${say.configKey(MIN_ISR_KEY)} of ${resourcesInShort(shortfalls)} exceeds the replication factor`,
     text: [
-      message`${replicaCountClause(topics, replicas)}, but ${say.configKey(KEY)} ${disputedChange ? 'was set to' : 'is'} ${value}`,
+      message`${replicaCountClause(topics, replicas)}, but ${say.configKey(MIN_ISR_KEY)} ${disputedChange ? 'was set to' : 'is'} ${value}`,
       disputedChange && conflictSentence(disputedChange, 'the change', configsMessage([disputedChange])),
       wasWriteAccepted
         ? message`a write with acks=all was still accepted, with only ${say.pluralize(replicas, 'replica')}: since Kafka 3.7, a leader requires no more replicas than the partition has`
         : literal('brokers before Kafka 3.7 refuse writes with acks=all to such a topic'),
     ],
-    about: { topics, configKeys: [KEY] },
+    about: { topics, configKeys: [MIN_ISR_KEY] },
     count: shortfalls.length,
     ...spanOf(shortfalls.map((each) => each.minIsr.at)),
     server,
     ...resourceFields(topic),
-    evidence: { view: 'timeline', resource: topic, configKey: KEY },
+    evidence: { view: 'timeline', resource: topic, configKey: MIN_ISR_KEY },
   };
 }
 
 /** A topic's last change of the config, if a later response still had another value. */
 function disputedChangeOf({ configs }: Model, shortfalls: readonly Shortfall[]): ConfigChange | null {
   for (const { resource, server } of shortfalls) {
-    const lastChange = configs.history.changesOf(resource, KEY, server).findLast(mayHaveEffect);
+    const lastChange = configs.history.changesOf(resource, MIN_ISR_KEY, server).findLast(mayHaveEffect);
     if (lastChange?.conflictingRead) return lastChange;
   }
   return null;
@@ -93,6 +93,7 @@ function disputedChangeOf({ configs }: Model, shortfalls: readonly Shortfall[]):
 function acceptedAcksAll(model: Model, topic: Topic, since: PacketPosition): boolean {
   const write = logsOf(model).get(topic.partition(0))?.producer;
   if (!write || !isAfter(write.sentAt, since)) return false;
+  // The request doesn't record its acks. They are taken from the flow, which sums up that client's writes to the topic.
   return topic.flows.some(({ request, acks }) => request.client === write.client && acks === ACKS_ALL);
 }
 

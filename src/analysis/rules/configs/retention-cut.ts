@@ -91,14 +91,17 @@ function harmOf(changes: Changes): Pick<Finding, 'until' | 'harm'> {
   return { until: instantAt(secondsOf(changes[0].at) + DELETION_MILLIS / 1000), harm: { kind: 'records-lost', count: changes.length } };
 }
 
-function titleOf({ changes, changesOfOneRequest: parts }: Batch): Message {
+function titleOf({ changes, changesOfOneRequest }: Batch): Message {
   const [{ resource }] = changes;
   const cut = message`${resource.type === TOPIC ? '' : 'default '}retention of ${resourcesInShort(changes)} was cut`;
-  const isOneLimit = parts?.length === 1;
+  const isOneLimit = changesOfOneRequest?.length === 1;
   return isOneLimit ? message`${cut}${limitsMessage(changes[0])}` : cut;
 }
 
-/** ` from 7 days to 1 hour`. A title lacks the key that gives a raw value its unit, so it has only the durations or sizes. */
+/**
+ * The end of a title, as in `retention of … was cut from 7 days to 1 hour`; it may be empty. The title doesn't name the config key, so a
+ * raw value such as 3600000 would have no unit. Values are therefore shown as durations or sizes.
+ */
 function limitsMessage({ key, from, to }: ConfigChange): Message {
   const quantityOf = (value: string) => typed('value', value, configQuantity(key, canonical(value)) ?? undefined);
   if (!to.value) return [];
@@ -106,6 +109,6 @@ function limitsMessage({ key, from, to }: ConfigChange): Message {
 
   const before = quantityOf(from.value);
   const after = quantityOf(to.value);
-  // Rounding may hide a small cut.
+  // After a small cut both values may be rounded to the same text, and "from 7 days to 7 days" is left out.
   return messageText(before) === messageText(after) ? [] : message` from ${before} to ${after}`;
 }

@@ -52,9 +52,15 @@ export const topicDiffers: Rule = {
 function* mismatchesOf(model: Model): Generator<Mismatch> {
   for (const { writes } of model.configs.resources(TOPIC)) {
     const creations = writes.filter((write) => isCreation(write) && (write.errorCode === TOPIC_ALREADY_EXISTS || isAccepted(write)));
-    const requests = groupByFields(creations, (write) => [write.client.serial, write.errorCode, write.edits, write.layout, write.server]);
+    const identicalRequests = groupByFields(creations, (write) => [
+      write.client.serial,
+      write.errorCode,
+      write.edits,
+      write.layout,
+      write.server,
+    ]);
 
-    for (const repeats of requests) {
+    for (const repeats of identicalRequests) {
       // An application may repeat the same request many times. Only the first is compared.
       const differences = topicDifferences(repeats[0], model);
       if (differences.length > 0) yield { repeats, differences };

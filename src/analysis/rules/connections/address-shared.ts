@@ -34,7 +34,8 @@ export const addressShared: Rule = {
     const { brokersAt, clustersAt } = model.bootstraps;
     for (const { address, brokers, request } of sharedAddressesOf(model)) yield advertisedBySeveral(model, address, brokers, request);
 
-    // An address whose broker was replaced also shows two ids, but they don't alternate.
+    // `alternates` means that an id came back after another one, as in 1, 2, 1. An address whose broker was merely replaced also shows two
+    // ids, but as 1, 1, 2.
     for (const [server, nodeIds] of brokersAt) {
       if (nodeIds.alternates) yield leadsToSeveralBrokers(model, server, nodeIds);
     }
@@ -44,6 +45,7 @@ export const addressShared: Rule = {
   },
 };
 
+/** `request` is the Metadata request whose response lists all these brokers at `address`. */
 function advertisedBySeveral(model: Model, address: string, brokers: readonly Broker[], request: RequestInfo): Finding {
   const { server } = request;
   const misdirected = failuresOf(model).filter((each) => wrongBrokerErrors.has(each.code) && each.request.server === server);

@@ -19,7 +19,10 @@ import type { Profile } from '../../model/profiles.ts';
 import type { ServerState } from '../../model/servers.ts';
 import * as say from '../../wording/say.ts';
 
-/** The config calls that the Java admin client fails by itself, without a request, if the broker lacks a version of an API. */
+/**
+ * The config calls that the Java admin client fails by itself, without a request, if the broker lacks a version of an API. `release` is the
+ * first release of the client that needs the version.
+ */
 const NEEDED_VERSIONS = [
   // KIP-339
   { apiKey: INCREMENTAL_ALTER_CONFIGS, version: 0, release: '2.3.0', purpose: 'change single configs' },
@@ -74,9 +77,13 @@ function* missingApiFindings(model: Model): Generator<Finding> {
   }
 }
 
-/** Brokers are often older than their clients, so that is reported only for a client that then asked for nothing. */
+/**
+ * A broker is often older than its clients without any harm. So a missing version is reported only for a client that connected and left
+ * without asking for anything, which is how a call that failed inside the client looks.
+ */
 function missingVersionFindings(model: Model): Finding[] {
   const idleClients = [...model.profiles.all()].filter(hasAskedNothing);
+  // If the capture lacks some brokers, the client may have sent its call to one of those.
   if (idleClients.length === 0 || !wouldShowAllBrokers(model)) return [];
 
   const missingVersions = idleClients.flatMap((profile) => missingVersionFor(model, profile) ?? []);
@@ -93,6 +100,7 @@ function hasAskedNothing({ lifeCycle, requests, hasAskedForTopics, isPartial }: 
 function missingVersionFor(model: Model, { software, lifeCycle }: Profile): MissingVersion | null {
   const request = lifeCycle.lastRequest;
   const { offer } = model.servers.of(request.server);
+  // `missingApiFindings` reports the brokers without DescribeConfigs.
   if (!offer?.versions.has(DESCRIBE_CONFIGS)) return null;
 
   for (const need of NEEDED_VERSIONS) {

@@ -5,7 +5,10 @@ import { unexplainedTls } from '../../inference/connections/short-connections.ts
 import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
 
-/** The responses of a handshake that fails: the server's handshake flight, and its alert. */
+/**
+ * A server that rejects a client certificate responds twice: with its handshake messages, and then with an alert. More responses suggest
+ * that the connection got as far as the SASL login.
+ */
 const HANDSHAKE_RESPONSES = 2;
 
 export const closedAfterHandshake: Rule = {

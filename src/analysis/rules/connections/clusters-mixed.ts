@@ -42,11 +42,12 @@ function describe(model: Model, client: Client, { ids, alternates }: SeenIds): F
   const servers = ids.map(({ request }) => request.server);
   const clusters = say.list(ids.map(({ id, request }) => message`${typed('cluster', id)} (${say.server(request.server)})`));
 
-  // A client has one flow of writes for each topic, so several flows with one topic name go to different clusters.
+  // A flow sums up one client's traffic for one topic of one cluster. So several flows with one topic name go to different clusters.
   const writes = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'producer');
   const splitWrites = groupByFields(writes, ({ topic }) => topic.name).filter((flows) => flows.length > 1);
 
-  // At each start, a client picks one of its bootstrap servers at random. A client that was moved doesn't return to its old cluster.
+  // At each start, a client picks one of its bootstrap servers at random, so mixed addresses lead it to clusters A, B and A again
+  // (`alternates`). Such a return takes more starts than there are clusters. A client that was moved from A to B doesn't return.
   const startCount = model.profiles.of(client)?.lifeCycle.starts ?? 0;
   const choosesAtStart = alternates && startCount > ids.length;
 

@@ -31,11 +31,13 @@ export function collectResponses(
   const period = spanOf(slowAndQueued.map(({ request }) => request.sentAt));
   const candidates = unique(slow, ({ request }) => request.server).flatMap((server) => sentWithin(period, candidatesAt(server)));
 
-  // A response with a longer delay would set the title's duration, although it has another cause, such as a quota or an outage.
+  // The title names the longest delay of all counted responses. A candidate that was delayed for longer than this finding's own responses
+  // has another cause, such as a quota or an outage, so it is left out.
   const longestMillis = maxOf(slowAndQueued, ({ delayMillis }) => delayMillis);
   return { slow, slowAndQueued, simultaneous: candidates.filter(({ delayMillis }) => delayMillis <= longestMillis) };
 }
 
+/** The responses whose requests were sent from `first` to `last`, inclusive. `responses` must be sorted by the time of the request. */
 function sentWithin({ first, last }: Span, responses: readonly DelayedResponse[]): DelayedResponse[] {
   const start = countWhile(responses, ({ request }) => isAfter(first, request.sentAt));
   const end = countWhile(responses, ({ request }) => !isAfter(request.sentAt, last));
@@ -73,7 +75,10 @@ export function breakdownOf({ slow, slowAndQueued, simultaneous }: CountedRespon
   );
 }
 
-/** `delayMillis` is a client's whole delay, and `millis` only the server's part of it. */
+/**
+ * Whether the longest delay includes a notable wait behind earlier requests. `delayMillis` is a client's whole delay, and `millis` only the
+ * server's part: a request that queued for 2 s and then took 3 s has 5000 and 3000.
+ */
 function includesQueueTime(waits: readonly ResponseWait[]): boolean {
   return maxOf(waits, ({ delayMillis }) => delayMillis) >= maxOf(waits, ({ millis }) => millis) + MIN_QUEUED_MILLIS;
 }

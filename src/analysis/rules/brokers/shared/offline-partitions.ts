@@ -1,23 +1,30 @@
-import { groupBy, groupByFields, maxOf, unique } from '../../../../base/collections.ts';
+// An `OfflinePeriod` is a time in which one partition had no leader. It lasts from the packet `first` to the packet `back`, which shows a
+// leader again. `back` is undefined if the capture has no such packet.
+
+import { groupBy, maxOf, unique } from '../../../../base/collections.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
 import { elapsed, isAfter, spanOf } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Broker } from '../../../entities/brokers.ts';
 import { type Failure, failuresOf } from '../../../entities/failures.ts';
 import type { Finding, Slots } from '../../../findings/rule.ts';
-import { coordinatedName, missingCoordinatorSentence } from '../../../findings/wording/coordinators.ts';
-import { missingCoordinator } from '../../../inference/brokers/coordinators.ts';
 import { lastSeenOffline, type OfflinePeriod } from '../../../inference/brokers/leader-moves.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import type { ReplicationState } from '../../../model/partition-states.ts';
 import * as say from '../../../wording/say.ts';
 
-/** Clients that need an offline partition ask for its leader far more often than this. After a longer time, its state is unknown. */
-const CURRENT_MILLIS = 60_000;
+/**
+ * How long a partition is assumed to stay offline after a response last listed it without a leader. Clients that need the partition ask for
+ * its leader far more often. So after this time nobody is asking, and the partition may have got a leader unseen.
+ */
+const ASSUMED_OFFLINE_MILLIS = 60_000;
 
 const [LEADER_NOT_AVAILABLE] = errorCodesOf('LEADER_NOT_AVAILABLE');
 
-/** The fields of any finding about partitions without a leader. `brokers` are those that could lead them again. */
+/**
+ * The fields of any finding about partitions without a leader. `brokers` are the brokers that could lead the partitions again, and `states`
+ * are the states in which the partitions were listed as offline.
+ */
 export function describeOffline(
   model: Model,
   periods: readonly OfflinePeriod[],
@@ -34,16 +41,19 @@ export function describeOffline(
     outcome: isOver
       ? message`the capture shows a leader again ${periods.length === 1 ? 'after' : 'within'} ${say.duration(millis)}`
       : stillOfflineSentence(model, periods),
+    // These errors only repeat that there is no leader. With them as its subjects, this finding is shown as their cause.
     subjects: periods.flatMap((period) => errorsDuring(model, period)),
     action: offlineAdvice(brokers, states, isOver),
     about: { brokers, topics: unique(partitions, ({ topic }) => topic) },
+    // Harm is ranked by clients times duration. The affected clients are not counted here, so with 1 the duration alone decides.
     harm: { kind: 'blocked', clients: 1, millis, effect: message`${partitionNames} went offline and had no leader` },
   };
 }
 
 /** The present tense is only for partitions that were all still offline near the end of the capture. */
 export function tenseOf({ capture }: Model, periods: readonly OfflinePeriod[]): say.Tense {
-  const mayBeOver = (period: OfflinePeriod) => period.back !== undefined || elapsed(lastSeenOffline(period), capture.end) > CURRENT_MILLIS;
+  const mayBeOver = (period: OfflinePeriod) =>
+    period.back !== undefined || elapsed(lastSeenOffline(period), capture.end) > ASSUMED_OFFLINE_MILLIS;
   return periods.some(mayBeOver) ? 'past' : 'present';
 }
 
@@ -57,17 +67,22 @@ function stillOfflineSentence(model: Model, periods: readonly OfflinePeriod[]): 
     : message`the capture does not show whether ${partitionNames} got a leader again; that was last checked ${when}`;
 }
 
-const leaderErrors = memoized((model) =>
+const leaderErrorsByTopic = memoized((model) =>
   groupBy(
     failuresOf(model).filter(({ code }) => code === LEADER_NOT_AVAILABLE),
     ({ topic }) => topic,
   ),
 );
 
-/** The errors that only repeat that the partition has no leader. They become symptoms. */
-function errorsDuring(model: Model, { partition, first, back }: OfflinePeriod): Failure[] {
-  const errors = leaderErrors(model).get(partition.topic) ?? [];
-  return errors.filter((error) => !isAfter(first, error.last) && (back === undefined || isAfter(back, error.first)));
+/** The LEADER_NOT_AVAILABLE failures of the partition's topic that overlap the period. A failure is a series of equal errors. */
+function errorsDuring(model: Model, { partition, first: offlineAt, back: onlineAt }: OfflinePeriod): Failure[] {
+  const errors = leaderErrorsByTopic(model).get(partition.topic) ?? [];
+  return errors.filter((error) => {
+    const endedBeforePeriod = isAfter(offlineAt, error.last);
+    if (endedBeforePeriod) return false;
+
+    return onlineAt === undefined || isAfter(onlineAt, error.first);
+  });
 }
 
 function offlineAdvice(brokers: readonly Broker[], states: readonly ReplicationState[], isOver: boolean): Message {
@@ -76,36 +91,4 @@ function offlineAdvice(brokers: readonly Broker[], states: readonly ReplicationS
     return message`${advice}. Then add replicas with kafka-reassign-partitions, so that another broker can take over next time`;
   if (isOver) return advice;
   return message`${advice}. An unclean election is the last resort, since it loses the records that the new leader lacks`;
-}
-
-const missingCoordinators = memoized((model) =>
-  groupBy(
-    failuresOf(model).flatMap((failure) => missingCoordinator(model, failure) ?? []),
-    ({ state }) => state,
-  ),
-);
-
-/** Adds the groups and transactional ids that had no coordinator in these states. Their errors become symptoms. */
-export function withCoordinators(model: Model, finding: Finding, states: readonly ReplicationState[], tense: say.Tense): Finding {
-  const coordinators = states.flatMap((state) => missingCoordinators(model).get(state) ?? []);
-  const [first, ...others] = groupByFields(coordinators, coordinatedName).map(([coordinator]) => coordinator);
-  if (first === undefined) return finding;
-
-  const names = others.length > 0 ? message`${coordinatedName(first)} and ${others.length} more` : coordinatedName(first);
-  const otherPartitions = message`the ${say.plural(others.length, 'partition')} of ${say.list(others.map(coordinatedName))}`;
-  return {
-    ...finding,
-    title: message`${finding.title}, so ${names} ${have(others.length + 1, tense)} no coordinator`,
-    more: [
-      ...(finding.more ?? []),
-      missingCoordinatorSentence(first),
-      others.length > 0 && message`${otherPartitions} ${say.be(others.length, tense)} offline too`,
-    ],
-    subjects: [...(finding.subjects ?? []), ...coordinators.map(({ failure }) => failure)],
-  };
-}
-
-function have(count: number, tense: say.Tense) {
-  if (tense === 'past') return 'had';
-  return count === 1 ? 'has' : 'have';
 }

@@ -20,7 +20,10 @@ import { describeWaits } from './wait-finding.ts';
 
 export type OutageDescription = ReturnType<typeof describeOutage>;
 
-/** Returns the phrases for an outage, its impact on clients, and the fields that all findings about outages share. */
+/**
+ * Returns the phrases for an outage, its impact on clients, and the fields that all findings about outages share. The outage lasts from the
+ * packet `first` to the packet `back`, which is null if the capture doesn't show the broker working again.
+ */
 export function describeOutage(model: Model, outage: Outage) {
   const { first, back } = outage;
   const broker = brokerOf(model, outage);
@@ -60,6 +63,7 @@ export function describeOutage(model: Model, outage: Outage) {
 function harmOfWaits(model: Model, outage: Outage, waits: readonly ResponseWait[]) {
   const reportedWaits = preferProduce(waits);
   const longWaits = reportedWaits.filter(isLong);
+  // A single Fetch that a controlled shutdown left unanswered is harmless, since its client fetches from the new leader instead.
   if (!isNonEmpty(longWaits) || cutOffOnlyOneFetch(model, outage)) return null;
 
   return describeWaits(model, longWaits, withQueued(model, reportedWaits)).fields.harm;
@@ -88,7 +92,7 @@ function newAddressSentence(model: Model, outage: Outage): Message | null {
   return connection ? message`it came back at another address, ${say.server(connection.server)}` : null;
 }
 
-/** A request that the outage cut off or delayed. A controlled shutdown needs none, since its first packet shows it. */
+/** The packet of a request that the outage cut off or delayed. Null for a controlled shutdown, which `outage.first` already proves. */
 function provingPacket(outage: Outage, waits: readonly ResponseWait[]): PacketPosition | null {
   if (outage.kind === 'shutdown') return null;
 

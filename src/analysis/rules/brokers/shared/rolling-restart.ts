@@ -1,5 +1,4 @@
-import type { NonEmpty } from '../../../../base/collections.ts';
-import { maxOf, sumOf } from '../../../../base/collections.ts';
+import { maxOf, type NonEmpty, sumOf } from '../../../../base/collections.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
@@ -14,11 +13,13 @@ import type { DelayedResponse } from '../../../inference/brokers/waits.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
-/** One entry for the stops of a rolling restart. A filter may have left out some of them. */
+/** Sums up the broker-stopped findings of one rolling restart, which are given with the worst first. */
 export function describeRollingRestart(findings: NonEmpty<Finding>, model: Model): PartialFinding {
   const [worstFinding] = findings;
+  // Each finding has its outage among its subjects. Only those outages are described, since the user's filter may have left out others.
   const subjects = new Set(findings.flatMap((finding) => finding.subjects ?? []));
   const stops = outages(model).filter((outage) => subjects.has(outage));
+  // `back` is the end of an outage. Even if that is unknown, a later response or registration may show that the broker runs again.
   const stopsWithoutReturn = stops.filter((outage) => outage.back === null && !isSeenAgain(model, outage));
   const longestWait = longestWaitDuring(model, stops);
 
@@ -72,6 +73,7 @@ function downtimeSentence(model: Model, stops: readonly Outage[]): Message {
   return message`${brokerNames(model, endedStops)} ${endedStops.length > 1 ? 'each ' : ''}came back within ${downtime} of stopping`;
 }
 
+/** Adds advice on client timeouts, if the wait was long enough for a client to time out. */
 export function withTimeoutAdvice(advice: Message, wait: DelayedResponse | null): Message {
   if (wait === null || wait.delayMillis < TIMEOUT_MILLIS) return advice;
   return message`${advice}. Before the next restart, check that the timeouts of the clients allow a wait of ${say.duration(wait.delayMillis)}`;

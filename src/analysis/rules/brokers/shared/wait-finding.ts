@@ -1,3 +1,6 @@
+// A "wait" is a client's wait for one slow or missing response. Its `delayMillis` is the whole delay, and its `millis` counts only from the
+// time at which the response was due.
+
 import { isNonEmpty, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { apiKeysOf, FETCH } from '../../../../protocol/schema/api-keys.ts';
 import { isAfter, spanOf } from '../../../../request/instants.ts';
@@ -14,8 +17,8 @@ import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
 import * as say from '../../../wording/say.ts';
 
-/** With more client ids, their hosts would make a sentence too long. */
-const CLIENTS_WITH_HOSTS = 2;
+/** Up to this many client ids are named with their hosts. With more, the hosts would make a sentence too long. */
+const MAX_CLIENT_IDS_WITH_HOSTS = 2;
 
 /** The common requests that only the controller can complete (`forwardable` in `ApiKeys`). */
 const controllerApis = apiKeysOf(
@@ -61,7 +64,7 @@ function partiesOf(waits: readonly ResponseWait[]) {
 function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, counted: readonly DelayedResponse[]) {
   const { brokers, servers, clients } = partiesOf(waits);
   const clientIdCount = unique(clients, ({ id }) => id).length;
-  const senders = clientIdCount > CLIENTS_WITH_HOSTS ? say.clientIds(clients) : say.clients(clients);
+  const senders = clientIdCount > MAX_CLIENT_IDS_WITH_HOSTS ? say.clientIds(clients) : say.clients(clients);
 
   const apiNames = unique(waits, ({ request }) => request.apiKey).map(say.api);
   const apis = say.list(apiNames);
@@ -74,7 +77,7 @@ function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, counted: readonly
     requests: message`${isOne ? 'one' : say.number(waits.length)} ${apis} ${say.plural(waits.length, 'request')} of ${senders}`,
     /** `Produce requests of client "shop" waited up to 10 s` */
     effect: message`${isOne ? 'one ' : ''}${apis} ${say.plural(counted.length, 'request')} of ${senders} waited ${duration}`,
-    apis: say.list(apiNames, undefined, 'other APIs'),
+    apis: say.list(apiNames, /* maxListed: the default */ undefined, 'other APIs'),
     clients: senders,
     /** The brokers with their addresses. */
     listeners: say.list(servers.map((server) => say.listener(model, server))),
@@ -92,7 +95,8 @@ function evidenceOf(waits: NonEmpty<ResponseWait>, counted: readonly DelayedResp
   const evidence = { view: 'lines', server, outcome, counted: counted.map(({ request }) => request) } as const;
   if (outcome !== 'given-up') return evidence;
 
-  // The suggested command filters by the status `unanswered`. That also selects every Produce with acks=0, so it needs the APIs and clients.
+  // For requests that a client gave up, the suggested command filters by the status `unanswered`. Every Produce with acks=0 has that status
+  // too, so the command must also filter by API and client.
   return { ...evidence, apis: unique(waits, ({ request }) => request.apiKey), clients };
 }
 
@@ -104,6 +108,7 @@ export function waitAdvice(model: Model, waits: NonEmpty<ResponseWait>): Message
   if (allNeedController)
     return message`check that the controller is running and that ${brokers} can reach it, since such a request waits for the controller`;
 
+  // `hasFollowers` is null if the capture doesn't show whether there are any.
   const allMayNeedFollowers = waits.every(({ needsIsr, request }) => needsIsr && hasFollowers(model, request) !== false);
   if (allMayNeedFollowers) return message`check the disks and CPU of ${brokers}, and whether a follower is slow or down`;
 
@@ -128,8 +133,9 @@ export function* unansweredWaits(model: Model, outcome: 'overdue' | 'given-up') 
 }
 
 /**
- * The fields that link waits without a known cause to other findings. Unless the shutdown of another broker explains them, any finding
- * about their server may, if it began before they ended.
+ * The fields through which a cause is found for waits that no outage or network fault explains directly. If the shutdown of another broker
+ * explains the waits, that shutdown is the cause. Otherwise the cause may be a finding about the same server or broker (`subjects`) that
+ * began before the last wait ended (`beganBy`).
  */
 function linksAtServer(model: Model, waits: NonEmpty<ResponseWait>, allWaitsAtServer: readonly ResponseWait[]) {
   const shutdown = shutdownBehind(model, waits, allWaitsAtServer);
@@ -139,8 +145,12 @@ function linksAtServer(model: Model, waits: NonEmpty<ResponseWait>, allWaitsAtSe
   return { subjects: subjectsOf(model, waits[0]), beganBy: endOfWaits };
 }
 
-/** The server as a subject would link the wait to its recent outage. That is wrong for a request that was sent after the broker was back. */
+/**
+ * Usually the server and its broker. The finding about an outage also has the server as a subject, and so becomes the cause of the wait.
+ * The server is left out if the request was sent after the outage had ended, since the outage can't have delayed that request.
+ */
 function subjectsOf(model: Model, { request: { server, sentAt }, broker }: ResponseWait): LinkSubject[] {
   const recentOutage = outageAt(model, server, sentAt, ({ servers }) => servers.includes(server), RECOVERY_MILLIS);
-  return recentOutage?.back && isAfter(sentAt, recentOutage.back) ? [broker] : [server, broker];
+  const recoveredAt = recentOutage?.back;
+  return recoveredAt && isAfter(sentAt, recoveredAt) ? [broker] : [server, broker];
 }

@@ -70,7 +70,10 @@ function mismatchOf(model: Model, write: ConfigWrite, setting: Setting): Mismatc
   return { write, count, broker };
 }
 
-/** The value at the broker that got the request, or else at another one of its cluster. Null if it is unknown, or if nobody set it. */
+/**
+ * The value of a config at the broker that got the request or, if that is unknown, at another broker of the cluster. Null if no broker's
+ * value is known, or if the value is only Kafka's built-in default.
+ */
 function brokerValue({ configs }: Model, { server, sentAt }: ConfigWrite, key: string): BrokerValue | null {
   for (const resource of [configs.ofBrokerAt(server), ...configs.resources(BROKER)]) {
     const state = resource && configs.valueAt(resource, key, sentAt, server);

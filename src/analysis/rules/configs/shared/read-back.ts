@@ -7,8 +7,8 @@ import { topicOfConfig } from '../../../entities/resources.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import type { ReplicationState } from '../../../model/partition-states.ts';
 
-/** The changes of each topic's partitions that added or removed replicas. */
-const resizes = memoized((model) =>
+/** For each topic, the partition changes that added or removed replicas. An empty list of replicas means that they were unknown. */
+const resizesByTopic = memoized((model) =>
   groupBy(
     partitionChanges(model).filter(({ from, to }) => from.replicas.length !== to.replicas.length && from.replicas.length > 0),
     ({ topic }) => topic,
@@ -27,11 +27,11 @@ export function replicasAfter(change: ConfigChange, model: Model): { readonly be
   const after = Number(to.value);
   const confirmsChange = ({ since, replicas }: ReplicationState) => isAfter(since, at) && replicas.length === after;
 
-  const topicResizes = resizes(model).get(topic);
+  const topicResizes = resizesByTopic(model).get(topic);
   const resize = topicResizes?.find((each) => confirmsChange(each.to));
   if (resize !== undefined) return { before: resize.from.replicas.length, after };
 
-  // If the topic was first listed after the change, the earlier count is unknown.
+  // If the topic was first listed after the change, the earlier count is unknown. Partition 0 stands for the whole topic.
   const state = topic.stateOf(0);
   return state !== undefined && confirmsChange(state) ? { before: null, after } : null;
 }

@@ -14,8 +14,9 @@ export function staticUndoMessage({ changes: [change], brokers }: StaticChange):
 }
 
 /**
- * For a static value that deletes records. A cluster-wide default applies without a restart, also to brokers that the capture doesn't
- * show, but it hides the value in the file for as long as it is set (`DynamicBrokerConfig`).
+ * The advice for a new value in the brokers' properties files that deletes records. The quickest remedy is to set the old value as a
+ * dynamic cluster-wide default, which applies without a restart, also to brokers that the capture doesn't show. That default must be
+ * removed later, since it takes precedence over the files (`DynamicBrokerConfig`).
  */
 export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange): Message {
   const command = message`kafka-configs --bootstrap-server BROKER --alter --entity-type brokers --entity-default --add-config ${oldSetting(change)}`;
@@ -33,7 +34,9 @@ function oldSetting(change: ConfigChange): Message {
   const oldValue = canonical(change.from.value ?? '');
   if (!isShortValue(oldValue)) return message`${key}=OLD_VALUE`;
 
+  // A time in hours or minutes, as in log.retention.hours, can be set dynamically only in milliseconds.
   const text = inMillis({ key: change.key, value: oldValue, source: null }) ?? oldValue;
+  // The third argument is the text to show. Without it, the value would be shown in double quotes.
   const value = typed('value', text, text);
   // Outside of brackets, a comma separates configs.
   return text.includes(',') ? message`'${key}=[${value}]'` : message`${key}=${value}`;

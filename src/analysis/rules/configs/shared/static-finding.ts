@@ -11,7 +11,7 @@ import * as say from '../../../wording/say.ts';
 import { findingWithOutcome } from './change-finding.ts';
 
 /** This many keys are listed with their values. */
-const MAX_DETAILED = 2;
+const MAX_KEYS_WITH_VALUES = 2;
 
 interface Words {
   readonly titleOf: (brokers: Message) => Message;
@@ -24,14 +24,15 @@ interface Words {
 export function staticFinding(model: Model, staticChanges: readonly StaticChange[], { titleOf, consequence, ...advice }: Words): Finding {
   const allChanges = staticChanges.flatMap(({ changes }) => changes);
   const brokers = [...new Set(staticChanges.flatMap((each) => each.brokers))];
+  // The changes that were seen on topics or groups, which inherit the value from a broker.
   const inheritedChanges = allChanges.filter(({ resource }) => !isOneBroker(resource));
   // A change names its broker only if other brokers keep another value.
   const doBrokersDiffer = allChanges.some(({ broker }) => broker !== null);
 
   // One new value shows as a change of each broker and of each topic that inherits it. The first change stands for them all.
   const mainChanges = staticChanges.map(({ changes }) => changes[0]);
-  const detailedChanges = mainChanges.slice(0, MAX_DETAILED);
-  const furtherChanges = mainChanges.slice(MAX_DETAILED);
+  const detailedChanges = mainChanges.slice(0, MAX_KEYS_WITH_VALUES);
+  const furtherChanges = mainChanges.slice(MAX_KEYS_WITH_VALUES);
   const details = detailedChanges.map((change) => message`${say.configKey(change.key)}${valuesMessage(change)}`);
 
   const finding = findingWithOutcome(model, mainChanges, {

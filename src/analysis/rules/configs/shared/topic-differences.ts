@@ -1,3 +1,6 @@
+// In this file, `write` is the part of a CreateTopics request for one topic, and `write.created` has the configs that the response lists
+// for the new topic. A "description" is a DescribeConfigs result. A topic's "layout" is its partition count and replication factor.
+
 import { groupBy } from '../../../../base/collections.ts';
 import type { ConfigResource, ConfigWrite, ResourceDescription } from '../../../../configs/facts.ts';
 import type { ConfigEdit } from '../../../../configs/values.ts';
@@ -44,13 +47,13 @@ function configDifference(write: ConfigWrite, { key, value: requested }: ConfigE
   const actual = laterDescription ? laterDescription.configs.get(key) : valueAtResponse(write, key, model);
   if (!actual?.value || isSameValue(actual.value, requested)) return null;
 
-  // A reconciler alters the existing topic afterwards, so the difference is only temporary.
+  // If the same client changed the config after its request, as a reconciler does, the difference was only temporary.
   const lastChange = model.configs.history.changesOf(resource, key, server).at(-1);
   if (lastChange?.by?.client === client && isAfter(lastChange.at, sentAt)) return null;
 
   const isCorrected = lastChange !== undefined && isAfter(lastChange.at, answeredAt) && isSameValue(lastChange.to.value, requested);
-  const isSeenOnlyLater = !laterDescription && !lastChange && isFirstDescribedLate(write, model);
-  const actualValue = valueWithSourceMessage(resource, key, actual, remarkOn({ isCorrected, isSeenOnlyLater }));
+  const mayHaveChangedUnseen = !laterDescription && !lastChange && isFirstDescribedLate(write, model);
+  const actualValue = valueWithSourceMessage(resource, key, actual, remarkOn({ isCorrected, mayHaveChangedUnseen }));
   const when = laterDescription ? message`in a description ${say.duration(elapsed(answeredAt, laterDescription.first))} later, ` : [];
 
   return {
@@ -62,7 +65,10 @@ function configDifference(write: ConfigWrite, { key, value: requested }: ConfigE
   };
 }
 
-/** The first description of a new topic with this key, if the response lacks the key and no broker ever confirmed the requested value. */
+/**
+ * The first description of a newly created topic that lists the key. It stands in for a CreateTopics response that doesn't list the key.
+ * Null if that response does list the key, or unless later responses contradict the requested value.
+ */
 function firstContradiction(write: ConfigWrite, key: string, model: Model): ResourceDescription | null {
   if (!isAccepted(write) || write.created?.get(key)) return null;
 
@@ -89,9 +95,9 @@ function isFirstDescribedLate({ resource, server, answeredAt }: ConfigWrite, { c
   return description !== undefined && elapsed(answeredAt, description.first) > PROPAGATION_MILLIS;
 }
 
-function remarkOn(value: { readonly isCorrected: boolean; readonly isSeenOnlyLater: boolean }): Message | null {
+function remarkOn(value: { readonly isCorrected: boolean; readonly mayHaveChangedUnseen: boolean }): Message | null {
   if (value.isCorrected) return message`corrected later`;
-  return value.isSeenOnlyLater ? message`seen only later` : null;
+  return value.mayHaveChangedUnseen ? message`seen only later` : null;
 }
 
 /** Whether the actual `cleanup.policy` lets retention delete records, although the requested one does not. */

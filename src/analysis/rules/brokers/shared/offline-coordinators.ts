@@ -1,0 +1,49 @@
+// The coordinator of a group or a transactional id is the leader of one partition of __consumer_offsets or __transaction_state. While that
+// partition is offline, the group or the id has no coordinator.
+
+import { groupBy, groupByFields } from '../../../../base/collections.ts';
+import { message } from '../../../../wording/message.ts';
+import { failuresOf } from '../../../entities/failures.ts';
+import type { Finding } from '../../../findings/rule.ts';
+import { coordinatedName, missingCoordinatorSentence } from '../../../findings/wording/coordinators.ts';
+import { missingCoordinator } from '../../../inference/brokers/coordinators.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import type { ReplicationState } from '../../../model/partition-states.ts';
+import * as say from '../../../wording/say.ts';
+
+/**
+ * Extends a finding about offline partitions with the groups and transactional ids that had no coordinator as a result. `states` are the
+ * states in which the partitions were listed as offline.
+ */
+export function withMissingCoordinators(model: Model, finding: Finding, states: readonly ReplicationState[], tense: say.Tense): Finding {
+  const coordinators = states.flatMap((state) => missingCoordinatorsByState(model).get(state) ?? []);
+  // There is an entry for each failure, so keep one for each group or transactional id. `coordinatedName` names that group or id.
+  const [first, ...others] = groupByFields(coordinators, coordinatedName).map(([coordinator]) => coordinator);
+  if (first === undefined) return finding;
+
+  const names = others.length > 0 ? message`${coordinatedName(first)} and ${others.length} more` : coordinatedName(first);
+  const otherPartitions = message`the ${say.plural(others.length, 'partition')} of ${say.list(others.map(coordinatedName))}`;
+  return {
+    ...finding,
+    title: message`${finding.title}, so ${names} ${have(others.length + 1, tense)} no coordinator`,
+    more: [
+      ...(finding.more ?? []),
+      missingCoordinatorSentence(first),
+      others.length > 0 && message`${otherPartitions} ${say.be(others.length, tense)} offline too`,
+    ],
+    // With the coordinator errors as its subjects, this finding is shown as their cause.
+    subjects: [...(finding.subjects ?? []), ...coordinators.map(({ failure }) => failure)],
+  };
+}
+
+const missingCoordinatorsByState = memoized((model) =>
+  groupBy(
+    failuresOf(model).flatMap((failure) => missingCoordinator(model, failure) ?? []),
+    ({ state }) => state,
+  ),
+);
+
+function have(count: number, tense: say.Tense) {
+  if (tense === 'past') return 'had';
+  return count === 1 ? 'has' : 'have';
+}
