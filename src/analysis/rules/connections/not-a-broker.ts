@@ -78,6 +78,7 @@ function isKafkaRequest(bytes: Uint8Array): boolean {
 
 /** Finds clients that bootstrap from a KRaft controller, which is recognized by having no Metadata API. */
 function controllers(model: Model): Finding[] {
+  // The model records a bootstrap without advertised addresses when the server's ApiVersions response doesn't list Metadata.
   const withoutMetadata = [...model.bootstraps.unfinished.values()].filter(({ advertised }) => advertised.length === 0);
   const abandoned = withoutMetadata.map(({ request }) => request).filter((request) => hasGivenUp(model, request));
 
@@ -97,8 +98,8 @@ function controllers(model: Model): Finding[] {
 }
 
 /**
- * Whether a client stopped after ApiVersions. Brokers connect to a controller too, but send further requests unless the connection or the
- * capture ends first.
+ * Whether a client that sent nothing after its ApiVersions `request` stopped because of the response. A broker also connects to a
+ * controller, and may seem to stop there because its request timed out, the controller closed the connection, or the capture ended.
  */
 function hasGivenUp(model: Model, request: RequestInfo): boolean {
   const wasAnsweredInTime = elapsed(request.sentAt, request.answeredAt) < TIMEOUT_MILLIS;

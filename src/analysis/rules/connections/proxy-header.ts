@@ -40,7 +40,8 @@ export const proxyHeader: Rule = {
         action: acceptsHeader
           ? message`check that the proxy at ${say.server(group[0].server)} can reach its broker, since it accepted the header on other connections`
           : message`unless a proxy in front of the broker expects the header, turn off the PROXY protocol for this backend on ${say.hosts(proxies)} (send-proxy in HAProxy)`,
-        // The proxy then closes the connections of its own clients. Its listeners as subjects make this finding the cause of that.
+        // After a rejection, the proxy closes its own client's connection, which causes a finding about a listener on the proxy's host.
+        // Findings are linked through shared subjects, so naming those listeners makes this finding the cause of that other finding.
         subjects: [...model.servers.states.keys()].filter(({ host }) => proxies.includes(host)),
       };
     });

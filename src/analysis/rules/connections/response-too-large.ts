@@ -12,10 +12,12 @@ import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { clientsInBrief } from './shared/per-server.ts';
 
-/** A client closes the connection as soon as it has read the size of the response. */
+/** A client that rejects a response closes the connection within this time, because it only needs to read the size. */
 const CLOSE_MILLIS = 250;
-/** librdkafka's `reconnect.backoff.max.ms`. */
+/** The longest usual wait before a client tries again: librdkafka's `reconnect.backoff.max.ms`. */
 const RETRY_MILLIS = 10_000;
+/** A heuristic: if the responses were transferred in full, it takes this many resets to conclude that the client did not read them. */
+const MIN_RESETS = 3;
 /** The libraries that limit the size of a response, and their names for that limit. */
 const LIMITS: Partial<Record<LibraryName, string>> = {
   librdkafka: 'receive.message.max.bytes',
@@ -65,7 +67,10 @@ function isFollowedByClose(model: Model, { request, at }: LargeResponse): boolea
   return delayMillis >= 0 && delayMillis < CLOSE_MILLIS;
 }
 
-/** A single close may be a shutdown, and a tool that runs periodically also closes after the same response. */
+/**
+ * Whether the client repeated the request at the pace of retries: for example, 3 requests within 30 s. A single close may be a shutdown,
+ * and closes at longer intervals may come from a tool that runs periodically.
+ */
 function areQuickRetries(responses: readonly LargeResponse[]): boolean {
   const { first, last } = spanOf(responses.map(({ request }) => request));
   return responses.length > 1 && elapsed(first, last) < responses.length * RETRY_MILLIS;
@@ -79,7 +84,7 @@ function exceededLimitOf({ bytes, maxBytes }: LargeResponse): number | null {
 function wereLeftUnread(model: Model, responses: readonly LargeResponse[]): boolean {
   if (responses.some(({ isCut }) => isCut)) return true;
   // A socket that is closed with unread data sends a reset (RFC 2525, section 2.17).
-  return responses.length > 2 && responses.every(({ request }) => connectionOf(model, request)?.isReset);
+  return responses.length >= MIN_RESETS && responses.every(({ request }) => connectionOf(model, request)?.isReset);
 }
 
 function describe(model: Model, responses: NonEmpty<LargeResponse>): Finding {

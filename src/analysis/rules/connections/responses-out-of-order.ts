@@ -39,6 +39,7 @@ function reorderedResponses(model: Model): Finding[] {
 }
 
 function skippedResponses(model: Model): Finding[] {
+  // A request counts as unanswered if its connection closed, or if a later request got a response. Only the latter is a skipped response.
   const skippedRequests = model.connections.unanswered
     .all()
     .filter(({ request, isEndedByClose }) => request.responseState === 'unanswered' && !isEndedByClose)

@@ -33,7 +33,7 @@ export const secretsReadable: Rule = {
     if (first === undefined) return;
 
     const clients = unique(exposures, ({ client }) => client);
-    const unknownKeys = exposures.map(merelyUnknownKeyOf).filter((key) => key !== null);
+    const unknownKeys = exposures.map(unknownConfigKeyOf).filter((key) => key !== null);
     const hasCertainSecret = unknownKeys.length < exposures.length;
 
     yield {
@@ -58,7 +58,7 @@ function withoutForwardedCopies(exposures: readonly Exposure[]): Exposure[] {
  * The config key, if it is treated as secret only because Apache Kafka doesn't define it. It may be a vendor's setting, a typo, or a
  * plugin's password.
  */
-function merelyUnknownKeyOf({ key, apiName }: Exposure): string | null {
+function unknownConfigKeyOf({ key, apiName }: Exposure): string | null {
   if (key === null || !APIS_THAT_SET_CONFIGS.test(apiName)) return null;
   return isSecretKey(key) || SECRET_WORDS.test(key) ? null : key;
 }

@@ -35,7 +35,10 @@ export const tlsRefused: Rule = {
   find: (model) => [...readableAlerts(model), ...encryptedAlerts(model)],
 };
 
-/** A proxy that routes by server name may answer a ClientHello without one with a certificate of its own. */
+/**
+ * Whether the client sent no server name (SNI) to what may be a proxy that routes by that name. Such a proxy may then present its own
+ * default certificate instead of the broker's. A proxy is suspected if several servers share the address, or other clients did send a name.
+ */
 function mayGetDefaultCertificate({ network }: Model, { stream, server }: Pick<CapturedConnection, 'stream' | 'server'>): boolean {
   return network.withoutServerName.has(stream) && (server.isShared || server.name !== null);
 }

@@ -23,6 +23,7 @@ export const tlsToPlain: Rule = {
       'and passwords may travel unencrypted.',
   },
   find: (model) =>
+    // `others` leaves out the ClientHellos to listeners that are known to use TLS on other connections.
     perServer(model, unansweredHellos(model).others, ({ server, briefServer, clients, connections }, group) => {
       const isPlaintext = speaksPlaintextKafka(model, group[0].server);
       return {

@@ -86,6 +86,6 @@ function probableCause(why: CloseReason, offer: Offer): Message | null {
     const isBeforeKafka4 = offer?.versions.get(FETCH)?.min === 0;
     return isBeforeKafka4 ? null : message`the broker runs Kafka 4, which refuses that version`;
   }
-  // With an offer, the text states the cause as a fact.
+  // If the broker's versions are known, `negotiationSentences` states the cause as a fact, so no guess is needed.
   return offer === null ? message`the version is too new for this broker` : null;
 }

@@ -36,8 +36,9 @@ export const beganAtEnd: Rule = {
 };
 
 /**
- * Whether the consumer skipped existing records. `endOffsets` and `currentLag` also ask for the end offset, without seeking to it, so only
- * its fetches show where the consumer began, and whether it went back later.
+ * Whether the consumer skipped existing records. `start` only shows that a consumer without a committed offset asked for the log end, which
+ * the consumer methods `endOffsets` and `currentLag` also do without seeking. So the later fetches must show that the consumer began at the
+ * log end, and never went back.
  */
 function skipsRecords(model: Model, start: GroupStart): boolean {
   const { request, partition, end: logEnd } = start;
@@ -49,8 +50,8 @@ function skipsRecords(model: Model, start: GroupStart): boolean {
   return beganAtLogEnd && !laterPositions.some((position) => hasReadBelow(position, logEnd));
 }
 
-function hasReadBelow({ firstOffset, offset, furthestOffset: furthest, reread, longestReread }: FetchPosition, logEnd: number): boolean {
-  const lastDeliveredOffset = furthest - 1;
+function hasReadBelow({ firstOffset, offset, furthestOffset, reread, longestReread }: FetchPosition, logEnd: number): boolean {
+  const lastDeliveredOffset = furthestOffset - 1;
   const readOffsets = [firstOffset, offset, lastDeliveredOffset, reread?.offset, longestReread?.offset];
   // Offsets that the capture doesn't show are negative.
   return readOffsets.some((each) => each !== undefined && each >= 0 && each < logEnd);

@@ -9,6 +9,10 @@ import { instantAt, secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { fullNames } from './shared/wording.ts';
 
+// A commit should name the next offset to read. If a log has the records 0 to 9, its end (the high watermark) is 10, and a consumer that
+// has processed everything commits 10. A commit of 9 is "one short". That is also what a correct consumer commits while it still processes
+// record 9, so the rule needs several occurrences.
+
 /** The number of rereads and uncorrected low commits that is needed. With fewer, the last record may just have taken long to process. */
 const MIN_OCCURRENCES = 3;
 /** The default of `auto.commit.interval.ms`. Within this time, the next commit may still correct the offset. */
@@ -42,7 +46,8 @@ function lowCommitsAmong(model: Model, offsets: readonly CommittedOffset[]): Fin
   const oneShortOffsets = offsets.filter(endsOneShort);
   if (oneShortOffsets.length === 0) return null;
 
-  // In a topic with transactions the last offset is a marker, so a commit that is one short is normal.
+  // In a topic with transactions the last offset is a marker, so a commit that is one short is normal. `skipped` is set if the log has
+  // offsets that applications never receive, such as these markers.
   const hasTransactions = offsets.some(({ log }) => log?.skipped);
   if (hasTransactions || offsets.some(everCaughtUp)) return null;
 
@@ -52,12 +57,12 @@ function lowCommitsAmong(model: Model, offsets: readonly CommittedOffset[]): Fin
   const [example, ...others] = lowOffsets;
   if (!example?.lastCommit || occurrences < MIN_OCCURRENCES) return null;
 
-  const { group, topic, partition, committed, lastCommit: committer } = example;
+  const { group, topic, partition, committed, lastCommit } = example;
   const offset = committed.value ?? 0;
-  return findingFromRequests([committer], {
+  return findingFromRequests([lastCommit], {
     title: message`${say.group(group)} commits the last read offset of ${say.topic(topic)}, not the next`,
     text: [
-      message`${fullNames([{ request: committer, group }])} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
+      message`${fullNames([{ request: lastCommit, group }])} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
       others.length > 0 && message`the same happened in ${say.partitions(others.map((each) => each.partition))}`,
       rereads > 0 && message`the client fetched the last record again at the start of ${say.pluralize(rereads, 'connection')}`,
     ],
@@ -65,23 +70,27 @@ function lowCommitsAmong(model: Model, offsets: readonly CommittedOffset[]): Fin
     about: { groups: [group], topics: [topic] },
     count: occurrences,
     first: instantAt(committed.first?.time ?? 0),
-    proof: committer.sentAt,
+    proof: lastCommit.sentAt,
     resource: group,
     evidence: { view: 'traffic', rows: 'lag', resource: group, page: group },
     subjects: [group],
   });
 }
 
-/** Whether a commit ever reached the high watermark. The first value is ignored: it may predate the bug, or any record. */
+/** Whether a commit ever reached the high watermark, which a consumer with this bug never does. */
 function everCaughtUp(offset: CommittedOffset): boolean {
   const { committed, log } = offset;
   if (committed.value === log?.highWatermark.value) return true;
 
-  const commits = committed.points().slice(1);
-  return commits.some(({ time, value }) => {
+  return commitsAfterFirst(offset).some(({ time, value }) => {
     const logEnd = exactLogEnd(offset, time);
     return logEnd !== null && value >= logEnd;
   });
+}
+
+/** The first known committed offset proves nothing: it may date from before the bug, or from when the log was still empty. */
+function commitsAfterFirst({ committed }: CommittedOffset) {
+  return committed.points().slice(1);
 }
 
 /** Null where the log end is only interpolated, as in a long capture. Such a value can't show a difference of one. */
@@ -101,16 +110,17 @@ function hasFetchedLastRecord(model: Model, offset: CommittedOffset): boolean {
   return positions.some(({ deliveredTo }) => deliveredTo >= nextOffset) && positions.every(({ reread }) => reread === null);
 }
 
-function wouldShowAllCommits(model: Model, { committed, lastCommit: committer }: CommittedOffset): boolean {
-  return committer !== null && wouldShowTraffic(model, committer, instantAt(committed.first?.time ?? 0), model.capture.end);
+function wouldShowAllCommits(model: Model, { committed, lastCommit }: CommittedOffset): boolean {
+  return lastCommit !== null && wouldShowTraffic(model, lastCommit, instantAt(committed.first?.time ?? 0), model.capture.end);
 }
 
 /**
- * Counts the commits of the last record's offset that were left uncorrected: the next commit was for the very next record, or the log did
- * not grow for COMMIT_SECONDS.
+ * Counts the commits that were one short and stayed so. Suppose that 9 was committed while the log end was 10. That counts if the log end
+ * stayed at 10 for more than COMMIT_SECONDS, which left time for a correction. It also counts if the next commit was 10: the caller has
+ * ruled out that any commit reached the log end, so the consumer committed 10 only after another record had arrived.
  */
 function countUncorrectedCommits(model: Model, offset: CommittedOffset): number {
-  const commits = offset.committed.points().slice(1);
+  const commits = commitsAfterFirst(offset);
   const uncorrectedCommits = commits.filter(({ time, value }, index) => {
     const nextOffset = value + 1;
     if (exactLogEnd(offset, time) !== nextOffset) return false;
@@ -124,8 +134,8 @@ function countUncorrectedCommits(model: Model, offset: CommittedOffset): number 
 
 /** Counts the connections that began fetching at the committed offset, after which the same offset was committed again. */
 function countRereads(model: Model, offset: CommittedOffset): number {
-  const { committed, lastCommit: committer } = offset;
+  const { committed, lastCommit } = offset;
   return positionsOfGroup(model, offset).filter(
-    ({ firstOffset, request }) => firstOffset === committed.value && secondsAt(request.answeredAt) < secondsAt(committer?.sentAt),
+    ({ firstOffset, request }) => firstOffset === committed.value && secondsAt(request.answeredAt) < secondsAt(lastCommit?.sentAt),
   ).length;
 }

@@ -30,8 +30,18 @@ import {
   whatConsumerDid,
 } from './shared/stall-sentences.ts';
 
+// A stall is a period in which a group's committed offset did not advance although records were waiting. Its `from` and `to` are seconds
+// since 1970, and its `owner` is the member that has the partitions, if known. Its `state` says what the consumer did:
+// - `present`: it is still there, but commits nothing new.
+// - `overtaken`: it committed much newer records of other partitions.
+// - `left` or `silent`: it left the group, or stopped sending requests.
+// - `resumed`: it advanced the offset again. Only then is `pause` set, which is the whole gap between the two commits.
+
 /** A consumer that keeps fetching may just commit rarely: Connect every 60 s, Streams every 30 s. */
 const RARE_COMMIT_SECONDS = 150;
+
+/** A heuristic: the consumer may have stopped this long after records began to wait, so the cause of a stall may begin that late too. */
+const START_TOLERANCE_SECONDS = MIN_STALL_SECONDS / 2;
 
 const evidenceApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit', 'OffsetFetch', 'LeaveGroup');
 
@@ -71,6 +81,7 @@ export const consumerStopped: Rule = {
   },
 };
 
+/** Whether the stall may be the normal time between two commits. `usualSeconds` is null if the capture has too few commits to know. */
 function mayBeCommitInterval(stall: CommitStall): boolean {
   return stall.usualSeconds === null && stall.isFetching && lengthOf(stall) < RARE_COMMIT_SECONDS;
 }
@@ -110,7 +121,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
     },
     count: records,
     first: instantAt(from),
-    beganBy: instantAt(from + MIN_STALL_SECONDS / 2),
+    beganBy: instantAt(from + START_TOLERANCE_SECONDS),
     last: instantAt(to),
     proof,
     ...resourceFields(group),
@@ -150,8 +161,9 @@ function adviceFor(model: Model, stall: CommitStall): Message {
 }
 
 /**
- * Where the evidence begins: at the last commit that moved the offset, unless the partition was idle for long after it. Never later than
- * `proof`.
+ * From when the evidence lists requests: from the last commit that moved the offset, but at most MIN_STALL_SECONDS (15 s) before the stall,
+ * to leave out a long idle time. For a stall from second 100, a commit at 95 gives 95, and a commit at 20 gives 85. If the `proof` packet
+ * is earlier still, the list begins there, so as to include that packet.
  */
 function evidenceStart({ pause, committedOffset, from }: CommitStall, proof: Instant | null): Instant {
   const lastMovedAt = pause?.from ?? movedAt(committedOffset);
@@ -169,6 +181,7 @@ function membersConcerned(model: Model, stalls: NonEmpty<CommitStall>): Member[]
   if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);
   if (committedOffset.lastCommit !== null || state === 'overtaken' || hasDroppedAtLimit(model, 'commits')) return [];
 
+  // A member may be the owner if its assignment is unknown and it committed nothing, although the capture would have shown its commits.
   const committers = new Set(
     offsetsByGroup(model)
       .get(group)

@@ -10,6 +10,9 @@ import { type Acquisition, hasExpired, MIN_DELIVERY_LIMIT } from '../../model/sh
 import * as say from '../../wording/say.ts';
 import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
 
+// An acquisition is one delivery of a range of records to a member of a share group. The broker archives records that it will not deliver
+// again, either because a member rejected them or because they reached the delivery limit.
+
 const LIMIT_KEY = 'share.delivery.count.limit';
 /** `ShareGroupConfig.SHARE_GROUP_DELIVERY_COUNT_LIMIT_DEFAULT` */
 const DEFAULT_LIMIT = 5;
@@ -73,6 +76,8 @@ function discardOf(model: Model, share: SharePartition, acquisition: Acquisition
     const mayBeRejected = outcome === 'acquired' && !isAtDefaultLimit;
     return mayBeRejected ? null : { ...records, knownFrom: 'archived' };
   }
+
+  // The capture shows neither the group's limit nor the archiving. The remaining evidence is that deliveries ceased at the default limit.
   if (!isAtDefaultLimit || !wouldHaveBeenRedelivered(records)) return null;
 
   // A record that was delivered more often shows that the group has a higher limit.
@@ -83,6 +88,7 @@ function discardOf(model: Model, share: SharePartition, acquisition: Acquisition
 /** Whether a member went on fetching for long enough after the records were released. */
 function wouldHaveBeenRedelivered({ share, acquisition, outcome }: Omit<Discarded, 'knownFrom'>): boolean {
   const { session, lastRequest } = acquisition;
+  // The end of a session, which `knownUntil` holds for a closed one, releases its records. All times here are seconds since 1970.
   const releasedAt = outcome === 'closed' ? session.knownUntil : secondsOf(lastRequest.answeredAt);
   const lastFetchAt = maxOf([session, share.latestSession], (each) => secondsAt(each?.lastRequest.sentAt));
   return lastFetchAt - releasedAt >= REDELIVERY_SECONDS;

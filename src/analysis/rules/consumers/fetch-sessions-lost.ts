@@ -7,6 +7,7 @@ import { type Message, message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { fetchersByBroker } from '../../entities/positions.ts';
 import { type Finding, findingFromRequests, type PartialFinding, type Rule } from '../../findings/rule.ts';
+import { ROLLING_RESTART } from '../../findings/wording/connection-advice.ts';
 import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH } from '../../model/fetchers.ts';
 import type { Model } from '../../model/model.ts';
 import type { OccurrenceCount } from '../../model/occurrences.ts';
@@ -109,6 +110,6 @@ function evictionCause(leaking: readonly Fetcher[]): Message {
 
 function evictionAdvice(leaking: readonly Fetcher[]): Message {
   return leaking.length === 0
-    ? message`raise max.incremental.fetch.session.cache.slots above the number of consumers and followers, and restart the brokers one at a time`
+    ? message`raise max.incremental.fetch.session.cache.slots above the number of consumers and followers, and ${ROLLING_RESTART}`
     : message`upgrade the library of ${say.clientsInBrief(leaking.map(clientOf))}, so that it reuses its fetch session`;
 }

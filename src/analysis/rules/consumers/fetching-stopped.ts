@@ -23,6 +23,9 @@ import { instantAt, secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { aboutConsumers, countedPartitions, fullNames } from './shared/wording.ts';
 
+// A `FetchPosition` describes how one connection read one partition. Its `request` is the first Fetch, and `deliveredTo` is the offset
+// after the latest batch that it got. Its `fetchLag` is sampled at each response with records, so `lastSeenAt` is the last such response.
+
 /** The time, in seconds since 1970, in which records arrived in a partition and a connection did not fetch them. */
 interface Stop extends SecondsSpan {
   readonly position: FetchPosition;
@@ -70,7 +73,10 @@ function stopOf(model: Model, position: FetchPosition): Stop | null {
   // The consumer may have gone on in packets that the capture lacks, or at another broker.
   const wouldShowFetches = wouldShowTraffic(model, request, lastRecordsAt, connectionOf(model, request)?.ended ?? model.capture.end);
   if (!wouldShowFetches || !hasLogGrownAtBroker(position, span)) return null;
-  if (awaitsResponse(model, position, (span.from + span.to) / 2)) return null;
+
+  // A Fetch that has been unanswered since the first half of the stop explains most of the stop.
+  const middleOfStop = (span.from + span.to) / 2;
+  if (awaitsResponse(model, position, middleOfStop)) return null;
 
   // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.
   if (committedOffsetsOfConsumer(model, position).length > 0) return null;
@@ -94,6 +100,10 @@ function longUnreadSpan(model: Model, position: FetchPosition, logEnd: Gauge): S
   return from === null || to - from < minSeconds ? null : { from, to };
 }
 
+/**
+ * How long a stop must last to be unusual for this consumer. A pause is an earlier period in which the consumer got no records. With usual
+ * pauses of 10 s, a stop must last 30 s (STALL_FACTOR is 3), or 60 s (RESTART_SECONDS) if the consumer was not keeping up.
+ */
 function minStopSeconds(position: FetchPosition): number {
   const { request, longestPauseMillis, pausedMillis } = position;
   const activeSeconds = lastRecordsTime(position) - secondsAt(request.sentAt);
@@ -114,9 +124,9 @@ function countUnreadRecords(stops: readonly Stop[]): number {
 }
 
 /**
- * Whether the topic is a changelog to which the consumer's host writes. A stream processor reads it only to restore its state. Faust and
- * Kafka Streams use the same suffix for it, and Streams restores with a client of its own (`ProcessorStateManager.storeChangelogTopic`,
- * `ClientUtils`).
+ * Whether the topic is a changelog to which the consumer's host writes. A stream processor reads its changelog only to restore its state,
+ * and then stops. Faust and Kafka Streams both end the topic's name in `-changelog` (`ProcessorStateManager.storeChangelogTopic`). Streams
+ * restores with a separate client (`ClientUtils`), so the writer is matched by host and not by client.
  */
 function isOwnChangelog({ request: { client }, topic }: FetchPosition): boolean {
   const isChangelog = topic.name.endsWith('-changelog') || Boolean(client.id?.endsWith('-restore-consumer'));
@@ -124,11 +134,12 @@ function isOwnChangelog({ request: { client }, topic }: FetchPosition): boolean 
 }
 
 /**
- * Whether the client wrote the unread records itself, and went on fetching other topics, as with a changelog of any name. The client id
- * alone would not show this, since separate processes may share it.
+ * Whether the client wrote the unread records itself, and still fetched other topics in the second half of the stop. That recognizes a
+ * changelog of any name. The writes alone would not be enough, since a working producer and a hung consumer may share a client id.
  */
 function skipsOwnRecords(model: Model, stops: NonEmpty<Stop>): boolean {
   const { request, topic } = stops[0].position;
+  // A flow is what one client wrote to one topic, or read from it.
   const flows = flowsByClient(model).get(request.client) ?? [];
   const writes = flows.filter((flow) => flow.role === 'producer' && flow.topic === topic);
   if (sumOf(writes, ({ records }) => records) < countUnreadRecords(stops)) return false;

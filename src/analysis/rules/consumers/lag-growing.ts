@@ -15,6 +15,9 @@ import { fetchObstacles } from './shared/causes.ts';
 import { growingShareLags } from './shared/share-lag.ts';
 import { shortName } from './shared/wording.ts';
 
+// A `LagGrowth` has four points, each with a `time` in seconds and the lag as its `value`: `from` where the growth began, its `peak`, its
+// `end` if the lag came down again, and the `latest` measurement. The lag may have risen again between `end` and `latest`.
+
 /** A consumer has caught up once no more than this share of its highest lag is left. */
 const CAUGHT_UP_SHARE = 0.2;
 
@@ -43,7 +46,6 @@ export const lagGrowing: Rule = {
   },
 };
 
-/** `growth` has the time in seconds and the lag at four points: its start, its peak, its end if it is over, and the latest measurement. */
 function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding {
   const { requests, topic, group } = topicLag;
   const { from, peak, end, latest } = growth;
@@ -78,7 +80,7 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
   };
 }
 
-/** Whether more than half of the growth is gone again. */
+/** Whether more than half of the growth is gone again. After a rise from 100 to 500 records, the latest lag must be below 300. */
 function isRecovering({ from, peak, latest }: LagGrowth): boolean {
   return latest.value < (from.value + peak.value) / 2;
 }
@@ -140,6 +142,7 @@ function resourceAndEvidence({ requests, group, topic }: TopicLag, growth: LagGr
     return { ...senderFields(requests[0]), ...resourceFields(topic), evidence };
   }
 
+  // The table normally shows the lag at the end of the capture. If the lag has fallen by then, show it at its peak instead.
   const asOf = isRecovering(growth) ? instantAt(growth.peak.time) : null;
   const evidence: Evidence = { view: 'traffic', rows: 'lag', resource: group, asOf };
   return { ...resourceFields(group), evidence };

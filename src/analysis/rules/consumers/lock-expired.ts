@@ -12,7 +12,8 @@ import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
 
 const LOCK_KEY = 'share.record.lock.duration.ms';
 const RENEW_KEY = 'share.renew.acknowledge.enable';
-const LOCK_LIMIT = 'Brokers limit a lock to group.share.max.record.lock.duration.ms (60 s by default), and raising that needs restarts';
+const LOCK_LIMIT_NOTE =
+  'Brokers limit a lock to group.share.max.record.lock.duration.ms (60 s by default), and raising that needs restarts';
 const RENEWAL_IS_DISABLED = message`${say.configKey(RENEW_KEY)} is false for the group`;
 
 export const lockExpired: Rule = {
@@ -31,14 +32,14 @@ export const lockExpired: Rule = {
     action:
       'Let a member take fewer records at a time (max.poll.records, with share.acquire.mode=record_limit). ' +
       "Or raise the group's share.record.lock.duration.ms, or renew the locks of slow records (AcknowledgeType.RENEW). " +
-      `${LOCK_LIMIT}.`,
+      `${LOCK_LIMIT_NOTE}.`,
   },
   *find(model) {
     const allExpiries = sharePartitionsOf(model)
       .flatMap((share) => Array.from(share.expiredLocks?.values() ?? [], (locks) => ({ ...locks, share })))
       .sort((one, other) => compareTimes(one.first.request.sentAt, other.first.request.sentAt));
-    const lateErrors = failuresOf(model).filter(({ code }) => code === INVALID_RECORD_STATE);
-    const errorsByTopic = groupBy(lateErrors, ({ topic }) => topic);
+    const lateAcknowledgementErrors = failuresOf(model).filter(({ code }) => code === INVALID_RECORD_STATE);
+    const errorsByTopic = groupBy(lateAcknowledgementErrors, ({ topic }) => topic);
 
     for (const expiries of groupByFields(allExpiries, ({ share }) => [share.group.serial, share.topic.serial]))
       yield describe(model, expiries, errorsByTopic.get(expiries[0].share.topic) ?? []);
@@ -103,11 +104,11 @@ function refusedRenewalSentence(renewalConfig: string | null): Message {
 
 function enableRenewalAdvice(group: Group): Message {
   const enableRenewal = message`if the application should renew its locks, set ${say.configKey(RENEW_KEY)}=true for ${say.group(group)}`;
-  return message`${enableRenewal}. Otherwise raise its ${say.configKey(LOCK_KEY)}. ${LOCK_LIMIT}`;
+  return message`${enableRenewal}. Otherwise raise its ${say.configKey(LOCK_KEY)}. ${LOCK_LIMIT_NOTE}`;
 }
 
 function longerLockAdvice(group: Group): Message {
   const raiseDuration = message`raise ${say.configKey(LOCK_KEY)} of ${say.group(group)} above the processing time`;
   const settings = message`max.poll.records with share.acquire.mode=record_limit, or your library's equivalent`;
-  return message`${raiseDuration}, or take fewer records at a time (${settings}). ${LOCK_LIMIT}`;
+  return message`${raiseDuration}, or take fewer records at a time (${settings}). ${LOCK_LIMIT_NOTE}`;
 }

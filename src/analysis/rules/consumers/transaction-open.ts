@@ -17,8 +17,14 @@ import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { aboutConsumers, fullNames } from './shared/wording.ts';
 
-/** The `transaction.timeout.ms` of Kafka Streams: ordinary transactions are far shorter. */
-const MIN_MILLIS = 10_000;
+// A wait is a period, from `first` to `until.last`, in which a read_committed consumer stood at the last stable offset of a partition that
+// had further records. That offset is where the oldest open transaction began, which identifies the transaction's producer: its owner.
+
+/**
+ * From this length on, a wait or a client's silence counts as long. It is the `transaction.timeout.ms` of Kafka Streams, and ordinary
+ * transactions are far shorter.
+ */
+const LONG_MILLIS = 10_000;
 /** A producer that keeps writing may hold a transaction for a whole checkpoint interval: 60 s in Connect. */
 const CHECKPOINT_MILLIS = 120_000;
 
@@ -90,20 +96,25 @@ function* blockedConsumers(model: Model): Generator<BlockedConsumer> {
   }
 }
 
-/** The current wait and the longest earlier one, if they are long. Both are reported only if the earlier one is much longer. */
+/**
+ * The long ones among the current wait and the longest earlier wait. If both are long, the earlier wait is included only if it lasted more
+ * than STALL_FACTOR times as long as the current one.
+ */
 function longWaitsOf({ wait, longestWait }: FetchPosition): StableOffsetWait[] {
-  const longWaits = [wait, longestWait].filter((each) => each !== null).filter((each) => waitMillis(each) >= MIN_MILLIS);
+  const longWaits = [wait, longestWait].filter((each) => each !== null).filter((each) => waitMillis(each) >= LONG_MILLIS);
   const isEarlierMuchLonger = waitMillis(longestWait) > STALL_FACTOR * waitMillis(wait);
   return isEarlierMuchLonger ? longWaits : longWaits.slice(0, 1);
 }
 
 /** The producer that began a transaction at an offset of a consumer's partition. */
 function writerAt(model: Model, { partition, request }: FetchPosition, offset: number): PartitionWriter | undefined {
+  // The model keeps some offsets at which a writer's transactions began, and separately the one with the longest time until the next.
   const beganThere = ({ starts, longestStart }: PartitionWriter) => longestStart === offset || starts.includes(offset);
   const writer = writersByPartition(model).get(partition)?.find(beganThere);
   if (writer !== undefined) return writer;
 
-  // One side may give the topic by name and the other by id. So guess among the writers of this partition number at this broker.
+  // Produce may give the topic by name and Fetch by id, or the reverse, so that one topic appears as two. So guess among the writers of
+  // this partition number at this broker.
   const candidates = writersByIndexAndServer(model).get(`${partition.index} ${request.server}`) ?? [];
   return guessByTopic(partition.topic, candidates.filter(beganThere));
 }
@@ -112,7 +123,7 @@ function writerAt(model: Model, { partition, request }: FetchPosition, offset: n
 function haveStoppedWriting(model: Model, writers: readonly PartitionWriter[], { until }: StableOffsetWait): boolean | null {
   if (writers.length === 0) return null;
 
-  const areAllSilent = writers.every(({ request }) => elapsed(request.answeredAt, until.last) >= MIN_MILLIS);
+  const areAllSilent = writers.every(({ request }) => elapsed(request.answeredAt, until.last) >= LONG_MILLIS);
   if (!areAllSilent) return false;
 
   const wouldShowWrites = writers.every(({ request }) => wouldShowTraffic(model, request, request.answeredAt, until.last));
@@ -128,9 +139,9 @@ function describe(model: Model, consumers: NonEmpty<BlockedConsumer>): Finding {
   const clients = owner ? [owner.request.client, ...consumerClients] : consumerClients;
 
   // A consumer that stops fetching the partition doesn't learn when the transaction ends.
-  const isPast = wait.isOver || elapsed(wait.until.last, model.capture.end) >= MIN_MILLIS;
+  const isPast = wait.isOver || elapsed(wait.until.last, model.capture.end) >= LONG_MILLIS;
   const verbs = isPast ? PAST_VERBS : PRESENT_VERBS;
-  const isUndecided = !isPast && !isRepeated(wait);
+  const isUndecided = !isPast && !hasComparableWait(wait);
   const isOwnerGuessed = owner !== undefined && certainOwnerOf(longest) === null;
 
   return {
@@ -188,22 +199,25 @@ function countWithheldOffsets(consumers: readonly BlockedConsumer[]): number {
 }
 
 function repetitionSentence(consumer: BlockedConsumer): Message | null {
-  if (!isRepeated(consumer.wait)) return null;
+  if (!hasComparableWait(consumer.wait)) return null;
 
   const otherTransaction = message`another transaction there was open for at least ${say.duration(consumer.wait.longestOtherMillis)}`;
-  return isRegular(consumer) ? message`this may be normal, because ${otherTransaction}` : otherTransaction;
+  return isUsualWait(consumer) ? message`this may be normal, because ${otherTransaction}` : otherTransaction;
 }
 
-/** Whether another transaction in the partition took about as long. */
-function isRepeated(wait: StableOffsetWait): boolean {
+/** Whether the consumer had another wait of comparable length in the partition: at least a third as long, as STALL_FACTOR is 3. */
+function hasComparableWait(wait: StableOffsetWait): boolean {
   return waitMillis(wait) <= STALL_FACTOR * wait.longestOtherMillis;
 }
 
-/** Whether such waits are normal. They are a recurring fault if the consumer nearly always got its records much sooner. */
-function isRegular({ wait, position: { waitedMillis, pastWaits, catchUps } }: BlockedConsumer): boolean {
-  // A response that reached the log end counts as a wait of no length.
+/**
+ * Whether waits of this length are normal for the consumer: they repeat, and its mean wait is at least RARE_SHARE (2%) of this wait. For a
+ * wait of 30 s, that is 0.6 s. A lower mean shows that records nearly always came much sooner, so the long waits are a recurring fault.
+ */
+function isUsualWait({ wait, position: { waitedMillis, pastWaits, catchUps } }: BlockedConsumer): boolean {
+  // `waitedMillis` is the total length of the `pastWaits`. Each response that reached the log end (`catchUps`) counts as a wait of 0 ms.
   const meanWaitMillis = waitedMillis / (pastWaits + catchUps);
-  return isRepeated(wait) && meanWaitMillis >= RARE_SHARE * waitMillis(wait);
+  return hasComparableWait(wait) && meanWaitMillis >= RARE_SHARE * waitMillis(wait);
 }
 
 /** Points to the producer's requests if it is known, and otherwise to the consumer's. */
@@ -214,6 +228,7 @@ function senderAndEvidence({ position, wait, owner }: BlockedConsumer): Pick<Fin
   }
 
   const { request } = owner;
+  // The evidence begins with the wait, unless `proof` names another packet. So name the producer's request if it came before the wait.
   const proof = isAfter(request.sentAt, wait.first) ? null : request.sentAt;
   return { ...senderFields(request), proof, evidence: { view: 'lines', apis: apiKeysOf('Produce', 'EndTxn'), clients: [request.client] } };
 }
@@ -226,11 +241,12 @@ function harmOf(consumers: NonEmpty<BlockedConsumer>): Harm | null {
 
 function isProblem(consumer: BlockedConsumer): boolean {
   const { wait, isAbandoned } = consumer;
-  if (isRegular(consumer)) return false;
+  if (isUsualWait(consumer)) return false;
   if (waitMillis(wait) > CHECKPOINT_MILLIS) return true;
   if (isAbandoned !== null) return isAbandoned;
 
-  // The capture doesn't show the producer. Then the wait must still last, and there must be another one to compare it with.
+  // The capture doesn't show whether the producer still writes. Then the wait is a problem only if it is still going on, has lasted longer
+  // than a restart of the producer would, and there was another wait against which `isUsualWait` could judge it.
   return !wait.isOver && wait.longestOtherMillis > 0 && waitMillis(wait) >= RESTART_SECONDS * 1000;
 }
 

@@ -22,7 +22,7 @@ import { groupFields } from './shared/group-findings.ts';
  */
 const HANDOVER_MILLIS = 12_000;
 
-/** A status does harm if a member still gets it in its next heartbeat, after this time. */
+/** One heartbeat interval. A status that keeps a Streams member from getting tasks is harmless if it lasts for less than this. */
 const LASTING_MILLIS = 5000;
 
 interface Explanation {
@@ -133,6 +133,7 @@ interface IdleMembers {
 }
 
 function idleMembersOf(model: Model, { group, members }: Membership): IdleMembers | null {
+  // A member has a positive generation or member epoch once the coordinator has admitted it to the group.
   const admittedMembers = members.filter(({ generation }) => generation > 0);
   const emptyMembers = admittedMembers.filter((member) => hasEmptyAssignment(model, member));
   const assignedAt = emptyMembers.at(-1)?.assignment?.since;
@@ -158,11 +159,11 @@ function hasEmptyAssignment(model: Model, { assignment, lastRequest }: Member): 
   return assignment?.partitions === 0 && wouldShowTraffic(model, lastRequest, assignment.since, lastRequest.answeredAt);
 }
 
+/** The numbers of members and partitions at `time`, if the members are known to outnumber the partitions; otherwise null. */
 function surplusAt(time: PacketPosition, members: readonly Member[], topics: readonly Topic[]): IdleMembers['surplus'] {
   if (topics.some((topic) => topic.partitionCount === null)) return null;
 
-  const isPresent = ({ firstRequest: request, lastRequest }: Member) =>
-    !isAfter(request.sentAt, time) && isAfter(lastRequest.answeredAt, time);
+  const isPresent = ({ firstRequest, lastRequest }: Member) => !isAfter(firstRequest.sentAt, time) && isAfter(lastRequest.answeredAt, time);
   const memberCount = members.filter(isPresent).length;
   const partitionCount = sumOf(topics, (topic) => topic.partitionCount ?? 0);
   return memberCount > partitionCount ? { memberCount, partitionCount } : null;

@@ -40,6 +40,7 @@ export const assignmentMismatch: Rule = {
     const latestRebalances = new Map(rebalancesOf(model).map((rebalance) => [rebalance.group, rebalance]));
     for (const membership of memberships(model).values()) {
       const rebalance = latestRebalances.get(membership.group);
+      // Only in the classic protocol does a member, the leader, compute the assignment.
       if (!rebalance?.isClassic) continue;
 
       const finding = mismatchIn(model, membership, rebalance);
@@ -97,7 +98,10 @@ function wrongAssignmentOf(model: Model, { group }: Rebalance, participant: Part
   return { participant, subscribed, topic, partitions: assigned.filter((partition) => partition.topic === topic) };
 }
 
-/** Existing topics that nobody was assigned, and that only members other than the leader subscribe to. */
+/**
+ * Existing topics that nobody was assigned, and that only members other than the leader subscribe to. Such topics are left over when the
+ * leader's assignor considers only the leader's own subscription. Empty unless the capture has that subscription and all assignments.
+ */
 function unassignedTopics(model: Model, { leader, participants }: Rebalance): Topic[] {
   if (!leader?.topics || participants.some(({ assignment }) => assignment === undefined)) return [];
 

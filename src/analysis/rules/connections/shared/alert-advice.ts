@@ -39,6 +39,7 @@ export function diagnoseAlert(model: Model, handshakes: AlertedHandshakes): Diag
       certificateSentence: message`the ${owner}'s certificate expired on ${literal(certificate.notAfter.slice(0, 'YYYY-MM-DD'.length))}`,
       action: message`renew the ${owner}'s certificate`,
     };
+  // The alert says "expired", but the certificate had not expired by the capture's clock. The general advice also covers a wrong clock.
   if (alert.name === 'certificate_expired') return { action: alertAdvice(alert) };
 
   if (owner === 'server') return diagnoseNames(model, handshakes, certificate);
@@ -95,7 +96,8 @@ function alertAdvice({ from, name, words: description }: TlsAlert): Message {
       return message`correct the host name that the client connects to, or add that name to the server or its proxy`;
   }
 
-  // The name is not enough: TLS 1.2 also reports a missing client certificate as handshake_failure.
+  // The description is our own wording of the alert. It is tested instead of the name, because TLS 1.2 also reports a missing client
+  // certificate under the name handshake_failure.
   if (description.includes('certificate')) return from === 'client' ? CHECK_SERVER_CERTIFICATE : CHECK_CLIENT_CERTIFICATE;
   if (name === 'handshake_failure' || name === 'insufficient_security')
     return message`enable a cipher suite that both sides support (ssl.cipher.suites in the broker), and check that the broker's key store has its private key`;

@@ -10,7 +10,10 @@ import { isFrequent } from '../../../inference/episodes.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { byService } from '../../../wording/services.ts';
 
-// Finds clients that open far more connections than they need, and tells them from cron jobs and probes, which also connect often.
+// Finds clients that churn, which means that they open far more connections than they need. Cron jobs and probes (periodic health checks)
+// also connect often, and must not be reported. There are two ways to qualify:
+// - A host opens barely used connections to one server at a rate that no job or probe reaches.
+// - At a lower rate, a client opens a new connection for each write, and behaves like neither a job nor a probe.
 
 /** This many connections within a minute are more than a cron job, a probe or a deployment opens, whatever they are used for. */
 const MIN_CONNECTIONS = 30;
@@ -32,7 +35,7 @@ export function churningConnections(model: Model): CapturedConnection[] {
     .flatMap((connections) => churningAmong(model, connections));
 }
 
-/** `connections` are those of one host to one server. All whose client is unknown count as those of one client. */
+/** `connections` go from one host to one server. All connections whose client is unknown are treated as belonging to one client. */
 function churningAmong(model: Model, connections: readonly CapturedConnection[]): CapturedConnection[] {
   const barelyUsed = connections.filter((each) => isShortLived(model, each) || (isLeftOpen(model, each) && hasOneProduce(model, each)));
   const isHighRate = isFrequent(barelyUsed, MIN_CONNECTIONS, WINDOW_MILLIS);
@@ -50,12 +53,13 @@ export interface ChurnUsage {
   readonly isOneProduceCommon: boolean;
   /** The application seems to create a new producer for each write. */
   readonly hasProducerPerWrite: boolean;
-  /** It doesn't close those producers. */
+  /** The application seems to leave its producers open after their single write. */
   readonly leaksProducers: boolean;
 }
 
 export function usageOf(model: Model, connections: readonly CapturedConnection[]): ChurnUsage {
-  // A third is enough, because a producer also connects to bootstrap and to get its producer id.
+  // A new producer may open three connections: one to bootstrap, one to get its producer id, and one to write. So even with a new producer
+  // for each write, only a third of the connections may carry a Produce request.
   const isCommon = (subset: readonly CapturedConnection[]) => connectionCount(subset) >= connectionCount(connections) / 3;
 
   const withOneProduce = connections.filter((each) => hasOneProduce(model, each));
@@ -80,7 +84,7 @@ function isOfClientConnectingPerWrite(model: Model, connection: CapturedConnecti
 /** A client that more than once connected, sent a single Produce and disconnected. */
 interface ReconnectingWriter {
   readonly client: Client;
-  /** The first connection of each burst of such connections. */
+  /** These single-use connections, with only the first of any that were opened within SAME_START_MILLIS. */
   readonly starts: readonly CapturedConnection[];
 }
 
@@ -121,15 +125,17 @@ function firstOfEachBurst(connections: readonly CapturedConnection[]): CapturedC
 function connectsPerWrite(model: Model, { client, starts }: ReconnectingWriter, instanceCount: number): boolean {
   if (!isFrequent(starts, MIN_WRITES, WINDOW_MILLIS)) return false;
 
-  // Jobs and probes keep no connection between their runs.
+  // A job or probe closes all its connections after each run. So if a connection from before the second write was never closed, the client
+  // is a long-running process.
   const secondStartAt = starts[1]?.first ?? null;
   const keptConnection = connectionsOf(model, client).some((each) => isLeftOpen(model, each) && elapsed(each.first, secondStartAt) > 0);
   if (keptConnection) return true;
 
-  // A job runs on one host, and a probe at fixed intervals.
+  // A job runs on one host, so several instances rule out a job. A probe runs at fixed intervals, so irregular writes rule out a probe.
   return instanceCount > 1 && !isPeriodic(starts);
 }
 
+/** Whether the connections began at nearly equal intervals. Intervals of 9, 10 and 12 s qualify (12 < 1.5 * 9); 5, 10 and 12 s don't. */
 function isPeriodic(starts: readonly CapturedConnection[]): boolean {
   // At its memory limit, the analysis drops connections from the middle of a series. Then only the first intervals are real.
   const gaplessStarts = starts.some(wereSimilarConnectionsDropped) ? starts.slice(0, MIN_WRITES) : starts;

@@ -15,6 +15,9 @@ import { comparedUnanswered } from './connection-peers.ts';
 /** The time from the request to the close is mentioned only if it is at least this long. */
 const NOTABLE_WAIT_MILLIS = 1000;
 
+/** This many requests cut off within a short time no longer look like a single shutdown. */
+const MIN_REPEATED_CLOSES = 2;
+
 /** The reasons for which a comparison with a working client may help. */
 const COMPARED_WITH_PEER: readonly CloseReason[] = ['unknown', 'login-missing'];
 
@@ -24,7 +27,10 @@ export interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCau
   readonly cause: Sentences;
 }
 
-/** How many sentences at the start of a text of {@link closedFor} say what its one server did. The others give the cause. */
+/**
+ * The `text` of a finding from {@link closedFor} begins with this many entries about the server: the missing response, the close, and the
+ * delay (which may be null). A caller can skip them to get the sentences about the cause.
+ */
 export const SENTENCES_ABOUT_SERVER = 3;
 
 type Explain = (group: NonEmpty<UnansweredClose>, clients: readonly Client[]) => Explanation;
@@ -81,11 +87,12 @@ function isHarmless(group: NonEmpty<UnansweredClose>): boolean {
   if (why === 'stale') return true;
   if (why !== 'unknown') return false;
 
-  // A consumer or follower nearly always has a Fetch pending, so any shutdown cuts one off, even if the capture shows nothing else of it.
-  const areRunningFetches = group.every(({ request, answeredAt }) => request.apiKey === FETCH && answeredAt !== null);
+  // A consumer or follower nearly always has a Fetch pending, so any broker shutdown cuts one off. That may be all that the capture shows
+  // of the shutdown. `answeredAt` is the time of the previous response on the connection.
+  const areFetchesOnWorkingConnections = group.every(({ request, answeredAt }) => request.apiKey === FETCH && answeredAt !== null);
   const requests = group.map(({ request }) => request);
-  const isRepeated = isFrequent(requests, 2);
-  return areRunningFetches && !isRepeated;
+  const isRepeated = isFrequent(requests, MIN_REPEATED_CLOSES);
+  return areFetchesOnWorkingConnections && !isRepeated;
 }
 
 /** `Metadata`; `5 requests (Metadata and Produce)` if a connection had more than one. */

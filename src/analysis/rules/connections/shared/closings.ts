@@ -18,7 +18,7 @@ import { versionKey } from '../../../model/requests.ts';
 
 /** The default of `socket.request.max.bytes`. */
 const MAX_REQUEST_BYTES = 100 * 1024 * 1024;
-/** The default of `sasl.server.max.receive.size`; nobody sets either limit lower. */
+/** The default of `sasl.server.max.receive.size`. A request up to this size is assumed to be within any broker's size limits. */
 const LARGE_REQUEST_BYTES = 512 * 1024;
 
 /** Why a server closed a connection. It is inferred; only the server's log is certain. */
@@ -69,6 +69,8 @@ function reportableReason(model: Model, unanswered: Unanswered, connection: Capt
   if (connection?.outcome !== 'closed-by-server' || hasOtherExplanation(model, request, connection)) return null;
 
   const why = whyClosed(model, unanswered, connection);
+  // The broker may have been shutting down, or the capture may have missed the response. Such a close is reported only if something was
+  // wrong with the request itself.
   const isDoubtful = mayBeEndedByStop(model, connection) || !wouldShowResponse(model, request, connection.ended);
   return isDoubtful && NOT_CAUSED_BY_REQUEST.includes(why) ? null : why;
 }
@@ -77,7 +79,10 @@ function serverVersionKey({ server, apiKey }: Pick<RequestInfo, 'server' | 'apiK
   return `${server} ${apiKey} ${apiVersion}`;
 }
 
-/** The versions to which a server responded, if only with UNSUPPORTED_VERSION (error 35, KIP-511). They are not why it closes a connection. */
+/**
+ * The API versions to which each server responded, if only with UNSUPPORTED_VERSION (error 35, KIP-511). If a server responds to a version
+ * elsewhere, that version doesn't explain why it closed a connection.
+ */
 const answeredVersions = memoized(({ requests, profiles }) => {
   const refused = [...requests.unsupported.values()].filter(({ outcome }) => outcome === 'error-35');
   const keys = new Set(refused.map(({ request, apiVersion }) => serverVersionKey(request, apiVersion)));
@@ -104,9 +109,14 @@ const closedRequestsByHost = memoized((model) =>
   groupBy(inOrder(closedRequests(model).map(({ request }) => request)), ({ endpoint }) => peerHost({ client: endpoint })),
 );
 
-/** Whether the server is a proxy whose own request to a broker failed at that time. Then only that request is reported. */
+/**
+ * Whether the server is a proxy that closed the client's connection because a broker had closed the proxy's own connection. That is assumed
+ * if the server's host itself sent a request that ended in a close, between the client's request and the end of the client's connection
+ * (give or take EARLY_MILLIS). Then only the proxy's request is reported.
+ */
 function isPassedOnByProxy(model: Model, { sentAt }: RequestInfo, connection: CapturedConnection): boolean {
   const { server, ended } = connection;
+  // If the client runs on the server's host, its own request would be mistaken for the proxy's.
   if (peerHost(connection) === server.host) return false;
 
   const isLongAfterClose = (request: RequestInfo) => elapsed(ended, request.sentAt) > EARLY_MILLIS;
@@ -129,10 +139,13 @@ function whyClosed(model: Model, unanswered: Unanswered, connection: CapturedCon
 
   // A broker closes the connection as soon as it has read an excessive size (`NetworkReceive`).
   if (bytes > MAX_REQUEST_BYTES || (isLarge && !isSentWhole)) return 'too-large';
-  if (unanswered.isUnnegotiated && server.offer === null && request.apiKey !== API_VERSIONS) return 'unnegotiated';
+
+  const areServerVersionsUnknown = server.offer === null;
+  if (unanswered.isUnnegotiated && areServerVersionsUnknown && request.apiKey !== API_VERSIONS) return 'unnegotiated';
   if (unanswered.login === 'missing' && !server.servesWithoutLogin) return 'login-missing';
 
-  const workedUntilThisRequest = lastResponseAt !== null && unanswered.behind === null;
+  const isOldestPendingRequest = unanswered.behind === null;
+  const workedUntilThisRequest = lastResponseAt !== null && isOldestPendingRequest;
   if (isLarge && workedUntilThisRequest) return 'too-large';
 
   const beganBeforeCapture = connection.synCount === 0;

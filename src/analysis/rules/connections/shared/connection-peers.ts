@@ -11,6 +11,8 @@ import type { Unanswered } from '../../../model/connections.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
+// Sentences that compare a failing client with a peer: a similar client or connection that worked.
+
 /** The members of a failed connection that the comparison needs. */
 type Failed = Pick<CapturedConnection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
 
@@ -76,7 +78,8 @@ function isWorking(model: Model, { stream, server, responses, clientFirstBytes, 
   const client = model.network.byStream.get(stream)?.client;
   if (client !== undefined) return responses > 0 && model.profiles.of(client)?.served?.has(server) === true;
 
-  // Without TLS keys, the only evidence is that the server sent more responses than a login needs.
+  // No request was decoded, as with TLS without keys. Then the only evidence is that the server sent more responses than a login needs. A
+  // connection without a SYN began before the capture, so its TLS handshake would not be visible.
   const mayBeTls = synCount === 0 || isTls(clientFirstBytes);
   return mayBeTls && responses > MAX_LOGIN_RESPONSES && carriesKafka(model, server);
 }

@@ -28,14 +28,16 @@ interface Refusals {
   readonly isListening: boolean;
 }
 
-/** Describes refusals that no outage explains, and after which the server accepted no connection. */
+/** Describes refusals that no outage explains. The server accepted no connection after the last refusal, but may have between refusals. */
 export function describeLastingRefusals(model: Model, words: ConnectionWords, connections: NonEmpty<CapturedConnection>): Partial<Finding> {
   const [{ server, broker }] = connections;
   const { first, last } = spanOf(connections);
   const hasAcceptedOthers = elapsed(first, successesAt(model, server).lastAccepted) > 0;
+  // A broker that is shutting down may still respond briefly after the first refusal, so responses within EARLY_MILLIS don't count.
   const isResponding = elapsed(first, model.servers.of(server).lastResponse) > EARLY_MILLIS;
   const refusals: Refusals = { connections, words, hasAcceptedOthers, isListening: hasAcceptedOthers || isResponding };
 
+  // No known broker has this address, and every refused host produces or fetches anyway, as with an old entry in bootstrap.servers.
   const isAddressUnneeded = broker.nodeId === null && connections.every(({ host }) => hostsWithTraffic(model).has(host));
   if (isAddressUnneeded) {
     return {
@@ -58,7 +60,10 @@ export function describeLastingRefusals(model: Model, words: ConnectionWords, co
 /** The hosts that sent Produce or Fetch to some broker. */
 const hostsWithTraffic = memoized((model) => new Set(flowsOf(model).map(({ request }) => request.client.host)));
 
-/** `explainedBy` makes this a symptom of any finding that claims these connections, such as a wrong advertised address. */
+/**
+ * The default cause and advice. Through `explainedBy`, the refusals become a symptom of any other finding that lists the same connections
+ * among its `subjects`, such as a finding about a wrong advertised address.
+ */
 function usualDiagnosis(model: Model, refusals: Refusals): Partial<Finding> {
   const { connections, isListening } = refusals;
   if (isListening) return { action: firewallAdvice(refusals), explainedBy: connections };

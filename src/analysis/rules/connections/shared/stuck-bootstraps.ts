@@ -11,10 +11,16 @@ import { type Model, memoized } from '../../../model/model.ts';
 // A `Bootstrap` is a client that got metadata from a server, and has sent nothing but bootstrap requests so far. This file decides whether
 // such a client is stuck because it can't reach the advertised addresses, or only wanted metadata.
 
-/** A client that can't reach a broker requests metadata again within seconds. Other clients wait for minutes (`metadata.max.age.ms`). */
+/**
+ * A client that can't reach a broker requests metadata again within seconds, while other clients wait for minutes (`metadata.max.age.ms`).
+ * A client counts as retrying from MIN_REQUESTS on, with less than RETRY_MILLIS for each: for example, 5 requests within 25 s.
+ */
 const MIN_REQUESTS = 5;
 const RETRY_MILLIS = 5000;
-/** Stands for the client's host in attempts to reach a loopback address. These come from a loopback address, whatever other one it has. */
+/**
+ * The key under which attempts to reach a loopback address are grouped, in place of the client's host. A client on 10.0.0.9 connects to
+ * 127.0.0.1 from 127.0.0.1, so its attempt would not be found under 10.0.0.9.
+ */
 const LOOPBACK = 'loopback';
 
 export function isStuckAtBootstrap(model: Model, bootstrap: Bootstrap): boolean {
@@ -22,18 +28,20 @@ export function isStuckAtBootstrap(model: Model, bootstrap: Bootstrap): boolean 
   if (advertised.length === 0) return false;
   const usedServers = serversUsedBy(model, request.client.host, request.server);
 
-  if (advertisesOtherPortOfOwnHost(bootstrap)) {
+  if (advertisesOnlyOtherPortsOfItsHost(bootstrap)) {
     const isAdvertisedPortOpen = advertised.some(({ address }) => acceptingAddresses(model).has(address));
     return keepsAskingForMetadata(bootstrap) && usedServers.length === 0 && !isAdvertisedPortOpen;
   }
 
   if (advertised.every(({ isLoopback }) => isLoopback)) {
-    // An advertised `localhost` can work through a forwarded port, but in that case some remote client gets past its bootstrap.
+    // An advertised `localhost` sends a remote client to the client's own machine. That can work through a forwarded port, but then the
+    // server would have got more than bootstrap requests from some remote client, which `reached` records.
     return isRemote && !model.bootstraps.reached.has(request.server);
   }
 
   if (advertised.every(({ isName }) => isName)) {
-    // If another client on the host uses this listener, the names do resolve there, and this client is only a probe.
+    // If the client's host produces or fetches at an advertised port, the advertised host names do resolve there. Then this client only
+    // wanted metadata, as a health check does. The same is assumed if it never asked about a particular topic (`namesTopics`).
     const isReachable = usedServers.some((server) => advertised.some(({ port }) => port === server.port));
     return keepsAskingForMetadata(bootstrap) && namesTopics && !isReachable;
   }
@@ -44,17 +52,24 @@ function keepsAskingForMetadata({ request, requests: requestCount, last }: Boots
   return requestCount >= MIN_REQUESTS && elapsed(request.answeredAt, last) < requestCount * RETRY_MILLIS;
 }
 
-/** Whether the server advertises only its own host, but not the port on which it responded. A capture of that port shows no refusal. */
-function advertisesOtherPortOfOwnHost({ request: { server }, advertised, isRemote }: Bootstrap): boolean {
+/**
+ * Whether every advertised address is another port on the bootstrap server's host: for example, 10.0.0.1:9092 advertises 10.0.0.1:29092.
+ * This is judged from the addresses alone, because a capture that is filtered to port 9092 lacks the refused connections to port 29092.
+ */
+function advertisesOnlyOtherPortsOfItsHost({ request: { server }, advertised, isRemote }: Bootstrap): boolean {
   return advertised.every(({ host, port, isLoopback }) => {
+    // A loopback address leads to the server's host only for a client that runs on that host.
     const leadsToServerHost = isLoopback ? !isRemote : host === server.host;
     return leadsToServerHost && port !== server.port;
   });
 }
 
-/** Whether the advertised addresses lead to the bootstrap server's host, but to another port. For names, the failed attempts show that. */
+/**
+ * Like {@link advertisesOnlyOtherPortsOfItsHost}, but also works if host names are advertised. A name can't be compared with the server's IP
+ * address, so the destinations of the client's failed `attempts` are used to tell what the name resolved to.
+ */
 export function isAdvertisedPortWrong(bootstrap: Bootstrap, attempts: readonly CapturedConnection[]): boolean {
-  if (advertisesOtherPortOfOwnHost(bootstrap)) return true;
+  if (advertisesOnlyOtherPortsOfItsHost(bootstrap)) return true;
 
   const { server } = bootstrap.request;
   const triedServerHost = attempts.length > 0 && attempts.every((each) => each.server.host === server.host);

@@ -56,7 +56,10 @@ export function describeCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {
   });
 }
 
-/** Why the capture can't show that a block is a problem; null if it can. */
+/**
+ * Why the capture can't show that a block is a problem; null if it can. The harmless explanations are that the consumer paused the
+ * partition, that no commit was due yet, or that one record is slow. None is accepted if a restarted consumer stopped at the same offset.
+ */
 function doubtAbout(block: CommitBlock): DoubtFields | null {
   const { survivedRestart, isFetching, isOverdue } = block;
   if (survivedRestart) return null;

@@ -8,7 +8,10 @@ import { MIN_RISE_SECONDS } from '../../../inference/trend.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
-/** Two reports can't tell growth from jitter, so the lag must grow by this many records in each ten minutes, and by this factor. */
+/**
+ * Only two measurements are compared, so a small difference may be jitter. The lag must grow by MIN_GROWTH_RECORDS in each WINDOW_MILLIS
+ * (100 records in up to 10 minutes, 300 in 30 minutes), and also by MIN_GROWTH_FACTOR.
+ */
 const MIN_GROWTH_RECORDS = 100;
 const WINDOW_MILLIS = 600_000;
 const MIN_GROWTH_FACTOR = 1.5;

@@ -30,7 +30,7 @@ interface ShareStart extends Pick<SharePartition, 'request' | 'group' | 'topic' 
   readonly hadRecords: boolean;
   /** The group's `share.auto.offset.reset` is known to be `latest`. */
   readonly isLatest: boolean;
-  /** The capture has the share coordinator's state, so no member that it lacks can have got the earlier records. */
+  /** The share coordinator was seen to have no start offset. That rules out that a member outside the capture got the earlier records. */
   readonly isCertain: boolean;
 }
 
@@ -43,7 +43,8 @@ function startAtLogEnd(model: Model, share: SharePartition): ShareStart | null {
   const { group, topic, partition, firstFetch, lowest: lowestDelivery, isNew } = share;
   if (firstFetch === null) return null;
 
-  // The group must be new, because the fetches of an old group that has caught up look the same.
+  // The group must be new, because the fetches of an old group that has caught up look the same. Either the share coordinator had no start
+  // offset for the partition (`isNew`), or the capture shows the creation of the group.
   const { request, session } = firstFetch;
   if (!isNew && !followsCreation(model, group, request)) return null;
 
@@ -56,7 +57,8 @@ function startAtLogEnd(model: Model, share: SharePartition): ShareStart | null {
   const offset = lowestDelivery?.offset ?? logEnd ?? 0;
   if (!isEndOfNonEmptyLog(partition, offset, fetchedAt)) return null;
 
-  // Without the config, either the broker had enough time to deliver earlier records, or it delivered later ones instead.
+  // Unless the config is known to be `latest`, the fetches must show that the earlier records were skipped: either the member kept fetching
+  // for long enough to have got them, or the broker delivered later records instead.
   const shownBy = lowestDelivery?.request ?? session.lastRequest;
   const hadRecords = hadRecordsBelow(partition, offset);
   const hasWaited = elapsed(request.answeredAt, shownBy.sentAt) >= SHARE_START_MILLIS;
@@ -76,7 +78,10 @@ function followsCreation(model: Model, group: Group, fetch: RequestInfo): boolea
   return ageMillis >= 0 && ageMillis < FIRST_FETCH_MILLIS;
 }
 
-/** If the log end at that time is unknown, any offset beyond the log start counts. */
+/**
+ * Whether the log had records at `time`, and `offset` was at or beyond its end. If the log end is interpolated as 100 ± 5, any offset from
+ * 95 on counts. If the log end is unknown, any offset beyond the log start counts.
+ */
 function isEndOfNonEmptyLog({ log }: Partition, offset: number, time: number): boolean {
   const logStart = log?.logStartOffset ?? 0;
   if (offset <= logStart) return false;

@@ -18,7 +18,10 @@ import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/series.ts';
 import * as say from '../../../wording/say.ts';
 
-// Looks for harmless explanations of a committed offset that did not advance, for `consumer-stopped`. Times are seconds since 1970.
+// Looks for harmless explanations of a stall, for `consumer-stopped`. A stall is a period in which a committed offset did not advance
+// although records were waiting. Its `owner` is the member that has the partitions, and `usualSeconds` is how long records otherwise wait
+// for a commit; each is null if unknown. If the consumer has resumed, `pause` is the gap between the commits before and after the stall.
+// Times are seconds since 1970.
 
 /** Client libraries let the broker hold a Fetch for at most this long by default. */
 const USUAL_WAIT_MILLIS = 5000;
@@ -31,6 +34,7 @@ const MAY_BE_TAKEN_OVER: DoubtFields = {
   doubt: message`a consumer outside the capture may have taken over`,
   actionInDoubt: message`check with kafka-consumer-groups --describe whether the group has members, and whether its offsets advance`,
 };
+// `tooShortToTell(A, B)` reads: "The capture is too short to tell A. To find out, capture again for more than B."
 const MAY_RUN_AGAIN = tooShortToTell(message`whether this is a job that will run again`, message`the time between two of its runs`);
 // A capture of four intervals includes three whole ones, which are needed to know the usual interval.
 const MAY_BE_SCHEDULED = tooShortToTell(message`whether this is a scheduled job`, message`four times this pause`);
@@ -48,7 +52,8 @@ export function doubtOf(model: Model, stall: CommitStall): DoubtFields | null {
   if (usualSeconds === null && isFetching) return MAY_COMMIT_RARELY;
   if (abandonedFetchOf(model, stall) !== null || lengthOf(stall) >= minHangSeconds(stall)) return null;
 
-  // A new capture would begin during the stall, and so would not show how often the consumer usually commits.
+  // The advice is to capture again. That capture would begin during the stall, and would not show how often the consumer usually commits.
+  // To prove a hang, it must therefore last longer than one poll may take (see `minHangSeconds`).
   const neededMillis = Math.max(owner?.assumedPollIntervalMillis ?? 0, POLL_INTERVAL_MILLIS);
   const question = isGone ? message`whether the consumer is only restarting` : message`a hang from a slow poll or a pause`;
   return tooShortToTell(
@@ -83,14 +88,16 @@ function isBetweenRuns(model: Model, stall: CommitStall): boolean {
 
 /** Whether the consumer may be a batch job, which exits once it has read all records. */
 function mayBeJob(model: Model, stall: CommitStall, owner: Member | null, committer: RequestInfo | null): boolean {
-  // A hung consumer exits long after its stall began.
+  // A job exits right after its work. A consumer that stayed for long while records were waiting was hanging instead.
   const exitedAt = secondsAt((owner?.lastRequest ?? committer)?.answeredAt);
   if (exitedAt - stall.from >= RESTART_SECONDS) return false;
 
+  // If even the group's first member joined during the capture, the consumer both started and exited in it, as a job does.
   const hasGroupStartedInCapture = owner !== null && membersOf(model, groupOfMember(model, owner))[0]?.isNew === true;
   if (hasGroupStartedInCapture) return true;
 
-  // A service keeps running long after it has worked through its backlog.
+  // A job exits soon after it has committed the records that were waiting at first, whereas a service keeps running. As a heuristic, "soon"
+  // is the time that this backlog took, but at least RESTART_SECONDS (60 s): 300 s after a backlog of 300 s, and 60 s after one of 5 s.
   const observedFrom = Math.max(knownSince(stall.committedOffset) ?? 0, secondsAt(owner?.firstRequest.sentAt));
   const caughtUpAt = backlogCommittedAt(stall.committedOffset, observedFrom);
   const backlogSeconds = caughtUpAt - observedFrom;

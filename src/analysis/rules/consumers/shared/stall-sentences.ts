@@ -13,7 +13,9 @@ import * as say from '../../../wording/say.ts';
 import { type AbandonedFetch, fixedDelaySecondsOf } from './stall-doubts.ts';
 import { countedPartitions } from './wording.ts';
 
-// The sentences of `consumer-stopped`. A list of stalls belongs to one group, and has the longest first. Times are seconds since 1970.
+// The sentences of `consumer-stopped`. A stall is a period in which a committed offset did not advance although records were waiting. Its
+// `owner` is the member that has the partitions, if known. A list of stalls belongs to one group, and has the longest first. Times are
+// seconds since 1970.
 
 export function stallTitle(model: Model, stalls: NonEmpty<CommitStall>): Message {
   return message`${say.group(stalls[0].group)} committed nothing new for ${durationOf(stalls)} in ${partitionsInBrief(model, stalls)}`;
@@ -78,7 +80,8 @@ export function whatConsumerDid(model: Model, stall: CommitStall, members: reado
 }
 
 function resumptionSentence({ pause, from, to }: CommitStall): Message {
-  // The stall ends where the capture may lack a commit, which can be long before the next commit that it has.
+  // A stall is counted only while the capture would have shown a commit. If the capture has a gap from second 40, and the next captured
+  // commit is at second 100, the stall ends at 40, and the group resumed at some time in the following 60 s.
   const nextCommitAt = secondsAt(pause?.endedBy.answeredAt);
   if (isMuchShorter({ from, to }, { from, to: nextCommitAt }))
     return message`the group resumed at an unknown time within the next ${say.duration((nextCommitAt - to) * 1000)}`;
@@ -114,8 +117,8 @@ function memberNames(model: Model, members: readonly Member[]): Message {
   return say.list(members.map((member) => memberName(model, member)));
 }
 
-function hasJoinedAfter({ isNew, firstRequest: request }: Member, time: number): boolean {
-  return isNew && secondsAt(request.sentAt) > time;
+function hasJoinedAfter({ isNew, firstRequest }: Member, time: number): boolean {
+  return isNew && secondsAt(firstRequest.sentAt) > time;
 }
 
 function isMemberThroughout(member: Member, { from, to }: CommitStall): boolean {
