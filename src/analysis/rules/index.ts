@@ -98,7 +98,7 @@ import { topicReplaced } from './requests/topic-replaced.ts';
 // - inference/requests/blame.ts: which change caused an error
 // - inference/brokers/outages.ts: when a broker was down
 //
-// A rule's own thresholds are in its file, and shared ones in request/timings.ts. Where many signs decide a verdict, the file has a
+// A rule's own thresholds are in its file, and shared ones in request/timings.ts. Where many facts decide a verdict, the file has a
 // table of them, with a test for each row: see outages.ts and inference/network/causes.ts.
 
 /** All rules. Findings of equal harm are shown in this order. */

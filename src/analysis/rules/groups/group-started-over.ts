@@ -8,13 +8,14 @@ import type { Finding, Rule } from '../../findings/rule.ts';
 import { burstsOf } from '../../inference/episodes.ts';
 import { finalRequestOf } from '../../inference/groups/rejoin-chains.ts';
 import { rejoinLoops } from '../../inference/groups/rejoins.ts';
-import { type Member, POLL_INTERVAL_MILLIS } from '../../model/members.ts';
+import { type Member, NO_GENERATION, POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { groupFields, rebalanced } from './shared/group-findings.ts';
 
 /** A few members that start one by one cause fewer rebalances than this. */
 const MANY_REBALANCES = 6;
+/** A rolling deployment replaces at least this many members. */
 const MIN_REPLACED = 2;
 /** With a cooperative assignor, one rebalance revokes partitions and a second assigns them (KIP-429). */
 const REBALANCES_PER_CHANGE = 2;
@@ -31,8 +32,10 @@ export const groupStartedOver: Rule = {
   },
   *find(model) {
     for (const [membership, loops] of rejoinLoops(model)) {
+      // A loop is one consumer that left and rejoined repeatedly. Groups with loops are left to the rule `group-unsettled`.
       if (loops.length > 0) continue;
 
+      // A burst is a list of the times of rebalances that came close together. The largest burst is reported first.
       const bursts = burstsOf(effectiveRebalances(membership), MANY_REBALANCES).sort((one, other) => other.length - one.length);
       for (const burst of bursts) yield describe(model, membership, { count: burst.length, ...spanOf(burst) });
     }
@@ -41,7 +44,7 @@ export const groupStartedOver: Rule = {
 
 function describe(model: Model, membership: Membership, rebalances: CountedSpan): Finding {
   const { group, members } = membership;
-  const clients = members.map(({ firstRequest: request }) => request.client);
+  const clients = members.map(({ firstRequest }) => firstRequest.client);
   const changes = changesDuring(model, members, rebalances);
   const { events, ...diagnosis } = isRollingDeployment(changes, rebalances) ? deploymentWording(group, changes) : otherWording(changes);
   const title = rebalanced(group, rebalances);
@@ -68,7 +71,10 @@ interface MemberChanges {
   readonly added: readonly Member[];
 }
 
-/** Only the changes that can have caused a rebalance in this span. */
+/**
+ * The joins and departures that can have caused a rebalance in this span. A rebalance follows its cause with a delay, so a request shortly
+ * before the span counts too.
+ */
 function changesDuring(model: Model, members: readonly Member[], { first, last }: Span): MemberChanges {
   const mayBeCause = ({ sentAt }: RequestInfo, maxDelayMillis: number) => {
     const isTooEarly = elapsed(sentAt, first) > maxDelayMillis;
@@ -77,8 +83,9 @@ function changesDuring(model: Model, members: readonly Member[], { first, last }
 
   // A JoinGroup waits for the other members for at most the rebalance timeout, which is their `max.poll.interval.ms`.
   const joined = members.filter(
-    ({ isNew, generation, firstRequest: request }) => isNew && generation > 0 && mayBeCause(request, POLL_INTERVAL_MILLIS),
+    ({ isNew, generation, firstRequest }) => isNew && generation > NO_GENERATION && mayBeCause(firstRequest, POLL_INTERVAL_MILLIS),
   );
+  // The coordinator notices that a member is gone at the latest one session timeout after the member's final request.
   const gone = members.filter((member) => isGone(model, member) && mayBeCause(finalRequestOf(member), member.assumedSessionTimeoutMillis));
 
   const goneSet = new Set(gone);
@@ -93,15 +100,16 @@ function isRollingDeployment({ joined, gone, added }: MemberChanges, rebalances:
   if (Math.abs(gone.length - added.length) > 1) return false;
   if (rebalances.count > REBALANCES_PER_CHANGE * (joined.length + gone.length)) return false;
 
-  const joins = spanOf(added.map(({ firstRequest: request }) => request.sentAt));
+  const joins = spanOf(added.map(({ firstRequest }) => firstRequest.sentAt));
   const leaves = spanOf(gone.map((member) => finalRequestOf(member).sentAt));
   const areInterleaved = isAfter(leaves.last, joins.first) && isAfter(joins.last, leaves.first);
-  const hasReplacementLeft = gone.some(({ isNew, firstRequest: request }) => isNew && isAfter(request.sentAt, leaves.first));
+  // A member that joined after the first leave is a replacement. In a deployment, the replacements stay.
+  const hasReplacementLeft = gone.some(({ isNew, firstRequest }) => isNew && isAfter(firstRequest.sentAt, leaves.first));
   if (!areInterleaved || hasReplacementLeft) return false;
 
   // A new process has a new connection. A consumer that polls too late leaves and joins again on the one that it already has.
   const oldEndpoints = new Set(gone.map((member) => finalRequestOf(member).endpoint));
-  return added.every(({ firstRequest: request }) => !oldEndpoints.has(request.endpoint));
+  return added.every(({ firstRequest }) => !oldEndpoints.has(firstRequest.endpoint));
 }
 
 function hasLeft({ end }: Member): boolean {

@@ -36,28 +36,33 @@ export const clockOffset: Rule = {
     const offsets = connections.watched.clockOffsets();
     for (const offset of offsets) {
       const isSignificant = offset.millis - offset.errorMillis >= MIN_OFFSET_MILLIS;
-      if (isSignificant && !hasChanged(model, offset)) yield { ...commonFields, ...describeOffset(model, offset) };
+      if (isSignificant && !isReportedAsChanging(model, offset)) yield { ...commonFields, ...describeOffset(model, offset) };
     }
 
-    // The times of pipes and archives are never shifted onto one clock, but their shared packets still show whether there is an offset.
+    // `shiftsNanos` has the correction of each capture's clock. Pipes and archives get no correction, so their clocks count as unaligned.
+    // But if their shared packets gave an offset, it would be wrong to report that the clocks could not be compared.
     const isComparedWithoutShifting = capture.shiftsNanos.length === 0 && offsets.length > 0;
     if (capture.hasUnalignedClocks && !isComparedWithoutShifting) yield { ...commonFields, ...CLOCKS_NOT_COMPARED };
   },
 };
 
-/** `ahead` and `behind` are indexes of captures. A change lists the indexes of the captures of each of its two capture points. */
-function hasChanged({ capture }: Model, { ahead, behind }: ClockOffset): boolean {
+/**
+ * Whether the offset between the same two clocks changed, which has a finding of its own. `ahead` and `behind` are indexes of capture
+ * files. A change has two lists of such indexes, one for each capture point (a place where packets were recorded, with its own clock).
+ */
+function isReportedAsChanging({ capture }: Model, { ahead, behind }: ClockOffset): boolean {
   const hasEitherCapture = (indexes: readonly number[]) => indexes.includes(ahead) || indexes.includes(behind);
   return capture.offsetChanges.some(({ captures }) => captures.every(hasEitherCapture));
 }
 
 function describeOffset({ capture }: Model, { ahead, behind, millis, errorMillis }: ClockOffset): PartialFinding {
+  // A shift is subtracted from the times of its capture, so a correction gives the larger shift to the clock that is ahead.
   const isCorrected = (capture.shiftsNanos[ahead] ?? 0) > (capture.shiftsNanos[behind] ?? 0);
   const consequence = isCorrected ? CORRECTED : NOT_CORRECTED;
   const offset = say.duration(millis);
   const offsetWithError = errorMillis >= 1 ? message`${offset} (± ${say.duration(errorMillis)})` : offset;
 
-  // The files of an archive count as one capture.
+  // The files of an archive count as one capture, so two different clocks can have the same index.
   if (ahead === behind) {
     return {
       title: message`the clocks of two capture points in capture ${ahead + 1} are ${offset} apart`,

@@ -18,6 +18,7 @@ export const nagleDelay: Rule = {
   },
   find: (model) =>
     perFault(model, ['nagle'], ({ episodes }, parties, { count }) => {
+      // An episode is a series of waits for a delayed ACK, and its `millis` is their total. `count` is the number of waits in the fault.
       const [sender, receiver] = fromAndTo(parties, episodes[0]?.sender);
       const average = say.duration(sumOf(episodes, ({ millis }) => millis) / count);
       return {

@@ -29,8 +29,11 @@ export const packetLoss: Rule = {
 
 function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const { names, clientCount } = parties;
+  // An episode is a series of losses on one path, that is, between one client host and one server. Its `amount` counts the lost segments,
+  // and its `chances` the segments that the capture shows being sent meanwhile.
   const lostSegments = sumOf(fault.episodes, ({ amount }) => amount);
   const capturedSegments = sumOf(fault.episodes, ({ chances }) => chances);
+  // A segment that was lost before the capture point is not captured. The lower bound keeps the loss rate from exceeding 100 %.
   const sentSegments = Math.max(lostSegments, capturedSegments);
   const totalDelayMillis = sumOf(fault.episodes, ({ millis }) => millis);
   const longestDelayMillis = maxOf(fault.episodes, ({ longestMillis }) => longestMillis);
@@ -42,7 +45,9 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
 
   // The title says "at least", so this is rounded down, to one decimal.
   const percent = Math.floor((1000 * lostSegments) / sentSegments) / 10;
-  const produceSentence = slowestProduce(model, fault, Math.min(longestDelayMillis, MIN_RTO_MILLIS));
+  // A Produce is mentioned only if it took long enough to include the longest delay or a retransmission timeout.
+  const minProduceMillis = Math.min(longestDelayMillis, MIN_RTO_MILLIS);
+  const produceSentence = slowestProduce(model, fault, minProduceMillis);
   return {
     title: message`packet loss of at least ${percent} % between ${names.client.short} and ${names.server.short}`,
     seen: [
@@ -68,7 +73,7 @@ function pathsOfHostsWithoutLoss(model: Model, fault: PathFault): NetworkPath[] 
   return [...pathsByHost.values()].filter((paths) => paths.every((path) => bothWays(path, 'lost') === 0)).flat();
 }
 
-/** What the lossy paths have in common. */
+/** The link that the lossy paths share, and that the paths without loss don't use. */
 function suspectLink({ hosts, servers, names }: Parties, areOtherHostsFine: boolean): Message {
   const serverHostCount = unique(servers, ({ host }) => host).length;
   const pointsToClient = hosts.length === 1 && (serverHostCount > 1 || areOtherHostsFine);

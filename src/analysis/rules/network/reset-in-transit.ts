@@ -22,11 +22,15 @@ export const resetInTransit: Rule = {
   find: (model) => perFault(model, ['reset', 'idle-reset'], (fault, parties) => describe(model, fault, parties)),
 };
 
-/** Each reset is recorded as a stall. Its `sender` is the side that got the reset, and `millis` is how long data had been in flight. */
+/**
+ * A fault lists its resets in `stalls`. The `sender` of such an entry is the side that was sending data and received the reset, so the
+ * reset claims to come from the other side. `millis` is how long that data had been unacknowledged, or 0 if no data was in flight.
+ */
 function describe(model: Model, { stalls: resets, kind }: PathFault, { names, clients, clientCount }: Parties): PartialFinding {
   const [resetTtl, usualTtl] = resets[0]?.ttls ?? [0, 0];
   const allegedSender = otherSide(resets[0]?.sender ?? 'client');
   const interruptedCount = resets.filter(({ millis }) => millis > 0).length;
+  // A reset ends a connection at once, so the harm has no duration.
   const harm = { kind: 'blocked', clients: clientCount, millis: 0 } as const;
 
   const { client, server } = names;

@@ -15,7 +15,10 @@ import { fromAndTo, type Parties, perFault, slowestProduce } from './shared/faul
 /** A sender that is limited for less than this share of the time has spare throughput, so the limit explains no other finding. */
 const MIN_LIMITED_SHARE = 0.25;
 
-/** The side whose buffer was the limit. Without the window scale from the handshake, the size of the receive window is unknown. */
+/**
+ * The side whose buffer was the limit. `either`: the evidence fits both sides. `unknown-scale`: the capture lacks the window scale from the
+ * handshake, so the size of the receive window is unknown.
+ */
 type Bottleneck = 'sender' | 'receiver' | 'either' | 'unknown-scale';
 
 export const windowLimited: Rule = {
@@ -42,6 +45,7 @@ export const windowLimited: Rule = {
 };
 
 function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
+  // An episode is a series of round trips in each of which the sender stopped and waited for ACKs.
   const sender = fault.episodes[0]?.sender ?? 'client';
   const bottleneck = bottleneckOf(fault);
   const sentBytes = sumOf(fault.episodes, ({ amount }) => amount);
@@ -53,6 +57,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
   const [from, to] = fromAndTo(parties, sender);
   const flightSize = literal(bytesText(Math.round(sentBytes / roundTrips)));
   const rate = literal(`${bytesText(Math.round((1000 * sentBytes) / limitedMillis))}/s`);
+  // Every request takes one round trip, so a Produce is mentioned only if it took at least two.
   const produceClause = sender === 'client' ? slowestProduce(model, fault, 2 * rttMillis) : null;
 
   return {
@@ -68,10 +73,12 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
 }
 
 function bottleneckOf({ episodes, causes }: PathFault): Bottleneck {
-  // These count the round trips with a full and with an underused receive window, which can be told only with the scale.
+  // `confirmed` counts the round trips that filled the receive window, and `contradicted` those that left much of it unused. Both stay 0 if
+  // the window scale is unknown.
   const isScaleKnown = episodes.some(({ confirmed, contradicted }) => confirmed + contradicted > 0);
   if (!isScaleKnown) return 'unknown-scale';
 
+  // `causes` are the explanations that the evidence leaves possible.
   if (!causes.includes('receive-buffer')) return 'sender';
   return causes.length === 1 ? 'receiver' : 'either';
 }
@@ -97,12 +104,12 @@ function suspectSides(bottleneck: Bottleneck, sender: TcpSide): TcpSide[] {
 
 function bufferAdvice(model: Model, clients: readonly Client[], suspects: readonly TcpSide[], sender: TcpSide): Message {
   const buffers = suspects.map((side) => bufferOf(model, clients, side, side === sender ? 'send' : 'receive'));
-  const mayBeTuned = suspects.includes('client') && commonLibrary(model, clients) === 'librdkafka';
+  const mayBeTunedByKernel = suspects.includes('client') && commonLibrary(model, clients) === 'librdkafka';
   const kernelLimit = sender === 'client' ? 'net.ipv4.tcp_wmem' : 'net.ipv4.tcp_rmem';
   return joinSentences(
     message`raise ${say.list(buffers)} to the bandwidth times the round trip`,
     message`Linux caps buffers at net.core.rmem_max and net.core.wmem_max`,
-    mayBeTuned &&
+    mayBeTunedByKernel &&
       message`if the client has librdkafka's default of 0, raise ${kernelLimit} instead, since a value turns off the kernel's automatic tuning`,
   );
 }

@@ -9,9 +9,12 @@ import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { fromAndTo, othersServed, type Parties, perFault } from './shared/fault-finding.ts';
 
+// A stall is a period in which the receive window of one connection was closed. A pause is a period in which the receiving process did not
+// read, which can stall several of its connections at once.
+
 /** From this many pauses on, they are probably by design: a consumer that reads only while it polls, or a throttled producer. */
 const REGULAR_PAUSES = 3;
-/** Stalls that overlap by more than this count as one pause of the reading process. */
+/** Stalls that overlap by at least this count as one pause of the reading process. */
 const OVERLAP_MILLIS = 1000;
 
 export const zeroWindow: Rule = {
@@ -50,9 +53,10 @@ export const zeroWindow: Rule = {
 
 function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const longestStall = longestOf(fault.stalls);
-  // `runsOf` joins stalls up to a maximum gap. A negative gap requires them to overlap.
-  const pauseCount = runsBetweenPauses(fault.stalls, -OVERLAP_MILLIS).length;
+  const pauseCount = countPauses(fault.stalls);
+  // Regular pauses are harmful only from the default request timeout on, and other pauses from the shortest timeout in common use.
   const harmfulMillis = pauseCount >= REGULAR_PAUSES ? REQUEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
+  // `presumedMillis` is the longest that the stall can have lasted, and `millis` is the duration that packets prove.
   const isHarmful = longestStall.presumedMillis >= harmfulMillis;
 
   const [writer, reader] = fromAndTo(parties, longestStall.sender);
@@ -66,6 +70,13 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
     ],
     harm: isHarmful ? { kind: 'blocked', clients: parties.clientCount, millis: longestStall.millis } : null,
   };
+}
+
+/** Stalls from 0 to 6 s and from 2 to 7 s are one pause. A further stall from 7 to 12 s is a second pause. */
+function countPauses(stalls: readonly TcpStall[]): number {
+  // Stalls are grouped while the gap between them is at most this long. An overlap is a negative gap.
+  const maxGapMillis = -OVERLAP_MILLIS;
+  return runsBetweenPauses(stalls, maxGapMillis).length;
 }
 
 function durationPhrase(longestStall: TcpStall, pauseCount: number): Message {

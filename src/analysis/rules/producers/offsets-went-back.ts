@@ -21,11 +21,15 @@ export const offsetsWentBack: Rule = {
     action:
       "Look for a deletion of the topic or an election in the controller's log. If there was no deletion, check whether the records are in the topic.",
   },
+  // A loss is a range of acknowledged records that a partition no longer has. Its `doubt` says why that may be harmless: the producer may
+  // have sent the records again, or the topic may have been created again. All losses of one event have the same doubt.
   find: (model) =>
-    lossEvents(possibleLossesOf(model)).map((losses) => (losses[0].doubt === 'retry' ? mayBeRetried(losses) : mayBeNewTopic(losses))),
+    lossEvents(possibleLossesOf(model)).map((losses) =>
+      losses[0].doubt === 'retry' ? describePossibleRetry(losses) : describePossibleNewTopic(losses),
+    ),
 };
 
-function mayBeNewTopic(losses: NonEmpty<RecordLoss>): Finding {
+function describePossibleNewTopic(losses: NonEmpty<RecordLoss>): Finding {
   const { topicNames, acknowledgmentSentence, continuationSentence } = factsOf(losses);
   return lossFinding(losses, {
     title: message`the offsets of ${topicNames} went back`,
@@ -33,6 +37,7 @@ function mayBeNewTopic(losses: NonEmpty<RecordLoss>): Finding {
       acknowledgmentSentence,
       ...sentencesByPartition(
         losses,
+        // `leadership.to` is the offset that the log had reached at the leader that acknowledged the records.
         (partition, [{ leadership, truncatedAt }]) => message`${partition} went back from offset ${leadership.to} to ${truncatedAt}`,
       ),
       continuationSentence,
@@ -42,7 +47,7 @@ function mayBeNewTopic(losses: NonEmpty<RecordLoss>): Finding {
   });
 }
 
-function mayBeRetried(losses: NonEmpty<RecordLoss>): Finding {
+function describePossibleRetry(losses: NonEmpty<RecordLoss>): Finding {
   const { topicNames, count, acksSetting, acknowledgmentSentence, continuationSentence } = factsOf(losses);
   return lossFinding(losses, {
     title: message`${topicNames} may have lost ${say.pluralize(count, 'record')} written with ${acksSetting}`,

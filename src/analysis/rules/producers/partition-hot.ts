@@ -11,8 +11,11 @@ import * as say from '../../wording/say.ts';
 const MIN_RECORDS = 200;
 const WINDOW_SECONDS = 60;
 /** A hot partition receives at least this multiple of the records of the second busiest. */
-const FACTOR = 3;
-/** Records without a key stick to one partition for `batch.size` bytes (KIP-794). This is many times the default `batch.size`. */
+const HOT_FACTOR = 3;
+/**
+ * The sticky partitioner sends records without a key to one partition for `batch.size` bytes (KIP-794). It is assumed to explain an
+ * imbalance of up to this size, which is 16 times the Java producer's default `batch.size`.
+ */
 const STICKY_BYTES = 256 * 1024;
 /** Writes over a shorter time say nothing about how records are spread. */
 const MIN_SECONDS = 5;
@@ -61,16 +64,20 @@ interface HotPartition {
   readonly mayBeSticky: boolean;
 }
 
+/** `logs` has the captured traffic of each partition of one topic, and is sorted in place. */
 function hotPartitionAmong(logs: NonEmpty<PartitionLog>, capturedBrokers: ReadonlySet<Broker>): HotPartition | null {
   const [busiest, ...others] = logs.sort((one, other) => recordsWritten(other) - recordsWritten(one));
   const { producer: produce, topic } = busiest;
   const flows = topic.flows.filter(({ role, records }) => role === 'producer' && records > 0);
   if (produce === null || flows.length === 0 || !isHot(busiest, others)) return null;
 
+  // The bytes written to the busiest partition: its records times the average size of the topic's records.
   const estimatedBytes = (recordsWritten(busiest) * sumOf(flows, (flow) => flow.bytes)) / sumOf(flows, (flow) => flow.records);
   const isWrittenAlone = !isWrittenAlongside(busiest, others);
   if (isWrittenAlone && estimatedBytes <= STICKY_BYTES) return null;
 
+  // An idle partition proves an imbalance only if the capture would have shown writes to it. That holds for the partitions with captured
+  // traffic, and for those whose leader is captured. These two sets overlap, so the larger count is used instead of the sum.
   const usedLogs = logs.filter((log) => log.recordsProduced !== null || log.bytesConsumed !== null);
   const visiblePartitions = Math.max(usedLogs.length, countLedBy(topic, capturedBrokers));
   if (visiblePartitions < 2) return null;
@@ -127,11 +134,15 @@ function producersOf({ log, produce, flows, topicRecords }: HotPartition) {
   };
 }
 
+/** Includes the records whose outcome the capture doesn't show, as with acks=0. */
 function recordsWritten({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
   return (recordsProduced ?? 0) + (recordsUnconfirmed ?? 0);
 }
 
-/** The average rate is known even with acks=0. The high watermark also shows a busy period among quiet hours. */
+/**
+ * Whether the partition got `MIN_RECORDS` within some minute. The average rate over `seconds` can prove that even with acks=0, where no
+ * response has offsets. Otherwise the history of the high watermark may show a busy minute among quiet hours.
+ */
 function hasBusyMinute(log: PartitionLog, seconds: number): boolean {
   if (recordsWritten(log) / seconds >= MIN_RECORDS / WINDOW_SECONDS) return true;
 
@@ -143,10 +154,10 @@ function hasBusyMinute(log: PartitionLog, seconds: number): boolean {
 }
 
 function isHot(hot: PartitionLog, others: readonly PartitionLog[]): boolean {
-  return recordsWritten(hot) >= Math.max(MIN_RECORDS, FACTOR * maxOf(others, growthOf));
+  return recordsWritten(hot) >= Math.max(MIN_RECORDS, HOT_FACTOR * maxOf(others, growthOf));
 }
 
-/** The high watermark also shows what was written through a broker that isn't in the capture. */
+/** How many records a partition received. Its high watermark also shows writes through a broker that isn't in the capture. */
 function growthOf(log: PartitionLog): number {
   const firstOffset = log.highWatermark.first?.value ?? 0;
   const lastOffset = log.highWatermark.value ?? 0;

@@ -16,9 +16,12 @@ import * as say from '../../wording/say.ts';
 import { byService } from '../../wording/services.ts';
 
 // The age of a record is the time from its timestamp to its Produce request. In a point of the series of ages, `time` is in seconds and
-// `value` in milliseconds. A rise goes `from` a low point to a `peak`, and has an `end` if the age fell back.
+// `value` in milliseconds. A rise goes `from` a low point to a `peak`, and has an `end` if the age fell back. Its height is the
+// growth of the age up to the peak, and `latest` is the last point of the whole series.
 
+/** A lower rise is not reported. The value is a heuristic. */
 const MIN_GROWTH_MILLIS = 3000;
+/** The growth between two consecutive points that {@link riseInSteps} counts as a large step. */
 const MIN_STEP_MILLIS = 2000;
 /** Older records would have expired in the producer (`message.timeout.ms` of librdkafka), so their timestamps must be event times. */
 const MAX_QUEUED_MILLIS = 300_000;
@@ -65,6 +68,7 @@ function describe(backlogs: NonEmpty<Backlog>): Finding {
   const requests = backlogs.map((backlog) => backlog.request);
   const clients = unique(requests, ({ client }) => client);
   const haveAllCleared = end !== null && backlogs.every(hasCleared);
+  // A backlog is only a notice if it fell back, or if it grew by less than the shortest timeout in common use.
   const isHarmless = end !== null || growthMillis < TIMEOUT_MILLIS;
 
   const effect = message`${say.clients(clients)} built up a backlog`;
@@ -115,7 +119,10 @@ function hasCleared({ from, peak, end, latest }: Rise): boolean {
   return end !== null && latest.value < (from.value + peak.value) / 2;
 }
 
-/** Detects that records are older and older when they are sent. Only growth counts, because clocks differ. */
+/**
+ * Detects that records are older and older when they are sent. Only the growth of the age counts, because the age itself includes any
+ * offset between the producer's clock and the capture's clock.
+ */
 function backlogOf(sender: ProducingConnection): Backlog | null {
   const { request, age } = sender;
   // Kafka Streams gives its output the timestamps of its input, so their age is not the time in the producer's queue.
@@ -131,9 +138,11 @@ function backlogOf(sender: ProducingConnection): Backlog | null {
 }
 
 function showsQueue(sender: ProducingConnection, rise: Rise): boolean {
+  // The age is negative if the producer's clock is ahead of the capture's clock.
   const isPlausible = heightOf(rise) >= MIN_GROWTH_MILLIS && Math.abs(rise.from.value) <= MAX_QUEUED_MILLIS;
   if (!isPlausible) return false;
 
+  // The series keeps only some of its points, so a small rise may be an artefact of the points that were left out.
   const samplingError = sender.age.error(rise.from.time, rise.peak.time);
   return exceedsInterpolationError(rise, samplingError) && waitedForBroker(sender, rise);
 }
@@ -144,7 +153,8 @@ function showsQueue(sender: ProducingConnection, rise: Rise): boolean {
  */
 function waitedForBroker(sender: ProducingConnection, rise: Rise): boolean {
   const { from, peak } = rise;
-  // The records of the rise may have been in the queue for this long before or after it.
+  // The records of the rise may have been queued before or after it, for as long as the age grew. So if the age grew by 4 s between the
+  // times 10 s and 30 s, the waits from 6 s to 34 s count. They must add up to 10 s, which is half of the rise's 20 s.
   const marginSeconds = heightOf(rise) / 1000;
   const waitedMillis = totalWaitMillisAt(sender, peak.time + marginSeconds) - totalWaitMillisAt(sender, from.time - marginSeconds);
   return waitedMillis / 1000 >= (peak.time - from.time) / 2;
@@ -152,6 +162,7 @@ function waitedForBroker(sender: ProducingConnection, rise: Rise): boolean {
 
 /** How long the producer had waited for the broker in total, up to a time in seconds. */
 function totalWaitMillisAt({ waited, waitedMillis, lastRequest }: ProducingConnection, time: number): number {
+  // `waitedMillis` is the exact final sum of response and throttle times. `waited` is a coarse history of that sum.
   if (time >= secondsAt(lastRequest?.answeredAt)) return waitedMillis;
   return waited?.at(time) ?? 0;
 }

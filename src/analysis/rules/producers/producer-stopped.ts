@@ -17,7 +17,7 @@ import * as say from '../../wording/say.ts';
 /** A producer that wrote for a shorter time may be a job that has finished. */
 const MIN_STEADY_MILLIS = 10_000;
 /** A producer has stopped once its silence lasts this multiple of its longest usual pause. */
-const FACTOR = 5;
+const SILENCE_FACTOR = 5;
 
 export const producerStopped: Rule = {
   code: 'producer-stopped',
@@ -52,15 +52,18 @@ function* producerStops(model: Model): Generator<ProducerStop> {
   const failures = reportedErrors(model)
     .map(({ failure }) => failure)
     .filter((failure) => isFatalToProducer(model, failure));
+  // If the analysis reached a limit and dropped writes, a producer may only seem to be silent.
   if (failures.length === 0 || hasDroppedAtLimit(model, 'writes')) return;
 
-  // A flow is the traffic of one client to one topic, and has its latest request.
+  // A flow is the traffic of one client to one topic. Its `request` is the latest request, and `first` is when the flow began.
   const hosts = new Set(failures.map(({ request }) => request.client.host));
   const flows = flowsOf(model).filter(({ role, request }) => role === 'producer' && hosts.has(request.client.host));
   const flowsByLastRequest = groupBy(flows, ({ request }) => request);
+  // Of several flows with the same host and topic, the map keeps the last.
   const newestFlows = new Map(flows.map((flow) => [hostAndTopic(flow), flow]));
 
   for (const failure of failures) {
+    // A flow ended with the error if its latest request is the one that failed.
     const endedFlow = flowsByLastRequest.get(failure.lastRequest)?.find(({ topic }) => topic === failure.topic);
     if (endedFlow === undefined) continue;
 
@@ -83,18 +86,22 @@ function stopOf(model: Model, failure: Failure, flow: Flow): ProducerStop | null
   if (pauses === null) return null;
 
   const silentMillis = elapsed(failure.last, model.capture.end);
-  const isUnusuallyLong = silentMillis >= Math.max(REQUEST_TIMEOUT_MILLIS, FACTOR * pauses.usualMillis);
-  if (!isUnusuallyLong || !wouldShowTraffic(model, { server: failure.lastRequest.server }, failure.last, null)) return null;
+  const isUnusuallyLong = silentMillis >= Math.max(REQUEST_TIMEOUT_MILLIS, SILENCE_FACTOR * pauses.usualMillis);
+  if (!isUnusuallyLong || !wouldShowTraffic(model, { server: failure.lastRequest.server }, failure.last, model.capture.end)) return null;
 
   return { failure, topic: flow.topic, silentMillis, longestPauseMillis: pauses.longestMillis };
 }
 
-/** The longest pause between writes, and the longest usual one; null for a producer that did not write steadily. */
+/**
+ * The longest pause between writes, and the longest pause that is usual for this producer; null if it did not write steadily. The two
+ * differ if long pauses are rare: a single pause of 60 s in an hour is an incident, and only `MIN_PAUSE_SECONDS` then count as usual.
+ */
 function pausesOf({ volume }: Flow): { longestMillis: number; usualMillis: number } | null {
   const periods = volume.activePeriods();
   if (periods.seconds * 1000 < MIN_STEADY_MILLIS) return null;
 
-  // `gaps` lie between the periods of activity, and `innerGapSeconds` is the longest pause that may lie within one.
+  // Writes are stored as periods of activity, not one by one. `gaps` are the seconds between those periods, and `innerGapSeconds` is the
+  // longest pause that may be hidden within a period.
   const gaps = periods.gaps();
   const longestSeconds = maxOf([periods.innerGapSeconds, ...gaps], (gap) => gap);
   const pausedSeconds = sumOf(gaps, (gap) => (gap >= MIN_PAUSE_SECONDS ? gap : 0));

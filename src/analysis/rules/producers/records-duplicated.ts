@@ -27,7 +27,11 @@ export const recordsDuplicated: Rule = {
   },
 };
 
-/** Batches that a producer sent again, with the `original` and the `retry` of the first one. */
+/**
+ * Batches that a producer sent again. `original` and `retry` are the two copies of the first batch. `isProven` means that both copies were
+ * acknowledged, and no leader change can have removed one. A record that was written three times counts twice in `records`, and once in
+ * `distinctRecords`.
+ */
 type Duplicate = ReturnType<typeof duplicatesOf>[number];
 
 function describe(model: Model, duplicates: NonEmpty<Duplicate>): Finding {
@@ -61,6 +65,7 @@ function describe(model: Model, duplicates: NonEmpty<Duplicate>): Finding {
 }
 
 function retrySentence({ original, retry }: Duplicate, batchCount: number): Message {
+  // The error code is 0 after a success, and null without a response. In both cases the sentence gives the time until the retry.
   const errorOrWait = original.errorCode
     ? say.error(original.errorCode)
     : say.duration(elapsed(original.request.sentAt, retry.request.sentAt));
@@ -83,7 +88,8 @@ function adviceFor(model: Model, clients: readonly Client[]): Message {
 }
 
 function whyUnproven(errorCodeOfOriginal: number | null): Message {
-  return errorCodeOfOriginal === 0
+  const wasOriginalAcknowledged = errorCodeOfOriginal === 0;
+  return wasOriginalAcknowledged
     ? message`both copies were acknowledged with acks=1, but the leader changed, and the new one may lack a copy`
     : message`the capture shows an acknowledgment only for the retry`;
 }

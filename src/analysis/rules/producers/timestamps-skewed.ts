@@ -5,6 +5,7 @@ import { type Finding, findingFromRequests, type Rule } from '../../findings/rul
 import { ageWhenSentMillis, isSkewed } from '../../model/producers.ts';
 import * as say from '../../wording/say.ts';
 
+/** The units that a producer may use by mistake, each with its length in milliseconds. */
 const WRONG_UNITS = [
   { name: 'seconds', millis: 1e3 },
   { name: 'microseconds', millis: 1e-3 },
@@ -64,7 +65,8 @@ function describe(writes: NonEmpty<SkewedWrites>): Finding {
     });
   }
 
-  // Only timestamps in seconds count as loss, since Kafka Streams deletes old events from its repartition topics on purpose.
+  // A timestamp in seconds reads as a date in 1970, so retention deletes its record early. The deletion of other old records doesn't count
+  // as a loss, since Kafka Streams deletes old events from its repartition topics on purpose.
   const isLost = unit === 'seconds' && writes.some(({ isDeleted }) => isDeleted);
   const wrongDate = isInFuture(example) ? 'far in the future' : 'in 1970';
   return findingFromRequests(requests, {

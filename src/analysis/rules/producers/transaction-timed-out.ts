@@ -25,6 +25,10 @@ export const transactionTimedOut: Rule = {
   find: (model) => timeoutsOf(model).map((timeouts) => describe(model, timeouts)),
 };
 
+/**
+ * `timeouts` has the transactions of one client that timed out. The `request` of a transaction is its first request, and its `refusals` are
+ * the requests that failed after the timeout, if there were any.
+ */
 function describe(model: Model, timeouts: Timeouts): Finding {
   const { client, transactions } = timeouts;
   const count = transactions.length;
@@ -50,16 +54,20 @@ function describe(model: Model, timeouts: Timeouts): Finding {
     ...spanOf(transactions.map(spanOfTransaction)),
     ...(request.client === client && senderFields(request)),
     evidence: { view: 'trace', clients: [client] },
-    // Without an error, the producer may just have been stopped.
+    // Without a refused request, the producer may just have been stopped, which is only a notice. The finding is about a single client.
     harm: refusals && { kind: records > 0 ? 'records-refused' : 'blocked', clients: 1, millis: timesOf(example).openMillis },
-    // The client is not a subject: if it is fenced later, that has another cause.
+    // A finding can become the cause of other findings about its subjects. The client is left out, because this timeout would not explain
+    // why the client is fenced later.
     subjects: [timeouts],
   };
 }
 
-/** The first write of each partition has the full count. Any others repeat it for a filter. */
+/**
+ * `writes` has a list for each partition. The first entry counts all of the transaction's records in that partition. Further entries count
+ * the same records again for filtered output, so they must not be added.
+ */
 function recordsIn({ writes }: Transaction): number {
-  return sumOf([...writes.values()], ([write]) => write?.records ?? 0);
+  return sumOf([...writes.values()], ([unfilteredWrite]) => unfilteredWrite?.records ?? 0);
 }
 
 function timeoutOf({ timeoutMillis }: Transaction): Message {
@@ -67,8 +75,8 @@ function timeoutOf({ timeoutMillis }: Transaction): Message {
 }
 
 /** For how long a transaction had been open, and for how long idle, when its timeout became visible. */
-function timesOf({ request, lastRequest, endedAt: ended, refusals }: Transaction) {
-  const noticedAt = refusals?.firstRequest.sentAt ?? ended;
+function timesOf({ request, lastRequest, endedAt, refusals }: Transaction) {
+  const noticedAt = refusals?.firstRequest.sentAt ?? endedAt;
   return { openMillis: elapsed(request.sentAt, noticedAt), idleMillis: elapsed(lastRequest.answeredAt, noticedAt) };
 }
 
@@ -97,6 +105,6 @@ function errorSentence({ refusals }: Transaction, isAbortSeen: boolean): Message
   return isAbortSeen ? message`that is why ${failure}` : failure;
 }
 
-function spanOfTransaction({ request, lastRequest, endedAt: ended, refusals }: Transaction): Span {
-  return { first: request.sentAt, last: refusals?.lastRequest.answeredAt ?? ended ?? lastRequest.answeredAt };
+function spanOfTransaction({ request, lastRequest, endedAt, refusals }: Transaction): Span {
+  return { first: request.sentAt, last: refusals?.lastRequest.answeredAt ?? endedAt ?? lastRequest.answeredAt };
 }

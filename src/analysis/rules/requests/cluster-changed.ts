@@ -32,10 +32,12 @@ export const clusterChanged: Rule = {
     action: 'Nothing needs to be done if you expected the change.',
   },
   *find(model) {
-    // Replacing a temporary topic loses nothing, but the change of its configs may still matter.
+    // A replacement is a topic that was deleted and created again. If the old topic was only temporary, nothing was lost, but a difference
+    // between the configs of the old and the new topic may still matter.
     for (const replacement of replacements(model))
       if (replacement.wasTemporary && changedConfigs(model, replacement).length > 0) yield replacementFinding(model, replacement);
 
+    // A change that is blamed for failed requests is reported by `change-broke-requests`.
     const isReportedHere = (each: AdminOperation) => !REPORTED_BY_OTHER_RULES.has(each.kind) && !blamedChanges(model).has(each);
     yield* operationFindings(model, adminOperations(model).filter(isReportedHere));
 
@@ -43,7 +45,10 @@ export const clusterChanged: Rule = {
   },
 };
 
-/** The clients that got the responses had no part in the change, so the finding names none. */
+/**
+ * The finding about topics whose partition count rose without a captured request for that. `from` and `to` are the responses that listed
+ * the old and the new count. The clients that got these responses had no part in the change, so the finding names no client.
+ */
 function increaseFinding(model: Model, increases: NonEmpty<PartitionIncrease>): Finding {
   const [{ topic, from, to }] = increases;
   const topics = increases.map((each) => each.topic);

@@ -23,7 +23,7 @@ export const recordsDeleted: Rule = {
       'a mirror.',
   },
   *find(model) {
-    const losses = adminOperations(model).filter((each) => losesRecords(model, each));
+    const losses = adminOperations(model).filter((each) => isReportedHere(model, each));
     const certainLosses = losses.filter((operation) => !mayBeTemporaryTopic(model, operation));
     const doubtfulLosses = losses.filter((operation) => mayBeTemporaryTopic(model, operation));
 
@@ -37,15 +37,17 @@ export const recordsDeleted: Rule = {
   },
 };
 
+/** The deletions of topics that were then created again. */
 const replacingDeletions = memoized((model) => new Set(replacements(model).map(({ deletion }) => deletion)));
 
 /**
  * Whether this rule reports an operation. Other rules report a topic deletion that made requests fail, or after which the topic was created
  * again.
  */
-function losesRecords(model: Model, operation: AdminOperation): boolean {
+function isReportedHere(model: Model, operation: AdminOperation): boolean {
   if (operation.kind !== 'topic-deleted') return operation.kind === 'records-deleted' || operation.kind === 'unclean-election';
 
+  // `adjacentOperations` links each creation or deletion of a topic to the `previous` and the `next` one of that topic.
   const isReplaced = adjacentOperations(model).get(operation)?.next !== undefined || replacingDeletions(model).has(operation);
   const isReportedElsewhere = blamedChanges(model).has(operation) || isReplaced;
   return !isReportedElsewhere && !isTemporaryTopic(model, operation);
@@ -60,6 +62,7 @@ function mayBeTemporaryTopic(model: Model, operation: AdminOperation): boolean {
   if (operation.kind !== 'topic-deleted' || adjacentOperations(model).get(operation)?.previous !== undefined) return false;
 
   const isEarly = elapsed(model.capture.start, request.sentAt) < TEMPORARY_TOPIC_MILLIS;
+  // A connection without a captured SYN was opened before the capture began.
   const wasAlreadyConnected = connectionOf(model, request)?.synCount === 0;
   return isEarly && wasAlreadyConnected && earlierUsers(operation).every((client) => client === request.client);
 }

@@ -53,7 +53,11 @@ export const rightMissing: Rule = {
   },
 };
 
-/** Joins the errors of clients that lack the same ACLs. */
+/**
+ * Groups errors into findings. All errors of one client and principal stay together, and clients share a finding if they lack the same set
+ * of ACLs. If that gives too many findings, ACLs are compared without their resource names, so that READ on topic "a" and READ on topic "b"
+ * count as the same.
+ */
 function bySameAcls(model: Model, errors: readonly ReportableError[]): NonEmpty<ReportableError>[] {
   const errorsByClient = groupByFields(errors, ({ failure: { request } }) => [request.client.serial, request.principal]);
   const groupClients = (identityOf: (acl: MissingAcl | null) => unknown) => {
@@ -84,7 +88,8 @@ function diagnose(model: Model, summary: ErrorSummary): Diagnosis {
   const { failures, errors } = summary;
   const neededAcls = failures.flatMap((failure) => missingAcl(model, failure) ?? []);
   const refusals = failures.flatMap((failure) => refusalOf(model, failure) ?? []);
-  const deniedRefusals = refusals.filter((each) => each.acl !== undefined || possibleDenials(each).length > 0);
+  // A refusal is a failure with what the captured ACLs say about it. Its `acl` is the ALLOW or DENY that matches the request, if any.
+  const refusalsWithMatchingAcl = refusals.filter((each) => each.acl !== undefined || possibleDenials(each).length > 0);
   const refusal = refusals.find(({ outcome }) => outcome === 'denied') ?? refusals[0] ?? null;
   // A change that caused the errors has a finding of its own, which names the ACL.
   const isExplainedElsewhere = errors[0].cause !== undefined;
@@ -93,7 +98,7 @@ function diagnose(model: Model, summary: ErrorSummary): Diagnosis {
     summary,
     principals: unique(failures, ({ request }) => request.principal).filter((name) => name !== null),
     neededAcls: groupByFields(neededAcls, (acl) => acl).map(([acl]) => acl),
-    isDenied: deniedRefusals.length === failures.length,
+    isDenied: refusalsWithMatchingAcl.length === failures.length,
     refusal,
     explanation: refusal === null || isExplainedElsewhere ? null : explainRefusal(model, refusal),
   };
@@ -110,6 +115,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
     ...causeAndObservations(model, diagnosis),
     impact: impactOf(summary),
     outcome: successSentence(model, summary.failures),
+    // Without an action of its own, the finding shows the general one in `docs`.
     action: explanation?.action ?? (isDenied ? undefined : grantAdvice(model, summary, principals)),
     probableCause: explanation?.probableCause,
     about: { resources: namedAcls.flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name })) },
@@ -117,6 +123,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   });
 }
 
+/** For example, `client "a" is not allowed WRITE on topic "b" (ACL)`. */
 function titleOf(diagnosis: Diagnosis): Message {
   const { summary, neededAcls, isDenied } = diagnosis;
   const clientIdCount = unique(summary.clients, ({ id }) => id).length;
@@ -130,7 +137,10 @@ function titleOf(diagnosis: Diagnosis): Message {
   return message`${wasRefused} ${access} (ACL)`;
 }
 
-/** "Not allowed" is true both without an ALLOW and with a DENY that the capture doesn't show. */
+/**
+ * `was denied` or `is not allowed`, in the plural for several subjects. The second wording is the cautious one: it is true both if an ALLOW
+ * is missing and if there is a DENY that the capture doesn't show.
+ */
 function verbOf({ isDenied, summary }: Diagnosis, subjectCount: number): Message {
   if (isDenied) return message`${say.be(subjectCount, 'past')} denied`;
   return message`${say.be(subjectCount, summary.hasRecovered ? 'past' : 'present')} not allowed`;
@@ -165,7 +175,7 @@ function causeAndObservations(model: Model, diagnosis: Diagnosis): Slots {
   return { seen: [joinSentences(refusal, explanation), peers] };
 }
 
-/** If a finding has several refusals, the explanation begins with the one that it is about. */
+/** The explanation covers only one refusal. If the finding has several, it begins by naming the access: `for WRITE on topic "b", ...`. */
 function explanationMessage({ refusal, explanation, neededAcls, principals }: Diagnosis): Message | null {
   if (refusal === null || explanation === null) return null;
 
@@ -176,6 +186,7 @@ function explanationMessage({ refusal, explanation, neededAcls, principals }: Di
   return first ? joinSentences(message`for ${aclMessage(refusal.access)}, ${first}`, ...others) : null;
 }
 
+/** A Metadata request that allows auto-creation (`mayCreate`) gets the same error whether DESCRIBE or CREATE is missing. */
 function createHintOf({ summary, neededAcls }: Diagnosis): Message | null {
   const mayNeedCreate = summary.failures.every(({ details }) => details.mayCreate) && neededAcls[0]?.operation === 'DESCRIBE';
   return mayNeedCreate ? message`if the topic does not exist, the missing operation may be CREATE instead` : null;
@@ -212,6 +223,7 @@ function grantAdvice(model: Model, { failures, clients, resources, hasRecovered 
     return acl ? [neededAclMessage(failure.request.apiKey, acl)] : [];
   });
   const access = aclNames.length > 0 ? say.list(aclNames, MAX_ADVISED_ACLS) : 'the missing ACL';
+  // If DESCRIBE was refused, the advice may name READ or WRITE instead. This sentence then says that such an ACL includes DESCRIBE.
   const implication = impliedAclSentence(model, failures);
   if (principals.includes(ANONYMOUS))
     return joinSentences(

@@ -10,8 +10,8 @@ import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
 /**
- * The fields of a finding that name a group and its coordinator. The evidence is the group's trace, which starts at `since` if the cause
- * began earlier.
+ * The fields of a finding that name a group and its coordinator. The evidence is the group's trace. Pass `since` to make the trace
+ * start before the finding does, so that it includes the cause.
  */
 export function groupFields(
   { group, lastRequest }: Membership,

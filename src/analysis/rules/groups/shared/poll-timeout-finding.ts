@@ -20,20 +20,27 @@ const WORKER_ADVICE =
 /** Durations within this factor of each other are given as one value instead of a range. */
 const SAME_DURATION_FACTOR = 1.05;
 
+/**
+ * A capture doesn't show polls. A gap is the time from the last event that suggests a poll until the member left its group. These words
+ * name that event, and complete the sentence `the consumer left 15 s after ...`.
+ */
 const GAP_STARTS: Record<PollGap['since'], string> = {
   fetch: 'its last Fetch that returned records',
   commit: 'its last commit that advanced an offset',
   assignment: 'it got its partitions',
 };
 
-/** A single timeout that is only probable is a notice. */
+/**
+ * The finding is a problem, unless there was only one timeout and the capture doesn't prove it. `loop` has the rebalances of the consumers
+ * that timed out and rejoined repeatedly, if there were any.
+ */
 export function describePollTimeouts(
   model: Model,
   membership: Membership,
   timeouts: NonEmpty<PollTimeout>,
   loop: LoopRebalances | null,
 ): Finding {
-  // The last poll is not in the capture. It came after the member's latest rebalance.
+  // The time of a member's last poll is unknown, so the span starts at `steadySince`: the member's latest rebalance or reconnection.
   const span = spanOf(timeouts.map(({ member, request }) => ({ first: member.steadySince, last: request.answeredAt })));
   const fields = timeoutFields(model, membership, timeouts, span, loop);
   const { clients } = fields.about;
@@ -80,6 +87,7 @@ function gapSentence(timeouts: readonly PollTimeout[]): Message | null {
   const [typicalGaps] = groupByFields(knownGaps, ({ since }) => since).sort((one, other) => other.length - one.length);
   if (typicalGaps === undefined) return null;
 
+  // The sentence must say so if it covers only some timeouts: the others have a gap of another kind, or no known gap.
   const count = typicalGaps.length;
   const clause = message`the consumer left ${durationRange(typicalGaps)} after ${literal(GAP_STARTS[typicalGaps[0].since])}`;
   if (count < knownGaps.length) return message`on ${say.number(count)} of those occasions, ${clause}`;

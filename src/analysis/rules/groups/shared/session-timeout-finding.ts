@@ -26,14 +26,19 @@ interface HeartbeatGaps {
   readonly longest: Removal;
 }
 
-/** An expired session is a problem, because nobody read the member's partitions meanwhile, unless it had none. */
+/**
+ * An expired session is a problem, because nobody read the member's partitions meanwhile. It is harmless only if the member is known to
+ * have had no partitions. `loop` has the rebalances of the consumers that were removed and rejoined repeatedly, if there were any.
+ */
 export function describeRemovals(model: Model, membership: Membership, removals: NonEmpty<Removal>, loop: LoopRebalances | null): Finding {
   const longest = removals.reduce((one, other) => (other.millis > one.millis ? other : one));
+  // A removal spans the member's silence. Its `request` is the one with which the consumer came back.
   const span = spanOf(removals.flatMap((each) => [each, each.request]));
   const fields = timeoutFields(model, membership, removals, span, loop);
   const { clients, errors } = fields.about;
 
   const explanation = explain(model, removals, { group: membership.group, clients, errors, count: removals.length, longest });
+  // If there are no errors, `removalSentences` already says that the consumer joined again.
   const hasRejoined = errors.length > 0 && successorOf(model, longest.member) !== undefined;
   const rejoinSentence = hasRejoined && message`the same process then joined again as a new member`;
 
@@ -78,8 +83,12 @@ function sessionAdvice(model: Model, gaps: HeartbeatGaps): Message {
   }
 }
 
-/** Only classic members choose their timeout. With group.protocol=consumer, a client that sets it doesn't start (`ConsumerConfig`). */
+/**
+ * Only members of the classic protocol choose their own session timeout. With newer protocols it is a group config, and a client with
+ * group.protocol=consumer refuses to start if session.timeout.ms is set (`ConsumerConfig`).
+ */
 function longerSessionAdvice(model: Model, { clients, longest: { member, millis } }: HeartbeatGaps): Message {
+  // If the member's own protocol is unknown, assume that of another member of its group whose join was captured.
   const protocol = member.protocol ?? timeoutSourceOf(model, member)?.protocol ?? 'classic';
   const gap = message`the longest gap (${say.duration(millis)})`;
   if (protocol === 'classic') return message`raise ${clientSetting(model, clients, 'session.timeout.ms')} above ${gap}`;
@@ -91,7 +100,7 @@ function describeExpiry(gaps: HeartbeatGaps): PartialFinding {
   const { group, clients, count, longest } = gaps;
   const { timeout } = longest;
   const gap = say.duration(longest.millis);
-  const silence = message`${say.clients(clients)} ${sentNothing(gaps)}`;
+  const silence = message`${say.clients(clients)} ${silencePhrase(gaps)}`;
 
   if (timeout === null) {
     const sessions = count === 1 ? 'a session' : say.pluralize(count, 'session');
@@ -105,19 +114,22 @@ function describeExpiry(gaps: HeartbeatGaps): PartialFinding {
   return {
     title: message`session timeout (${say.duration(timeout.millis)}) expired${howOften(count)} in ${say.group(group)}: no heartbeat for ${gap}`,
     cause: silence,
-    // The timeout needs a remark if only another member stated it.
+    // The title has the timeout. It needs a remark only if it was taken from the join of another member.
     seen: [timeout.isOwn ? null : sessionTimeoutSentence(longest), removalSentences(gaps)],
   };
 }
 
-/** The capture began after the removal. An earlier gap like this one explains it, whether the session or a rebalance timed out in it. */
+/**
+ * The member had been removed before the gap between heartbeats that the capture shows. Probably a similar, earlier gap caused the removal,
+ * by exceeding either the session timeout or the rebalance timeout.
+ */
 function describeGapAfterRemoval(gaps: HeartbeatGaps): PartialFinding {
   const { group, clients, errors, longest } = gaps;
   return {
     title: message`a member of ${say.group(group)} was removed, and its later heartbeats were ${say.duration(longest.millis)} apart`,
     seen: [
       joinSentences(
-        message`${say.clients(clients)} had already been removed, and then ${sentNothing(gaps)}`,
+        message`${say.clients(clients)} had already been removed, and then ${silencePhrase(gaps)}`,
         sessionTimeoutSentence(longest),
       ),
       message`the coordinator responded with ${say.list(errors.map(say.error))} before and after this gap`,
@@ -131,7 +143,7 @@ function describeLatePoll(gaps: HeartbeatGaps, pollMillis: number): PartialFindi
   return {
     title: message`heartbeats in ${say.group(gaps.group)} stopped at max.poll.interval.ms (${interval}), and the session expired${howOften(gaps.count)}`,
     seen: [
-      joinSentences(message`${say.clients(gaps.clients)} ${sentNothing(gaps)}`, sessionTimeoutSentence(gaps.longest)),
+      joinSentences(message`${say.clients(gaps.clients)} ${silencePhrase(gaps)}`, sessionTimeoutSentence(gaps.longest)),
       message`the heartbeats stopped about ${interval} after the consumer got records or partitions`,
     ],
     more: [removalSentences(gaps)],
@@ -149,7 +161,7 @@ function removalSentences({ clients, errors, longest: { member } }: HeartbeatGap
   );
 }
 
-function sentNothing({ count, longest }: HeartbeatGaps): Message {
+function silencePhrase({ count, longest }: HeartbeatGaps): Message {
   return message`sent neither a heartbeat nor a commit for ${count > 1 ? 'up to ' : ''}${say.duration(longest.millis)}`;
 }
 

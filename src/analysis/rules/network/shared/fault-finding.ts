@@ -32,7 +32,7 @@ export interface Parties {
   readonly clientCount: number;
 }
 
-/** One finding for each fault of these kinds. `describe` gets the fields that it may override. */
+/** One finding for each fault of these kinds. `describe` gets the default fields, and the fields that it returns replace them. */
 export function perFault(
   model: Model,
   kinds: readonly PathFault['kind'][],
@@ -68,6 +68,7 @@ function clientsDuring(model: Model, { clients, server }: NetworkPath, fault: Pa
 }
 
 function mayBeOpenDuring({ synCount, first, ended }: CapturedConnection, fault: PathFault): boolean {
+  // The first captured packet is the opening of the connection only if the capture has a SYN.
   const isOpenedAfter = synCount > 0 && elapsed(fault.first, first) > fault.millis;
   const isClosedBefore = elapsed(ended, fault.first) > 0;
   return !isOpenedAfter && !isClosedBefore;
@@ -104,10 +105,13 @@ function faultFields(model: Model, fault: PathFault, { clients, hosts, servers }
   const { stalls, episodes, first, millis, kind } = fault;
   const [{ host, server }] = fault.paths;
 
-  // The fault can explain other findings for as long as its stalls may have lasted. `millis` is NaN in a capture without times.
+  // The fault can explain other findings for as long as its stalls may have lasted. A stall's `presumedMillis` is its longest possible
+  // duration: a stall that began 2 s into the fault and may have lasted 8 s extends the fault's effect to 10 s.
   const presumedMillis = maxOf(stalls, (stall) => elapsed(first, stall.first) + stall.presumedMillis);
+  // `millis` is the duration that packets prove. It is NaN in a capture without timestamps.
   const effectMillis = Number.isNaN(millis) ? 0 : Math.max(millis, presumedMillis);
-  // Drops of idle connections may be far apart in time, so they must not explain what their clients suffer in between.
+  // A finding can become the cause of other findings about its `subjects`. Drops of idle connections may be far apart in time, and must not
+  // explain what happens between the drops, so their clients and paths are not subjects.
   const isIntermittent = kind === 'idle-drop' && stalls.length > 1;
 
   return {
@@ -130,7 +134,10 @@ function evidenceOf({ stalls, episodes }: PathFault, servers: readonly Server[])
   return { view: 'trace', host: hosts.length === 1 ? hosts[0] : undefined, server: servers.length === 1 ? servers[0] : undefined };
 }
 
-/** The slowest Produce during the fault; null if it took less than `minMillis`. Unlike latency, this counts from the request's first byte. */
+/**
+ * A sentence about the slowest Produce that overlapped the fault; null if it took less than `minMillis`. Unlike latency, this time counts
+ * from the request's first byte.
+ */
 export function slowestProduce({ network }: Model, fault: PathFault, minMillis: number): Message | null {
   const [slowest] = fault.paths
     .flatMap(({ host, server }) => network.useOf(host, server)?.slowestProduces ?? [])
@@ -155,8 +162,8 @@ export function otherHosts(others: readonly NetworkPath[]): Message {
 }
 
 /**
- * Says that other hosts got responses during the fault. Retransmission backoff makes a stall last up to twice as long as its cause, so only
- * the first half of the stall counts.
+ * Says that other hosts got responses during the fault. Only the first half of the first stall counts, because retransmission backoff makes
+ * a stall last up to twice as long as its cause. With retransmissions after 1, 3 and 7 s, a cut of 3.5 s stalls data for 7 s.
  */
 export function othersServed(model: Model, fault: PathFault): Message | null {
   const others = servedMeanwhile(model, fault, (fault.stalls[0]?.presumedMillis ?? 0) / 2);
@@ -168,7 +175,7 @@ export function othersServed(model: Model, fault: PathFault): Message | null {
  * measured, so it is used only if there is no other.
  */
 export function idleBefore({ capture }: Model, stalls: readonly TcpStall[]): Message {
-  // The margin of a millisecond allows for rounding.
+  // These idle periods began after the start of the capture. The margin of a millisecond allows for rounding.
   const fullyMeasured = stalls.filter(({ first, idleMillis }) => elapsed(capture.start, first) - idleMillis > 1);
   const candidates = fullyMeasured.length > 0 ? fullyMeasured : stalls;
   const shortestMillis = candidates.map(({ idleMillis }) => idleMillis).reduce((one, other) => Math.min(one, other));

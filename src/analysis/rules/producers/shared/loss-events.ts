@@ -12,9 +12,12 @@ import * as say from '../../../wording/say.ts';
 // A loss is a range of acknowledged records that a partition no longer has. Its `leadership` is the period in which one broker led the
 // partition and accepted them, and its `proof` is the later exchange that shows that they are gone.
 
-const NAMED_PARTITIONS = 3;
+const MAX_NAMED_PARTITIONS = 3;
 
-/** Groups the losses that one failure or leader change of a broker caused, by their `acks` and their doubt. */
+/**
+ * Groups losses into events, each of which gets a finding. An event is one failure or leader change of one broker. Its losses also have the
+ * same `acks`, and the same `doubt`, which is the reason why a loss is not proven, if there is one.
+ */
 export function lossEvents(allLosses: readonly RecordLoss[]): NonEmpty<RecordLoss>[] {
   return [...groupBy(allLosses, ({ acknowledgedBy }) => acknowledgedBy).values()]
     .flatMap(splitByTime)
@@ -27,7 +30,10 @@ interface LossEvent {
   lastProofAt: PacketPosition;
 }
 
-/** The losses of several partitions are one event if the times from their last write to their proof overlap, or nearly so. */
+/**
+ * Splits the losses of one broker into events. A loss happened at some time between the last write of its leadership and its proof. Losses
+ * are one event if these intervals overlap, such as 10 to 14 s and 12 to 20 s, or are at most `RECOVERY_MILLIS` apart.
+ */
 function splitByTime(losses: readonly RecordLoss[]): RecordLoss[][] {
   const lossesByLeadership = [...groupBy(losses, ({ leadership }) => leadership).values()];
   lossesByLeadership.sort(([one], [other]) => compareTimes(one.leadership.lastRequest.sentAt, other.leadership.lastRequest.sentAt));
@@ -51,6 +57,7 @@ function splitByTime(losses: readonly RecordLoss[]): RecordLoss[][] {
 }
 
 function beginsNewEvent({ partition, leadership }: RecordLoss, previousEvent: LossEvent): boolean {
+  // If the broker began to lead the partition again after an earlier loss was proven, this loss comes from a second failure.
   const earlierProofAt = previousEvent.proofTimes.get(partition);
   const isNextLossOfPartition = earlierProofAt !== undefined && isAfter(leadership.firstRequest.answeredAt, earlierProofAt);
   const isMuchLater = elapsed(previousEvent.lastProofAt, leadership.lastRequest.sentAt) > RECOVERY_MILLIS;
@@ -62,6 +69,7 @@ export function factsOf(losses: NonEmpty<RecordLoss>) {
   const [{ acks, acknowledgedBy }] = losses;
   const topics = unique(losses, ({ partition }) => partition.topic);
   const count = sumOf(losses, ({ records }) => records);
+  // `missingAt` is the broker whose log lacks the records.
   const newLeaders = unique(losses, ({ missingAt }) => missingAt).filter((broker) => broker !== acknowledgedBy);
   const acksSetting = message`acks=${acks === -1 ? 'all' : acks}`;
   const clients = say.clients(losses.map(({ request }) => request.client));
@@ -112,9 +120,9 @@ export function sentencesByPartition(
   sentence: (partition: Message, losses: NonEmpty<RecordLoss>) => Message,
 ): Sentences {
   const lossesByPartition = [...groupBy(losses, ({ partition }) => partition)];
-  const unnamedCount = lossesByPartition.length - NAMED_PARTITIONS;
+  const unnamedCount = lossesByPartition.length - MAX_NAMED_PARTITIONS;
   return [
-    ...lossesByPartition.slice(0, NAMED_PARTITIONS).map(([partition, itsLosses]) => sentence(say.partitions([partition]), itsLosses)),
+    ...lossesByPartition.slice(0, MAX_NAMED_PARTITIONS).map(([partition, itsLosses]) => sentence(say.partitions([partition]), itsLosses)),
     unnamedCount > 0 && message`the rest were in ${say.pluralize(unnamedCount, 'other partition')}`,
   ];
 }

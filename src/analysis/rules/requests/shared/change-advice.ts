@@ -13,12 +13,14 @@ import type { ErrorSummary } from './error-findings.ts';
 /** What to do about a change that made requests fail, and that is still in effect. */
 export function changeAdvice(model: Model, { change }: CausingChange, { clients, failure }: ErrorSummary): Message {
   const who = say.clientsInBrief(clients);
+  // `next` is a later change of the same config.
   if (isConfigChange(change)) return change.next ? CHANGED_AGAIN : configAdvice(change, who);
 
   const ifAllowed = message`ask why the change was made, since it may protect data. If ${who} should still have access`;
   switch (change.kind) {
     case 'acl-deleted':
       return message`${ifAllowed}, create the ACL again`;
+    // A new ACL locks a client out if it is a DENY, or if it is the first ACL on a resource that was open to everyone until then.
     case 'acl-created':
       return message`${ifAllowed}, ${aclEffect(model, change, failure) === 'first-acl' ? 'add an ACL that allows it' : 'delete the DENY'}`;
     case 'credential-set':
@@ -26,6 +28,7 @@ export function changeAdvice(model: Model, { change }: CausingChange, { clients,
       const remedy = change.kind === 'credential-set' ? 'give it the new password' : 'create a credential with a new password for it';
       return message`ask why the change was made, since it may have revoked a leaked password. If ${who} should still have access, ${remedy}`;
     }
+    // A null value means that the quota was removed, which left the client with a lower quota.
     case 'quota':
       return message`unless the change was meant to slow down ${who}, ${change.value === null ? 'restore' : 'raise'} ${quotaMessage(change)}`;
     // The only other operation that makes requests fail is the deletion of a topic.
@@ -36,6 +39,7 @@ export function changeAdvice(model: Model, { change }: CausingChange, { clients,
 
 function configAdvice(change: ConfigChange, who: Message): Message {
   const undo = undoMessage([change]);
+  // A broker's default, such as log.cleanup.policy, gets the same advice as its topic config.
   switch (topicKeyOf(change.key) ?? change.key) {
     case 'min.insync.replicas':
       return message`if fewer copies of acknowledged records are enough, ${undo}. Otherwise add replicas, or bring back those that are out of sync`;

@@ -39,7 +39,10 @@ export function changeOutcome(model: Model, cause: CausingChange, summary: Error
   };
 }
 
-/** The later change that ended the failures. There is none if they had already stopped before it, for whatever reason. */
+/**
+ * The fix: the next change to the same config, ACL, quota or topic, if that change ended the failures. It gets no credit if the clients had
+ * already succeeded again before it, or if the last failure came so long before it that the clients had stopped retrying.
+ */
 function endingChange(cause: CausingChange, { failures, last }: ErrorSummary): CausingChange | undefined {
   const fix = fixOf(cause, failures);
   if (fix === undefined) return undefined;
@@ -52,28 +55,33 @@ function endingChange(cause: CausingChange, { failures, last }: ErrorSummary): C
 function fixSentence(fix: CausingChange, cause: CausingChange): Message {
   const isQuotaChange = 'entity' in cause.change;
   const actor = fix.request ? say.actor(fix.request) : 'somebody';
-  const sentence = message`the ${isQuotaChange ? 'throttling' : 'failures'} lasted until ${actor} ${literal(fixText(fix, cause))}`;
+  const sentence = message`the ${isQuotaChange ? 'throttling' : 'failures'} lasted until ${actor} ${literal(fixText(fix.change, cause.change))}`;
 
   // The exact time of a config change is known only from its request.
-  const statesDuration = isConfigChange(cause.change) && cause.request !== null && fix.request !== null;
-  return statesDuration ? message`${sentence}, ${say.duration(elapsed(cause.at, fix.at))} after the change` : sentence;
+  const showsDuration = isConfigChange(cause.change) && cause.request !== null && fix.request !== null;
+  return showsDuration ? message`${sentence}, ${say.duration(elapsed(cause.at, fix.at))} after the change` : sentence;
 }
 
-function fixText({ change }: CausingChange, { change: cause }: CausingChange): string {
+/** Completes the sentence `the failures lasted until somebody ...`. */
+function fixText(change: CausingChange['change'], originalChange: CausingChange['change']): string {
   if (isConfigChange(change)) {
     if (change.op === 'DELETE') return 'removed the override';
     return change.isUndo ? 'undid the change' : 'changed the value again';
   }
   if (change.kind === 'quota') {
     if (change.value === null) return 'removed the quota';
-    const wasRemoved = 'entity' in cause && cause.value === null;
+    const wasQuotaChange = 'entity' in originalChange;
+    const wasRemoved = wasQuotaChange && originalChange.value === null;
     return wasRemoved ? 'set the quota again' : 'raised the quota';
   }
   if ('acl' in change) return change.kind === 'acl-deleted' ? 'deleted the ACL' : 'created the ACL again';
   return 'created the topic again';
 }
 
-/** What later happened to the config, ACL or quota. If a fix has a sentence of its own, a config needs only its state at the end. */
+/**
+ * What later happened to the config, ACL or quota. A fix is already described by {@link fixSentence}, so after a fix of a config these
+ * sentences give only the config's final value.
+ */
 function historySentences(model: Model, { change }: CausingChange, fix: CausingChange | undefined): Sentences {
   if (!isConfigChange(change)) return [accessOutcomeSentence(model, [change])];
   return fix ? finalValueSentences(model, [change]) : outcomeSentences(model, [change]);
@@ -82,7 +90,8 @@ function historySentences(model: Model, { change }: CausingChange, fix: CausingC
 function isUndone(model: Model, cause: CausingChange, failures: readonly Failure[]): boolean {
   if (isConfigChange(cause.change) && areRestored(model, [cause.change])) return true;
 
-  // The old value may be unknown, so a last change after which the failures stopped counts as an undo.
+  // The capture may not show the old value. So a later change also counts as an undo if the failures stopped after it, and no further
+  // change (`next`) followed.
   const fix = fixOf(cause, failures);
   return fix !== undefined && fix.next === undefined;
 }

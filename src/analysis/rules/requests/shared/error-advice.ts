@@ -33,6 +33,7 @@ function specificAdvice(model: Model, summary: ErrorSummary): Message | null {
       return message`if the ${say.plural(resources.count, 'name')} and the cluster are right, create ${resources.listed}. Otherwise correct the config of ${clients}`;
     case 'MESSAGE_TOO_LARGE':
       if (failure.topic === null) return null;
+      // `isResent`: the producer split the refused batches, and sent their records again.
       return isResent
         ? message`to avoid the retries, lower batch.size in ${clients} below max.message.bytes of ${resources.brief}`
         : sizeAdvice(model, summary, 'max.message.bytes');
@@ -96,12 +97,16 @@ function numericTopicConfig(model: Model, { topic, first, request }: Failure, ke
   return value === null ? null : Number(value);
 }
 
+/** Whether, after the last refusal, the topic accepted a batch from any client that was as large as the largest refused batch. */
 function isSizeAcceptedLater({ topic, largestBatchBytes, last }: Failure): boolean {
   const acceptedBatches = (topic?.flows ?? []).flatMap(({ largestAccepted }) => largestAccepted ?? []);
   return largestBatchBytes > 0 && acceptedBatches.some(({ bytes, at }) => bytes >= largestBatchBytes && isAfter(at, last));
 }
 
-/** Old brokers also give this error for a leader that is down (`MetadataCache.getPartitionMetadata`). */
+/**
+ * Advice for LISTENER_NOT_FOUND. It begins with a condition, because old brokers also give this error if the leader is merely down
+ * (`MetadataCache.getPartitionMetadata`).
+ */
 function listenerAdvice(model: Model, { failures, failure, hasRecovered }: ErrorSummary): Message | null {
   const unlistedBrokers = brokersWithoutListener(model, failures);
   if (unlistedBrokers.length === 0) return null;
@@ -122,6 +127,7 @@ function minIsrAdvice(model: Model, { failure, failures, resources, hasRecovered
   const outOfSync = failures.flatMap((each) => shortIsrs(model).get(each) ?? []);
   if (outOfSync.length > 0) return withMinIsrAdvice(message`bring back ${say.brokers(outOfSync.map(({ broker }) => broker))}`, outOfSync);
 
+  // Partition 0 stands for the topic's replication factor. The count is 0 if the capture doesn't show that partition's replicas.
   const replicas = topic.stateOf(0)?.replicas.length ?? 0;
   const minIsr = numericTopicConfig(model, failure, 'min.insync.replicas');
   const hasTooFewReplicas = minIsr !== null && replicas > 0 && replicas < minIsr;

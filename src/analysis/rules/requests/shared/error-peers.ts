@@ -18,7 +18,7 @@ import {
 import type { Sentences } from '../../../findings/rule.ts';
 import { dataPathApis } from '../../../inference/requests/error-verdicts.ts';
 import type { AcceptedLogin } from '../../../model/logins.ts';
-import type { Member } from '../../../model/members.ts';
+import { type Member, NO_GENERATION } from '../../../model/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { type ErrorSummary, membershipErrors } from './error-findings.ts';
@@ -32,8 +32,9 @@ import { type ErrorSummary, membershipErrors } from './error-findings.ts';
 //   a group                            is a member of that group, and that API succeeded for it
 //   its version, or no named resource  sent that API to that listener successfully
 //
-// An `Attempt` has the traits in which a client and its peer may differ, such as software and principal. `comparedWithPeer` takes the failed
-// attempts, the candidates, a function that turns a candidate into a peer or rejects it with null, and the words for the peer's success.
+// A `ClientAttempt` has the traits in which a client and its peer may differ, such as software and principal. `comparedWithPeer` takes the
+// failed attempts, the candidates, a function that turns a candidate into a peer or rejects it with null, and the words for the peer's
+// success.
 
 /** Both consumers and producers use these APIs. */
 const topicLookups = apiKeysOf('Metadata', 'DescribeTopicPartitions');
@@ -71,7 +72,10 @@ function isSameTask(one: Failure, other: Failure): boolean {
   );
 }
 
-/** An admin request usually fails because of its content, such as a quota entity or an ACL, and a peer's request had other content. */
+/**
+ * Whether the error is unrelated to what the request contained, so that any client that succeeded with the same API is a peer. That is
+ * rarely true of an admin request: it usually fails because of its content, such as an ACL, and another client's request had other content.
+ */
 function isIndependentOfContent({ request, code, resource, details }: Failure): boolean {
   if (resourceIndependentErrors.has(code)) return true;
   return dataPathApis.has(request.apiKey) && resource === null && details.transactionalId === null;
@@ -90,6 +94,7 @@ function attemptsLikeFirst(
 function failedAttempt(model: Model, { request, details: { apiVersion, software, login }, first, last }: Failure): ClientAttempt {
   const clientTraits = attemptOf(model, request);
   const attempt = { ...clientTraits, span: { first, last }, software: software ?? clientTraits.software ?? null };
+  // A client whose login failed has no principal.
   if (login !== null) return { ...attempt, principal: null, mechanism: login.mechanism };
   return { ...attempt, api: apiVersion === null ? null : { key: request.apiKey, version: apiVersion } };
 }
@@ -119,7 +124,7 @@ function processKey({ client, software, mechanism }: ClientAttempt): string {
   return JSON.stringify([client?.serial, software, mechanism]);
 }
 
-/** The flows of records without an error, by topic. */
+/** The flows that carried records without an error, by role and topic. A flow is one client's writes to, or reads from, one topic. */
 const errorFreeFlows = memoized((model) => {
   // With acks=0 nothing shows that the records were accepted.
   const errorFree = flowsOf(model).filter(({ records, errors, acks }) => records > 0 && !errors?.size && acks !== 0);
@@ -168,11 +173,11 @@ function comparedInGroup(
 ): Sentences {
   const { apiKey } = failure.request;
   const failingClients = new Set(clients);
-  const toPeer = ({ firstRequest: request, lastRequest, generation }: Member) => {
+  const toPeer = ({ firstRequest, lastRequest, generation }: Member) => {
     const api = lastSuccessfulApiVersion(model, lastRequest, apiKey);
-    const hasJoined = generation !== 0;
+    const hasJoined = generation !== NO_GENERATION;
     if (api === null || !hasJoined || failingClients.has(lastRequest.client)) return null;
-    return { ...attemptOf(model, lastRequest), span: { first: request.sentAt, last: lastRequest.answeredAt }, api };
+    return { ...attemptOf(model, lastRequest), span: { first: firstRequest.sentAt, last: lastRequest.answeredAt }, api };
   };
 
   return comparedWithPeer(
