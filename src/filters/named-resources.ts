@@ -12,7 +12,7 @@ import { GROUP, TOPIC } from '../protocol/schema/enums.ts';
 const configApis: ReadonlySet<number> = new Set([CREATE_TOPICS, DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS]);
 
 /** `id` is set for a topic that the message refers to by id. If the topic's name is unknown, `name` is the id too. */
-export interface NamedResource extends ResourceEntry {
+export interface MentionedResource extends ResourceEntry {
   readonly id?: string;
 }
 
@@ -20,7 +20,7 @@ export interface NamedResource extends ResourceEntry {
  * The resources that a message names, at any depth: config resources in the config APIs, and topics (also by id) and groups in all other
  * APIs. The `index` of each result is the struct that holds the resource's data.
  */
-export function* namedResources(message: Decoded, context: MessageContext | null): Generator<NamedResource> {
+export function* namedResources(message: Decoded, context: MessageContext | null): Generator<MentionedResource> {
   if (configApis.has(message.plan.apiKey)) {
     yield* resourceEntries(message);
     return;

@@ -2,8 +2,9 @@ import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../
 import { NOT_ENOUGH_REPLICAS } from '../../protocol/schema/effective-error.ts';
 import { elapsed, inOrder, isAfter } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
-import { type StoredFailure, THROTTLED } from '../model/errors.ts';
+import { THROTTLED } from '../model/errors.ts';
 import { type Model, memoized } from '../model/model.ts';
+import type { StoredFailure } from '../model/stored-failure.ts';
 import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from './brokers.ts';
 import { type Group, groupAt } from './groups.ts';
 import type { AnyResource } from './resources.ts';

@@ -3,7 +3,7 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import { type Model, memoized } from '../model/model.ts';
 import type { Produced } from '../model/traffic-events.ts';
 import type { Transaction } from '../model/transaction.ts';
-import type { TransactionalWriter } from '../model/transactions.ts';
+import type { TransactionalWriter } from '../model/transactional-writer.ts';
 import type { FetchPosition } from './positions.ts';
 import { isRemoved, mayBeRemoved } from './removed-batches.ts';
 import { type InPartition, inPartition, type Topic, topicAt } from './topics.ts';

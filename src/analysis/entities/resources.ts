@@ -3,8 +3,8 @@ import type { ConfigChange, ConfigResource } from '../../configs/facts.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
 import type { Server } from '../../request/server.ts';
-import type { ErrorResource } from '../model/errors.ts';
 import type { Model } from '../model/model.ts';
+import type { NamedResource } from '../model/stored-failure.ts';
 import { brokerAt, brokerWithId } from './brokers.ts';
 import { Group, groupAt } from './groups.ts';
 import { Topic, topicAt } from './topics.ts';
@@ -13,17 +13,17 @@ import { Topic, topicAt } from './topics.ts';
 // copied with their entities filled in, but config changes can't be copied, because they refer to each other.
 
 /** A topic or a group, or another resource by its name. */
-export type AnyResource = Topic | Group | ErrorResource;
+export type AnyResource = Topic | Group | NamedResource;
 
 /** A resource that has configs, with a server that identifies its cluster. */
 export type PlacedResource = Pick<ConfigChange, 'resource' | 'server'>;
 
-export function resourceAt(model: Model, resource: ErrorResource, server: Server): AnyResource {
+export function resourceAt(model: Model, resource: NamedResource, server: Server): AnyResource {
   if (resource.typeName === 'TOPIC') return topicAt(model, resource.name, server);
   return resource.typeName === 'GROUP' ? groupAt(model, resource.name, server) : resource;
 }
 
-export function namedResource(resource: AnyResource | Resource): ErrorResource {
+export function namedResource(resource: AnyResource | Resource): NamedResource {
   if (resource instanceof Topic) return { typeName: 'TOPIC', name: resource.name };
   if (resource instanceof Group) return { typeName: 'GROUP', name: resource.id };
   return 'type' in resource ? { typeName: codeName(resourceTypes, resource.type), name: resource.name } : resource;

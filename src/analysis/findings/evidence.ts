@@ -6,7 +6,7 @@ import type { Server } from '../../request/server.ts';
 import type { Group } from '../entities/groups.ts';
 import type { Partition, Topic } from '../entities/topics.ts';
 import type { ResponseWait } from '../inference/brokers/waits.ts';
-import type { ErrorResource } from '../model/errors.ts';
+import type { NamedResource } from '../model/stored-failure.ts';
 
 /**
  * The view that shows the evidence for a finding, and what to select in it. scope/suggestion.ts turns this into a suggested command, and
@@ -30,7 +30,7 @@ export interface EvidenceSelection {
   /** A client's address, with or without its port. */
   readonly host?: string | undefined;
   readonly server?: Server | undefined;
-  readonly resource?: Topic | Group | ErrorResource | undefined;
+  readonly resource?: Topic | Group | NamedResource | undefined;
   readonly configKey?: string | undefined;
   /** Error codes. */
   readonly errors?: readonly number[];

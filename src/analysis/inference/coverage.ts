@@ -6,15 +6,9 @@ import { elapsed, spanOf } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { message } from '../../wording/message.ts';
-import {
-  type CapturedConnection,
-  carriesKafka,
-  pathFacts,
-  peerHost,
-  tcpConnections,
-  unreadData,
-  withCorrectSides,
-} from '../entities/connections.ts';
+import { pathFacts, withCorrectSides } from '../entities/connection-sides.ts';
+import { type CapturedConnection, peerHost, tcpConnections, unreadData } from '../entities/connections.ts';
+import { carriesKafka } from '../entities/kafka-servers.ts';
 import type { Hole } from '../model/holes.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { type ResponseSilence, SILENCE_MILLIS } from '../model/servers.ts';

@@ -3,7 +3,9 @@ import { hostOf } from '../../contract/address.ts';
 import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
 import type { Server } from '../../request/server.ts';
 import type { BrokerIdentity } from '../../request/topology.ts';
-import { BoundedMap, Limits, Store, textLength } from './bounded.ts';
+import { Store, textLength } from './bounded.ts';
+import { BoundedMap } from './bounded-map.ts';
+import { Limits } from './store-limits.ts';
 
 export const LOCALHOST = ['127.0.0.1', '::1'];
 
@@ -91,7 +93,7 @@ function setNode(nodes: Map<string, BrokerIdentity>, key: string, node: BrokerId
 /** Stores the first node of a key, and replaces it with null once a different node has the same key. */
 function setSoleNode(nodes: BoundedMap<string, BrokerIdentity | null>, key: string, node: BrokerIdentity): void {
   const firstNode = nodes.ensure(key, () => node);
-  const isSameNode = firstNode !== null && firstNode.nodeId === node.nodeId && mayBeSame(firstNode.clusterId, node.clusterId);
+  const isSameNode = firstNode !== null && firstNode.nodeId === node.nodeId && mayBeSameClusterId(firstNode.clusterId, node.clusterId);
   if (!isSameNode) nodes.set(key, null);
 }
 
@@ -110,7 +112,7 @@ export function isSameListener(one: BrokerListener, other: BrokerListener): bool
 }
 
 /** False only if both cluster ids are known, and differ. */
-export function mayBeSame(oneId: string | null, otherId: string | null): boolean {
+export function mayBeSameClusterId(oneId: string | null, otherId: string | null): boolean {
   return oneId === null || otherId === null || oneId === otherId;
 }
 

@@ -1,6 +1,7 @@
 import { MAX_TOPIC_NAMES } from '../../limits.ts';
 import type { Server } from '../../request/server.ts';
-import { type Limits, Store, textLength } from './bounded.ts';
+import { Store, textLength } from './bounded.ts';
+import type { Limits } from './store-limits.ts';
 import type { PartitionEvent } from './traffic-events.ts';
 
 /**

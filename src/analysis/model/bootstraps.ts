@@ -2,10 +2,12 @@ import { MAX_BROKER_ADDRESSES, MAX_CLIENTS, MAX_LISTED_PER_CLIENT } from '../../
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { BoundedMap, type Limits, textLength } from './bounded.ts';
+import { textLength } from './bounded.ts';
+import { BoundedMap } from './bounded-map.ts';
 import { senderTextLength } from './clients.ts';
 import { Lookups } from './lookups.ts';
 import { PerClusterStore } from './per-cluster.ts';
+import type { Limits } from './store-limits.ts';
 
 /** An address in a Metadata response. */
 export interface AdvertisedAddress extends Pick<Server, 'address' | 'host' | 'port' | 'isLoopback'> {

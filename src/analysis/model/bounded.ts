@@ -9,10 +9,6 @@ import { BoundedList, BoundedMap } from './bounded-map.ts';
 import { Budget } from './budget.ts';
 import type { Limits } from './store-limits.ts';
 
-export { BoundedList, BoundedMap, isConnected } from './bounded-map.ts';
-export { Budget, Capacity } from './budget.ts';
-export { Limits, type PrioritizedEntry, type Priority } from './store-limits.ts';
-
 /** This many characters of text take about as much memory as one entry of a store. */
 export const CHARACTERS_PER_ENTRY = 256;
 

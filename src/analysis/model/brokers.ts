@@ -9,14 +9,12 @@ import {
   ipAddressesOf,
   isSameListener,
   LOCALHOST,
-  mayBeSame,
+  mayBeSameClusterId,
   nodeOf,
   nodeTextLength,
 } from './advertised-listeners.ts';
 import { Store, textLength } from './bounded.ts';
 import { LocalProxies } from './local-proxies.ts';
-
-export { type BrokerListener, endpointOf, mayBeSame } from './advertised-listeners.ts';
 
 /**
  * Which address belongs to which broker and cluster. Host names are never resolved, except `localhost`.
@@ -34,7 +32,7 @@ export class Brokers extends Store implements Topology {
   readonly proxies = new LocalProxies(this.limits);
   /** The cluster id that each server reported. */
   readonly #clusterIdByServer = this.map<Server, string>('listeners', MAX_BROKER_ADDRESSES, textLength);
-  /** By `server clusterId`, a stand-in for a server at the time when it reported another cluster id: see {@link inCluster}. */
+  /** By `server clusterId`, a stand-in for a server at the time when it reported another cluster id: see {@link ensureServerInCluster}. */
   readonly #formerServers = this.map<string, Server>('listeners', MAX_BROKER_ADDRESSES);
 
   // What messages state.
@@ -110,7 +108,7 @@ export class Brokers extends Store implements Topology {
    * A forwarded port may lead to one cluster, and later to another. Returns the server itself if `clusterId` is its latest cluster or is
    * unknown. Otherwise finds or creates a stand-in with the same address, which belongs to the earlier cluster.
    */
-  inCluster(server: Server, clusterId: string | null): Server {
+  ensureServerInCluster(server: Server, clusterId: string | null): Server {
     if (clusterId === null || clusterId === this.reportedClusterOf(server)) return server;
 
     const formerServer = this.#formerServers.ensure(`${server} ${clusterId}`, (key) => new Server(server.address, key));
@@ -228,7 +226,7 @@ export class Brokers extends Store implements Topology {
 
   /** False only if the servers are known to be of two clusters. */
   mayBeOneCluster(one: Server, other: Server): boolean {
-    return mayBeSame(this.clusterOf(one), this.clusterOf(other));
+    return mayBeSameClusterId(this.clusterOf(one), this.clusterOf(other));
   }
 
   /** True only if the servers are known to belong to the same cluster. */
@@ -302,7 +300,7 @@ export class Brokers extends Store implements Topology {
   }
 
   #mayBeInClusterOf(server: Server, node: BrokerIdentity): boolean {
-    return mayBeSame(node.clusterId, this.reportedClusterOf(server));
+    return mayBeSameClusterId(node.clusterId, this.reportedClusterOf(server));
   }
 }
 

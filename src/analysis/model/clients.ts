@@ -3,8 +3,10 @@ import { clientIdentity } from '../../contract/client-identity.ts';
 import { MAX_CLIENTS } from '../../limits.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { foldedId } from '../../wording/variable-parts.ts';
-import { isConnected, type Limits, Store, textLength } from './bounded.ts';
+import { Store, textLength } from './bounded.ts';
+import { isConnected } from './bounded-map.ts';
 import { secondsOf } from './series.ts';
+import type { Limits } from './store-limits.ts';
 
 /**
  * A connected period begins when a client without any open connection connects. A client with this many keeps returning. Two prove nothing,

@@ -19,11 +19,13 @@ import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
 import { elapsed, inOrder, isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { Capacity, type Limits, type Priority, textLength } from './bounded.ts';
+import { textLength } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
+import { Capacity } from './budget.ts';
 import { BYTES, bytesOfWrite, textOfWrite } from './config-sizes.ts';
 import { contradicts, type DescribeResult, isSameResult } from './describe-results.ts';
 import { MAX_COPIED_LENGTH } from './resolution.ts';
+import type { Limits, Priority } from './store-limits.ts';
 import type { Topics } from './topics.ts';
 import { COPY_TESTS, mergeIfCopy } from './write-copies.ts';
 
@@ -324,7 +326,7 @@ export class Configs {
   #separateClusters(resources: readonly ConfigResource[]): void {
     for (const { descriptions, writes, deletions } of resources) {
       for (const fact of [...descriptions, ...writes, ...deletions])
-        fact.server = this.#brokers.inCluster(fact.server, fact.reportedClusterId ?? null);
+        fact.server = this.#brokers.ensureServerInCluster(fact.server, fact.reportedClusterId ?? null);
     }
   }
 

@@ -108,7 +108,7 @@ export class Counter {
   }
 
   private widenToFit(): void {
-    while (this.#resolution.isExceeded(this.#data.length / BUCKET_LENGTH)) {
+    while (this.#resolution.recordSizeAndCheckLimit(this.#data.length / BUCKET_LENGTH)) {
       // Wider buckets would hide the gaps in the traffic, so from here on the active periods are stored separately.
       if (this.#resolution.seconds === PRECISION_SECONDS) this.#periods = this.activePeriods();
       this.#resolution = this.#resolution.wider;

@@ -9,14 +9,12 @@ import { textLength } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { MESSAGE_TOO_LARGE } from './splits.ts';
-import { type ErrorDetails, type ErrorResource, StoredFailure, type Success, sizeErrors } from './stored-failure.ts';
-
-export { type ErrorDetails, type ErrorResource, StoredFailure, sizeErrors } from './stored-failure.ts';
+import { type ErrorDetails, type NamedResource, StoredFailure, type Success, sizeErrors } from './stored-failure.ts';
 
 /** A response that throttled its client is stored like an error, under this code. It is Kafka's code for "no error", so no error has it. */
 export const THROTTLED = 0;
 /** Clients retry within a second (`retry.backoff.max.ms`), so an error after a pause of this length begins a new episode. */
-export const PAUSE_MILLIS = 10_000;
+export const EPISODE_GAP_MILLIS = 10_000;
 
 /**
  * The errors and throttles in responses of all APIs, and whether clients recovered from them. Repetitions of an error are stored together
@@ -38,7 +36,7 @@ export class Errors extends PerClusterStore {
   recordError(
     request: RequestInfo,
     code: number,
-    resource: ErrorResource | null,
+    resource: NamedResource | null,
     partitions: readonly number[],
     details: ErrorDetails,
   ): StoredFailure {
@@ -50,7 +48,7 @@ export class Errors extends PerClusterStore {
   }
 
   /** The episode that an error continues, or else a new one. */
-  #ensureEpisode(request: RequestInfo, code: number, resource: ErrorResource | null, details: ErrorDetails): StoredFailure {
+  #ensureEpisode(request: RequestInfo, code: number, resource: NamedResource | null, details: ErrorDetails): StoredFailure {
     const key = keyOf(request, resource, details.login);
     const episodes = this.#current.get(request.server, key) ?? [];
     const effectiveCode = effectiveErrorCode(code, details.message);
@@ -60,7 +58,7 @@ export class Errors extends PerClusterStore {
     });
 
     if (previous !== undefined) {
-      const hasEnded = elapsed(previous.last, request.sentAt) >= PAUSE_MILLIS;
+      const hasEnded = elapsed(previous.last, request.sentAt) >= EPISODE_GAP_MILLIS;
       if (!hasEnded) return previous;
       this.#past.push(previous);
     }
@@ -130,7 +128,7 @@ function textLengthOf({ request, resource, details: { message, group, transactio
   );
 }
 
-function keyOf({ client, apiKey, principal, server }: RequestInfo, resource: ErrorResource | null, login: SaslFacts | null = null): string {
+function keyOf({ client, apiKey, principal, server }: RequestInfo, resource: NamedResource | null, login: SaslFacts | null = null): string {
   // Failed logins are told apart by their server, mechanism and user.
   const target = login === null ? resource?.typeName : [server, login.mechanism, login.user];
   return [client.serial, apiKey, principal, target, resource?.name].join(' ');

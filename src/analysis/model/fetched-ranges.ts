@@ -1,6 +1,6 @@
 import type { Instant } from '../../contract/time.ts';
 import { MAX_TOPIC_NAMES } from '../../limits.ts';
-import type { StoredFlow } from './traffic.ts';
+import type { StoredFlow } from './traffic-entries.ts';
 import type { Fetched } from './traffic-events.ts';
 
 /** The most partitions kept for a flow, which is one client's reads of one topic. A match in one partition is enough to name the topic. */

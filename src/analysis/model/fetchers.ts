@@ -3,13 +3,14 @@ import { MAX_FETCH_POSITIONS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
-import { type Limits, Store } from './bounded.ts';
+import { Store } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
 import { type SessionRun, StoredFetchPosition } from './fetch-position.ts';
 import { type OccurrenceCount, withOccurrence } from './occurrences.ts';
 import { takeReplaced } from './replaced.ts';
 import type { Resolution } from './resolution.ts';
 import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from './small-index.ts';
+import type { Limits } from './store-limits.ts';
 import { STORE_NAMES } from './store-names.ts';
 import type { Fetched } from './traffic-events.ts';
 

@@ -125,7 +125,7 @@ export class Gauge {
   }
 
   /** How far {@link at} can be off at a time, or anywhere in a period, because points were dropped. */
-  error(fromTime: number, toTime = fromTime): number {
+  maxInterpolationError(fromTime: number, toTime = fromTime): number {
     return this.#thinning === null ? 0 : maxOf(this.intervals(fromTime, toTime), errorIn);
   }
 
@@ -136,7 +136,7 @@ export class Gauge {
     if (value === null || otherValue === null) return null;
 
     const difference = value - otherValue;
-    const maxError = this.error(time) + other.error(time);
+    const maxError = this.maxInterpolationError(time) + other.maxInterpolationError(time);
     if (maxError === 0) return difference;
 
     // Interpolation can invent a difference. Suppose that both gauges jumped by 1,000 at once, but only this gauge kept that point. The
@@ -152,7 +152,7 @@ export class Gauge {
   }
 
   /** The interval that contains {@link roseAboveAt}. */
-  roseAboveIn(value: number): GaugeInterval | null {
+  intervalOfRiseAbove(value: number): GaugeInterval | null {
     return this.intervalOrNull(this.indexAbove(value));
   }
 
@@ -229,7 +229,7 @@ export class Gauge {
   }
 
   private widenToFit(): void {
-    while (this.#resolution.seconds < PRECISION_SECONDS && this.#resolution.isExceeded(this.pointCount)) {
+    while (this.#resolution.seconds < PRECISION_SECONDS && this.#resolution.recordSizeAndCheckLimit(this.pointCount)) {
       this.#resolution = this.#resolution.wider;
       this.keepLastChangeOfEachBucket();
     }

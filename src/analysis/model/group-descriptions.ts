@@ -5,7 +5,7 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { textLength } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
-import { type Assignment, assignmentText, namesText, type Subscribed } from './participants.ts';
+import { type Assignment, assignmentTextLength, namesTextLength, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
 /** A member without its names takes as much memory as this many characters. */
@@ -55,6 +55,6 @@ export class GroupDescriptions extends PerClusterStore {
 /** The memory that a description takes, in characters. */
 function textOf({ state, members, request }: GroupDescription): number {
   const memberText = ({ memberId, instanceId, clientId, host, pattern, topics = [], assignment = [] }: DescribedMember) =>
-    MEMBER_TEXT + textLength(memberId, instanceId, clientId, host, pattern) + namesText(topics) + assignmentText(assignment);
+    MEMBER_TEXT + textLength(memberId, instanceId, clientId, host, pattern) + namesTextLength(topics) + assignmentTextLength(assignment);
   return state.length + senderTextLength(request) + sumOf(members, memberText);
 }

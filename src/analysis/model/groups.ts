@@ -4,13 +4,14 @@ import type { Closing } from '../../pipeline/kafka/exchange.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { isConnected, type Limits } from './bounded.ts';
+import { isConnected } from './bounded-map.ts';
 import type { Brokers } from './brokers.ts';
 import { senderTextLength } from './clients.ts';
 import type { Fetchers } from './fetchers.ts';
 import { AUTO_COMMIT_MILLIS, type Ending, isActive, Member, NO_GENERATION, type StreamsStatus } from './members.ts';
 import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
 import { PerClusterStore } from './per-cluster.ts';
+import type { Limits } from './store-limits.ts';
 import { STORE_NAMES } from './store-names.ts';
 import type { Topics } from './topics.ts';
 

@@ -1,8 +1,9 @@
 import { MAX_LISTINGS } from '../../limits.ts';
 import { isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import { BoundedList, type Limits } from './bounded.ts';
+import { BoundedList } from './bounded-map.ts';
 import { senderTextLength } from './clients.ts';
+import type { Limits } from './store-limits.ts';
 
 /** A successful DescribeAcls or DescribeClientQuotas. An entry that matches the filter and isn't listed did not exist at that time. */
 export interface EntryListing<Filter, Entry> {

@@ -1,7 +1,7 @@
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Span } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import { isConnected } from './bounded.ts';
+import { isConnected } from './bounded-map.ts';
 
 /** The default of `session.timeout.ms` and of `group.consumer.session.timeout.ms`. */
 const SESSION_TIMEOUT_MILLIS = 45_000;

@@ -4,10 +4,12 @@ import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { ByteMeter } from '../../pipeline/tcp/connection-facts.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { BoundedMap, Limits, Store, textLength } from './bounded.ts';
+import { Store, textLength } from './bounded.ts';
+import { BoundedMap } from './bounded-map.ts';
 import { Counter } from './counter.ts';
 import { PRECISION_SECONDS, Resolution } from './resolution.ts';
 import { secondsOf } from './series.ts';
+import { Limits } from './store-limits.ts';
 
 /**
  * How many of a path's slowest Produce requests are kept, to show the effect of packet loss. The number is a heuristic: one of them is

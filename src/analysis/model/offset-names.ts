@@ -9,7 +9,7 @@ import type { Model } from './model.ts';
 import type { GroupOffset } from './offsets.ts';
 import { secondsOf } from './series.ts';
 import { itemsOf } from './small-index.ts';
-import type { StoredFlow } from './traffic.ts';
+import type { StoredFlow } from './traffic-entries.ts';
 
 /** A topic id and a name that may belong together. */
 interface Pair {
@@ -98,7 +98,7 @@ function refutedPairs({ traffic }: Model, consumer: Consumer): Pair[] {
     // not one of 110.
     const lastSeenTime = maxOf(logEnds, ({ time }) => time);
     const estimatedCommit = committed.at(lastSeenTime) ?? committed.first?.value ?? 0;
-    const lowestPossibleCommit = estimatedCommit - committed.error(lastSeenTime);
+    const lowestPossibleCommit = estimatedCommit - committed.maxInterpolationError(lastSeenTime);
     return lowestPossibleCommit > maxOf(logEnds, ({ offset }) => offset);
   });
 }

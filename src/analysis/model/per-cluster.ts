@@ -1,8 +1,10 @@
 import { sumOf } from '../../base/collections.ts';
 import { MAX_CLUSTERS_PER_NAME } from '../../limits.ts';
 import type { Server } from '../../request/server.ts';
-import { BoundedMap, CHARACTERS_PER_ENTRY, type Limits, Store } from './bounded.ts';
+import { CHARACTERS_PER_ENTRY, Store } from './bounded.ts';
+import { BoundedMap } from './bounded-map.ts';
 import type { Brokers } from './brokers.ts';
+import type { Limits } from './store-limits.ts';
 
 interface Entry<Value> {
   readonly value: Value;

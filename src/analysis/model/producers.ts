@@ -3,13 +3,13 @@ import { asCaptured } from '../../pipeline/capture/packet.ts';
 import { type Attempt, Resends } from '../../protocol/decode/records/resends.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { senderTextLength } from './clients.ts';
 import { Gauge } from './gauge.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { Resolution } from './resolution.ts';
 import { secondsOf } from './series.ts';
+import type { Limits } from './store-limits.ts';
 import type { Topics } from './topics.ts';
 import type { PartitionEvent, Produced } from './traffic-events.ts';
 

@@ -71,7 +71,7 @@ export class Resolution {
    * Records that a series has grown to this many points, and returns whether it must widen its buckets. Call this once for each new point,
    * and again after each widening.
    */
-  isExceeded(points: number): boolean {
+  recordSizeAndCheckLimit(points: number): boolean {
     // Each series must be counted once. Widening may shrink a series to this size again, but its resolution is then no longer the finest.
     const joinsBudget = points === SMALL_SERIES_POINTS && this.isFinest;
     if (joinsBudget) this.#shared.seriesCount++;

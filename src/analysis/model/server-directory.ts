@@ -1,6 +1,7 @@
 import { MAX_BROKER_ADDRESSES, MAX_CONNECTIONS, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
 import { Server } from '../../request/server.ts';
-import { BoundedMap, Store } from './bounded.ts';
+import { Store } from './bounded.ts';
+import { BoundedMap } from './bounded-map.ts';
 
 /** In place of the name of a map whose evictions aren't reported to the user. */
 const UNREPORTED = '';

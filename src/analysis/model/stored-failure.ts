@@ -14,7 +14,7 @@ const perBrokerApis = apiKeysOf('Fetch', 'ShareFetch', 'DescribeLogDirs', 'ListG
 
 /** A part of a response that has no error. */
 export interface Success {
-  readonly resource: ErrorResource | null;
+  readonly resource: NamedResource | null;
   readonly partition: number;
   /** The group that the request was for. */
   readonly group: string | null;
@@ -22,7 +22,7 @@ export interface Success {
   readonly batchBytes: number;
 }
 
-export interface ErrorResource {
+export interface NamedResource {
   /** `TOPIC`, `GROUP`, `TRANSACTIONAL_ID`, `BROKER`, … */
   readonly typeName: string;
   readonly name: string;
@@ -63,7 +63,7 @@ export class StoredFailure {
   readonly code: number;
   /** The code by which the error is judged and grouped. It differs from `code` where Kafka sends one error in place of another. */
   readonly effectiveCode: number;
-  readonly resource: ErrorResource | null;
+  readonly resource: NamedResource | null;
   readonly details: ErrorDetails;
   /** The number of responses with the error. */
   count = 0;
@@ -104,7 +104,7 @@ export class StoredFailure {
   /** The partitions of the latest error that have not succeeded since; null after the recovery. */
   #failingPartitions: Set<number> | null = null;
 
-  constructor(request: RequestInfo, code: number, resource: ErrorResource | null, details: ErrorDetails) {
+  constructor(request: RequestInfo, code: number, resource: NamedResource | null, details: ErrorDetails) {
     this.request = this.lastRequest = request;
     this.code = code;
     this.effectiveCode = effectiveErrorCode(code, details.message);

@@ -2,7 +2,7 @@ import { sumOf } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
-import type { StoredFlow, StoredPartitionLog } from './traffic.ts';
+import type { StoredFlow, StoredPartitionLog } from './traffic-entries.ts';
 import type { Produced } from './traffic-events.ts';
 
 export type TransactionOutcome = 'committed' | 'aborted';

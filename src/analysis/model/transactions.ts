@@ -11,15 +11,14 @@ import type { Marker } from '../../protocol/decode/records/skipped-batches.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import { isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
-import type { Limits } from './bounded.ts';
 import type { Brokers } from './brokers.ts';
 import { PerClusterStore } from './per-cluster.ts';
-import type { StoredFlow, Traffic } from './traffic.ts';
+import type { Limits } from './store-limits.ts';
+import type { Traffic } from './traffic.ts';
+import type { StoredFlow } from './traffic-entries.ts';
 import type { Fetched, Produced } from './traffic-events.ts';
 import { type ProducerOfId, Transaction, type TransactionOutcome, type Write } from './transaction.ts';
 import { newWriter, recordAcceptedBatches, type TransactionalWriter } from './transactional-writer.ts';
-
-export type { TransactionalWriter } from './transactional-writer.ts';
 
 /** How many transactions are kept for each transactional id. A marker may appear in a Fetch a few transactions later. */
 const KEPT_TRANSACTIONS = 4;

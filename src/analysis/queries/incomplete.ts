@@ -1,6 +1,7 @@
 import { type Unread, undecryptedConnections } from '../../contract/unread.ts';
 import { unreadTexts } from '../../wording/unread.ts';
-import { unreadData, withCorrectSides } from '../entities/connections.ts';
+import { withCorrectSides } from '../entities/connection-sides.ts';
+import { unreadData } from '../entities/connections.ts';
 import type { Scope } from '../scope/scope.ts';
 
 /** Why a summary may miss a problem, as sentences without full stops or names; empty if it is complete. */

@@ -7,8 +7,9 @@ import { isUnsubscribed } from '../inference/consumers/subscribers.ts';
 import { latestAssignor } from '../inference/groups/assignors.ts';
 import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
-import { hasLag, isCommitted, type LagQuery, lagOf, lagSum, type Offset } from './lag.ts';
+import type { LagQuery } from './lag.ts';
 import { largestFirst } from './largest-first.ts';
+import { hasLag, isCommitted, lagOf, lagSum, type Offset } from './offset-lag.ts';
 import { partitionMembers, topicMembers } from './topic-members.ts';
 
 /** Rows are sorted by a weight, which is normally their lag. This weight puts an unknown lag after a lag of 0. */

@@ -25,8 +25,6 @@ import { instantAt, secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
 import { hasLag, isCommitted, isShareOffset, lagOf, lagSum, type Offset } from './offset-lag.ts';
 
-export { hasLag, isCommitted, lagOf, lagSum, type Offset } from './offset-lag.ts';
-
 const AFTER_ALL_EVENTS = Number.POSITIVE_INFINITY;
 
 const UNKNOWN_LAG: LagMembers = {

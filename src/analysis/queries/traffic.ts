@@ -18,15 +18,14 @@ import type { Scope } from '../scope/scope.ts';
 import { type ClientService, serviceCell } from '../wording/services.ts';
 import { flowKey, isCounted, totalOfRole } from './flow-totals.ts';
 import { hostText } from './host-text.ts';
-import { LagQuery, type Offset, rounded } from './lag.ts';
+import { LagQuery, rounded } from './lag.ts';
 import { groupRows, lagRows } from './lag-rows.ts';
 import { largestFirst } from './largest-first.ts';
+import type { Offset } from './offset-lag.ts';
 import { bytesOverTime } from './over-time.ts';
 import { partitionRows } from './partition-rows.ts';
 import { flowsByService } from './service-flows.ts';
 import { topicMembers } from './topic-members.ts';
-
-export { flowKey, totalOfRole } from './flow-totals.ts';
 
 const NAMED_PRODUCERS = 3;
 /** When the output is piped, the table has a line for each flow, up to this many. */

@@ -3,8 +3,8 @@ import { hostOf, isLoopback, portOf } from '../../contract/address.ts';
 import { apiNames, METADATA } from '../../protocol/schema/api-keys.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
+import { endpointOf } from '../model/advertised-listeners.ts';
 import type { Bootstrap } from '../model/bootstraps.ts';
-import { endpointOf } from '../model/brokers.ts';
 import { preparingApis } from '../model/life-cycle.ts';
 import type { Handler } from './handler.ts';
 

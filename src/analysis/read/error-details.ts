@@ -8,7 +8,7 @@ import { METADATA, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../protocol/schema/error-table.ts';
 import { Kind } from '../../protocol/schema/plan.ts';
-import type { ErrorDetails } from '../model/errors.ts';
+import type { ErrorDetails } from '../model/stored-failure.ts';
 import type { ReadExchange } from './handler.ts';
 
 const [LISTENER_NOT_FOUND] = errorCodesOf('LISTENER_NOT_FOUND');

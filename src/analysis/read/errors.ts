@@ -11,8 +11,9 @@ import { errorCodesOf, UNSUPPORTED_VERSION } from '../../protocol/schema/error-c
 import { isProtocolStep } from '../../protocol/schema/error-table.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { CountingStores } from '../model/counts.ts';
-import { type ErrorDetails, type StoredFailure, THROTTLED } from '../model/errors.ts';
+import { THROTTLED } from '../model/errors.ts';
 import type { Model } from '../model/model.ts';
+import type { ErrorDetails, StoredFailure } from '../model/stored-failure.ts';
 import { type AnyRequest, brokerMessageOf, errorDetailsOf, NO_DETAILS } from './error-details.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 import { batchesOf } from './partitions.ts';

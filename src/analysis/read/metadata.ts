@@ -4,7 +4,7 @@ import { partialViewOf } from '../../protocol/decode/views.ts';
 import { BROKER } from '../../protocol/schema/enums.ts';
 import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import { type BrokerListener, endpointOf } from '../model/brokers.ts';
+import { type BrokerListener, endpointOf } from '../model/advertised-listeners.ts';
 import type { Model } from '../model/model.ts';
 import type { ReplicationState } from '../model/partition-states.ts';
 import { sightingOf } from '../model/topic-ids.ts';

@@ -1,5 +1,5 @@
 import type { CountingStores } from '../model/counts.ts';
-import type { StoredFlow } from '../model/traffic.ts';
+import type { StoredFlow } from '../model/traffic-entries.ts';
 import type { ReadExchange } from './handler.ts';
 import { batchesOf, lacksPartitions, latencyNanos, NO_WATERMARKS, reportProblem } from './partitions.ts';
 

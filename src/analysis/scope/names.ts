@@ -6,7 +6,7 @@ import type { Server } from '../../request/server.ts';
 import { Group } from '../entities/groups.ts';
 import { Topic } from '../entities/topics.ts';
 import type { Finding, LinkSubject } from '../findings/rule.ts';
-import type { PrioritizedEntry } from '../model/bounded.ts';
+import type { PrioritizedEntry } from '../model/store-limits.ts';
 
 /** The names that a finding or a set of exchanges refers to, in the kinds that filters can select. */
 export class Names {

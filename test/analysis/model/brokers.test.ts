@@ -1,6 +1,6 @@
 import test from 'ava';
-import { Limits } from '../../../src/analysis/model/bounded.ts';
 import { Brokers } from '../../../src/analysis/model/brokers.ts';
+import { Limits } from '../../../src/analysis/model/store-limits.ts';
 import { Server } from '../../../src/request/server.ts';
 
 type Advertised = readonly [nodeId: number, host: string, port?: number, clusterId?: string | null];

@@ -1,6 +1,7 @@
 import test from 'ava';
-import { BoundedMap, Limits } from '../../../src/analysis/model/bounded.ts';
+import { BoundedMap } from '../../../src/analysis/model/bounded-map.ts';
 import { Model } from '../../../src/analysis/model/model.ts';
+import { Limits } from '../../../src/analysis/model/store-limits.ts';
 import {
   MAX_BROKER_ADDRESSES,
   MAX_CLIENTS,

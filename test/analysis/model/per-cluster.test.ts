@@ -1,7 +1,7 @@
 import test from 'ava';
-import { Limits } from '../../../src/analysis/model/bounded.ts';
 import { Brokers } from '../../../src/analysis/model/brokers.ts';
 import { PerCluster } from '../../../src/analysis/model/per-cluster.ts';
+import { Limits } from '../../../src/analysis/model/store-limits.ts';
 import { MAX_CLUSTERS_PER_NAME } from '../../../src/limits.ts';
 import { Server } from '../../../src/request/server.ts';
 

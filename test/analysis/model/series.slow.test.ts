@@ -50,7 +50,7 @@ for (const series of [0, 10_000, 150_000]) {
         gauge.points().length <= resolution.capacity &&
         gauge.changes === changes.length &&
         maxOf(exact, longestUnchangedSeconds) === maxOf(changes, ({ gap }) => gap) &&
-        changes.every(({ time, value }) => Math.abs((gauge.at(time) ?? 0) - value) <= Math.ceil(gauge.error(time))) &&
+        changes.every(({ time, value }) => Math.abs((gauge.at(time) ?? 0) - value) <= Math.ceil(gauge.maxInterpolationError(time))) &&
         changes.every(({ time, gap }) => gap <= maxOf(gauge.intervals(time - gap, time), longestUnchangedSeconds))
       );
     });
@@ -62,7 +62,9 @@ for (const series of [0, 10_000, 150_000]) {
     const property = fc.property(histories, fc.constantFrom(Number.NaN, -1e9, -3600, 1e15), (history, shift) => {
       const gauge = new Gauge(resolution);
       for (const [index, { time, value }] of history.entries()) gauge.set(at(time + (index % 1400 < 20 ? shift : 0)), value);
-      const results = gauge.samples().flatMap(({ time, value }) => [time, value, gauge.error(time), gauge.minus(gauge, time)]);
+      const results = gauge
+        .samples()
+        .flatMap(({ time, value }) => [time, value, gauge.maxInterpolationError(time), gauge.minus(gauge, time)]);
       return gauge.points().length <= resolution.capacity && results.every(Number.isFinite);
     });
     t.notThrows(() => fc.assert(property, { numRuns: 12, endOnFailure: true }));

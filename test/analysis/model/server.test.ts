@@ -1,7 +1,7 @@
 import test from 'ava';
-import { Limits } from '../../../src/analysis/model/bounded.ts';
 import { Brokers } from '../../../src/analysis/model/brokers.ts';
 import { ServerDirectory } from '../../../src/analysis/model/server-directory.ts';
+import { Limits } from '../../../src/analysis/model/store-limits.ts';
 
 const ADDRESS = '192.0.2.1:9093';
 

@@ -2,7 +2,7 @@ import { unique } from '../../../base/collections.ts';
 import { isAfter, spanOf } from '../../../request/instants.ts';
 import { type Message, message, messageText } from '../../../wording/message.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { sizeErrors } from '../../model/errors.ts';
+import { sizeErrors } from '../../model/stored-failure.ts';
 import * as say from '../../wording/say.ts';
 
 /**

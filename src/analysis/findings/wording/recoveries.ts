@@ -14,8 +14,8 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { brokersThatReturned, type Failure, groupEpisodesByError } from '../../entities/failures.ts';
 import { dataPathApis } from '../../inference/requests/error-verdicts.ts';
-import { sizeErrors } from '../../model/errors.ts';
 import type { Model } from '../../model/model.ts';
+import { sizeErrors } from '../../model/stored-failure.ts';
 import * as say from '../../wording/say.ts';
 
 /** These depend on the records, values or offsets in a request, which we don't compare with those of a later one. */

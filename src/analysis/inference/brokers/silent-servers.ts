@@ -1,6 +1,7 @@
 import { groupBy, type NonEmpty } from '../../../base/collections.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { type CapturedConnection, isTls, type TcpStall, tcpConnections } from '../../entities/connections.ts';
+import { type CapturedConnection, type TcpStall, tcpConnections } from '../../entities/connections.ts';
+import { isTls } from '../../entities/first-bytes.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';
 import { runsBetweenPauses } from '../episodes.ts';

@@ -2,13 +2,9 @@ import { groupBy } from '../../../base/collections.ts';
 import { hasKafkaPort, isLoopback } from '../../../contract/address.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
-import {
-  brokersOnHost,
-  type CapturedConnection,
-  hasSshOrHttpPort,
-  isExpectedToBeKafka,
-  tcpConnections,
-} from '../../entities/connections.ts';
+import { hasSshOrHttpPort } from '../../entities/connection-sides.ts';
+import { brokersOnHost, type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
+import { isExpectedToBeKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isNotAccepted } from '../brokers/connection-outcomes.ts';
 import { lacksOneDirection } from '../coverage.ts';

@@ -1,7 +1,9 @@
 import { groupBy, groupByFields, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { elapsed, inOrder } from '../../../request/instants.ts';
 import { RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { type CapturedConnection, carriesKafka, isTls, tcpConnections } from '../../entities/connections.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
+import { isTls } from '../../entities/first-bytes.ts';
+import { carriesKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { outageConnections } from '../brokers/outages.ts';
 import { failedConnections, isHelloGivenUp } from './failed-attempts.ts';

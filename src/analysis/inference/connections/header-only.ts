@@ -6,7 +6,9 @@
 
 import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import type { Replies, Silence } from '../../../pipeline/tcp/connection-facts.ts';
-import { type CapturedConnection, carriesKafka, tcpConnections, withCorrectSides } from '../../entities/connections.ts';
+import { withCorrectSides } from '../../entities/connection-sides.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
+import { carriesKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isServerAtFault, MIN_RESPONSES } from '../brokers/silent-servers.ts';
 import { lacksOneDirection } from '../coverage.ts';

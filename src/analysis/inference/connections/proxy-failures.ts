@@ -7,7 +7,8 @@ import { countWhile, groupBy, lastWhere } from '../../../base/collections.ts';
 import { hasKafkaPort } from '../../../contract/address.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
-import { type CapturedConnection, isExpectedToBeKafka, peerHost, tcpConnections } from '../../entities/connections.ts';
+import { type CapturedConnection, peerHost, tcpConnections } from '../../entities/connections.ts';
+import { isExpectedToBeKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { pathKey } from '../network/paths.ts';
 

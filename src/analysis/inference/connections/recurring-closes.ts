@@ -3,7 +3,9 @@
 import { groupByFields, isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed } from '../../../request/instants.ts';
-import { type CapturedConnection, carriesKafka, isTls } from '../../entities/connections.ts';
+import type { CapturedConnection } from '../../entities/connections.ts';
+import { isTls } from '../../entities/first-bytes.ts';
+import { carriesKafka } from '../../entities/kafka-servers.ts';
 import type { Model } from '../../model/model.ts';
 import { lacksOneDirection } from '../coverage.ts';
 import { SHORTEST_TIMEOUT_MILLIS } from './failed-attempts.ts';

@@ -4,14 +4,9 @@ import { MAX_LOGIN_RESPONSES } from '../../../pipeline/tcp/connection-facts.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
-import {
-  type CapturedConnection,
-  carriesKafka,
-  isTls,
-  peerHost,
-  speaksPlaintextKafka,
-  tcpConnections,
-} from '../../entities/connections.ts';
+import { type CapturedConnection, peerHost, tcpConnections } from '../../entities/connections.ts';
+import { isTls } from '../../entities/first-bytes.ts';
+import { carriesKafka, speaksPlaintextKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { lacksOneDirection, wouldShowClosing } from '../coverage.ts';
 import { isFrequent } from '../episodes.ts';

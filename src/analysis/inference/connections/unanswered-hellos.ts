@@ -1,13 +1,8 @@
 import type { TlsReason } from '../../../pipeline/tls/tls-facts.ts';
 import type { Server } from '../../../request/server.ts';
-import {
-  type CapturedConnection,
-  isExpectedToBeKafka,
-  isTls,
-  serverClosedAfter,
-  speaksPlaintextKafka,
-  tcpConnections,
-} from '../../entities/connections.ts';
+import { type CapturedConnection, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
+import { isTls } from '../../entities/first-bytes.ts';
+import { isExpectedToBeKafka, speaksPlaintextKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { outageConnections } from '../brokers/outages.ts';
 import { proxyFailures } from './proxy-failures.ts';

@@ -61,7 +61,7 @@ export function lagGrowthOf({ partitions }: TopicLag): LagGrowth | null {
 
 /** By how many records the total lag may be off, because the time series of a long capture drop points and interpolate them. */
 function interpolationErrorOf(partitions: readonly PartitionLag[], { from, peak }: Rise): number {
-  return sumOf(partitions, ({ sources }) => maxOf(sources, (source) => source?.error(from.time, peak.time) ?? 0));
+  return sumOf(partitions, ({ sources }) => maxOf(sources, (source) => source?.maxInterpolationError(from.time, peak.time) ?? 0));
 }
 
 function producedIn(partitions: readonly PartitionLag[], { from, peak }: Rise): number {

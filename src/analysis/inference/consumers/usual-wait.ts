@@ -84,7 +84,7 @@ function boundsOfWait(interval: GaugeInterval, logEnd: Gauge | undefined): WaitB
   // The interval lies between two successive commits. The wait began when a record was written beyond the first commit.
   const writtenAt = logEnd ? waitingSince(logEnd, from.value, from.time) : null;
   const minSeconds = Math.max(0, to.time - (writtenAt ?? from.time));
-  const writeInterval = logEnd?.roseAboveIn(from.value);
+  const writeInterval = logEnd?.intervalOfRiseAbove(from.value);
   if (!writeInterval?.dropped) return { interval, minSeconds, maxSeconds: minSeconds };
 
   // The time of the write was dropped, so it may have been at the very start of its interval.

@@ -69,7 +69,7 @@ function offsetCommittedAt({ pauses }: CommittedOffset, time: number): number | 
  * `offset`. Null if the capture doesn't show the log end rising above `offset + ignoredRecords`.
  */
 export function waitingSince(logEnd: Gauge, offset: number, reachedAt: number, ignoredRecords = 0): number | null {
-  const interval = logEnd.roseAboveIn(offset + ignoredRecords);
+  const interval = logEnd.intervalOfRiseAbove(offset + ignoredRecords);
   if (interval === null) return null;
 
   const { from, to, dropped } = interval;

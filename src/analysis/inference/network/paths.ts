@@ -4,7 +4,9 @@ import type { DirectionFacts, PathFacts } from '../../../pipeline/tcp/connection
 import { inOrder } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { AtServer, Server } from '../../../request/server.ts';
-import { carriesKafka, isReversed, otherSide, pathFacts, peerHost, type TcpStall, withServerAndHost } from '../../entities/connections.ts';
+import { isReversed, pathFacts } from '../../entities/connection-sides.ts';
+import { otherSide, peerHost, type TcpStall, withServerAndHost } from '../../entities/connections.ts';
+import { carriesKafka } from '../../entities/kafka-servers.ts';
 import type { Counter } from '../../model/counter.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { PathMeter } from '../../model/network.ts';

@@ -92,7 +92,7 @@ export function hasWaitedSince(
 ): boolean {
   if (logEnd === null) return false;
 
-  const minLogEnd = (logEnd.at(time) ?? 0) - logEnd.error(time);
+  const minLogEnd = (logEnd.at(time) ?? 0) - logEnd.maxInterpolationError(time);
   return minLogEnd - offset > markers;
 }
 

@@ -125,5 +125,5 @@ function logEndAt({ logEnd, status }: PartitionProgress, time: number): { atLeas
 
   // Where points were dropped to save memory, `atLeast` is interpolated, and is off by at most `error`.
   const isInterpolated = interval.dropped !== null;
-  return { atLeast, atMost: isInterpolated ? atLeast + logEnd.error(time) : interval.to.value };
+  return { atLeast, atMost: isInterpolated ? atLeast + logEnd.maxInterpolationError(time) : interval.to.value };
 }

@@ -91,7 +91,7 @@ function marginOf(advance: Advance): number {
   // A long series keeps only some of its points. `error` is how far the interpolated offset at the start of the span may be off.
   const samplingError = sumOf(
     advance.partitions,
-    ({ committed, logEnd }) => (committed?.error(advance.from) ?? 0) + (logEnd?.error(advance.from) ?? 0),
+    ({ committed, logEnd }) => (committed?.maxInterpolationError(advance.from) ?? 0) + (logEnd?.maxInterpolationError(advance.from) ?? 0),
   );
   return FEW_OFFSETS + samplingError + timingError;
 }

@@ -5,7 +5,7 @@ import { elapsed, inOrder, isAfter, spanOf } from '../../../request/instants.ts'
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Failure, failuresOf, sameErrorsByName } from '../../entities/failures.ts';
-import { PAUSE_MILLIS, THROTTLED } from '../../model/errors.ts';
+import { EPISODE_GAP_MILLIS, THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { needsAnyTopic } from './acl-decisions.ts';
 import { configCauses, ONSET_MILLIS, unknownTopicErrors } from './change-effects.ts';
@@ -20,8 +20,6 @@ import {
   suspectsWithUnknownIds,
   topicOfChange,
 } from './suspects.ts';
-
-export { type CausingChange, isConfigChange } from './suspects.ts';
 
 // Decides which change of a config, ACL, quota, password or topic caused a failure, and which change ended it. A suspect is any change that
 // can make requests fail. A `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource.
@@ -140,7 +138,7 @@ function wasEndedBy(model: Model, failure: Failure, { change, request, server, a
 
   // `recovered` is the first success after the errors. If there was none, `elapsed` is NaN and the comparison is false.
   const isDuringFailure = isAfter(at, failure.first) && elapsed(at, failure.recovered) > 0;
-  const isNearLastError = Math.abs(elapsed(at, failure.last)) < PAUSE_MILLIS;
+  const isNearLastError = Math.abs(elapsed(at, failure.last)) < EPISODE_GAP_MILLIS;
   if (!isDuringFailure || !isNearLastError) return false;
 
   // The change removed the cause of the error if the opposite change would produce that error.

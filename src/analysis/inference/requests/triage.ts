@@ -12,10 +12,11 @@ import { mayHost, outageAt } from '../brokers/outages.ts';
 import { isFrequent } from '../episodes.ts';
 import { isForAwaitedInternalTopic } from '../groups/streams.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
-import { type CausingChange, causingChanges } from './blame.ts';
+import { causingChanges } from './blame.ts';
 import { unknownTopicErrors } from './change-effects.ts';
 import { MIN_FAILED_RETRIES, verdictOf } from './error-verdicts.ts';
 import { creations } from './operations.ts';
+import type { CausingChange } from './suspects.ts';
 
 // Sorts failures into those that get a finding (reported), those that are not even listed (routine), and the rest, which are only listed. A
 // `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource.

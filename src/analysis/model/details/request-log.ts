@@ -4,7 +4,8 @@ import { nanosBetween, type PacketPosition } from '../../../pipeline/capture/pac
 import { type Call, type Closing, wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
-import { isConnected, Store } from '../bounded.ts';
+import { Store } from '../bounded.ts';
+import { isConnected } from '../bounded-map.ts';
 import { senderTextLength } from '../clients.ts';
 import { StoreSize } from '../heap-budget.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';

@@ -17,10 +17,10 @@ import { OLD_RECORD_MILLIS } from '../../model/details/record-times.ts';
 import { ageWhenSentMillis } from '../../model/producers.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
+import { flowKey } from '../flow-totals.ts';
 import { rereadCounter, volumeOf } from '../shared/flow-counts.ts';
 import { offsetsByFlow, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { flowKey } from '../traffic.ts';
 import { type Clauses, clause, hidesRequests, recordsText, unusualClause } from './clauses.ts';
 import { logsOfTopics } from './partitions.ts';
 

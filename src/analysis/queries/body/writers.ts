@@ -16,11 +16,11 @@ import { isOffScale } from '../../model/percentiles.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 import * as say from '../../wording/say.ts';
 import { type ClientService, serviceCell } from '../../wording/services.ts';
+import { flowKey } from '../flow-totals.ts';
 import { roughly } from '../shared/figures.ts';
 import { volumeOf } from '../shared/flow-counts.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { flowKey } from '../traffic.ts';
 import { type Clauses, clause, recordsText, statement, unusualClause } from './clauses.ts';
 import { keyClause } from './keys.ts';
 

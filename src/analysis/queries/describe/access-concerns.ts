@@ -4,7 +4,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { principalOf } from '../../entities/access.ts';
 import { namedResource } from '../../entities/resources.ts';
 import { quotaClientOf, userOfQuota } from '../../inference/requests/quota-decisions.ts';
-import type { ErrorResource } from '../../model/errors.ts';
+import type { NamedResource } from '../../model/stored-failure.ts';
 import { failuresOfClients } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';
@@ -16,7 +16,7 @@ export class AccessConcerns {
   readonly #requests: readonly RequestInfo[];
   readonly #principals: ReadonlySet<string | null>;
   /** The page's topics and groups, and the resources for which the page's clients got errors. */
-  readonly #resources: readonly ErrorResource[];
+  readonly #resources: readonly NamedResource[];
 
   constructor(facts: ScopeFacts, { clients, topics, groups }: Subjects) {
     const { model } = facts;

@@ -6,7 +6,7 @@ import type { Client } from '../../../request/request-info.ts';
 import { assignedPartitions, type MemberTopics, subscribedTopics } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
-import type { Offset } from '../lag.ts';
+import type { Offset } from '../offset-lag.ts';
 import type { ClientName } from '../shared/cells.ts';
 import { offsetsAbout } from '../shared/lookups.ts';
 import { absenceOf, describedMembersOf } from '../shared/member-states.ts';

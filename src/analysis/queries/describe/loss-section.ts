@@ -4,13 +4,13 @@ import { literal, message } from '../../../wording/message.ts';
 import type { RecordLoss } from '../../entities/losses.ts';
 import { rangeMessage } from '../../findings/wording/range.ts';
 import * as say from '../../wording/say.ts';
+import { flowKey } from '../flow-totals.ts';
 import { lossesIn } from '../losses.ts';
 import { clientNames } from '../shared/cells.ts';
 import { indexedLookup } from '../shared/lookups.ts';
 import { countOrLowerBound, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { prefixedWith, table, topicColumn } from '../shared/table.ts';
-import { flowKey } from '../traffic.ts';
 import type { FlowView } from './flow-rows.ts';
 
 const lossesInFlows = indexedLookup(

@@ -7,9 +7,9 @@ import type { Flow, Partition } from '../../entities/topics.ts';
 import { rangeMessage } from '../../findings/wording/range.ts';
 import type { OffsetKind, SeenOffset } from '../../model/details/partitions.ts';
 import * as say from '../../wording/say.ts';
+import { flowKey } from '../flow-totals.ts';
 import { deliveriesByFlow, offsetsByFlow } from '../shared/lookups.ts';
 import type { ScopeFacts, SeenOffsets } from '../shared/scope-facts.ts';
-import { flowKey } from '../traffic.ts';
 
 /**
  * The kinds of offset that a client can look up with OffsetFetch or ListOffsets, in order of precedence. If it began at offset 0, and 0 was

@@ -5,13 +5,13 @@ import { totalDeliveries } from '../../entities/shares.ts';
 import type { Flow, Partition } from '../../entities/topics.ts';
 import { partialConsumersOf } from '../../inference/consumers/partial-consumers.ts';
 import * as say from '../../wording/say.ts';
+import { flowKey } from '../flow-totals.ts';
 import { listOf, name, numberRanges, type ShortenableList, sizeCell } from '../shared/cells.ts';
 import { rereadCounter, volumeOf } from '../shared/flow-counts.ts';
 import { deliveriesByFlow } from '../shared/lookups.ts';
 import { quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { type Column, prefixedWith, table } from '../shared/table.ts';
-import { flowKey } from '../traffic.ts';
 import {
   commonHostNote,
   compressionColumn,

@@ -10,7 +10,7 @@ import type { Flow, Topic } from '../../entities/topics.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
 import type { Member } from '../../model/members.ts';
 import * as say from '../../wording/say.ts';
-import type { Offset } from '../lag.ts';
+import type { Offset } from '../offset-lag.ts';
 import { listOf, name, sizeCell, topicName } from '../shared/cells.ts';
 import { volumeOf } from '../shared/flow-counts.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';

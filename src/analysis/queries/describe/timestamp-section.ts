@@ -5,10 +5,10 @@ import type { Flow, Partition } from '../../entities/topics.ts';
 import { OLD_RECORD_MILLIS, type RecordTimes } from '../../model/details/record-times.ts';
 import { secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
+import { flowKey } from '../flow-totals.ts';
 import { offsetsByFlow, sentByFlow } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL_WEIGHT, prefixedWith, table } from '../shared/table.ts';
-import { flowKey } from '../traffic.ts';
 import { omittedSection } from './empty-sections.ts';
 import { type FlowView, nameColumns } from './flow-rows.ts';
 

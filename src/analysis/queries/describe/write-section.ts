@@ -7,12 +7,12 @@ import type { Sentences } from '../../findings/rule.ts';
 import { isOverdue } from '../../inference/brokers/waits.ts';
 import { lacksResponses, type UnconfirmedRecords } from '../../model/details/partitions.ts';
 import * as say from '../../wording/say.ts';
+import { flowKey } from '../flow-totals.ts';
 import { sizeCell } from '../shared/cells.ts';
 import { indexedLookup, sentByFlow } from '../shared/lookups.ts';
 import { countOrLowerBound, type Quantity, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/table.ts';
-import { flowKey } from '../traffic.ts';
 import {
   commonHostNote,
   compressionColumn,

@@ -1,6 +1,6 @@
 import type { Chart } from '../../../wording/report.ts';
 import type { ChartActivity } from '../../model/activity.ts';
-import { isCommitted } from '../lag.ts';
+import { isCommitted } from '../offset-lag.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';

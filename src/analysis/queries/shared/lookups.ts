@@ -3,8 +3,8 @@
 
 import { getOrCreate, groupBy } from '../../../base/collections.ts';
 import { brokerAt } from '../../entities/brokers.ts';
-import { isCommitted } from '../lag.ts';
-import { flowKey } from '../traffic.ts';
+import { flowKey } from '../flow-totals.ts';
+import { isCommitted } from '../offset-lag.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
 /** Caches a value that all pages share. */

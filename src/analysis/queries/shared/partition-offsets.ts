@@ -7,7 +7,7 @@ import type { Partition, Topic } from '../../entities/topics.ts';
 import { isLogEndOld } from '../../inference/consumers/lag-coverage.ts';
 import type { Gauge } from '../../model/gauge.ts';
 import { secondsAt } from '../../model/series.ts';
-import { hasLag, type Offset } from '../lag.ts';
+import { hasLag, type Offset } from '../offset-lag.ts';
 import { offsetCell } from './cells.ts';
 import { countOrLowerBound, type Quantity, quantityColumn, quantityText } from './quantity.ts';
 import type { ScopeFacts } from './scope-facts.ts';

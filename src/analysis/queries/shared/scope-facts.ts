@@ -38,8 +38,9 @@ import type { Scope } from '../../scope/scope.ts';
 import { BrokerQuery } from '../brokers.ts';
 import type { ConfigOptions } from '../config-members.ts';
 import { findingsIn, type RenderedFinding } from '../findings.ts';
-import { LagQuery, type Offset } from '../lag.ts';
+import { LagQuery } from '../lag.ts';
 import { LeaderQuery } from '../leaders.ts';
+import type { Offset } from '../offset-lag.ts';
 import { ReplicaQuery } from '../replicas.ts';
 import type { Quantity } from './quantity.ts';
 

@@ -11,14 +11,14 @@ import { literal, type Message, message, messageText, typed, withMessages } from
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { resolvedFailure } from '../../entities/failures.ts';
 import { hintOf } from '../../findings/wording/hints.ts';
-import type { ErrorResource, StoredFailure } from '../../model/errors.ts';
 import type { Model } from '../../model/model.ts';
+import type { NamedResource, StoredFailure } from '../../model/stored-failure.ts';
 import type { Scope } from '../../scope/scope.ts';
 
 /** The DescribeConfigs requests that brokers refused: one row for each cluster, client, principal, resource and error. */
 export function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
   const { model, filteredCounts } = scope;
-  const matchesFilter = ({ typeName, name }: ErrorResource) => scope.selectsResource({ type: codeNamed(resourceTypes, typeName), name });
+  const matchesFilter = ({ typeName, name }: NamedResource) => scope.selectsResource({ type: codeNamed(resourceTypes, typeName), name });
   const refusals = filteredCounts.requests.errors
     .all()
     .filter(({ request, resource }) => request.apiKey === DESCRIBE_CONFIGS && resource && matchesFilter(resource));
@@ -36,7 +36,7 @@ export function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
 /** Each episode is a series of responses with the same error. */
 function refusalRow(model: Model, episodes: NonEmpty<StoredFailure>, packets: PacketNames): RefusalRow {
   const [{ request, resource, code, details }] = episodes;
-  const { typeName, name } = resource as ErrorResource;
+  const { typeName, name } = resource as NamedResource;
   const { first, last } = spanOf(episodes);
 
   const aclResourceType = requiredAcl(DESCRIBE_CONFIGS, code)?.resourceType;

@@ -1,5 +1,6 @@
 import { type Message, message } from '../../../wording/message.ts';
-import { type CapturedConnection, hasSshOrHttpPort } from '../../entities/connections.ts';
+import { hasSshOrHttpPort } from '../../entities/connection-sides.ts';
+import type { CapturedConnection } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import { comparedConnections } from './shared/connection-peers.ts';

@@ -1,7 +1,8 @@
 import { groupByFields } from '../../../base/collections.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
-import { speaksPlaintextKafka, withServerAndHost } from '../../entities/connections.ts';
+import { withServerAndHost } from '../../entities/connections.ts';
+import { speaksPlaintextKafka } from '../../entities/kafka-servers.ts';
 import { aboutServers, type Rule } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 

@@ -1,5 +1,6 @@
 import { message } from '../../../wording/message.ts';
-import { isProxyHeader, isTls, tcpConnections } from '../../entities/connections.ts';
+import { tcpConnections } from '../../entities/connections.ts';
+import { isProxyHeader, isTls } from '../../entities/first-bytes.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { useTlsAdvice } from '../../findings/wording/connection-advice.ts';
 import { clientsOf } from '../../inference/network/paths.ts';

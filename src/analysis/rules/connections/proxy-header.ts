@@ -1,6 +1,7 @@
 import { unique } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
-import { isProxyHeader, peerHost, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
+import { peerHost, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
+import { isProxyHeader } from '../../entities/first-bytes.ts';
 import type { Rule } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 import { perServer } from './shared/per-server.ts';

@@ -1,13 +1,9 @@
 import { literal, message } from '../../../wording/message.ts';
 import { connectionCount } from '../../entities/connection-counts.ts';
-import {
-  type CapturedConnection,
-  carriesKafka,
-  hasSshOrHttpPort,
-  isTls,
-  serverClosedAfter,
-  tcpConnections,
-} from '../../entities/connections.ts';
+import { hasSshOrHttpPort } from '../../entities/connection-sides.ts';
+import { type CapturedConnection, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
+import { isTls } from '../../entities/first-bytes.ts';
+import { carriesKafka } from '../../entities/kafka-servers.ts';
 import { aboutServers, type Finding, type Rule } from '../../findings/rule.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import { type AlertedHandshakes, alertedHandshakes } from '../../inference/connections/tls-alerts.ts';

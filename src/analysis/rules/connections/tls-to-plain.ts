@@ -1,7 +1,8 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { connectionCount } from '../../entities/connection-counts.ts';
-import { type CapturedConnection, speaksPlaintextKafka } from '../../entities/connections.ts';
+import type { CapturedConnection } from '../../entities/connections.ts';
+import { speaksPlaintextKafka } from '../../entities/kafka-servers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
 import type { Model } from '../../model/model.ts';

@@ -95,7 +95,7 @@ function commitsAfterFirst({ committed }: CommittedOffset) {
 
 /** Null where the log end is only interpolated, as in a long capture. Such a value can't show a difference of one. */
 function exactLogEnd({ log }: CommittedOffset, time: number): number | null {
-  return log?.highWatermark.error(time) === 0 ? log.highWatermark.at(time) : null;
+  return log?.highWatermark.maxInterpolationError(time) === 0 ? log.highWatermark.at(time) : null;
 }
 
 /** Whether the latest commit is the offset of the log's last record at that time, rather than the next offset. */

@@ -133,7 +133,7 @@ function describe(model: Model, stalls: NonEmpty<CommitStall>): Finding {
 }
 
 function hasInexactLogEnd({ committedOffsets, to }: CommitStall): boolean {
-  return committedOffsets.some(({ log }) => log !== undefined && log.highWatermark.error(to) > 0);
+  return committedOffsets.some(({ log }) => log !== undefined && log.highWatermark.maxInterpolationError(to) > 0);
 }
 
 function adviceFor(model: Model, stall: CommitStall): Message {

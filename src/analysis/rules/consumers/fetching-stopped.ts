@@ -175,7 +175,7 @@ function describe(stops: NonEmpty<Stop>): Finding {
 
   const records = countUnreadRecords(stops);
   // In a long capture, the log end may be interpolated.
-  const isEstimate = stops.some((stop) => stop.position.partition.log?.highWatermark.error(stop.to));
+  const isEstimate = stops.some((stop) => stop.position.partition.log?.highWatermark.maxInterpolationError(stop.to));
 
   return findingFromRequests([position.request], {
     title: message`${say.client(client)} stopped fetching ${countedPartitions(partitions)}`,

@@ -143,7 +143,7 @@ function showsQueue(sender: ProducingConnection, rise: Rise): boolean {
   if (!isPlausible) return false;
 
   // The series keeps only some of its points, so a small rise may be an artefact of the points that were left out.
-  const samplingError = sender.age.error(rise.from.time, rise.peak.time);
+  const samplingError = sender.age.maxInterpolationError(rise.from.time, rise.peak.time);
   return exceedsInterpolationError(rise, samplingError) && waitedForBroker(sender, rise);
 }
 

@@ -89,7 +89,7 @@ function isEndOfNonEmptyLog({ log }: Partition, offset: number, time: number): b
   const logEnd = log?.highWatermark.at(time) ?? null;
   if (logEnd === null) return true;
 
-  const interpolationError = log?.highWatermark.error(time) ?? 0;
+  const interpolationError = log?.highWatermark.maxInterpolationError(time) ?? 0;
   return logEnd > logStart && offset >= logEnd - interpolationError;
 }
 

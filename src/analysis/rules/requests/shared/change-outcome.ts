@@ -8,8 +8,9 @@ import { accessOutcomeSentence } from '../../../findings/wording/operations.ts';
 import { successSentence } from '../../../findings/wording/recoveries.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { areRestored } from '../../../inference/configs/outcomes.ts';
-import { type CausingChange, fixOf, isConfigChange } from '../../../inference/requests/blame.ts';
-import { PAUSE_MILLIS } from '../../../model/errors.ts';
+import { fixOf } from '../../../inference/requests/blame.ts';
+import { type CausingChange, isConfigChange } from '../../../inference/requests/suspects.ts';
+import { EPISODE_GAP_MILLIS } from '../../../model/errors.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import type { ErrorSummary } from './error-findings.ts';
@@ -48,7 +49,7 @@ function endingChange(cause: CausingChange, { failures, last }: ErrorSummary): C
   if (fix === undefined) return undefined;
 
   const hadRecovered = failures.every(({ recovered }) => recovered !== null && isAfter(fix.at, recovered));
-  const hadStopped = elapsed(last, fix.at) > PAUSE_MILLIS;
+  const hadStopped = elapsed(last, fix.at) > EPISODE_GAP_MILLIS;
   return hadRecovered || hadStopped ? undefined : fix;
 }
 

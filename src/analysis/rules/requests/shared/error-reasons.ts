@@ -3,7 +3,7 @@ import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import type { Finding, OptionalSentence } from '../../../findings/rule.ts';
-import type { Hint } from '../../../findings/wording/hints.ts';
+import type { Hint } from '../../../findings/wording/hint.ts';
 import { successSentence } from '../../../findings/wording/recoveries.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { Model } from '../../../model/model.ts';
