@@ -9,6 +9,9 @@ import { BoundedList, BoundedMap } from './bounded-map.ts';
 import { Budget } from './budget.ts';
 import type { Limits } from './store-limits.ts';
 
+/** In place of the name of a collection whose evictions aren't reported to the user. */
+export const UNREPORTED = '';
+
 /** This many characters of text take about as much memory as one entry of a store. */
 export const CHARACTERS_PER_ENTRY = 256;
 

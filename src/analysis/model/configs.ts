@@ -29,6 +29,9 @@ import type { Limits, Priority } from './store-limits.ts';
 import type { Topics } from './topics.ts';
 import { COPY_TESTS, mergeIfCopy } from './write-copies.ts';
 
+/** As the time argument of `valueAt`, selects the end of the capture. */
+export const CAPTURE_END = undefined;
+
 /**
  * There are two pools of memory, so that a UI which describes all topics can't displace a config change. A pool's name is also the noun
  * under which its dropped entries are reported.

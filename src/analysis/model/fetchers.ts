@@ -3,7 +3,7 @@ import { MAX_FETCH_POSITIONS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
-import { Store } from './bounded.ts';
+import { costInEntries, Store } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
 import { type SessionRun, StoredFetchPosition } from './fetch-position.ts';
 import { type OccurrenceCount, withOccurrence } from './occurrences.ts';
@@ -18,8 +18,6 @@ import type { Fetched } from './traffic-events.ts';
 export const BUSY_LOOP_MILLIS = 25;
 export const FETCH_SESSION_ID_NOT_FOUND = 70;
 export const INVALID_FETCH_SESSION_EPOCH = 71;
-/** This many characters of a topic name take as much memory as one position. */
-const POSITION_TEXT = 256;
 /** The estimated heap sizes of a `Fetcher` and of a position, which is its state in one partition. */
 const FETCHER_BYTES = 1500;
 const POSITION_BYTES = 900;
@@ -229,8 +227,8 @@ export class Fetchers extends Store {
     const existingPosition = fetcher.position(topic, partition);
     if (existingPosition !== undefined) return existingPosition;
 
-    if (!this.#positionBudget.take(costOf(topic))) return null;
-    fetcher.positionsCost += costOf(topic);
+    if (!this.#positionBudget.take(costInEntries(topic.length))) return null;
+    fetcher.positionsCost += costInEntries(topic.length);
 
     const position = new StoredFetchPosition(fetcher.latest.request, topic, partition, this.#resolution);
     fetcher.positions.set(
@@ -239,9 +237,4 @@ export class Fetchers extends Store {
     );
     return position;
   }
-}
-
-/** How many units of the budget a position takes: one, and more if its topic has a very long name. */
-function costOf(topic: string): number {
-  return 1 + Math.floor(topic.length / POSITION_TEXT);
 }

@@ -2,11 +2,8 @@ import type { Software } from '../../contract/profile-row.ts';
 import { MAX_CLIENTS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import { Store } from './bounded.ts';
+import { Store, UNREPORTED } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
-
-/** In place of the noun under which a store's evictions are reported to the user. */
-const UNREPORTED = '';
 
 /** The logins of one client with one software, user and mechanism that one server accepted. */
 export interface AcceptedLogin {

@@ -4,7 +4,7 @@ import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { ByteMeter } from '../../pipeline/tcp/connection-facts.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { Store, textLength } from './bounded.ts';
+import { Store, textLength, UNREPORTED } from './bounded.ts';
 import { BoundedMap } from './bounded-map.ts';
 import { Counter } from './counter.ts';
 import { PRECISION_SECONDS, Resolution } from './resolution.ts';
@@ -18,8 +18,6 @@ import { Limits } from './store-limits.ts';
 const SLOWEST_KEPT = 8;
 /** A "stream" is a TCP connection, identified by its number. The TCP analysis keeps at most this many. */
 const MAX_STREAMS = MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS;
-/** In place of the noun under which a store's evictions are reported to the user. */
-const UNREPORTED = '';
 const BYTES_PER_CHARACTER = 1;
 
 /** The bytes over time in one direction of a network path, which is a pair of a client host and a server. */

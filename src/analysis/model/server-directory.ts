@@ -1,10 +1,7 @@
 import { MAX_BROKER_ADDRESSES, MAX_CONNECTIONS, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
 import { Server } from '../../request/server.ts';
-import { Store } from './bounded.ts';
+import { Store, UNREPORTED } from './bounded.ts';
 import { BoundedMap } from './bounded-map.ts';
-
-/** In place of the name of a map whose evictions aren't reported to the user. */
-const UNREPORTED = '';
 
 /**
  * Creates exactly one object for each server. A proxy may serve several brokers at one address, and tell them apart by the TLS server name

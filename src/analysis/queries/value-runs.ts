@@ -13,13 +13,12 @@ import { isClusterDefault, reported, stored } from '../../configs/values.ts';
 import { isAccepted } from '../../configs/writes.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { DEFAULT_CONFIG, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
+import { UNKNOWN_SOURCE } from '../../protocol/schema/special-values.ts';
 import { isAfter } from '../../request/instants.ts';
 
 // A run is a period in which a config kept the same value and source. This file finds the runs that `timeline` shows, either in the
 // DescribeConfigs responses of one broker or in the metadata log.
 
-/** The config source that is shown for a config which the metadata log doesn't set. */
-const UNKNOWN_SOURCE = 0;
 const NO_VALUE = null;
 
 export interface CausedRun extends ResponseRun {

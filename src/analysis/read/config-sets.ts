@@ -10,11 +10,10 @@ import { type Bodies, entryOf } from '../../protocol/decode/views.ts';
 import { nodeAt } from '../../protocol/decode/walk.ts';
 import { WireMemo } from '../../protocol/decode/wire-memo.ts';
 import { BROKER, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
+import { UNKNOWN_SOURCE } from '../../protocol/schema/special-values.ts';
 
 export type DescribedResult = Bodies['DescribeConfigsResponse']['results'][number];
 
-/** Kafka's `ConfigSource.UNKNOWN`. */
-const UNKNOWN_SOURCE = 0;
 /** The memory that a cached set adds: none, because `ConfigSets` holds the set anyway. */
 const EXTRA_BYTES_PER_SET = 0;
 

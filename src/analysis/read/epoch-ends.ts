@@ -1,12 +1,12 @@
 // Reads where a leader says that an earlier leader epoch ends. Records that a former leader acknowledged beyond that offset were truncated.
 
 import { getOrCreate } from '../../base/collections.ts';
+import { UNKNOWN_EPOCH } from '../../protocol/schema/special-values.ts';
 import type { Model } from '../model/model.ts';
 import type { PartitionEvent } from '../model/traffic-events.ts';
 import type { ReadExchange } from './handler.ts';
 import { ByPartition, CONSUMER_REPLICA_ID } from './partitions.ts';
 
-const UNKNOWN_EPOCH = -1;
 const UNKNOWN_LOG_END = Number.POSITIVE_INFINITY;
 
 export function readOffsetForLeaderEpoch(

@@ -1,14 +1,10 @@
 import type { Bodies } from '../../protocol/decode/views.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, UNKNOWN_OFFSET } from '../../protocol/schema/special-values.ts';
 import type { CountingStores } from '../model/counts.ts';
 import type { Model } from '../model/model.ts';
 import { READ_COMMITTED } from './fetch-positions.ts';
 import type { ReadExchange } from './handler.ts';
 import { ByPartition, CONSUMER_REPLICA_ID } from './partitions.ts';
-
-/** The special timestamps of `ListOffsetsRequest`. */
-const LATEST_TIMESTAMP = -1;
-const EARLIEST_TIMESTAMP = -2;
-const UNKNOWN_OFFSET = -1;
 
 /**
  * Reads the start and end offsets of logs that a consumer asked for. `counts` is the model itself, or the stores of the user's filter when

@@ -1,6 +1,7 @@
 import { asCaptured } from '../../pipeline/capture/packet.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
+import { UNKNOWN_EPOCH } from '../../protocol/schema/special-values.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Model } from '../model/model.ts';
 import type { ReplicationState } from '../model/partition-states.ts';
@@ -12,7 +13,6 @@ import { batchesOf } from './partitions.ts';
 const FRESH_MILLIS = 5000;
 /** `BrokerRegistrationInControlledShutdownChange` */
 const IN_CONTROLLED_SHUTDOWN = 1;
-const UNKNOWN_EPOCH = -1;
 
 /** What KRaft's metadata log says about brokers and partitions. */
 export const metadataLog: Handler = {

@@ -6,6 +6,7 @@ import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Server } from '../../../request/server.ts';
+import { CAPTURE_END } from '../../model/configs.ts';
 import type { Model } from '../../model/model.ts';
 
 /**
@@ -18,9 +19,6 @@ const KAFKA_TOPICS: ReadonlySet<string> = new Set([
   '__share_group_state',
   '__remote_log_metadata',
 ]);
-
-/** As the time argument of `valueAt`, selects the end of the capture. */
-const CAPTURE_END = undefined;
 
 /** A broker's or topic's own value, which takes precedence over a default. */
 export interface Override {

@@ -2,6 +2,7 @@
 
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import { BROKER, BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
+import { ALL_BROKERS } from '../../../protocol/schema/special-values.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { DescribePage, Section } from '../../../wording/description.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
@@ -26,9 +27,6 @@ import { loggerSection } from './logger-section.ts';
 import { openingSections } from './opening-sections.ts';
 import { brokerFollowerSection } from './replica-sections.ts';
 import { requestSection } from './request-sections.ts';
-
-/** Kafka stores the defaults for all brokers under an empty resource name. */
-const ALL_BROKERS = '';
 
 /** Looks up a broker's usages, including the sums of those that the model dropped at its memory limit. */
 const serverUsagesAt = indexedLookup(

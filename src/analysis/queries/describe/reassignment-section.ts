@@ -1,6 +1,7 @@
 import { getOrCreate } from '../../../base/collections.ts';
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
+import { ALL_BROKERS } from '../../../protocol/schema/special-values.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Topic } from '../../entities/topics.ts';
@@ -45,9 +46,6 @@ export function reassignmentSection(facts: ScopeFacts, topic: Topic): Section {
     { note: reassignments.length > 0 ? literal('not seen to end') : undefined },
   );
 }
-
-/** The name of the broker resource that has the defaults for all brokers. */
-const ALL_BROKERS = '';
 
 type ThrottleSide = 'leader' | 'follower';
 

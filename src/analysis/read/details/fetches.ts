@@ -1,4 +1,5 @@
 import { type BatchHeaders, headersAt } from '../../../protocol/decode/records/batch-headers.ts';
+import { UNKNOWN_OFFSET } from '../../../protocol/schema/special-values.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { ClientOffsets } from '../../model/details/partitions.ts';
 import { OLD_RECORD_MILLIS } from '../../model/details/record-times.ts';
@@ -9,7 +10,6 @@ import { followerIdOf, type Handler } from '../handler.ts';
 import { isAfterWindow } from './time-window.ts';
 
 const NO_TIMESTAMP = -1;
-const UNKNOWN_OFFSET = -1;
 
 /** Reads at which offsets consumers began and how far they got, for the topic, group or client that the user chose. */
 export function fetchDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Handler {

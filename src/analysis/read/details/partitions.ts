@@ -1,5 +1,6 @@
 import type { Bodies } from '../../../protocol/decode/views.ts';
 import { GROUP } from '../../../protocol/schema/enums.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../../protocol/schema/special-values.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { OffsetKind } from '../../model/details/partitions.ts';
 import type { PartitionEvent } from '../../model/traffic-events.ts';
@@ -9,10 +10,6 @@ import { fetchedOffsets } from '../commits.ts';
 import type { Handler } from '../handler.ts';
 import { ByPartition } from '../partitions.ts';
 import { isAfterWindow } from './time-window.ts';
-
-/** The special timestamps of `ListOffsetsRequest`. */
-const LATEST_TIMESTAMP = -1;
-const EARLIEST_TIMESTAMP = -2;
 
 /**
  * For the topic, group or client that the user chose: reads what producers sent, which offsets brokers told the clients, and the sizes of
