@@ -2,7 +2,7 @@
 
 import { isNonEmpty, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
 import type { Instant } from '../../contract/time.ts';
-import { elapsed } from '../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../request/instants.ts';
 import { type Message, message, typed } from '../../wording/message.ts';
 import type { Model } from '../model/model.ts';
 import * as say from '../wording/say.ts';
@@ -64,7 +64,7 @@ function earliest<Time extends Instant>(times: readonly (Time | null)[]): Time |
 
 /** Null if the first time is null. Later nulls are ignored. */
 function latest(times: readonly (Instant | null)[]): Instant | null {
-  return times.reduce((one, other) => (elapsed(one, other) > 0 ? other : one));
+  return times.reduce((one, other) => (isKnownBefore(one, other) ? other : one));
 }
 
 /**

@@ -2,7 +2,7 @@ import { getOrCreate, groupBy } from '../../base/collections.ts';
 import type { Instant } from '../../contract/time.ts';
 import type { Unread } from '../../contract/unread.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
-import { elapsed, spanOf } from '../../request/instants.ts';
+import { elapsed, isKnownBefore, spanOf } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { message } from '../../wording/message.ts';
@@ -152,7 +152,7 @@ export function millisCapturedAfter(model: Model, server: Server, at: PacketTime
 
 /** Given the first or last packet of a capture, returns it if another capture was running at that time, and otherwise null. */
 export function ifDuringAnotherCapture({ connections }: Model, at: PacketPosition): PacketPosition | null {
-  return connections.captureSpans.some(({ first, last }) => elapsed(first, at) > 0 && elapsed(at, last) > 0) ? at : null;
+  return connections.captureSpans.some(({ first, last }) => isKnownBefore(first, at) && isKnownBefore(at, last)) ? at : null;
 }
 
 const PACKET_LOSS_CODES: ReadonlySet<Unread['diagnostic']> = new Set(['tcp-gap', 'packets-dropped', 'responses-not-captured']);

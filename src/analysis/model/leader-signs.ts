@@ -3,7 +3,7 @@
 
 import { MAX_TRAFFIC_PARTITIONS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { elapsed, isAfter } from '../../request/instants.ts';
+import { elapsed, isAfter, isKnownBefore } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { PerClusterStore } from './per-cluster.ts';
@@ -115,7 +115,7 @@ export class LeaderSigns extends PerClusterStore {
     if (!hasPaused) return false;
 
     const state = states.get(key);
-    const hasStateChanged = state !== undefined && elapsed(period.last, state.since) > 0;
+    const hasStateChanged = state !== undefined && isKnownBefore(period.last, state.since);
     return hasStateChanged || this.#mayHaveOtherLeaderAfter(key, period);
   }
 

@@ -2,7 +2,7 @@
 // show which id belongs to which name.
 
 import { getOrCreate, groupBy, maxOf } from '../../base/collections.ts';
-import { elapsed } from '../../request/instants.ts';
+import { isKnownBefore } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
 import type { Member } from './members.ts';
 import type { Model } from './model.ts';
@@ -139,7 +139,7 @@ function pairByElimination({ fetchedRanges }: Model, { flows, commits, subscribe
   // records from a partition of the id, and afterwards have committed the same partition number under the name.
   for (const { partition, since } of fetchedRanges.of(flow)) {
     const partitionCommits = commits.filter(({ index }) => index === partition);
-    if (partitionCommits.some(({ lastCommit }) => lastCommit !== null && elapsed(since, lastCommit.sentAt) > 0)) return pair;
+    if (partitionCommits.some(({ lastCommit }) => lastCommit !== null && isKnownBefore(since, lastCommit.sentAt))) return pair;
   }
   return null;
 }

@@ -1,7 +1,7 @@
 import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { controllerApis, PRODUCE } from '../../protocol/schema/api-keys.ts';
-import { elapsed } from '../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { senderTextLength } from './clients.ts';
@@ -170,7 +170,7 @@ export class Servers extends PerClusterStore {
     const silence = this.#sinceLastFetch.ensure(request.server, nodeId, () => ({ nodeId, lastFetch: request, to: null }));
     if (elapsed(silence.lastFetch.answeredAt, request.sentAt) >= SILENCE_MILLIS)
       this.#followerSilences.push({ ...silence, to: request.sentAt });
-    if (elapsed(silence.lastFetch.answeredAt, request.answeredAt) > 0) silence.lastFetch = request;
+    if (isKnownBefore(silence.lastFetch.answeredAt, request.answeredAt)) silence.lastFetch = request;
   }
 
   /**

@@ -124,7 +124,7 @@ function runsMatchingFilter(runs: readonly CausedRun[], scope: Scope): SelectedR
 function partMatchingFilter(run: ResponseRun, scope: Scope): ResponseRun | null {
   if (scope.exchangeFilter === null) return run;
   // A run without responses comes from a request or from the metadata log, and is matched by its time.
-  if (run.observations.length === 0) return scope.overlapsWindow(run.first, null) ? run : null;
+  if (run.observations.length === 0) return scope.isBeforeWindowEnd(run.first) ? run : null;
 
   const observations = run.observations.filter(({ at }) => scope.selectsPacket(at));
   const first = observations[0];

@@ -75,7 +75,7 @@ export function deletionMembers(write: ConfigWrite | null, model: Model, { packe
 
 function chosenWrites({ configs }: Model, { scope }: ConfigOptions): ConfigWrite[] {
   // `selectsRequest` tests the request as a whole. With a filter for configs, the request must also name something that the filter selects.
-  const matchesConfigFilter = ({ sentAt }: ConfigWrite) => !scope.filter?.choosesConfigs || scope.selectsExchange(sentAt);
+  const matchesConfigFilter = ({ sentAt }: ConfigWrite) => !scope.filter?.choosesConfigs || scope.selectsPacketAndItsResource(sentAt);
   return configs
     .writes()
     .filter((write) => scope.selectsRequest(write) && scope.selectsResource(write.resource) && matchesConfigFilter(write));

@@ -54,7 +54,7 @@ function isDescribedAfter(side: ComparedSide, { resource, key, shownAt }: Config
 
     // A response also settles a key by lacking it, if the response lists all keys or the request asked for this one (`absentKeys`).
     const coversKey = isComplete || configs.get(key) !== undefined || absentKeys.includes(key);
-    return coversKey && belongsToSide(side, resource, server, last) && side.scope.overlapsWindow(last);
+    return coversKey && belongsToSide(side, resource, server, last) && side.scope.isInWindow(last);
   });
 }
 

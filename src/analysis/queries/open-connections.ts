@@ -34,7 +34,7 @@ export function openConnectionRows(
       type: 'openConnections',
       service: messageText(service),
       open: connectionCount(serviceConnections),
-      newlyOpened: connectionCount(serviceConnections.filter(({ synCount, first }) => synCount > 0 && scope.overlapsWindow(first))),
+      newlyOpened: connectionCount(serviceConnections.filter(({ synCount, first }) => synCount > 0 && scope.isInWindow(first))),
       hostCount: byHost.size,
       topHost: topHostMembers(model, byHost),
       total,
@@ -54,7 +54,7 @@ function topHostMembers(model: Model, byHost: ReadonlyMap<string, NonEmpty<Captu
 
 /** The established connections that had begun, and had not ended, by the end of the selected time. */
 function openAtEnd(scope: Scope, connections: readonly CapturedConnection[]): CapturedConnection[] {
-  const isByWindowEnd = (time: PacketTime) => scope.overlapsWindow(time, null);
+  const isByWindowEnd = (time: PacketTime) => scope.isBeforeWindowEnd(time);
 
   // Only the latest connection between two endpoints can be open. The earlier ones have ended, even if the capture missed their close.
   const latestByEndpoints = new Map<string, CapturedConnection>();

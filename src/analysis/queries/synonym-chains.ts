@@ -77,7 +77,7 @@ function chainsByBroker(resource: ConfigResource, key: string, scope: Scope): { 
 /** The values that override each other at one broker, in order of precedence. */
 function chainOf(resource: ConfigResource, key: string, description: ResourceDescription, scope: Scope): Synonym[] {
   const { history } = scope.model.configs;
-  const isBeforeWindowEnd: IsBeforeMoment = (at) => scope.overlapsWindow(at, null);
+  const isBeforeWindowEnd: IsBeforeMoment = (at) => scope.isBeforeWindowEnd(at);
   const levels = history.levelsAt(description.server);
 
   const latestValue = history.lastConfigs({ resource, server: description.server }, isBeforeWindowEnd).find((each) => each.key === key);

@@ -56,7 +56,7 @@ export function* topicEventRows({ configs }: Model, options: ConfigOptions): Gen
     for (const event of topicEventsOf(resource)) {
       const { kind, write } = event;
       const at = timeOf(event);
-      if (!options.scope.overlapsWindow(at)) continue;
+      if (!options.scope.isInWindow(at)) continue;
 
       yield {
         type: 'topic-event',

@@ -40,9 +40,9 @@ export function dropObserver(scope: Scope): DropObserver {
 /** Whether the filter matches a connection, and where it lies relative to `--since` and `--until`. */
 function filterTraits(scope: Scope, facts: ConnectionFacts): boolean[] {
   // `overlapsWindow(start, end)` takes null as an open end, so each call tests only one bound of the window.
-  const beginsBeforeUntil = scope.overlapsWindow(facts.first, null);
+  const beginsBeforeUntil = scope.isBeforeWindowEnd(facts.first);
   const beginsAfterSince = scope.overlapsWindow(null, facts.first);
-  const endsBeforeUntil = scope.overlapsWindow(facts.ended, null);
+  const endsBeforeUntil = scope.isBeforeWindowEnd(facts.ended);
   return [scope.selectsNetworkEvent(facts), beginsBeforeUntil, beginsAfterSince, endsBeforeUntil];
 }
 

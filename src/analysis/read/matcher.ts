@@ -85,7 +85,7 @@ export class Matcher {
 
     // Offsets are a state, so they come from all exchanges up to `--until`, whether they match or not.
     const countsOffsets = this.#offsetHooks.byApi.size > 0;
-    if (countsOffsets && this.#scope.overlapsWindow(request.sentAt, null)) this.#offsetHooks.exchange(exchange);
+    if (countsOffsets && this.#scope.isBeforeWindowEnd(request.sentAt)) this.#offsetHooks.exchange(exchange);
 
     // Records and bytes come from the exchanges that `scope.exchangeFilter` matches.
     if (!isMatch || filter === null) return;
@@ -98,7 +98,7 @@ export class Matcher {
     this.#requestHooks.exchange(exchange);
 
     // `namingPackets` marks the exchanges, other than Produce and Fetch, that name one of the selected resources or config keys.
-    const selectsResources = filter.choosesRows;
+    const selectsResources = filter.hasResourceOrConfigOptions;
     const isProduceOrFetch = exchange.requestOutline !== null;
     if (selectsResources && !isProduceOrFetch) {
       const { namingPackets } = this.#scope.matches;

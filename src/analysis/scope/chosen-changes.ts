@@ -18,7 +18,7 @@ function hasMatchingCause({ by: request, inherited: changesOfDefault, at, server
   // A record of the metadata log has its own timestamp, which may be before the start of the capture. So it is matched by that time and
   // by the server that sent it, instead of by its packet.
   const matchesServer = scope.exchangeFilter?.isTimeOnly || scope.matches.servers.has(server);
-  return matchesServer && scope.overlapsWindow(at);
+  return matchesServer && scope.isInWindow(at);
 }
 
 /** Whether matching responses show the config both before the change, and after it but before the next change. */

@@ -2,7 +2,7 @@ import { hostOf } from '../../contract/address.ts';
 import type { Filter } from '../../filters/filter.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
-import { elapsed } from '../../request/instants.ts';
+import { isKnownBefore } from '../../request/instants.ts';
 import { type Broker, brokerAt } from '../entities/brokers.ts';
 import { serverAt } from '../entities/servers.ts';
 import { flowsOf } from '../entities/topics.ts';
@@ -63,11 +63,11 @@ function addWithCauses(findings: Set<LinkedFinding>, linked: LinkedFinding): voi
 
 /** When a finding ends. Clients may stay blocked long after the last request that the finding counts. */
 function endOf({ first, last, until, harm }: Finding): PacketTime | null {
-  const end = until && elapsed(last, until) > 0 ? until : last;
+  const end = until && isKnownBefore(last, until) ? until : last;
   if (first === null || harm?.kind !== 'blocked') return end;
 
   const unblockedAt = { seconds: first.seconds, nanos: first.nanos + harm.millis * 1e6 };
-  return elapsed(end, unblockedAt) > 0 ? unblockedAt : end;
+  return isKnownBefore(end, unblockedAt) ? unblockedAt : end;
 }
 
 /** The verdicts for `--topic`, `--group` and `--resource` together, and for `--key`. */

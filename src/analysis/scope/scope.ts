@@ -7,7 +7,7 @@ import type { Filter } from '../../filters/filter.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
-import { elapsed } from '../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Message } from '../../wording/message.ts';
 import { type CountingStores, emptyCounts } from '../model/counts.ts';
@@ -68,7 +68,7 @@ export class Scope {
     this.model = builtModel ?? new Model();
     this.matches = new Matches(this.model.limits, this.model.brokers);
     this.filter = filter;
-    this.exchangeFilter = filter?.withoutRows() ?? null;
+    this.exchangeFilter = filter?.withoutResourceAndConfigOptions() ?? null;
     this.filteredCounts = {
       requests: filter === null ? this.model : emptyCounts(this.model),
       volumes: this.exchangeFilter === null ? this.model : emptyCounts(this.model),
@@ -90,8 +90,8 @@ export class Scope {
   get span(): Pick<CaptureState, 'start' | 'end'> {
     const { capture } = this.model;
     const { since = null, until = null } = this.filter?.window?.bounds(this.start) ?? {};
-    const start = elapsed(capture.start, since) > 0 ? since : capture.start;
-    const end = elapsed(until, capture.end) > 0 ? until : capture.end;
+    const start = isKnownBefore(capture.start, since) ? since : capture.start;
+    const end = isKnownBefore(until, capture.end) ? until : capture.end;
     if (elapsed(start, end) >= 0) return { start, end };
 
     // The window begins after the capture's end, but it may still select packets. If one file's clock is 2 s ahead of the others, its last
@@ -127,13 +127,13 @@ export class Scope {
   }
 
   /** Like {@link selectsPacket}, for a row without a resource of its own: the exchange must also name a resource that matches the filter. */
-  selectsExchange(at: PacketTime): boolean {
-    return this.filter?.choosesRows ? this.matches.namingPackets.has(at) : this.selectsPacket(at);
+  selectsPacketAndItsResource(at: PacketTime): boolean {
+    return this.filter?.hasResourceOrConfigOptions ? this.matches.namingPackets.has(at) : this.selectsPacket(at);
   }
 
   /** A request also matches if its connection was captured a second time after NAT, and the filter matches that copy. */
   selectsRequest({ sentAt, endpoint, server }: RequestInfo): boolean {
-    return this.selectsPacket(sentAt) || (this.matches.duplicateConnections.has(`${endpoint} ${server}`) && this.overlapsWindow(sentAt));
+    return this.selectsPacket(sentAt) || (this.matches.duplicateConnections.has(`${endpoint} ${server}`) && this.isInWindow(sentAt));
   }
 
   selectsNetworkEvent({ client, server, first = null, last = first }: NetworkEvent): boolean {
@@ -143,12 +143,17 @@ export class Scope {
   }
 
   /** Whether a time span overlaps the selected time window. A null time is an open end. */
-  overlapsWindow(first: PacketTime | null, last = first): boolean {
+  overlapsWindow(first: PacketTime | null, last: PacketTime | null): boolean {
     return this.filter?.window?.overlaps(first, last, this.start) ?? true;
   }
 
+  /** Whether `--since` and `--until` select a time. An unknown time is selected. */
+  isInWindow(at: PacketTime | null): boolean {
+    return this.overlapsWindow(at, at);
+  }
+
   /** Whether a time is before `--until`, regardless of `--since`. */
-  isBeforeWindowEnd(at: PacketTime): boolean {
+  isBeforeWindowEnd(at: PacketTime | null): boolean {
     const openEnd = null;
     return this.overlapsWindow(at, openEnd);
   }

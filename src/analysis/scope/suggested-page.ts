@@ -16,7 +16,7 @@ export function suggestedPage(finding: Finding, scope: Scope): SuggestedPage | n
 
   // A page takes no other filter than a time window, which is kept if the whole finding lies within it.
   const { since, until, localTime } = scope.filter?.options ?? {};
-  const isInWindow = scope.overlapsWindow(first) && scope.overlapsWindow(last);
+  const isInWindow = scope.isInWindow(first) && scope.isInWindow(last);
   const options = filterWords({ ...subjectFilter(...subject), ...(isInWindow && { since, until }), localTime });
 
   // A page has the offsets and the config changes of its subject, but neither single exchanges nor packets.

@@ -1,7 +1,7 @@
 import type { OptionWords } from '../../base/text/filter-words.ts';
 import { isoTime } from '../../contract/time.ts';
 import { asCaptured, type PacketTime } from '../../pipeline/capture/packet.ts';
-import { elapsed, spanOf } from '../../request/instants.ts';
+import { elapsed, isKnownBefore, spanOf } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { RECOVERY_MILLIS } from '../../request/timings.ts';
 import type { Evidence } from '../findings/evidence.ts';
@@ -66,7 +66,7 @@ function contextStart({ first }: Finding, evidence: Evidence, provenAt: PacketTi
   if (evidence.since) return evidence.since;
 
   // A trace also shows the steps that led up to the proof.
-  const beganBeforeProof = first !== null && elapsed(first, provenAt) > 0;
+  const beganBeforeProof = first !== null && isKnownBefore(first, provenAt);
   return evidence.view === 'trace' && beganBeforeProof ? first : provenAt;
 }
 

@@ -8,7 +8,7 @@
 import { maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
-import { elapsed, spanOf } from '../../../request/instants.ts';
+import { elapsed, isKnownBefore, spanOf } from '../../../request/instants.ts';
 import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { brokerAt } from '../../entities/brokers.ts';
@@ -134,6 +134,6 @@ function longestRelapse(episodes: NonEmpty<Failure>): number {
 }
 
 function beforeEnd({ capture }: Model, last: Instant, end: Instant | null): Message {
-  const what = elapsed(end, capture.end) > 0 ? 'the time range' : 'the capture';
+  const what = isKnownBefore(end, capture.end) ? 'the time range' : 'the capture';
   return message`${say.duration(Math.max(0, elapsed(last, end)))} before ${what} ended`;
 }

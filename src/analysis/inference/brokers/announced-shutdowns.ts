@@ -1,5 +1,5 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { compareTimes, elapsed } from '../../../request/instants.ts';
+import { compareTimes, isKnownBefore } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
@@ -49,7 +49,7 @@ export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
 
     // A broker repeats its request until the controller has moved its leaderships (KIP-631). So a further request begins a new shutdown
     // only if the broker was back in between.
-    if (shutdown === undefined || elapsed(shutdown.back, at) > 0) {
+    if (shutdown === undefined || isKnownBefore(shutdown.back, at)) {
       shutdown = beginShutdown(nodeId, server, at);
       currentShutdowns.set(broker, shutdown);
     }

@@ -1,6 +1,6 @@
 import { groupBy, lastWhere } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
+import { compareTimes, elapsed, isAfter, isKnownBefore } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { type CapturedConnection, connectionOf } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -182,7 +182,7 @@ class ListenerState {
     const refusal = lastWhere(this.#refused, ({ first }) => elapsed(stopAt, first) < STOP_MILLIS)?.first ?? null;
     const refusedRightAfterStop = elapsed(stopAt, refusal) >= 0;
     const keptOneOpen = elapsed(stopAt, this.#keptOpenUntil) >= STOP_MILLIS;
-    const workedBeforeLastClose = elapsed(this.nextWorkingAt, this.#servedUntil) > 0;
+    const workedBeforeLastClose = isKnownBefore(this.nextWorkingAt, this.#servedUntil);
     return refusedRightAfterStop && !keptOneOpen && !workedBeforeLastClose && elapsed(stopAt, this.#servedUntil) < SHUTDOWN_MILLIS;
   }
 

@@ -1,7 +1,7 @@
 import { groupBy } from '../../../base/collections.ts';
 import { isPseudonym } from '../../../contract/pseudonym.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
-import { elapsed } from '../../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerWithId } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
@@ -58,7 +58,7 @@ export function missingCoordinator(model: Model, failure: Failure): MissingCoord
   const period = periods.find(({ from, to }) => {
     // Metadata may show the loss of a leader up to PROPAGATION_MILLIS after the errors that the loss caused.
     const beganAfterErrors = from !== null && elapsed(failure.last, from) > PROPAGATION_MILLIS;
-    const endedBeforeErrors = to !== null && elapsed(to, failure.first) > 0;
+    const endedBeforeErrors = to !== null && isKnownBefore(to, failure.first);
     return !beganAfterErrors && !endedBeforeErrors;
   });
   if (period === undefined) return null;

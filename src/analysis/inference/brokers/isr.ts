@@ -1,7 +1,7 @@
 import { countWhile, groupBy } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
+import { compareTimes, elapsed, isAfter, isKnownBefore } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
@@ -130,7 +130,7 @@ export function isrExits(model: Model, server: Server, first: Instant, last: Ins
 }
 
 export function hadRejoinedBefore({ back }: OutOfSyncPeriod, at: Instant): boolean {
-  return back !== null && elapsed(back, at) > 0;
+  return back !== null && isKnownBefore(back, at);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { getOrCreate } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed } from '../../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../../request/instants.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
@@ -44,7 +44,7 @@ function mayStillBeInIsr(model: Model, outage: Outage, at: PacketPosition): bool
   if (!isWithinLagTime) return false;
 
   const exit = isrExitOf(model, outage);
-  const hadLeftIsr = exit !== null && (elapsed(exit, outage.first) > 0 || elapsed(exit, at) > 0);
+  const hadLeftIsr = exit !== null && (isKnownBefore(exit, outage.first) || isKnownBefore(exit, at));
   return !hadLeftIsr;
 }
 

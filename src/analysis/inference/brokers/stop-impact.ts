@@ -1,6 +1,6 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import { FETCH, PRODUCE } from '../../../protocol/schema/api-keys.ts';
-import { elapsed } from '../../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../../request/instants.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { brokerCount, isController, mayBeOneCluster } from '../../entities/brokers.ts';
 import { lossesOf } from '../../entities/losses.ts';
@@ -72,7 +72,7 @@ const recordServers = memoized((model) => [...model.servers.states.values()].fil
 function otherBrokerKeptServing(model: Model, outage: Outage): boolean {
   return recordServers(model)
     .filter(({ server }) => mayBeOneCluster(model, server, outage.observedServer) && !outage.servers.includes(server))
-    .some(({ lastResponse }) => elapsed(outage.first, lastResponse) > 0);
+    .some(({ lastResponse }) => isKnownBefore(outage.first, lastResponse));
 }
 
 /** The broker was already idle when the capture began, shortly before it stopped. It may have handed over its partitions earlier. */

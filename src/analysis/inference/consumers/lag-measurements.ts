@@ -1,5 +1,5 @@
 import { groupByFields, groupByFieldsWithin, isNonEmpty, maxOf, type NonEmpty } from '../../../base/collections.ts';
-import { elapsed, spanOf } from '../../../request/instants.ts';
+import { elapsed, isKnownBefore, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Group } from '../../entities/groups.ts';
 import { type CommittedOffset, commitTimes, committedOffsetsOf, knownSince, lagAt } from '../../entities/offsets.ts';
@@ -120,7 +120,7 @@ function splitByProcess(positions: NonEmpty<FetchPosition>): NonEmpty<FetchPosit
 function overlapInTime(positions: readonly FetchPosition[]): boolean {
   return positions.some(({ fetchLag }, index) => {
     const next = positions[index + 1];
-    return next !== undefined && fetchLag !== null && elapsed(next.request.sentAt, fetchLag.lastSeenAt) > 0;
+    return next !== undefined && fetchLag !== null && isKnownBefore(next.request.sentAt, fetchLag.lastSeenAt);
   });
 }
 

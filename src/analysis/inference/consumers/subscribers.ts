@@ -1,7 +1,7 @@
 import { getOrCreate } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed } from '../../../request/instants.ts';
+import { isKnownBefore } from '../../../request/instants.ts';
 import { assignedPartitions, currentDescription, type MemberTopics, subscribedTopics } from '../../entities/assignments.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
@@ -34,7 +34,7 @@ export function isUnsubscribed(model: Model, offsets: readonly CommittedOffset[]
   const subscriptions = getOrCreate(topicsOfGroups(model), first.group, () => topicsOfAllMembers(model, first.group));
   if (subscriptions === null || subscriptions.topics.has(first.topic)) return false;
 
-  const isKnownOnlyAfterEnd = elapsed(end, subscriptions.since) > 0;
+  const isKnownOnlyAfterEnd = isKnownBefore(end, subscriptions.since);
   if (isKnownOnlyAfterEnd) return false;
 
   // A later commit shows that the group reads the topic after all.
@@ -42,7 +42,7 @@ export function isUnsubscribed(model: Model, offsets: readonly CommittedOffset[]
 }
 
 function wasCommittedAfter({ committed, lastCommit }: CommittedOffset, time: PacketPosition): boolean {
-  if (lastCommit !== null && elapsed(time, lastCommit.sentAt) > 0) return true;
+  if (lastCommit !== null && isKnownBefore(time, lastCommit.sentAt)) return true;
 
   // An OffsetFetch may reveal a commit that the capture lacks.
   const hasMoved = committed.first?.value !== committed.value;

@@ -1,7 +1,7 @@
 import { groupBy } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { compareTimes, elapsed, isAfter } from '../../../request/instants.ts';
+import { compareTimes, isAfter, isKnownBefore } from '../../../request/instants.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
@@ -15,7 +15,7 @@ const choicesByGroup = memoized((model) => {
 /** The assignor that the coordinator had last chosen for a group by a time. A null time is the end of the capture. */
 export function latestAssignor(model: Model, group: Group, until: Instant | null): string | null {
   const choices = choicesByGroup(model).get(group) ?? [];
-  const isTooLate = (time: PacketPosition) => until !== null && elapsed(until, time) > 0;
+  const isTooLate = (time: PacketPosition) => until !== null && isKnownBefore(until, time);
   return choices.findLast(({ request }) => !isTooLate(request.answeredAt))?.assignor ?? null;
 }
 

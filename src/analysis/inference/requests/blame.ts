@@ -1,7 +1,7 @@
 import { groupBy, groupByFields } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
-import { elapsed, inOrder, isAfter, spanOf } from '../../../request/instants.ts';
+import { elapsed, inOrder, isAfter, isKnownBefore, spanOf } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Failure, failuresOf, sameErrorsByName } from '../../entities/failures.ts';
@@ -137,7 +137,7 @@ function wasEndedBy(model: Model, failure: Failure, { change, request, server, a
   if (!isConfigChange(change) || request === null || !mayBeOneCluster(model, server, failure.request.server)) return false;
 
   // `recovered` is the first success after the errors. If there was none, `elapsed` is NaN and the comparison is false.
-  const isDuringFailure = isAfter(at, failure.first) && elapsed(at, failure.recovered) > 0;
+  const isDuringFailure = isAfter(at, failure.first) && isKnownBefore(at, failure.recovered);
   const isNearLastError = Math.abs(elapsed(at, failure.last)) < EPISODE_GAP_MILLIS;
   if (!isDuringFailure || !isNearLastError) return false;
 

@@ -44,8 +44,7 @@ export function changeSection(facts: ScopeFacts, subjects: Subjects): Section {
  * users, which the caller must filter. Topic creations are left out, because they are listed as config writes.
  */
 const operationsNaming = indexedLookup(
-  ({ model, scope }) =>
-    adminOperations(model).filter(({ kind, request }) => kind !== 'topic-created' && scope.overlapsWindow(request.sentAt)),
+  ({ model, scope }) => adminOperations(model).filter(({ kind, request }) => kind !== 'topic-created' && scope.isInWindow(request.sentAt)),
   (operation) => {
     const targets = targetsOf(operation);
     return targets ? lookupKeysOf({ ...targets, clients: [operation.request.client] }) : [ANY_SUBJECT];
@@ -132,7 +131,7 @@ function loggedTopicEvents(facts: ScopeFacts, { topics }: Subjects): PageEvent[]
     topicEventsOf(resource).flatMap((event) => {
       const at = timeOf(event);
       const topic = topicAt(model, resource.name, server);
-      if (event.write !== null || !scope.overlapsWindow(at)) return [];
+      if (event.write !== null || !scope.isInWindow(at)) return [];
 
       const verb = event.kind === 'deletion' ? 'deleted' : 'created again';
       return {

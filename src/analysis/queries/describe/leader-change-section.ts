@@ -10,7 +10,7 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
 
 export const leaderMovesOfTopics = indexedLookup(
-  ({ model, scope }) => leaderMoves(model).filter(({ first }) => scope.overlapsWindow(first)),
+  ({ model, scope }) => leaderMoves(model).filter(({ first }) => scope.isInWindow(first)),
   ({ partition }) => [partition.topic],
 );
 

@@ -90,9 +90,7 @@ function rereadSentence(facts: ScopeFacts, positions: readonly FetchPosition[]):
 
 /** The longest jump after an offset was out of range. Negative offsets are those that the capture doesn't show. */
 function resetSentence({ scope }: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
-  const resets = eventsIn(positions, ({ reset }) => [reset]).filter(
-    ({ from, to, last }) => from >= 0 && to >= 0 && scope.overlapsWindow(last),
-  );
+  const resets = eventsIn(positions, ({ reset }) => [reset]).filter(({ from, to, last }) => from >= 0 && to >= 0 && scope.isInWindow(last));
   const reset = largestPositive(resets, ({ from, to }) => Math.abs(to - from));
   if (reset === undefined) return null;
 
@@ -146,7 +144,7 @@ function furtherTimesText(events: readonly unknown[]): Message {
 }
 
 function rewindSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | null {
-  const rewinds = offsets.flatMap(rewindsOf).filter(({ at }) => facts.scope.overlapsWindow(at));
+  const rewinds = offsets.flatMap(rewindsOf).filter(({ at }) => facts.scope.isInWindow(at));
 
   const [first] = rewinds;
   if (first === undefined) return null;
@@ -181,7 +179,7 @@ function vanishedOffsetSentence(facts: ScopeFacts, offsets: readonly CommittedOf
     const groupOffset = byPartition.get(partition)?.find(({ group }) => group === groupAt(model, event.group, request.server));
     // An empty result is a loss only if the group had an offset in that partition before.
     const lastCommit = groupOffset?.committed.points().findLast(({ time }) => time < secondsOf(at));
-    return lastCommit && facts.scope.overlapsWindow(at) ? { partition, at, value: lastCommit.value } : [];
+    return lastCommit && facts.scope.isInWindow(at) ? { partition, at, value: lastCommit.value } : [];
   });
 
   const [first] = losses;

@@ -52,7 +52,7 @@ function targetOfWrite({ resource, edits, server, client }: ConfigWrite): Target
 }
 
 const candidateChanges = indexedLookup(
-  ({ model, scope }) => model.configs.changes().filter(({ at, op }) => op !== 'CREATE' && scope.overlapsWindow(at)),
+  ({ model, scope }) => model.configs.changes().filter(({ at, op }) => op !== 'CREATE' && scope.isInWindow(at)),
   (change, facts) => indexKeysOf(facts, targetOfChange(change)),
 );
 
@@ -65,7 +65,7 @@ function otherWrites({ model: { configs }, scope }: ScopeFacts): ConfigWrite[] {
     const isUnanswered = write.errorCode === null;
     return isAccepted(write) || (isUnanswered && appliedWrites.has(write));
   };
-  return configs.writes().filter((write) => !isListedAsChange(write) && scope.overlapsWindow(write.sentAt));
+  return configs.writes().filter((write) => !isListedAsChange(write) && scope.isInWindow(write.sentAt));
 }
 
 /** A broker's config may concern all topics and brokers of its cluster, so it is a candidate for every page. */

@@ -94,7 +94,7 @@ const overdueByClient = memoized((model) => groupBy(requestsOverdue(model), ({ c
 /** The overdue requests with the client, server and API of this one. */
 function overdueCount({ model, scope }: ScopeFacts, { client, server, apiKey }: RequestInfo): number {
   const clientRequests = overdueByClient(model).get(client) ?? [];
-  return clientRequests.filter((each) => each.server === server && each.apiKey === apiKey && scope.overlapsWindow(each.sentAt)).length;
+  return clientRequests.filter((each) => each.server === server && each.apiKey === apiKey && scope.isInWindow(each.sentAt)).length;
 }
 
 /** The time between a client's requests of one API; null if they aren't periodic. */

@@ -49,7 +49,7 @@ export function writeSection(facts: ScopeFacts, title: string, view: FlowView): 
     compressionColumn,
   ];
 
-  const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => facts.scope.overlapsWindow(retry.request.sentAt));
+  const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => facts.scope.isInWindow(retry.request.sentAt));
   // A client's own page has its transactions in its profile.
   const showsTransactions = view.about === 'topic' || view.about === 'group';
 

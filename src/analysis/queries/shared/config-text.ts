@@ -90,7 +90,7 @@ function fallbackOf({ model, scope }: ScopeFacts, { resource, server }: Configur
   // `last.broker` reported the value. Given null instead of one broker, `brokersLike` returns all brokers that the resource may follow.
   const describingBrokers = last.broker === null ? [] : [last.broker];
   const brokers = new Set([...describingBrokers, ...levels.brokersLike(resource, null)]);
-  const isByWindowEnd = (at: PacketTime) => scope.overlapsWindow(at, null);
+  const isByWindowEnd = (at: PacketTime) => scope.isBeforeWindowEnd(at);
   const fallbacks = [...brokers].flatMap((broker) => levels.synonyms(resource, last.key, broker, isByWindowEnd).slice(0, 1));
 
   const [first] = fallbacks;

@@ -56,14 +56,14 @@ function lastDeletionOf(scope: Scope, { resource }: Configured): Deletion | null
 
   // A response that was sent while the DeleteTopics request was still pending doesn't prove that the topic was created again.
   const completedAt = deletion.write?.answeredAt ?? deletion.at;
-  const isDescribedLater = resource.descriptions.some(({ last }) => isAfter(last, completedAt) && scope.overlapsWindow(last, null));
+  const isDescribedLater = resource.descriptions.some(({ last }) => isAfter(last, completedAt) && scope.isBeforeWindowEnd(last));
   const isWrittenLater = deletion !== updates.at(-1);
   return { at: timeOf(deletion), isCreatedAgain: isWrittenLater || isDescribedLater };
 }
 
 function lastConfigsOf(scope: Scope, configured: Configured, deletion: Deletion | null): LastConfig[] {
   const { history } = scope.model.configs;
-  const hasHappened = (at: PacketTime) => scope.overlapsWindow(at, null);
+  const hasHappened = (at: PacketTime) => scope.isBeforeWindowEnd(at);
   if (deletion === null) return history.lastConfigs(configured, hasHappened);
 
   // A deleted topic is shown with the values from before its deletion.

@@ -208,7 +208,7 @@ export class ScopeFacts {
   /** Whether something had happened by the end of the time window. */
   hasHappened(at: PacketTime): boolean {
     // Null is an open end, so this tests the period from `at` onwards.
-    return this.scope.overlapsWindow(at, null);
+    return this.scope.isBeforeWindowEnd(at);
   }
 
   /** A partition's watermarks. */

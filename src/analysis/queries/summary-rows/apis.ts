@@ -80,7 +80,7 @@ function isTransitMostlyKnown(scope: Scope): boolean {
 /** The requests with an unsupported version, and then those with a version that Kafka 4 has removed. */
 export function* versionRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
   for (const { request, apiVersion, outcome } of scope.model.requests.unsupported.values()) {
-    if (!scope.selectsExchange(request.sentAt)) continue;
+    if (!scope.selectsPacketAndItsResource(request.sentAt)) continue;
     const { client, endpoint, apiKey, sentAt } = request;
     yield {
       type: 'unsupported',

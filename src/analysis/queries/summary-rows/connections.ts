@@ -107,7 +107,7 @@ function* exposureRows(scope: Scope, packets: PacketNames): Generator<SummaryRow
  * login is tested only against the filters on the client id and the principal.
  */
 function isExposureChosen({ apiName, first, client, sender }: Exposure, scope: Scope): boolean {
-  if (!/^sasl/i.test(apiName)) return scope.selectsExchange(first);
+  if (!/^sasl/i.test(apiName)) return scope.selectsPacketAndItsResource(first);
 
   const senderFilters = scope.filter?.head;
   const matchesClientId = senderFilters?.clientId?.(client.id) ?? true;

@@ -20,7 +20,7 @@ export function fetchDetails({ partitions: details }: Details, choice: SubjectCh
         if (!choice.mayNeed(request.client, topic, isId) || isAfterWindow(scope, request.sentAt)) return;
 
         const offsets = details.ensureOffsets(event);
-        const isBeforeWindow = !scope.overlapsWindow(request.sentAt);
+        const isBeforeWindow = !scope.isInWindow(request.sentAt);
         if (isBeforeWindow) offsets.hasFetchedBefore = true;
         else if (offset >= 0) offsets.recordFetchOffset(offset, request);
       },
@@ -29,7 +29,7 @@ export function fetchDetails({ partitions: details }: Details, choice: SubjectCh
         const { request, topic, isId, errorCode, batches } = event;
         const isConsumer = followerIdOf(requestOutline) === null;
         if (errorCode !== 0 || response === null || !isConsumer) return;
-        if (!choice.mayNeed(request.client, topic, isId) || !scope.overlapsWindow(request.sentAt)) return;
+        if (!choice.mayNeed(request.client, topic, isId) || !scope.isInWindow(request.sentAt)) return;
 
         const offsets = details.ensureOffsets(event);
         // In a fetch session, a request names a partition's offset only when the offset changes (KIP-227). If no captured request has named

@@ -31,7 +31,7 @@ export function memberDetails({ activities, lastFetches }: Details, choice: Subj
   }
 
   function readHeartbeat(exchange: ReadExchange<HeartbeatApi>): void {
-    ensureActivity(exchange)?.recordHeartbeat(exchange.request, scope.overlapsWindow(exchange.request.sentAt));
+    ensureActivity(exchange)?.recordHeartbeat(exchange.request, scope.isInWindow(exchange.request.sentAt));
   }
 
   function readJoin(exchange: ReadExchange<JoinApi>): void {

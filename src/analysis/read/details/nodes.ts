@@ -62,7 +62,7 @@ export function serverErrors(details: Details, _choice: SubjectChoice, scope: Sc
   details.errorsByServer = counts.errors;
   return {
     anyApi(exchange, model) {
-      if (scope.overlapsWindow(exchange.request.sentAt)) errors.anyApi?.(exchange, model, counts);
+      if (scope.isInWindow(exchange.request.sentAt)) errors.anyApi?.(exchange, model, counts);
     },
   };
 }

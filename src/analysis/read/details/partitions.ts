@@ -19,14 +19,14 @@ export function partitionDetails({ partitions: details }: Details, choice: Subje
   /** Keeps the first offset of each kind that a client was told in the time window. */
   function recordFirstOffset(event: PartitionEvent, kind: OffsetKind, offset: number): void {
     const { request } = event;
-    if (scope.overlapsWindow(request.sentAt)) details.ensureOffsets(event).told[kind] ??= { offset, request };
+    if (scope.isInWindow(request.sentAt)) details.ensureOffsets(event).told[kind] ??= { offset, request };
   }
 
   return {
     partitions: {
       produced(event) {
         const { request, topic, isId } = event;
-        if (choice.mayNeed(request.client, topic, isId) && scope.overlapsWindow(request.sentAt)) details.recordProduce(event);
+        if (choice.mayNeed(request.client, topic, isId) && scope.isInWindow(request.sentAt)) details.recordProduce(event);
       },
     },
 

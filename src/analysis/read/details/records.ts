@@ -44,7 +44,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
 
   function readFetch(exchange: ReadExchange): void {
     const { request, decoded, requestOutline, responseOutline } = exchange;
-    if (hasWrites || counts.isFull || !scope.overlapsWindow(request.sentAt)) return;
+    if (hasWrites || counts.isFull || !scope.isInWindow(request.sentAt)) return;
     if (decoded.response === null || responseOutline === null) return;
 
     const isConsumer = followerIdOf(requestOutline) === null;
@@ -66,7 +66,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
     const { request, decoded } = exchange;
     if (counts.isFull || !isWritten(event)) return;
     if (decoded.request === null || !hasKeptRecords(exchange)) return;
-    if (!scope.overlapsWindow(request.sentAt) || !choice.hasTopic(event.topic)) return;
+    if (!scope.isInWindow(request.sentAt) || !choice.hasTopic(event.topic)) return;
 
     hasWrites = true;
     const tally = counts.ensureTally(scope.model.topics.name(event.topic), request.server, 'written');

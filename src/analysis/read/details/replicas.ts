@@ -25,7 +25,7 @@ export function replicaDetails({ replicas }: Details, choice: SubjectChoice, sco
       produced(event, { decoded }) {
         const { request, topic, errorCode, baseOffset, batches } = event;
         const isAppended = errorCode === 0 && baseOffset >= 0 && batches.records > 0;
-        if (!isAppended || !isChosen(topic) || !scope.overlapsWindow(request.sentAt)) return;
+        if (!isAppended || !isChosen(topic) || !scope.isInWindow(request.sentAt)) return;
 
         const queuedNanos = decoded.exchange.waited?.nanos ?? 0;
         const offsetAfterBatches = baseOffset + batches.records;

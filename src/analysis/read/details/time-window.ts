@@ -7,5 +7,5 @@ import type { Scope } from '../../scope/scope.ts';
  */
 export function isAfterWindow(scope: Scope, at: PacketTime): boolean {
   // A null end is open, so this tests the whole span from `at` onwards.
-  return !scope.overlapsWindow(at, null);
+  return !scope.isBeforeWindowEnd(at);
 }

@@ -24,7 +24,7 @@ export function writerDetails({ writers }: Details, choice: SubjectChoice, scope
 
     partitions: {
       produced(event, { connectionState }) {
-        if (!choice.hasClient(event.request.client) || !scope.overlapsWindow(event.request.sentAt)) return;
+        if (!choice.hasClient(event.request.client) || !scope.isInWindow(event.request.sentAt)) return;
         const onConnection = getOrCreate(lastWrites, connectionState, () => new Map());
         writers.ensure(event)?.recordProduce(event, onConnection);
       },
@@ -49,7 +49,7 @@ export function keySamples({ writers }: Details, _choice: SubjectChoice, scope: 
       produced(event, exchange) {
         const { records } = event.batches;
         if (budget.isUsedUp || records === 0 || !isWritten(event)) return;
-        if (!scope.overlapsWindow(event.request.sentAt)) return;
+        if (!scope.isInWindow(event.request.sentAt)) return;
 
         const writer = writers.ensure(event);
         if (writer === null) return;

@@ -5,7 +5,7 @@ import { valueMessage } from '../../../configs/wording.ts';
 import { configKey, configKeys, isClientKey, misplacedText } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, STATIC_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
-import { elapsed } from '../../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Finding, PartialFinding, Rule } from '../../findings/rule.ts';
@@ -140,7 +140,7 @@ function describeIgnored(changes: Changes): PartialFinding {
 /** Whether the capture was interrupted between a change and the response with the old value. */
 function mayBeUndoneUnseen(model: Model, { server, notAfter: changedAt, contradictedAt }: ConfigChange): boolean {
   const interruptedAt = interruptionAfter(model, server, changedAt);
-  return interruptedAt !== null && elapsed(interruptedAt, contradictedAt) > 0;
+  return interruptedAt !== null && isKnownBefore(interruptedAt, contradictedAt);
 }
 
 /** Describes changes after which a broker kept reporting the old value. */

@@ -1,5 +1,5 @@
 import { groupBy, groupByFields, maxOf } from '../../../../base/collections.ts';
-import { elapsed } from '../../../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { connectionCount, wereSimilarConnectionsDropped } from '../../../entities/connection-counts.ts';
 import { hasSshOrHttpPort } from '../../../entities/connection-sides.ts';
@@ -129,7 +129,7 @@ function connectsPerWrite(model: Model, { client, starts }: ReconnectingWriter, 
   // A job or probe closes all its connections after each run. So if a connection from before the second write was never closed, the client
   // is a long-running process.
   const secondStartAt = starts[1]?.first ?? null;
-  const keptConnection = connectionsOf(model, client).some((each) => isLeftOpen(model, each) && elapsed(each.first, secondStartAt) > 0);
+  const keptConnection = connectionsOf(model, client).some((each) => isLeftOpen(model, each) && isKnownBefore(each.first, secondStartAt));
   if (keptConnection) return true;
 
   // A job runs on one host, so several instances rule out a job. A probe runs at fixed intervals, so irregular writes rule out a probe.

@@ -1,6 +1,6 @@
 import { maxOf, sumOf, unique } from '../../../../base/collections.ts';
 import type { TcpSide } from '../../../../pipeline/tcp/connection-facts.ts';
-import { elapsed, spanOf } from '../../../../request/instants.ts';
+import { elapsed, isKnownBefore, spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import type { Server } from '../../../../request/server.ts';
 import { type Message, message } from '../../../../wording/message.ts';
@@ -70,7 +70,7 @@ function clientsDuring(model: Model, { clients, server }: NetworkPath, fault: Pa
 function mayBeOpenDuring({ synCount, first, ended }: CapturedConnection, fault: PathFault): boolean {
   // The first captured packet is the opening of the connection only if the capture has a SYN.
   const isOpenedAfter = synCount > 0 && elapsed(fault.first, first) > fault.millis;
-  const isClosedBefore = elapsed(ended, fault.first) > 0;
+  const isClosedBefore = isKnownBefore(ended, fault.first);
   return !isOpenedAfter && !isClosedBefore;
 }
 
