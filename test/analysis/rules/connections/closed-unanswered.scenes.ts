@@ -16,6 +16,7 @@ const largeStart: Raw = {
     produce(2, { 'orders-0': { records: [Buffer.alloc(2 << 20)] } }).request,
   ).subarray(0, 5000),
 };
+const largeWrite = produce(2, { 'orders-0': { records: [batch(1, { valueBytes: 600_000 })] } });
 const closedAtLargeWrite = (at: number): ScriptedConnection => ({
   ...closedAfter(read(at), unanswered(produce(at + 1, { 'orders-0': { records: [batch(1, { valueBytes: 40_000 })] } }))),
   client: `10.0.0.9:${43_000 + at}`,
@@ -118,5 +119,12 @@ export const scenes: readonly Scene[] = [
     trigger: [closedAfter(hello, largeStart)],
     expected: /the request of 2 MiB is too large/,
     nearMiss: [{ script: [hello, largeStart] }],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'a request that was queued behind a large one has no finding of its own',
+    trigger: [closedAfter(read(1), unanswered(largeWrite), unanswered(read(2.1)))],
+    expected: /closed 1 connection on receiving a request of 586.* KiB/,
+    nearMiss: [closedAfter(read(1), largeWrite, read(2.1))],
   },
 ];

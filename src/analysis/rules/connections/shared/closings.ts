@@ -70,10 +70,20 @@ function reportableReason(model: Model, unanswered: Unanswered, connection: Capt
   if (connection?.outcome !== 'closed-by-server' || hasOtherExplanation(model, request, connection)) return null;
 
   const why = whyClosed(model, unanswered, connection);
+  if (why === 'unknown' && isQueuedBehindCause(model, unanswered, connection)) return null;
+
   // The broker may have been shutting down, or the capture may have missed the response. Such a close is reported only if something was
   // wrong with the request itself.
   const isDoubtful = mayBeEndedByStop(model, connection) || !wouldShowResponse(model, request, connection.ended);
   return isDoubtful && NOT_CAUSED_BY_REQUEST.includes(why) ? null : why;
+}
+
+/** Whether an earlier pending request of the connection already explains the close. */
+function isQueuedBehindCause(model: Model, { behind }: Unanswered, connection: CapturedConnection): boolean {
+  if (!behind?.isEndedByClose) return false;
+
+  const earlierReason = reportableReason(model, behind, connection);
+  return earlierReason !== null && earlierReason !== 'unknown';
 }
 
 function serverVersionKey({ server, apiKey }: Pick<RequestInfo, 'server' | 'apiKey'>, apiVersion: number): string {

@@ -60,7 +60,8 @@ function diagnoseLargeRequests(model: Model, closings: readonly UnansweredClose[
  * was of a version that is too old to be told the session's lifetime (`lifetime-unknown`).
  */
 function diagnoseExpiredSessions(model: Model, closings: readonly UnansweredClose[], clients: readonly Client[]): Diagnosis | null {
-  if (!recursAfterReconnect(model, closings) || closings.some(({ login }) => login !== 'lifetime-unknown')) return null;
+  if (closings.length === 0 || closings.some(({ login }) => login !== 'lifetime-unknown')) return null;
+  if (!recursAfterReconnect(model, closings)) return null;
 
   // All sessions have the same lifetime. If one connection still got a response 60 s after it opened, expiry can't explain why another was
   // closed after 20 s. It can explain a close after 59.5 s, because a session begins only when the login ends, and the time until then
