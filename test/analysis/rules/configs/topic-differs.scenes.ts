@@ -62,4 +62,15 @@ export const scenes: readonly Scene[] = [
       'Client "ops" created topic "orders", but did not get what it asked for. There were 3 replicas instead of 1.',
     nearMiss: [ops(create(1, {}, { replicationFactor: 3 }, { replicationFactor: 3 }))],
   },
+  ...Object.entries({ '1000000': /^problem: .*Retention deletes records/, '-1': /^notice: (?!.*Retention deletes)/ }).map(
+    ([bytes, expected]): Scene => ({
+      code: 'topic-differs',
+      about: `a topic that should be compacted has no time limit, and retention.bytes=${bytes}`,
+      trigger: [
+        ops(create(1, COMPACT, EXISTS), read(2, { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': bytes }, OWN)),
+      ],
+      expected,
+      nearMiss: [ops(create(1, COMPACT, EXISTS), read(2, COMPACT, OWN))],
+    }),
+  ),
 ];

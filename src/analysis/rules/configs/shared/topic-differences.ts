@@ -104,8 +104,11 @@ function remarkOn(value: { readonly isCorrected: boolean; readonly mayHaveChange
 function deletesUnasked(write: ConfigWrite, policy: { readonly requested: string; readonly actual: string }, { configs }: Model): boolean {
   if (!listItems(policy.actual).includes('delete') || listItems(policy.requested).includes('delete')) return false;
 
-  const isKeptForever = configs.valueAt(write.resource, 'retention.ms', write.answeredAt, write.server)?.value === '-1';
-  return !isKeptForever;
+  // -1 means no limit. That is the default for the size, but not for the time.
+  const limit = (key: string) => configs.valueAt(write.resource, key, write.answeredAt, write.server)?.value;
+  const hasTimeLimit = limit('retention.ms') !== '-1';
+  const hasSizeLimit = Number(limit('retention.bytes') ?? -1) >= 0;
+  return hasTimeLimit || hasSizeLimit;
 }
 
 /** The differences in the numbers of partitions and replicas. */
