@@ -1,9 +1,9 @@
 import test from 'ava';
-import type { Report } from '../../src/output/report/report.ts';
+import { contentOf, type Report } from '../../src/output/report/report.ts';
 import type { Chart } from '../../src/wording/report.ts';
 import { summaryOf } from '../analysis/body-lab.ts';
 import { range } from '../helpers/group-lab.ts';
-import { captureOf, metadata, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';
+import { captureOf, describeConfigs, metadata, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';
 import { batch, fetchExchange, produce } from '../helpers/traffic-lab.ts';
 import { worsened } from '../helpers/worsened.ts';
 import { captureFile, incident, pageOf, removeCaptures, restartOfCapturedBroker } from './incident.ts';
@@ -13,7 +13,7 @@ test.after.always(removeCaptures);
 const reportOf = async (capture: Uint8Array, ...options: string[]) => (await pageOf(...options, captureFile(capture))).report;
 
 /** One character for each interval: `#` for a positive value, `0` for zero and `?` for an unknown value. */
-function shapeOf({ charts }: Report, wanted: Chart['kind'], line = 0): string {
+function shapeOf({ charts }: Pick<Report, 'charts'>, wanted: Chart['kind'], line = 0): string {
   const values = charts.find(({ kind }) => kind === wanted)?.series[line]?.values ?? [];
   return values.map((value) => (value ? '#' : String(value ?? '?'))).join('');
 }
@@ -136,4 +136,13 @@ test('a broker with an offline log directory is not shown as up', async (t) => {
     report.brokers.find(({ name }) => name === 'broker 2')?.bands.map(({ text }) => text),
     ['up', 'log directory offline'],
   );
+});
+
+test("a missing rotated file is a gap in a client's chart of DescribeConfigs", async (t) => {
+  const polls = range(60).map((second) => ({ ...describeConfigs(second + 0.5, 'topic:orders', []), correlationId: second }));
+  const capture = captureOf(from(1, 1, ...polls), from(2, 1, ...polls));
+  const report = await reportOf(await worsened(capture, ({ share }) => share < 0.5 || share > 0.75));
+
+  const [content] = report.pages.filter(({ name }) => name === 'tool').map(contentOf);
+  t.regex(shapeOf({ charts: content?.charts ?? [] }, 'describes'), /^#+\?+#+$/);
 });

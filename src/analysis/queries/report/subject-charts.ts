@@ -35,7 +35,7 @@ export function subjectCharts(
   // DescribeConfigs requests are counted by client id, so a host's page can't have that chart.
   if (label.subject.startsWith('client ')) {
     const counter = activity.describesByClientId.get(clients[0]?.id ?? null);
-    if (counter) charts.push(...context.chart('describes', [{ ...label, weight: 0, values: () => context.axis.sums([counter]) }]));
+    if (counter) charts.push(...context.chart('describes', [{ ...label, weight: 0, values: () => context.counts([counter]) }]));
   }
   return charts;
 }
