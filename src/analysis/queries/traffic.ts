@@ -30,8 +30,6 @@ import { topicMembers } from './topic-members.ts';
 const NAMED_PRODUCERS = 3;
 /** When the output is piped, the table has a line for each flow, up to this many. */
 const MAX_UNFOLDED_FLOWS = 1000;
-/** The number of topic rows, and of group rows (one for each group and topic), that `summary` shows. */
-const SUMMARY_ROWS = 10;
 
 /**
  * The rows of `traffic`: producers, consumers and consumer lag. Within each type of row, the largest comes first. A flow is what one client
@@ -122,9 +120,9 @@ export class TrafficQuery {
   }
 
   /** The largest topics and groups, for `summary`. */
-  summaryRows(): (TopicRow | GroupRow)[] {
-    const largestTopics = this.#flowsByTopic().slice(0, SUMMARY_ROWS);
-    return [...largestTopics.map((flows) => this.#topicRow(flows)), ...this.groups(SUMMARY_ROWS)];
+  summaryRows(maxRows: number): (TopicRow | GroupRow)[] {
+    const largestTopics = this.#flowsByTopic().slice(0, maxRows);
+    return [...largestTopics.map((flows) => this.#topicRow(flows)), ...this.groups(maxRows)];
   }
 
   /** The topics and groups that are in use: first those of the clients' flows, the largest topic first, then those with offsets. */

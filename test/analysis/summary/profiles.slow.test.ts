@@ -565,6 +565,17 @@ test('the verdict does not take the largest topics and groups for all of them', 
   t.deepEqual([await verdictOf(9), await verdictOf(25)], ['9 topics, 9 groups', '25 topics, 25 groups']);
 });
 
+for (const type of ['topic', 'group']) {
+  test(`summary --rows ${type} prints all rows, as traffic does`, async (t) => {
+    const rowsOf = async (command: string) => (await runCli([command, '--rows', type, 'test/data/progress/six-states.pcap.zst'])).stdout;
+    const rowCount = (ndjson: string) => ndjson.trimEnd().split('\n').length;
+
+    const expectedCount = rowCount(await rowsOf('traffic'));
+    t.true(expectedCount > 30);
+    t.is(rowCount(await rowsOf('summary')), expectedCount);
+  });
+}
+
 test('max.partition.fetch.bytes comes from the first Fetch that names a partition', async (t) => {
   const unchanged = fetchExchange(0, {}, {}, { fields: { sessionId: 7, sessionEpoch: 3 } });
   const { configs } = await profileOf({ ...app(1, unchanged, read(1, 0)), handshake: false });
