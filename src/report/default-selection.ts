@@ -2,8 +2,9 @@
 
 import { groupBy, unique } from '../base/collections.ts';
 import { isSecurityRisk } from '../contract/findings.ts';
-import { type ListedExchange, packetKey, type Report } from '../output/report/report.ts';
+import type { ListedExchange, Report } from '../output/report/report.ts';
 import type { ReportFinding } from '../wording/report.ts';
+import { packetKey } from '../wording/report.ts';
 import { clientKey } from '../wording/steps.ts';
 import { withSymptoms } from './context.ts';
 

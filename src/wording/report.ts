@@ -92,6 +92,11 @@ export interface PageContent extends Omit<DescribePage<LinkedText>, 'related'> {
 
 export type PacketId = Pick<PacketPosition, 'capture' | 'number'>;
 
+/** Each capture numbers its packets from 1, so the number alone doesn't identify a packet. */
+export function packetKey({ capture, number }: PacketId): string {
+  return `${capture} ${number}`;
+}
+
 /** A statement, with the packet that is its evidence. */
 export interface Claim {
   readonly text: LinkedText;

@@ -13,9 +13,9 @@ import {
   MAX_REPORT_SUBJECT_TEXT,
 } from '../../src/limits.ts';
 import { ExchangeSample } from '../../src/output/report/exchange-sample.ts';
-import { packetKey } from '../../src/output/report/report.ts';
 import type { DecodedExchange } from '../../src/pipeline/kafka/decoded-exchange.ts';
 import type { Exchange } from '../../src/pipeline/kafka/exchange.ts';
+import { packetKey } from '../../src/wording/report.ts';
 import { connectionOnPort, heartbeat, range } from '../helpers/group-lab.ts';
 import { alter, captureOf, describeConfigs } from '../helpers/lab.ts';
 import { batch, produce } from '../helpers/traffic-lab.ts';

@@ -6,6 +6,7 @@ import { summary } from '../../src/index.ts';
 import type { MessageView } from '../../src/output/report/message-view.ts';
 import type { Report } from '../../src/output/report/report.ts';
 import { type Chart, unlinked } from '../../src/wording/report.ts';
+import { aclChange } from '../helpers/cluster-lab.ts';
 import { connectionOnPort, join, range } from '../helpers/group-lab.ts';
 import {
   alter,
@@ -159,6 +160,18 @@ test('a harmful change without a lane keeps its label among others', async (t) =
     connectionOnPort('ops', 2, unchanged(0), alter(1.1, 'topic:a', [['retention.ms', 0, '2000']]), unchanged(100)),
   );
   t.regex(html, /class="flag"[^>]*><bdi>retention\.ms from 9000 \(9 s\) to 2000 \(2 s\), [^<]*, by [^<]*ops[^<]*<\/bdi><\/div>/);
+});
+
+test("an operation is not harmful because a problem cites its packet's number in another capture", async (t) => {
+  const retention = (at: number, value: string) => alter(at, 'topic:a', [['retention.ms', 0, value]]);
+  const withCut = captureOf(connectionOnPort('ops', 1, retention(0, '9000'), retention(1, '2000')));
+  const withAcl = captureOf(connectionOnPort('admin', 2, metadata(2, []), aclChange(3, 'CreateAcls')));
+  const { report } = await pageOf(captureFile(withCut), captureFile(withAcl));
+
+  t.like(report.marks.slice(1), [
+    { at: { capture: 0, number: 6 }, isHarmful: true },
+    { at: { capture: 1, number: 6 }, isHarmful: false },
+  ]);
 });
 
 test('repeats are one mark, and a change with a lane has neither a flag nor a bar', async (t) => {

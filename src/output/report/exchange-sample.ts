@@ -8,10 +8,11 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
 import type { Claim } from '../../wording/report.ts';
+import { packetKey } from '../../wording/report.ts';
 import { exchangeLine } from './exchange-line.ts';
 import { FramePool, type PooledFrame } from './frame-pool.ts';
 import { frameSubjects } from './frame-subjects.ts';
-import { type ExchangeLine, packetKey } from './report.ts';
+import type { ExchangeLine } from './report.ts';
 import { Strata } from './strata.ts';
 import { visibleFrame, withoutHugeResponse } from './visible-frame.ts';
 

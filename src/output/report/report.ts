@@ -6,7 +6,7 @@ import type { SummaryRecord } from '../../contract/records.ts';
 import type { ReportSteps } from '../../contract/step-row.ts';
 import type { DecodeError } from '../../protocol/decode/decoded.ts';
 import type { Section } from '../../wording/description.ts';
-import type { LinkedText, PacketId, PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../../wording/report.ts';
+import type { LinkedText, PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../../wording/report.ts';
 import { safeText } from '../safe-text.ts';
 import type { BodySection } from './body-sections.ts';
 
@@ -33,7 +33,7 @@ export interface Report extends ReportAnalysis, ReportSteps {
   readonly exchanges: readonly ListedExchange[];
   /** The number of all exchanges, including those that the report has no room for. */
   readonly exchangeCount: number;
-  /** The ids of the exchanges that findings and changes cite as evidence, by {@link packetKey}. */
+  /** The ids of the exchanges that findings and changes cite as evidence, by `packetKey`. */
   readonly proofs: Readonly<Record<string, string>>;
   readonly frames: readonly StoredFrame[];
   /** For the search: each distinct list of the config keys in a frame, joined by spaces. */
@@ -113,10 +113,6 @@ export function contentOf({ content }: SubjectPage): PageContent | null {
 /** For `JSON.parse` and `JSON.stringify`. */
 export function withSafeText(_key: string, value: unknown): unknown {
   return typeof value === 'string' ? safeText(value) : value;
-}
-
-export function packetKey({ capture, number }: PacketId): string {
-  return `${capture} ${number}`;
 }
 
 /** Writes a report into the empty HTML page. `packed` has the data as gzip in base64, which has no character that could end an HTML element. */

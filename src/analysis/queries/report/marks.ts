@@ -7,6 +7,7 @@ import { compareTimes } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { LinkedText, Mark, ReportFinding } from '../../../wording/report.ts';
+import { packetKey } from '../../../wording/report.ts';
 import { brokerWithId } from '../../entities/brokers.ts';
 import { configsMessage, conflictSuffix, keysMessage, repeatsAction, resourcesMessage } from '../../findings/wording/config-changes.ts';
 import { operationMessage } from '../../findings/wording/operations.ts';
@@ -95,14 +96,14 @@ function effectSuffix(changes: Changes): Message {
 
 /** One event for each request and kind of operation. It is harmful if a problem cites its packet. */
 function operationEvents({ scope, model }: ReportContext, findings: readonly ReportFinding[]): AdminEvent[] {
-  const problemPackets = new Set(findings.filter(({ severity }) => severity === 'problem').map(({ at }) => at?.number));
+  const problemPackets = new Set(findings.filter(({ severity }) => severity === 'problem').map(({ at }) => at && packetKey(at)));
   const operations = adminOperations(model).filter(({ request }) => scope.selectsRequest(request));
   const operationsPerEvent = groupByFields(operations, ({ request, kind }) => [request.sentAt.capture, request.sentAt.number, kind]);
 
   return operationsPerEvent.map(([first, ...others]) => ({
     at: first.request.sentAt,
     by: first.request,
-    isHarmful: problemPackets.has(first.request.sentAt.number),
+    isHarmful: problemPackets.has(packetKey(first.request.sentAt)),
     text: () => say.joined(', ', operationMessage(first), others.length > 0 && message`and ${others.length} more like it`),
   }));
 }
@@ -121,9 +122,9 @@ function partitionIncreaseEvents({ scope, model }: ReportContext): AdminEvent[] 
 
 /** Sorts harmful events before harmless ones, and then by the first finding that cites the event's packet, with uncited events last. */
 function mostImportantFirst(events: readonly AdminEvent[], findings: readonly ReportFinding[]): AdminEvent[] {
-  const citedPackets = findings.map(({ at }) => at?.number);
+  const citedPackets = findings.map(({ at }) => at && packetKey(at));
   const rankByPacket = new Map(citedPackets.map((packet) => [packet, citedPackets.indexOf(packet)]));
-  const rankOf = ({ at }: AdminEvent) => rankByPacket.get(at.number) ?? citedPackets.length;
+  const rankOf = ({ at }: AdminEvent) => rankByPacket.get(packetKey(at)) ?? citedPackets.length;
 
   const rankedEvents = events.toSorted((one, other) => rankOf(one) - rankOf(other));
   return [...rankedEvents.filter((event) => event.isHarmful), ...rankedEvents.filter((event) => !event.isHarmful)];
