@@ -30,9 +30,10 @@ export interface RepeatedCommit {
 }
 
 interface Holding {
-  /** The first request with the id on the latest connection that used it (`holder`), and on the connection before that (`previous`). */
+  /** The first request with the id on the latest connection that used it. */
   readonly holder: RequestInfo;
-  readonly previous: RequestInfo | undefined;
+  /** The same for the connection before that. */
+  readonly previousHolder: RequestInfo | undefined;
   /** When the holder's client first used the id, on any connection. */
   readonly since: PacketPosition;
 }
@@ -50,7 +51,7 @@ export class ExclusiveIds extends PerClusterStore {
     if (holding?.holder.endpoint === holder.endpoint) return;
 
     const since = holding?.holder.client === holder.client ? holding.since : holder.sentAt;
-    this.#holders.set(holder.server, key, { holder, previous: holding?.holder, since });
+    this.#holders.set(holder.server, key, { holder, previousHolder: holding?.holder, since });
   }
 
   /** Records a fencing error. It is ignored if the sender is itself the last known holder, because then no takeover was seen. */
@@ -64,7 +65,7 @@ export class ExclusiveIds extends PerClusterStore {
     if (rival?.client === client) {
       // The sender and the holder have the same client id and host, but may be two processes. They count as two if the fenced request came
       // on the connection that held the id before. The takeover is then the first request on the holder's connection.
-      const isFromPreviousProcess = holding?.previous?.endpoint === request.endpoint;
+      const isFromPreviousProcess = holding?.previousHolder?.endpoint === request.endpoint;
       if (!isFromPreviousProcess) return;
       takenAt = rival.sentAt;
     }

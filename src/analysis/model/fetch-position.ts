@@ -4,22 +4,13 @@ import { elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { Gauge } from './gauge.ts';
 import type { Resolution } from './resolution.ts';
+import { freezeWaitEnd, type SessionRun, type StableOffsetWait, trackWait, wholeMillis } from './stable-offset-waits.ts';
 import { MIN_PAUSE_SECONDS } from './thinning.ts';
 import type { Fetched } from './traffic-events.ts';
 
-// Methods use `private` here, because a #method adds a word of memory to each of many instances.
+export { type StableOffsetWait, waitMillis } from './stable-offset-waits.ts';
 
-/**
- * A "run" is an unbroken series of incremental fetches in a fetch session (KIP-227). Their responses omit the partitions that have not
- * changed, so each response also confirms the state of the omitted partitions.
- *
- * This object has the times of the run's last two responses. `Fetcher` updates it in place for each response, and all partitions of the
- * session refer to it. So they know until when their state held, without being visited.
- */
-export interface SessionRun {
-  previous: PacketPosition;
-  last: PacketPosition;
-}
+// Methods use `private` here, because a #method adds a word of memory to each of many instances.
 
 /** A consumer went back to the same offset, and fetched the same records again. */
 export interface Reread {
@@ -27,21 +18,6 @@ export interface Reread {
   readonly first: PacketPosition;
   last: PacketPosition;
   count: number;
-}
-
-/** A read_committed consumer waited at the last stable offset, with records beyond it. */
-export interface StableOffsetWait {
-  readonly offset: number;
-  readonly first: PacketPosition;
-  /**
-   * `until.last` is the end of the wait so far. During the wait, `until` is the shared {@link SessionRun}, so the end advances with each
-   * response of the session. `leaveRun` freezes the end by putting a fixed time in its place.
-   */
-  until: { readonly last: PacketPosition };
-  highWatermark: number;
-  isOver: boolean;
-  /** The longest other wait of this consumer in this partition. */
-  longestOtherMillis: number;
 }
 
 /** A consumer got OFFSET_OUT_OF_RANGE. Offsets that the capture doesn't show are -1. */
@@ -110,7 +86,7 @@ export class StoredFetchPosition {
   pausedMillis = 0;
   /** The error code in the latest response. */
   errorCode = 0;
-  /** The run of fetches that includes the partition; null after an error, and once it has left the fetch session. */
+  /** The unbroken series of incremental fetches that includes the partition; null after an error, and once it has left the session. */
   run: SessionRun | null = null;
   readonly #resolution: Resolution;
 
@@ -123,9 +99,10 @@ export class StoredFetchPosition {
   }
 
   recordFetchOffset(offset: number): void {
-    // If the fetch session began before the capture, records may arrive before any request shows an offset. `fetchLag` is then set, and the
-    // first offset stays unknown.
-    const isFirstFetch = this.offset < 0 && this.fetchLag === null;
+    // If the fetch session began before the capture, records may arrive before any request shows an offset.
+    const isOffsetKnown = this.offset >= 0;
+    const hasGotRecords = this.fetchLag !== null;
+    const isFirstFetch = !isOffsetKnown && !hasGotRecords;
     if (isFirstFetch) this.firstOffset = offset;
     this.offset = offset;
     if (this.reset?.isOpen && offset !== this.reset.from) this.reset.to = offset;
@@ -134,7 +111,7 @@ export class StoredFetchPosition {
   /** Stops following `run`, as when the partition has failed or left the fetch session. A wait then ends at the previous response. */
   leaveRun(run: SessionRun): void {
     this.run = null;
-    if (this.wait?.until === run) this.wait.until = { last: run.previous };
+    freezeWaitEnd(this.wait, run);
   }
 
   recordResponse(event: Fetched, isReadCommitted: boolean, run: SessionRun): void {
@@ -155,7 +132,7 @@ export class StoredFetchPosition {
     if (event.batches.records > 0) this.recordDelivery(event);
     else if (event.batches.bytes > 0) this.deliveredTo = event.batches.nextOffset;
 
-    if (isReadCommitted) this.recordStableOffset(event, run);
+    if (isReadCommitted) trackWait(this, this.offset, event, run);
     this.run = run;
   }
 
@@ -223,57 +200,10 @@ export class StoredFetchPosition {
     this.furthestOffset = Math.max(this.furthestOffset, to);
     this.deliveredTo = to;
   }
-
-  /** Begins, extends or ends the wait of a read_committed consumer at the last stable offset. */
-  private recordStableOffset({ request, batches, highWatermark, lastStableOffset }: Fetched, run: SessionRun): void {
-    if (this.wait !== null && this.wait.offset !== lastStableOffset) this.endWait(this.wait, run);
-
-    const hasOpenTransaction = lastStableOffset >= 0 && lastStableOffset < highWatermark;
-    // If the fetch offset is unknown, an empty response shows that the consumer has read all that it may.
-    const isEmptyAtUnknownOffset = this.offset < 0 && batches.bytes === 0;
-    const isAtStableOffset = Math.max(this.offset, batches.nextOffset) >= lastStableOffset || isEmptyAtUnknownOffset;
-    if (!hasOpenTransaction || !isAtStableOffset) return;
-
-    this.wait ??= {
-      offset: lastStableOffset,
-      first: request.answeredAt,
-      until: run,
-      highWatermark,
-      isOver: false,
-      longestOtherMillis: waitMillis(this.longestWait),
-    };
-    this.wait.until = run;
-    this.wait.highWatermark = highWatermark;
-  }
-
-  private endWait(wait: StableOffsetWait, run: SessionRun): void {
-    // This freezes the end of the wait at the previous response, the last one at which the transaction was still open. The time since then
-    // may be the consumer's own delay. The partition stays in the session, so `recordResponse` sets `this.run` again afterwards.
-    this.leaveRun(run);
-    wait.isOver = true;
-    this.wait = null;
-
-    const millis = waitMillis(wait);
-    this.pastWaits++;
-    this.waitedMillis += wholeMillis(millis);
-
-    const { longestWait } = this;
-    if (longestWait === null || millis > waitMillis(longestWait)) this.longestWait = wait;
-    else longestWait.longestOtherMillis = Math.max(longestWait.longestOtherMillis, millis);
-  }
 }
 
 /** The offsets that a consumer skipped in a reset and in those before it. */
 function totalSkippedOffsets(reset: OffsetReset | null): number {
   if (reset === null || reset.from < 0) return 0;
   return reset.skippedBefore + Math.max(0, reset.to - reset.from);
-}
-
-/** Drops the fraction, and turns NaN, from packets without a time, into 0. */
-function wholeMillis(millis: number): number {
-  return millis | 0;
-}
-
-export function waitMillis(wait: StableOffsetWait | null): number {
-  return wait === null ? 0 : elapsed(wait.first, wait.until.last);
 }

@@ -65,18 +65,17 @@ export class StoreSize {
     return this.#used;
   }
 
-  /**
-   * The units that still fit; negative if the limit is exceeded.
-   *
-   * The first read after the heap budget is used up also lowers the limit for good. For example, a store that then holds 5,000 entries of
-   * 400 bytes, with an allowance of 400 kB, is limited to 6,000 entries.
-   */
+  /** The units that still fit; negative if the limit is exceeded. */
   get left(): number {
-    if (this.#heap.isUsedUp && !this.#isLowered) {
-      this.#limit = Math.min(this.#limit, this.#used + Math.ceil(this.#heap.allowanceBytes / this.unitBytes));
-      this.#isLowered = true;
-    }
+    if (this.#heap.isUsedUp && !this.#isLowered) this.lowerLimitToAllowance();
     return this.#limit - this.#used;
+  }
+
+  /** For example, a store that holds 5,000 entries of 400 bytes, with an allowance of 400 kB, is limited to 6,000 entries for good. */
+  private lowerLimitToAllowance(): void {
+    const allowanceUnits = Math.ceil(this.#heap.allowanceBytes / this.unitBytes);
+    this.#limit = Math.min(this.#limit, this.#used + allowanceUnits);
+    this.#isLowered = true;
   }
 
   /** A negative number gives units back. */

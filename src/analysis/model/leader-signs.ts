@@ -26,10 +26,13 @@ export type PartitionKey = number | string;
 /** The leader in each partition's latest listed state, and when that state was first seen. */
 type ListedLeaders = ReadonlyMap<PartitionKey, { leader: number; since: PacketPosition }>;
 
+/** How strongly a request shows that its server leads: a Produce with acks=1 or acks=all, or a follower's Fetch. */
+const STRENGTHS = { 'acks=1': 1, 'acks=all': 2, follower: 3 };
+
 /** A period in which a server handled requests that only a partition's leader handles. */
 export interface ServingPeriod {
-  /** The strongest evidence in the period. From weak to strong: a Produce with acks=1, one with acks=all, and a follower's Fetch. */
-  kind: 'acks=1' | 'acks=all' | 'follower';
+  /** The strongest evidence in the period. */
+  kind: keyof typeof STRENGTHS;
   readonly firstRequest: RequestInfo;
   /** When the latest request was sent. */
   last: PacketPosition;
@@ -63,20 +66,21 @@ export class LeaderSigns extends PerClusterStore {
   #sharedPeriod: ServingPeriod | undefined;
 
   /** Records that a server handled a request as the leader. That extends the server's current period, or begins a new one. */
-  recordServedRequest(key: PartitionKey, request: RequestInfo, kind: ServingPeriod['kind'], states: ListedLeaders): void {
+  recordServedRequest(key: PartitionKey, request: RequestInfo, kind: ServingPeriod['kind'], listedLeaders: ListedLeaders): void {
     const latestSign = this.#unshareLatest(key);
     const period = latestPeriodOf(request.server, latestSign);
-    if (period !== undefined && !this.#hasEnded(key, period, request, states)) {
+    if (period !== undefined && !this.#hasEnded(key, period, request, listedLeaders)) {
       extendPeriod(period, request, kind);
       return;
     }
 
-    const isOnlyConfirmation = latestSign === undefined && states.get(key)?.leader === this.brokers.nodeAt(request.server);
+    const isFirstSign = latestSign === undefined;
+    const isOnlyConfirmation = isFirstSign && listedLeaders.get(key)?.leader === this.brokers.nodeAt(request.server);
     if (isOnlyConfirmation && this.latest.size >= MANY_PARTITIONS) return;
     if (!this.#budget.take()) return;
 
     if (this.#sharedPeriod?.firstRequest !== request) this.#sharedPeriod = newPeriod(kind, request);
-    this.latest.set(key, latestSign === undefined ? this.#sharedPeriod : newPeriod(kind, request, latestSign));
+    this.latest.set(key, isFirstSign ? this.#sharedPeriod : newPeriod(kind, request, latestSign));
   }
 
   /** `leaderEpoch` is -1 if the message has none. */
@@ -97,8 +101,9 @@ export class LeaderSigns extends PerClusterStore {
     const sign = this.latest.get(key);
     if (sign === undefined || sign.kind === 'named') return sign;
 
-    // Only a first sign that has never been extended can be shared.
-    const mayBeShared = sign.previous === undefined && sign.last === sign.firstRequest.sentAt;
+    const isFirstSign = sign.previous === undefined;
+    const wasExtended = sign.last !== sign.firstRequest.sentAt;
+    const mayBeShared = isFirstSign && !wasExtended;
     if (!mayBeShared) return sign;
 
     const copy = newPeriod(sign.kind, sign.firstRequest);
@@ -110,11 +115,11 @@ export class LeaderSigns extends PerClusterStore {
    * Whether a server's next request begins a new period. It does if the server had no such request for {@link STALE_MILLIS}, and in that
    * time either the partition's listed state changed or a sign pointed to another possible leader.
    */
-  #hasEnded(key: PartitionKey, period: ServingPeriod, nextRequest: RequestInfo, states: ListedLeaders): boolean {
+  #hasEnded(key: PartitionKey, period: ServingPeriod, nextRequest: RequestInfo, listedLeaders: ListedLeaders): boolean {
     const hasPaused = elapsed(period.last, nextRequest.sentAt) >= STALE_MILLIS;
     if (!hasPaused) return false;
 
-    const state = states.get(key);
+    const state = listedLeaders.get(key);
     const hasStateChanged = state !== undefined && isKnownBefore(period.last, state.since);
     return hasStateChanged || this.#mayHaveOtherLeaderAfter(key, period);
   }
@@ -140,12 +145,10 @@ function latestPeriodOf(server: Server, latestSign: LeaderSign | undefined): Ser
 }
 
 function extendPeriod(period: ServingPeriod, { sentAt }: RequestInfo, kind: ServingPeriod['kind']): void {
-  const isOutOfOrder = elapsed(period.last, sentAt) < 0;
+  const isOutOfOrder = isKnownBefore(sentAt, period.last);
   if (!isOutOfOrder) period.last = sentAt;
 
-  // The period keeps its strongest kind. Any kind may replace the weakest, `acks=1`, and the strongest, `follower`, may replace any.
-  const isAtLeastAsStrong = period.kind === 'acks=1' || kind === 'follower';
-  if (isAtLeastAsStrong) period.kind = kind;
+  if (kind !== period.kind && STRENGTHS[kind] > STRENGTHS[period.kind]) period.kind = kind;
 }
 
 function newPeriod(kind: ServingPeriod['kind'], firstRequest: RequestInfo, previous?: LeaderSign): ServingPeriod {

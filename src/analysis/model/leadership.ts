@@ -1,33 +1,17 @@
 import type { Batches } from '../../protocol/decode/records/batch-headers.ts';
-import { elapsed, isAfter } from '../../request/instants.ts';
+import { elapsed, isBefore } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import {
-  type BatchRange,
-  isMergeable,
-  isResentWithin,
-  isSentAfterResponse,
-  merge,
-  mustShareOffset,
-  type ProducerConnection,
-} from './offset-ranges.ts';
+import type { Server } from '../../request/server.ts';
+import { type BatchRange, isResentWithin, isSentAfterResponse, mustShareOffset } from './offset-ranges.ts';
+import { compactRanges, mergeBurst } from './range-merging.ts';
 import type { PartitionEvent } from './traffic-events.ts';
 
-/**
- * Batches that follow each other within this time are a "burst". Their ranges are merged as they arrive, without waiting for `compact`,
- * which saves garbage collection (`npm run bench -- --only chatty`).
- */
-const BURST_MILLIS = 500;
-/**
- * After a leader change, a producer retries the batches that were in flight. Retries are recognised by their checksums, which merging
- * loses. So this many first ranges of a leadership, and this many last ones, are not merged in a burst.
- */
-const FIRST_KEPT_APART = 64;
-const LAST_KEPT_APART = 5;
 /** No broker restarts faster than this. */
 const RESTART_MILLIS = 1000;
-/** See {@link Leadership.compact}. Each pass allows merged ranges that are larger by the factor `SIZE_RATIO_GROWTH`. */
-const FIRST_SIZE_RATIO = 1 / 16;
-const SIZE_RATIO_GROWTH = 4;
+/** The `errorCode` of a leadership's end if something other than an error to a producer showed that end. */
+export const NO_ERROR = 0;
+/** A leadership is compared with this many before and after it, so that the work grows only with the number of leader changes. */
+export const NEARBY_LEADERSHIPS = 8;
 
 /** A leader said where an earlier epoch ends in its log: by `divergingEpoch` (KIP-595), or by OffsetForLeaderEpoch (KIP-101, KIP-320). */
 export interface EpochEnd extends PartitionEvent {
@@ -84,7 +68,7 @@ export class Leadership {
 
   constructor(range: BatchRange, topicId: string | null, epoch: number, listedEpoch: number) {
     this.ranges = [range];
-    this.isKnownFromFetches = range.connection === null;
+    this.isKnownFromFetches = isFromFetch(range);
     this.firstRequest = range.request;
     this.lastRequest = range.request;
     this.highestOffsetRequest = range.request;
@@ -95,6 +79,14 @@ export class Leadership {
     this.topicId = topicId;
     this.epoch = epoch;
     this.listedEpoch = listedEpoch;
+  }
+
+  isAcknowledgedBy(server: Server): boolean {
+    return this.firstRequest.server === server && !this.isKnownFromFetches;
+  }
+
+  beganAfterResponseTo(request: RequestInfo): boolean {
+    return isSentAfterResponse(this.firstRequest, request);
   }
 
   add(range: BatchRange): void {
@@ -108,29 +100,15 @@ export class Leadership {
     }
     this.minTimestamp = Math.min(this.minTimestamp, range.minTimestamp);
     this.maxTimestamp = Math.max(this.maxTimestamp, range.maxTimestamp);
-    if (!isAfter(this.lastRequest.sentAt, range.request.sentAt)) this.lastRequest = range.request;
+    const isOutOfOrder = isBefore(range.request.sentAt, this.lastRequest.sentAt);
+    if (!isOutOfOrder) this.lastRequest = range.request;
 
-    this.#mergeBurst(range);
+    mergeBurst(this.ranges, range);
   }
 
-  /**
-   * During a burst, each new range pushes one range out of the last {@link LAST_KEPT_APART}. This merges that range into its predecessor:
-   * of 100 ranges, the 95th is merged into the 94th.
-   */
-  #mergeBurst(latest: BatchRange): void {
-    const { ranges } = this;
-    const index = ranges.length - LAST_KEPT_APART - 1;
-    if (index <= FIRST_KEPT_APART) return;
-
-    const older = ranges[index - 1] as BatchRange;
-    const newer = ranges[index] as BatchRange;
-    if (older.to !== newer.from || !isMergeable(older, newer)) return;
-
-    const isBurst = elapsed(newer.request.sentAt, latest.request.sentAt) < BURST_MILLIS;
-    if (!isBurst) return;
-
-    merge(older, newer);
-    ranges.splice(index, 1);
+  /** Reduces the number of ranges, mostly by merging those in the middle. */
+  compact(maxRanges: number): void {
+    compactRanges(this, maxRanges);
   }
 
   /**
@@ -166,45 +144,6 @@ export class Leadership {
     }
     return undefined;
   }
-
-  /**
-   * Reduces the number of ranges to `maxRanges`. Lost records are found by comparing the last batches of one leadership with the first
-   * batches of the next. So both ends keep their detail, and the ranges in the middle are merged most.
-   */
-  compact(maxRanges: number): void {
-    const offsetCount = this.to - this.from;
-    let sizeRatio = FIRST_SIZE_RATIO;
-    // At a ratio of `offsetCount`, even a range one offset from an end could span the whole leadership, so the passes stop there.
-    while (this.ranges.length > maxRanges && sizeRatio < offsetCount) {
-      this.#mergeRanges(sizeRatio);
-      sizeRatio *= SIZE_RATIO_GROWTH;
-    }
-
-    // Ranges of different connections can't be merged. If too many are left, the oldest are dropped, except for the very first.
-    const excess = this.ranges.length - maxRanges;
-    if (excess > 0) this.ranges.splice(1, excess);
-  }
-
-  /**
-   * Merges successive ranges of each connection. A merged range may span `sizeRatio` times its distance from the nearer end of the
-   * leadership: with 1/16, one that is 1,600 offsets away may span 100 offsets.
-   */
-  #mergeRanges(sizeRatio: number): void {
-    const isSmallEnough = (from: number, to: number) => to - from <= sizeRatio * Math.min(from - this.from, this.to - to);
-    const latestByConnection = new Map<ProducerConnection | null, BatchRange>();
-    const keptRanges: BatchRange[] = [];
-
-    for (const range of this.ranges) {
-      const older = latestByConnection.get(range.connection);
-      if (older !== undefined && isMergeable(older, range) && isSmallEnough(older.from, range.to)) {
-        merge(older, range);
-      } else {
-        latestByConnection.set(range.connection, range);
-        keptRanges.push(range);
-      }
-    }
-    this.ranges = keptRanges;
-  }
 }
 
 /**
@@ -213,8 +152,7 @@ export class Leadership {
  * file that was merged from captures with different clocks.
  */
 export function showsTruncation(range: BatchRange, { to, highestOffsetRequest, ranges }: Leadership): boolean {
-  const isFromFetch = range.connection === null;
-  if (isFromFetch || range.from >= to || !isSentAfterResponse(range.request, highestOffsetRequest)) return false;
+  if (isFromFetch(range) || range.from >= to || !isSentAfterResponse(range.request, highestOffsetRequest)) return false;
 
   const isIdempotent = range.producerId >= 0;
   if (!isIdempotent) {
@@ -223,7 +161,20 @@ export function showsTruncation(range: BatchRange, { to, highestOffsetRequest, r
     return !hasOlderRecords;
   }
 
-  // An idempotent retry gets the offset of its original. The batch is no retry if its producer wrote older records at a higher offset.
+  // An idempotent retry also gets a low offset, that of its original. But a retry can't have newer records than the producer's last batch.
   const lastOfProducer = ranges.findLast(({ producerId }) => producerId === range.producerId);
-  return lastOfProducer !== undefined && range.from < lastOfProducer.to && range.minTimestamp > lastOfProducer.maxTimestamp;
+  if (lastOfProducer === undefined) return false;
+
+  const offsetsWentBack = range.from < lastOfProducer.to;
+  const hasNewerRecords = range.minTimestamp > lastOfProducer.maxTimestamp;
+  return offsetsWentBack && hasNewerRecords;
+}
+
+/** Only a batch from a Produce request has a producer's connection. */
+function isFromFetch(range: BatchRange): boolean {
+  return range.connection === null;
+}
+
+export function mayBeSameTopic(topicId: string | null, otherId: string | null): boolean {
+  return topicId === null || otherId === null || topicId === otherId;
 }

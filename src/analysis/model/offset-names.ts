@@ -4,6 +4,7 @@
 import { getOrCreate, groupBy, maxOf } from '../../base/collections.ts';
 import { isKnownBefore } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
+import type { Gauge } from './gauge.ts';
 import type { Member } from './members.ts';
 import type { Model } from './model.ts';
 import type { GroupOffset } from './offsets.ts';
@@ -86,26 +87,28 @@ function isNameWithoutId({ offsets, topics }: Model, nameOrId: string, server: S
 
 /** The pairs in which an offset that was committed under the name is beyond the end of the id's log. */
 function refutedPairs({ traffic }: Model, consumer: Consumer): Pair[] {
-  return pairsWhere(consumer, (flow, { index, committed }) => {
-    const watermarks = traffic.logsOf(flow.nameOrId, index).map(({ highWatermark }) => highWatermark);
+  return pairsWhere(consumer, (flow, { index: partitionIndex, committed }) => {
+    const watermarks = traffic.logsOf(flow.nameOrId, partitionIndex).map(({ highWatermark }) => highWatermark);
     const logEnds = watermarks.flatMap(({ value, lastSeenAt }) =>
       lastSeenAt ? [{ offset: value ?? 0, time: secondsOf(lastSeenAt) }] : [],
     );
     if (logEnds.length === 0) return false;
 
-    // The log may have grown since its end was last seen, so the end is compared with the offset that was committed at that time, or else
-    // with the first known commit. That offset may be interpolated: an estimate of 120 with an error of 15 refutes a log end of 100, but
-    // not one of 110.
+    // The log may have grown since its end was last seen, so the end is compared with the commit of that time.
     const lastSeenTime = maxOf(logEnds, ({ time }) => time);
-    const estimatedCommit = committed.at(lastSeenTime) ?? committed.first?.value ?? 0;
-    const lowestPossibleCommit = estimatedCommit - committed.maxInterpolationError(lastSeenTime);
-    return lowestPossibleCommit > maxOf(logEnds, ({ offset }) => offset);
+    return lowestPossibleCommit(committed, lastSeenTime) > maxOf(logEnds, ({ offset }) => offset);
   });
 }
 
+/** The committed offset at a time, or else the first known one, less what interpolation may have added. */
+function lowestPossibleCommit(committed: Gauge, time: number): number {
+  const estimate = committed.at(time) ?? committed.first?.value ?? 0;
+  return estimate - committed.maxInterpolationError(time);
+}
+
 function pairsByOffset({ fetchedRanges }: Model, consumer: Consumer): Pair[] {
-  return pairsWhere(consumer, (flow, { index, committed }) => {
-    const range = fetchedRanges.of(flow).find(({ partition }) => partition === index);
+  return pairsWhere(consumer, (flow, { index: partitionIndex, committed }) => {
+    const range = fetchedRanges.of(flow).find(({ partition }) => partition === partitionIndex);
     if (range === undefined) return false;
 
     // Offset 0 proves nothing, since every topic starts there.

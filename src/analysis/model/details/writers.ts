@@ -2,9 +2,9 @@ import { sumOf } from '../../../base/collections.ts';
 import type { Percentiles } from '../../../contract/rows.ts';
 import { MAX_WRITER_DETAILS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed, isAfter } from '../../../request/instants.ts';
+import { elapsed, isAfter, isBefore } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
-import { Store } from '../bounded.ts';
+import { Store, UNREPORTED } from '../bounded.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
 import { ageWhenSentMillis } from '../producers.ts';
 import type { PartitionEvent, Produced } from '../traffic-events.ts';
@@ -68,24 +68,17 @@ export class TopicWriter {
 
     const isNewRequest = request !== this.request;
     if (isNewRequest) {
-      if (previousOnConnection !== undefined) this.recordConnectionInterval(previousOnConnection, request);
+      if (previousOnConnection !== undefined) {
+        this.#connectionIntervals++;
+        this.#connectionMillis += elapsed(previousOnConnection, request.sentAt);
+        this.hasParallelConnections ||= usedParallelConnection(this.request, previousOnConnection, request);
+      }
       this.intervals.add(request.sentAt);
       this.request = request;
     }
 
     // Refused batches are left out, because one that is retried many times would outweigh those that were written.
     if (baseTimestamp > 0 && !errorCode) this.recordAge(request, baseTimestamp);
-  }
-
-  private recordConnectionInterval(previousOnConnection: PacketPosition, request: RequestInfo): void {
-    this.#connectionIntervals++;
-    this.#connectionMillis += elapsed(previousOnConnection, request.sentAt);
-
-    // `this.request` is still the writer's previous request on any connection. If it was sent between two consecutive requests of this
-    // connection, it used a parallel one. Both times are compared, because requests without a response are reported out of order.
-    const otherRequest = this.request;
-    if (otherRequest.server !== request.server) return;
-    this.hasParallelConnections ||= isAfter(otherRequest.sentAt, previousOnConnection) && isAfter(request.sentAt, otherRequest.sentAt);
   }
 
   private recordAge(request: RequestInfo, baseTimestamp: number): void {
@@ -95,10 +88,19 @@ export class TopicWriter {
   }
 }
 
-/** The writers by client and topic. Reaching the limit isn't reported to the user, so the budget has no name. */
+/** Whether a request went to the same server between two consecutive requests of one connection, and so must have used another. */
+function usedParallelConnection(
+  { server, sentAt }: RequestInfo,
+  previousOnConnection: PacketPosition,
+  nextOnConnection: RequestInfo,
+): boolean {
+  return server === nextOnConnection.server && isAfter(sentAt, previousOnConnection) && isBefore(sentAt, nextOnConnection.sentAt);
+}
+
+/** The writers by client and topic. */
 export class Writers extends Store {
   readonly #byClient = new Map<Client, Map<string, TopicWriter>>();
-  readonly #budget = this.budget('', MAX_WRITER_DETAILS, WRITER_BYTES);
+  readonly #budget = this.budget(UNREPORTED, MAX_WRITER_DETAILS, WRITER_BYTES);
 
   all(): TopicWriter[] {
     return [...this.#byClient.keys()].flatMap((client) => this.ofClient(client));

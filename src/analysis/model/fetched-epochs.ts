@@ -1,0 +1,73 @@
+import type { BatchHeaders } from '../../protocol/decode/records/batch-headers.ts';
+import { Leadership, type LogHistory, mayBeSameTopic, NEARBY_LEADERSHIPS } from './leadership.ts';
+import type { LeadershipStore } from './leadership-store.ts';
+import { fetchedRange } from './offset-ranges.ts';
+import type { PartitionLookup } from './partition-lookup.ts';
+import type { Fetched } from './traffic-events.ts';
+
+/** The first batches of each epoch that are kept from Fetch responses. Retries, and the records that replace lost ones, are among them. */
+const BATCHES_PER_EPOCH = 128;
+
+/**
+ * Keeps the first batches of each leader epoch in Fetch responses, as a {@link Leadership} with the offsets `[from, to)`. They show what a
+ * new leader has at the offsets that a former leader acknowledged, and so whether records were lost.
+ */
+export class FetchedEpochs {
+  readonly #lookup: PartitionLookup;
+  readonly #store: LeadershipStore;
+
+  constructor(lookup: PartitionLookup, store: LeadershipStore) {
+    this.#lookup = lookup;
+    this.#store = store;
+  }
+
+  /** Batches are needed if another server acknowledged records in an earlier epoch, until enough of their own epoch are kept. */
+  needsBatches({ leaderships }: LogHistory, event: Fetched): boolean {
+    let hasFormerLeader = false;
+    for (let i = Math.max(0, leaderships.length - NEARBY_LEADERSHIPS); i < leaderships.length; i++) {
+      const leadership = leaderships[i] as Leadership;
+      if (this.#hasEnoughOfEpoch(leadership, event)) return false;
+      if (isFormerLeader(leadership, event)) hasFormerLeader = true;
+    }
+    return hasFormerLeader;
+  }
+
+  #hasEnoughOfEpoch(leadership: Leadership, event: Fetched): boolean {
+    const { leaderEpoch, firstOffset } = event.batches;
+    if (!leadership.isKnownFromFetches || leadership.epoch !== leaderEpoch) return false;
+
+    const hasFirstBatches = leadership.batchCount >= BATCHES_PER_EPOCH && leadership.from <= firstOffset;
+    return hasFirstBatches && mayBeSameTopic(leadership.topicId, this.#lookup.topicIdOf(event));
+  }
+
+  /** `header` iterates over the batches. */
+  record(history: LogHistory, event: Fetched, header: BatchHeaders): void {
+    const topicId = this.#lookup.topicIdOf(event);
+    while (header.next()) {
+      const { leaderEpoch: epoch, baseOffset, lastOffset } = header;
+      // A batch of epoch 0 can't have replaced lost records: it is from a topic's first leader, or from a server that has no leaders.
+      if (epoch <= 0) continue;
+      // Batches beyond the high watermark aren't committed, and a former leader may yet discard them. They count only from the listed
+      // leader.
+      const isUncommitted = lastOffset >= event.highWatermark;
+      if (isUncommitted && !this.#lookup.isFromListedLeader(event)) return;
+
+      const leadership = history.leaderships
+        .slice(-NEARBY_LEADERSHIPS)
+        .find((each) => each.isKnownFromFetches && each.epoch === epoch && mayBeSameTopic(each.topicId, topicId));
+      if (leadership === undefined) {
+        const listedEpoch = epoch;
+        this.#store.insert(history, new Leadership(fetchedRange(event, header), topicId, epoch, listedEpoch));
+        continue;
+      }
+
+      const isBeforeStart = lastOffset < leadership.from;
+      const fitsAtEnd = baseOffset >= leadership.to && leadership.batchCount < BATCHES_PER_EPOCH;
+      if (isBeforeStart || fitsAtEnd) this.#store.addRange(leadership, fetchedRange(event, header));
+    }
+  }
+}
+
+function isFormerLeader({ isKnownFromFetches, epoch, firstRequest }: Leadership, { request, batches }: Fetched): boolean {
+  return !isKnownFromFetches && epoch < batches.leaderEpoch && firstRequest.server !== request.server;
+}
