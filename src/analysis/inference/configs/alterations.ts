@@ -11,10 +11,10 @@ import { type Model, memoized } from '../../model/model.ts';
 export const alterations = memoized((model) => model.configs.changes().filter((change) => isAlteration(change, model)));
 
 function isAlteration(change: ConfigChange, model: Model): boolean {
-  const { by: request, op, effect, inherited, from, to, at } = change;
-  // `inherited` is not empty if the config only followed a change of its default. The change of the default is then the alteration.
-  if (op === 'CREATE' || !mayHaveEffect(change) || inherited.length > 0) return false;
-  if (request !== null) return true;
+  const { by, op, effect, inherited, from, to, at } = change;
+  const onlyFollowsDefault = inherited.length > 0;
+  if (op === 'CREATE' || !mayHaveEffect(change) || onlyFollowsDefault) return false;
+  if (by !== null) return true;
 
   // Without a request, the change is inferred from responses or from the metadata log, which can mislead.
   if (effect !== 'changed' || isOnlyDisagreement(change, model) || alternates(change)) return false;
@@ -22,25 +22,25 @@ function isAlteration(change: ConfigChange, model: Model): boolean {
   // Only a resource's own override (`isSet`) or a cluster-wide default can have been altered through the API.
   const isDynamic = [from, to].some(({ isSet, source }) => isSet || source === DYNAMIC_DEFAULT_BROKER_CONFIG);
   // A starting broker fetches the old metadata log, which has changes from long before the capture.
-  const predatesCapture = elapsed(at, model.capture.start) > MAX_LAG_MILLIS;
+  const millisBeforeCapture = elapsed(at, model.capture.start);
+  const predatesCapture = millisBeforeCapture > MAX_LAG_MILLIS;
   return isDynamic && !predatesCapture;
 }
 
 /**
  * Whether a value keeps going back and forth (A, B, A, B) although no request changes it. That suggests that several clusters answer at one
- * address. `previous` and `next` link the changes of one config, and `by` is the request that made a change.
+ * address. `previous` and `next` link the changes of one config.
  */
 export function alternates(change: ConfigChange): boolean {
   const { previous, next } = change;
   const hasUndo = [previous, change, next].some((each) => each?.isUndo);
   if (!hasUndo) return false;
 
-  // It takes three changes in a row to tell alternation from a single undo, and `change` may be any of the three. Of the other two changes,
-  // both must exist, but only one is checked for having no request.
-  const existsWithoutRequest = (other: ConfigChange | null | undefined) => other?.by === null;
-  const isFirstOfThree = existsWithoutRequest(next?.next);
-  const isSecondOfThree = previous !== null && existsWithoutRequest(next);
-  const isLastOfThree = existsWithoutRequest(previous?.previous);
+  // It takes three changes in a row to tell alternation from a single undo, and `change` may be any of the three.
+  const isUnrequestedChange = (other: ConfigChange | null | undefined) => other?.by === null;
+  const isFirstOfThree = isUnrequestedChange(next?.next);
+  const isSecondOfThree = previous !== null && isUnrequestedChange(next);
+  const isLastOfThree = isUnrequestedChange(previous?.previous);
   return isFirstOfThree || isSecondOfThree || isLastOfThree;
 }
 
@@ -59,6 +59,9 @@ function isOnlyDisagreement({ resource, key, from, to, at, server, evidence, pre
 
   const outlastsPropagation = ({ last }: ResourceDescription) => elapsed(at, last) >= PROPAGATION_MILLIS;
   const bothValuesPersist = oldValueReports.some(outlastsPropagation) && newValueReports.some(outlastsPropagation);
-  // `server` reported the new value. If the same broker ever reported the old value, the config really changed.
-  return bothValuesPersist && oldValueReports.every((report) => brokerAt(model, report.server) !== brokerAt(model, server));
+  if (!bothValuesPersist) return false;
+
+  const brokerWithNewValue = brokerAt(model, server);
+  const hasReportedBothValues = oldValueReports.some((report) => brokerAt(model, report.server) === brokerWithNewValue);
+  return !hasReportedBothValues;
 }

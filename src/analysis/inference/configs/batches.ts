@@ -23,19 +23,19 @@ export function senderKeyOf(model: Model, { server, by, resource }: Pick<ConfigC
 
 /** Groups changes by request, and then merges similar requests into batches. Sorted by time. */
 export function batches(model: Model, changes: readonly ConfigChange[]): Batch[] {
-  // `by` is the request that made a change. A change whose request was not captured forms a group of its own.
-  const requests = groupBy(changes, (change) => change.by ?? change).values();
-  const bySenderAndKeys = groupByFields(requests, (requestChanges) => {
+  // A change whose request was not captured forms a group of its own.
+  const changesPerRequest = groupBy(changes, (change) => change.by ?? change).values();
+  const bySenderAndKeys = groupByFields(changesPerRequest, (requestChanges) => {
     const [first] = requestChanges;
     return [senderKeyOf(model, first), first.by?.principal, requestChanges.map(({ key }) => key)];
   });
-  return bySenderAndKeys.flatMap(splitByValues).sort(compareStarts);
+  return bySenderAndKeys.flatMap(splitByValues).sort(earliestFirst);
 }
 
-/** Makes one batch for each combination of values. Each item of `requests` holds the changes of one request. */
-function splitByValues(requests: NonEmpty<Changes>): Batch[] {
-  const variants = groupByFields(requests, (changes) => changes.map(valueIdentityOf));
-  if (variants.length > MAX_VARIANTS) return [{ changes: concatenate(requests), changesOfOneRequest: null }];
+/** Makes one batch for each combination of values. */
+function splitByValues(changesPerRequest: NonEmpty<Changes>): Batch[] {
+  const variants = groupByFields(changesPerRequest, (changes) => changes.map(valueIdentityOf));
+  if (variants.length > MAX_VARIANTS) return [{ changes: concatenate(changesPerRequest), changesOfOneRequest: null }];
   return variants.map((variant) => ({ changes: concatenate(variant), changesOfOneRequest: variant[0] }));
 }
 
@@ -50,8 +50,8 @@ function concatenate([first, ...others]: NonEmpty<Changes>): Changes {
   return [...first, ...others.flat()];
 }
 
-/** Earliest first. `elapsed` is NaN for packets without a time, and such batches keep their order. */
-function compareStarts(one: Batch, other: Batch): number {
+/** `elapsed` is NaN for packets without a time, and such batches keep their order. */
+function earliestFirst(one: Batch, other: Batch): number {
   return elapsed(other.changes[0].at, one.changes[0].at) || 0;
 }
 

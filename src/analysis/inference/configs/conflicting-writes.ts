@@ -5,8 +5,6 @@ import { memoized } from '../../model/model.ts';
 import { alterations } from './alterations.ts';
 import type { Changes } from './batches.ts';
 
-// A change's `by` is the request that made it (null if that was not captured), and `next` is the following change of the same config.
-
 /** Two clients that undo each other's change only once may have coordinated that. */
 const MIN_CONFLICTING_CHANGES = 4;
 

@@ -44,8 +44,8 @@ export function overridesOf(change: ConfigChange, model: Model): NonEmpty<Overri
 
 /** Whether a change deleted a broker config or set it to a visible value, and is still in effect. */
 function isLastingWriteToDefault({ resource, inherited, to, op, effect, next, isSecret, isUndo }: ConfigChange): boolean {
-  // `inherited` is not empty if the config was not written itself, but followed a change of its default.
-  const isWriteToBrokers = resource.type === BROKER && inherited.length === 0;
+  const onlyFollowsDefault = inherited.length > 0;
+  const isWriteToBrokers = resource.type === BROKER && !onlyFollowsDefault;
   const isInEffect = next === null && effect !== 'not-applied';
   if (!isWriteToBrokers || !isInEffect || isSecret || isUndo) return false;
 

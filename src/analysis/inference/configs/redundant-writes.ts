@@ -1,7 +1,7 @@
-import { groupByFields } from '../../../base/collections.ts';
+import { groupBy, groupByFields } from '../../../base/collections.ts';
 import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { isAccepted, isCreation, replacesAll } from '../../../configs/writes.ts';
-import { isAfter } from '../../../request/instants.ts';
+import { isBefore } from '../../../request/instants.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { type Changes, senderKeyOf } from './batches.ts';
 
@@ -12,23 +12,18 @@ export function hasKnownOverrides({ resource, sentAt, server }: ConfigWrite, { c
 
   const describedAt = facts.descriptions.find(({ isComplete }) => isComplete)?.first;
   const replacedAt = facts.writes.find((write) => replacesAll(write) && isAccepted(write))?.sentAt;
-  return [describedAt, replacedAt].some((at) => at !== undefined && isAfter(sentAt, at));
+  return [describedAt, replacedAt].some((at) => at !== undefined && isBefore(at, sentAt));
 }
 
 /**
  * The accepted requests to alter configs that are known to have changed nothing. The set never contains null. Its type allows null so that
- * callers can look up a change's request (`by`), which is null if it was not captured.
+ * callers can look up a change's request, which is null if it was not captured.
  */
 export const redundantWrites = memoized((model): ReadonlySet<ConfigWrite | null> => {
-  const changes = model.configs.changes();
-  const writes = new Set<ConfigWrite | null>();
-  for (const { by: write, effect } of changes) {
-    if (effect === 'none' && write !== null && hasNoOtherEffects(write, model)) writes.add(write);
-  }
-
-  // A write has one change for each key, and is redundant only if none of them had an effect.
-  for (const { by: write, effect } of changes) {
-    if (effect !== 'none') writes.delete(write);
+  const writes = new Set<ConfigWrite>();
+  for (const [write, changes] of groupBy(model.configs.changes(), ({ by }) => by)) {
+    const changedNoKey = changes.every(({ effect }) => effect === 'none');
+    if (write !== null && changedNoKey && hasNoOtherEffects(write, model)) writes.add(write);
   }
   return writes;
 });

@@ -30,7 +30,6 @@ export const staticChanges = memoized((model): StaticChange[] => {
 
 function isNewStaticValue(change: ConfigChange, { configs }: Model): boolean {
   const { resource, from, to, server, isSecret, by, inherited } = change;
-  // `by` is a request that wrote this config, and `inherited` has the requests that changed its default.
   const isCausedByRequest = by !== null || inherited.length > 0;
   if (isCausedByRequest || !isStaticChange(change)) return false;
 

@@ -43,8 +43,8 @@ function wouldShowLeaving(model: Model, { lastRequest }: Member, closedAt: Packe
   const { mayHaveLeftAfter, lastDisconnect } = lifeCycle;
   // After the packet `mayHaveLeftAfter`, the client sent bytes that the capture lacks, or a LeaveGroup of unknown effect. A later request
   // of the member proves that the member did not leave then.
-  const mayHaveMissedLeave = mayHaveLeftAfter !== null && !isAfter(lastRequest.sentAt, mayHaveLeftAfter);
-  if (mayHaveMissedLeave) return false;
+  const isUnseenLeaveRuledOut = mayHaveLeftAfter === null || isAfter(lastRequest.sentAt, mayHaveLeftAfter);
+  if (!isUnseenLeaveRuledOut) return false;
 
   const hasClosedAllConnections = lastDisconnect !== null && isAfter(lastDisconnect, lastRequest.sentAt);
   if (hasClosedAllConnections) return true;

@@ -10,7 +10,7 @@ import { isNotAccepted } from '../brokers/connection-outcomes.ts';
 import { lacksOneDirection } from '../coverage.ts';
 import { isFrequent } from '../episodes.ts';
 import { clientHosts } from './failed-lookups.ts';
-import { bytesAfterHello, isHandshakeUnfinished } from './short-connections.ts';
+import { bytesAfterHello, isHandshakeUnfinished } from './opaque-tls.ts';
 
 /** A server that shows no sign of Kafka counts only if the hosts of brokers or clients failed to reach it this often. */
 const MIN_ATTEMPTS_AT_UNKNOWN_PORT = 3;

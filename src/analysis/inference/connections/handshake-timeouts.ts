@@ -1,5 +1,5 @@
 import { groupBy, groupByFields, type NonEmpty, sumOf } from '../../../base/collections.ts';
-import { elapsed, inOrder } from '../../../request/instants.ts';
+import { elapsed, inOrder, isKnownBefore } from '../../../request/instants.ts';
 import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
 import { isTls } from '../../entities/first-bytes.ts';
@@ -7,8 +7,8 @@ import { carriesKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { outageConnections } from '../brokers/outages.ts';
 import { failedConnections, isHelloGivenUp } from './failed-attempts.ts';
+import { bytesAfterHello } from './opaque-tls.ts';
 import { proxyFailures } from './proxy-failures.ts';
-import { bytesAfterHello } from './short-connections.ts';
 
 /** This many timeouts in a row count however short they are, if no reply follows. Two may be due to one short pause of the server. */
 const MIN_ATTEMPTS = 3;
@@ -77,7 +77,8 @@ function successiveAttempts(run: readonly CapturedConnection[]): CapturedConnect
   const attempts: CapturedConnection[] = [];
   for (const connection of run) {
     const previous = attempts.at(-1);
-    if (previous === undefined || elapsed(previous.ended, connection.first) >= 0) attempts.push(connection);
+    const beganAfterPreviousEnded = previous === undefined || elapsed(previous.ended, connection.first) >= 0;
+    if (beganAfterPreviousEnded) attempts.push(connection);
   }
   return attempts;
 }
@@ -88,7 +89,7 @@ export function isAnsweredLater(model: Model, timeouts: NonEmpty<CapturedConnect
   const lastStartByHost = (connections: readonly CapturedConnection[]) => new Map(connections.map(({ host, first }) => [host, first]));
   const lastTimeouts = lastStartByHost(timeouts);
   const lastSuccesses = lastStartByHost(answeredByServer(model).get(timeouts[0].server) ?? []);
-  return [...lastTimeouts].every(([host, timeoutAt]) => elapsed(timeoutAt, lastSuccesses.get(host) ?? null) > 0);
+  return [...lastTimeouts].every(([host, timeoutAt]) => isKnownBefore(timeoutAt, lastSuccesses.get(host) ?? null));
 }
 
 const answeredByServer = memoized((model) => {

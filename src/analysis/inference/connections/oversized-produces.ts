@@ -37,10 +37,7 @@ export function oversizedProduces(model: Model, requestsBeforeClose: readonly Re
   return areOversized ? { sizes, otherCount, largestOtherBytes } : null;
 }
 
-/**
- * The last Produce with acks=0 of each connection, with the number (`earlier`) and the largest size (`earlierBytes`) of the connection's
- * earlier ones.
- */
+/** The last Produce with acks=0 of each connection, with a summary of the earlier ones. */
 const lastProducesByClient = memoized(({ connections }) => {
   const lastProduces = [...connections.closeTriggers.values()].filter((each) => each.kind === 'acks-0');
   return groupBy(lastProduces, ({ request }) => request.client);

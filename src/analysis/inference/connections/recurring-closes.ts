@@ -10,7 +10,7 @@ import type { Model } from '../../model/model.ts';
 import { lacksOneDirection } from '../coverage.ts';
 import { SHORTEST_TIMEOUT_MILLIS } from './failed-attempts.ts';
 import { headerOnlyConnections } from './header-only.ts';
-import { tlsCloser } from './short-connections.ts';
+import { tlsCloser } from './opaque-tls.ts';
 
 /** A pattern needs closes on this many occasions. Closes in quick succession are one occasion, as when a process exits. */
 const MIN_OCCASIONS = 3;
@@ -65,9 +65,10 @@ function patternAmong(model: Model, connections: NonEmpty<CapturedConnection>): 
   const waits = timedCloses(connections, closer, 'unanswered');
   const ages = timedCloses(connections, closer, 'age');
   // Among many closes, a few have the same time by chance. So a pattern must cover half of the connections of known age.
-  const isPattern = (closes: readonly TimedClose[]) => closes.length >= ages.length / 2 && countOccasions(closes) >= MIN_OCCASIONS;
+  const minCloses = ages.length / 2;
+  const isPattern = (closes: readonly TimedClose[]) => closes.length >= minCloses && countOccasions(closes) >= MIN_OCCASIONS;
 
-  const closesAfterSameTime = [idleTimes, waits, ages].map(withSameDuration).sort(largestFirst).find(isPattern);
+  const closesAfterSameTime = [idleTimes, waits, ages].map(largestSetOfSameDuration).sort(largestFirst).find(isPattern);
   if (closesAfterSameTime) return closesAfterSameTime;
 
   // Where requests can't be read, many short connections are worth stating even if their ages differ.
@@ -107,7 +108,7 @@ function millisOf({ synCount, first, ended, lastData }: CapturedConnection, meas
  * The largest subset with nearly equal durations, found by sliding a window over the sorted durations. Of 5, 30, 31, 33 and 60 s, that is
  * 30, 31 and 33 s. Durations that are too short for a timeout are left out.
  */
-function withSameDuration(closes: readonly TimedClose[]): TimedClose[] {
+function largestSetOfSameDuration(closes: readonly TimedClose[]): TimedClose[] {
   const sorted = closes.filter(({ millis }) => millis >= SHORTEST_TIMEOUT_MILLIS).sort((one, other) => one.millis - other.millis);
 
   let widest = { start: 0, length: 0 };

@@ -21,19 +21,21 @@ export function alertedHandshakes(model: Model): AlertedHandshakes[] {
   const handshakes = [...model.connections.tls.values()].flatMap(({ facts, connections: count, last, hasOtherHosts }) =>
     facts.alert === null ? [] : { ...withServerAndHost(model, facts), alert: facts.alert, count, last, hasOtherHosts },
   );
-  return groupByFields(handshakes, ({ host, server, alert }) => [host, server.address, alert.from, alert.name]).flatMap(withPartialJoined);
+  return groupByFields(handshakes, ({ host, server, alert }) => [host, server.address, alert.from, alert.name]).flatMap(
+    mergeThoseWithoutHello,
+  );
 }
 
 /**
  * Merges items with the same hosts and alert into the one item whose ClientHello was captured. If several items have a ClientHello, nothing
  * is merged, because it is unknown to which of them the items without one belong.
  */
-function withPartialJoined(groups: readonly AlertedHandshakes[]): readonly AlertedHandshakes[] {
+function mergeThoseWithoutHello(handshakes: readonly AlertedHandshakes[]): readonly AlertedHandshakes[] {
   // A captured ClientHello either gives a server name, or is known to lack one.
   const hasClientHello = ({ serverName, lacksServerName }: AlertedHandshakes) => serverName !== null || lacksServerName;
-  const [complete, ...otherComplete] = groups.filter(hasClientHello);
-  if (complete === undefined || otherComplete.length > 0) return groups;
+  const [withHello, ...othersWithHello] = handshakes.filter(hasClientHello);
+  if (withHello === undefined || othersWithHello.length > 0) return handshakes;
 
-  const hasOtherHosts = groups.some((each) => each.hasOtherHosts);
-  return [{ ...complete, ...spanOf(groups), count: sumOf(groups, ({ count }) => count), hasOtherHosts }];
+  const hasOtherHosts = handshakes.some((each) => each.hasOtherHosts);
+  return [{ ...withHello, ...spanOf(handshakes), count: sumOf(handshakes, ({ count }) => count), hasOtherHosts }];
 }

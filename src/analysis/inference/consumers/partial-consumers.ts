@@ -27,11 +27,7 @@ export interface PartialConsumer {
 const positionsByTopic = memoized((model) => groupBy(positionsOf(model), ({ topic }) => topic));
 const cache = memoized(() => new Map<Topic, ReadonlyMap<Client, PartialConsumer>>());
 
-/**
- * The clients that leave out some partitions of a topic. Known group members don't count, because they normally share the partitions. The
- * remaining clients may be members of a group that the capture doesn't show. So a client counts only if it leaves out a partition that no
- * other such partial reader fetches. If A reads only partition 0 and B only partition 1, they count only if there is a partition 2.
- */
+/** The clients that leave out some partitions of a topic. Group members don't count, because they normally share the partitions. */
 export function partialConsumersOf(model: Model, topic: Topic): ReadonlyMap<Client, PartialConsumer> {
   return getOrCreate(cache(model), topic, () => findPartialConsumers(model, topic));
 }
@@ -49,8 +45,9 @@ function findPartialConsumers(model: Model, topic: Topic): Map<Client, PartialCo
     if (omitted.length > 0) candidates.push({ client, fetched, omitted });
   }
 
-  const takenPartitions = new Set(candidates.flatMap(({ fetched }) => fetched));
-  const consumers = candidates.filter(({ omitted }) => omitted.some((partition) => !takenPartitions.has(partition)));
+  // The candidates may be members of a group that the capture doesn't show. So a partition counts only if none of them fetches it.
+  const fetchedByAny = new Set(candidates.flatMap(({ fetched }) => fetched));
+  const consumers = candidates.filter(({ omitted }) => omitted.some((partition) => !fetchedByAny.has(partition)));
   return new Map(consumers.map((consumer) => [consumer.client, consumer]));
 }
 

@@ -1,0 +1,52 @@
+import { type ConfigChange, LOOK_BACK, mayHaveEffect, type ResourceDescription } from '../../../configs/facts.ts';
+import { configKey } from '../../../protocol/schema/config-keys.ts';
+import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
+import { isOneCluster } from '../../entities/brokers.ts';
+import type { Model } from '../../model/model.ts';
+
+// A description is a DescribeConfigs result, which one server returned unchanged from `first` to `last`.
+
+/** Whether a broker accepted a value for a key, but a later description of all the resource's configs lacks that key. */
+export function isMissing(change: ConfigChange, model: Model): boolean {
+  const { resource, key, to, evidence, next, notAfter: changedAt } = change;
+  const setsFinalValue = to.isSet && next === null && mayHaveEffect(change);
+  if (!setsFinalValue || resource.type === BROKER_LOGGER) return false;
+
+  const isAcceptedButNeverDescribed = evidence.includes('accepted') && !evidence.includes('described');
+  if (!isAcceptedButNeverDescribed || mayBeUnlisted(change)) return false;
+
+  const description = lastFullDescription(change, model);
+  if (description === undefined) return false;
+
+  // A topic's description has every key that the broker knows, set or not, so the key must be there at once. Other resources list some keys
+  // only once they are set, so the change first needs time to reach the broker.
+  const allowedLagMillis = resource.type === TOPIC ? 0 : PROPAGATION_MILLIS;
+  return elapsed(changedAt, description.last) > allowedLagMillis && description.configs.get(key) === undefined;
+}
+
+/** Whether the key is internal or dynamic-only in some release of Kafka, so that a description need not list it. */
+function mayBeUnlisted({ resource, key }: ConfigChange): boolean {
+  const definition = configKey(resource.type, key);
+  if (!definition) return false;
+  return [definition, ...definition.earlier].some(({ isInternal, update }) => isInternal || update === 'dynamic-only');
+}
+
+/** The last description of the changed resource that should have listed the key. */
+function lastFullDescription({ resource, key, op, by, server }: ConfigChange, model: Model): ResourceDescription | undefined {
+  const descriptions = model.configs.get(resource.type, resource.name, server)?.descriptions.slice(-LOOK_BACK) ?? [];
+  // A CreateTopics response lists the new topic's configs (KIP-525).
+  const isOnlyInCreateRequest = op === 'CREATE' && !by?.created?.get(key);
+  // A request alone is weak evidence of the value, so a description that may be incomplete is enough to refute it.
+  const shouldListKey = isOnlyInCreateRequest ? wereAllKeysRequested : isKnownToListAllKeys;
+  return descriptions.findLast((description) => shouldListKey(description) && isOneCluster(model, description.server, server));
+}
+
+function wereAllKeysRequested({ isComplete }: ResourceDescription): boolean {
+  return isComplete !== null;
+}
+
+function isKnownToListAllKeys({ isComplete }: ResourceDescription): boolean {
+  return isComplete === true;
+}

@@ -1,0 +1,78 @@
+import { groupBy } from '../../../base/collections.ts';
+import type { ConfigChange } from '../../../configs/facts.ts';
+import { fallbackKeys } from '../../../configs/synonyms.ts';
+import { configKey } from '../../../protocol/schema/config-keys.ts';
+import { listItems } from '../../../protocol/schema/config-verdicts.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { elapsed, isAfter, isKnownBefore } from '../../../request/instants.ts';
+import { positionsOf } from '../../entities/positions.ts';
+import { topicOfConfig } from '../../entities/resources.ts';
+import { CAPTURE_END } from '../../model/configs.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { isTopicSetup, topicLevelKey } from './topic-changes.ts';
+
+/** Records are deleted within this time after a retention cut. It is twice the default of `log.retention.check.interval.ms`. */
+export const DELETION_MILLIS = 600_000;
+
+/** Whether records will be deleted sooner. */
+export function cutsRetention(change: ConfigChange, model: Model): boolean {
+  if (change.isUndo || !lowersRetentionLimit(change, model) || isHiddenByFinerUnit(change, model)) return false;
+  if (change.resource.type !== TOPIC) return true;
+  return isSubjectToRetention(change, model) && !isTopicSetup(change, model);
+}
+
+function lowersRetentionLimit(change: ConfigChange, model: Model): boolean {
+  const { from, to } = change;
+  const key = topicLevelKey(change);
+  if (key !== 'retention.ms' && key !== 'retention.bytes') return false;
+
+  const kafkaDefault = configKey(TOPIC, key)?.default;
+  if (!kafkaDefault || !to.value) return false;
+  if (from.value) return retentionLimit(to.value) < retentionLimit(from.value);
+
+  // The old value is often unknown, because kafka-configs doesn't read the value that it replaces. The change then counts as a cut only if
+  // the new limit is below Kafka's default, and consumers' errors show that records were deleted.
+  return pushedConsumersOutOfRange(change, model) && retentionLimit(to.value) < retentionLimit(kafkaDefault);
+}
+
+/** A negative value and Java's `Long.MAX_VALUE` both mean that there is no limit. */
+function retentionLimit(value: string): number {
+  const limit = Number(value);
+  return limit < 0 || limit >= 2 ** 63 ? Number.POSITIVE_INFINITY : limit;
+}
+
+/** Whether consumers of the topic got OFFSET_OUT_OF_RANGE soon after a change, and none did before it. */
+function pushedConsumersOutOfRange({ resource, at, server }: ConfigChange, model: Model): boolean {
+  if (resource.type !== TOPIC) return false;
+
+  const positions = resetsByTopic(model).get(topicOfConfig(model, { resource, server })) ?? [];
+  const errorTimes = positions.map(({ reset }) => reset?.request.answeredAt ?? null);
+  const precedesAllErrors = errorTimes.every((errorAt) => isKnownBefore(at, errorAt));
+  return precedesAllErrors && errorTimes.some((errorAt) => elapsed(at, errorAt) < DELETION_MILLIS);
+}
+
+const resetsByTopic = memoized((model) =>
+  groupBy(
+    positionsOf(model).filter(({ reset }) => reset !== null),
+    ({ topic }) => topic,
+  ),
+);
+
+/** A broker ignores its retention in hours if it has one in minutes or milliseconds (`KafkaConfig.logRetentionTimeMillis`). */
+function isHiddenByFinerUnit({ resource, key, at, server }: ConfigChange, model: Model): boolean {
+  // For example: log.retention.ms, log.retention.minutes, log.retention.hours.
+  const keysFinestFirst = fallbackKeys(resource.type, key);
+  const finerKeys = keysFinestFirst.includes(key) ? keysFinestFirst.slice(0, keysFinestFirst.indexOf(key)) : [];
+  if (finerKeys.length === 0) return false;
+
+  // The resource's last DescribeConfigs result up to the change.
+  const description = model.configs.get(resource.type, resource.name, server)?.descriptions.findLast(({ first }) => !isAfter(first, at));
+  return finerKeys.some((finer) => description?.configs.get(finer)?.value);
+}
+
+/** Retention doesn't apply to a topic that is only compacted (`UnifiedLog.deleteOldSegments`). */
+function isSubjectToRetention({ resource, notAfter: changedAt, server }: ConfigChange, { configs }: Model): boolean {
+  const policyAtChange = configs.valueAt(resource, 'cleanup.policy', changedAt, server);
+  const policyAtEnd = configs.valueAt(resource, 'cleanup.policy', CAPTURE_END, server);
+  return [policyAtChange, policyAtEnd].some((policy) => listItems(policy?.value ?? 'delete').includes('delete'));
+}

@@ -1,0 +1,32 @@
+import { positionsOf } from '../../entities/positions.ts';
+import type { Partition, PartitionLog } from '../../entities/topics.ts';
+import type { Gauge } from '../../model/gauge.ts';
+import { AUTO_COMMIT_MILLIS } from '../../model/members.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { secondsAt, secondsOf } from '../../model/series.ts';
+
+// Times are seconds since 1970.
+
+/** A log end that no response has confirmed for this long is out of date. */
+const CURRENT_LOG_END_SECONDS = 30;
+
+/** Whether the known log end may be out of date at a time. */
+export function isLogEndOld(model: Model, log: PartitionLog, time: number, committed?: Gauge): boolean {
+  // A fetch session also confirms the high watermarks that its responses omit (KIP-227).
+  const confirmedAt = Math.max(secondsAt(log.highWatermark.lastSeenAt), lastSessionResponses(model).get(log.partition) ?? 0);
+  if (time - confirmedAt > CURRENT_LOG_END_SECONDS) return true;
+
+  // The records up to the known log end should be committed within one commit interval. If the committed offset still moves after that, the
+  // group is taken to be fetching newer records from a broker that the capture doesn't show.
+  const commitsDueAt = confirmedAt + AUTO_COMMIT_MILLIS / 1000;
+  return time > commitsDueAt && committed?.at(time) !== committed?.at(commitsDueAt);
+}
+
+/** For each partition, the time of the last response in any fetch session that includes it. */
+const lastSessionResponses = memoized((model) => {
+  const times = new Map<Partition, number>();
+  for (const { partition, run } of positionsOf(model)) {
+    if (run) times.set(partition, Math.max(secondsOf(run.last), times.get(partition) ?? 0));
+  }
+  return times;
+});

@@ -1,0 +1,50 @@
+import type { CommittedOffset } from '../../entities/offsets.ts';
+import type { Model } from '../../model/model.ts';
+import type { CommitPause } from '../../model/offsets.ts';
+import { secondsOf } from '../../model/series.ts';
+import { completeUntil } from './commit-coverage.ts';
+import { lengthOf, type SecondsSpan, STALL_FACTOR } from './commit-rhythm.ts';
+import type { PartitionStall } from './partition-stalls.ts';
+import { longestUsualWait } from './usual-wait.ts';
+import { spanWithWaitingRecords } from './waiting-records.ts';
+
+// A "pause" is a period in which a committed offset did not advance. A "wait" is the part of a pause in which there were records to commit,
+// and a stall is an unusually long wait. Times are seconds since 1970.
+
+/** The part of a past pause in which records were waiting and the capture would have shown a commit. */
+interface PastWait extends SecondsSpan {
+  readonly pause: CommitPause;
+  /** Also includes the time in which the capture would not have shown a commit. */
+  readonly wholeSpan: SecondsSpan;
+}
+
+/** The longest stall after which the offset moved again. */
+export function pastStall(model: Model, committedOffset: CommittedOffset): PartitionStall | null {
+  const [longestWait] = pastWaits(model, committedOffset);
+  if (longestWait === undefined) return null;
+
+  const { from, to, pause, wholeSpan } = longestWait;
+  if (lengthOf(wholeSpan) <= STALL_FACTOR * longestUsualWait(committedOffset, wholeSpan)) return null;
+  return { from, to, committedOffset, offset: pause.offset, state: 'resumed', pause };
+}
+
+/** The past pauses of an offset in which records were waiting, the longest first. */
+export function pastWaits(model: Model, committedOffset: CommittedOffset): PastWait[] {
+  const waits: PastWait[] = [];
+  for (const pause of committedOffset.pauses) {
+    const { offset, from, endedBy } = pause;
+    const wholeSpan = spanWithWaitingRecords(committedOffset, offset, { from, to: secondsOf(endedBy.answeredAt) });
+    if (wholeSpan === null) continue;
+
+    const observedSpan = spanWithWaitingRecords(committedOffset, offset, { from, to: observedUntil(model, pause) });
+    if (observedSpan !== null) waits.push({ ...observedSpan, pause, wholeSpan });
+  }
+  return waits.sort((one, other) => lengthOf(other) - lengthOf(one));
+}
+
+/** Until when the capture proves that there was no commit during a pause. */
+function observedUntil(model: Model, { confirmed, endedBy, isOneMember }: CommitPause): number {
+  if (!isOneMember) return secondsOf(confirmed);
+  // Any earlier commit of that member would have been on the same connection as the one that ended the pause.
+  return completeUntil(model, [endedBy], confirmed, endedBy.answeredAt);
+}

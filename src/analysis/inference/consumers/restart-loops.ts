@@ -1,0 +1,83 @@
+import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
+import { isAfter, type Span, spanOf } from '../../../request/instants.ts';
+import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
+import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { secondsOf } from '../../model/series.ts';
+import { nextRecord } from '../../model/skipped-offsets.ts';
+import { movedAt } from './commit-rhythm.ts';
+import { MIN_READS, type RereadLoop, soleOffsetWithValue } from './loop-criteria.ts';
+import { committedOffsetsOfConsumer } from './partition-consumers.ts';
+
+// A `FetchPosition` describes the reads of one partition on one connection.
+
+/** Fewer restarts at the same offset are enough if the group's other partitions advance meanwhile. */
+const MIN_STARTS = 3;
+
+/** A consumer that crashes on a record starts at its group's committed offset on each new connection, whatever its client id. */
+export function* restartLoops(model: Model): Generator<RereadLoop> {
+  const committedOffsetAtStart = (position: FetchPosition) =>
+    soleOffsetWithValue(committedOffsetsOfConsumer(model, position), position.firstOffset, position.request.answeredAt);
+
+  for (const starts of repeatedStarts(model)) {
+    for (const [committedOffset, groupStarts] of groupBy(starts, committedOffsetAtStart)) {
+      if (committedOffset === undefined) continue;
+      const loop = restartLoopOf(model, committedOffset, groupStarts);
+      if (loop !== null) yield loop;
+    }
+  }
+}
+
+/** Each list has the connections that began at the same offset of one partition, and got records. */
+function repeatedStarts(model: Model): NonEmpty<FetchPosition>[] {
+  const gotRecords = ({ fetchLag }: FetchPosition) => fetchLag !== null;
+  const isFirstOffsetKnown = ({ firstOffset }: FetchPosition) => firstOffset >= 0;
+  const positionsWithRecords = positionsOf(model).filter((position) => gotRecords(position) && isFirstOffsetKnown(position));
+  const hasEnoughStarts = (positions: readonly FetchPosition[]) => positions.length >= MIN_STARTS;
+
+  return [...groupBy(positionsWithRecords, ({ topic }) => topic).values()]
+    .filter(hasEnoughStarts)
+    .flatMap((positions) => groupByFields(positions, ({ partition, firstOffset }) => [partition, firstOffset]))
+    .filter(hasEnoughStarts);
+}
+
+function restartLoopOf(model: Model, committedOffset: CommittedOffset, starts: NonEmpty<FetchPosition>): RereadLoop | null {
+  const count = starts.length;
+  const span = spanOf(starts.map(({ request }) => request.answeredAt));
+  if (count < MIN_STARTS) return null;
+  if (count < MIN_READS && !advancedOnlyElsewhere(model, committedOffset, span)) return null;
+
+  const { group, committed, lastCommit, log } = committedOffset;
+  const position = starts.at(-1) ?? starts[0];
+  const offset = position.firstOffset;
+  const isOver = committed.value !== offset;
+  // `nextRecord` skips offsets that an application never sees, such as transaction markers. A consumer can't crash on those.
+  const deliveredCount = position.deliveredTo - nextRecord(log?.skipped, offset);
+  if (deliveredCount <= 0) return null;
+
+  // A consumer that commits the offset of its last record, instead of the next offset, gets that one record again at each start. If it
+  // repeats the commit after a restart, it has processed the record and is not stuck.
+  const secondStart = starts[1] ?? position;
+  const isCommittedAgain = !isOver && lastCommit !== null && isAfter(lastCommit.sentAt, secondStart.request.answeredAt);
+  if (deliveredCount === 1 && isCommittedAgain) return null;
+
+  return { offset, count, ...span, position, group, isRestart: true, isOver };
+}
+
+/** Whether a group is still at one offset, although it advanced in another partition during a span. */
+function advancedOnlyElsewhere(model: Model, committedOffset: CommittedOffset, { first, last }: Span): boolean {
+  const hasMovedSinceSpanBegan = movedAt(committedOffset) > secondsOf(first);
+  if (hasMovedSinceSpanBegan) return false;
+
+  const movedOffsets = movedOffsetsByGroup(model).get(committedOffset.group) ?? [];
+  return movedOffsets.some(({ committed }) => {
+    const valueBefore = committed.at(secondsOf(first));
+    const valueAfter = committed.at(secondsOf(last)) ?? 0;
+    return valueBefore !== null && valueAfter > valueBefore;
+  });
+}
+
+const movedOffsetsByGroup = memoized((model) => {
+  const movedOffsets = committedOffsetsOf(model).filter(({ committed }) => committed.first?.value !== committed.value);
+  return groupBy(movedOffsets, ({ group }) => group);
+});
