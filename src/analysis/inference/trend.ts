@@ -4,10 +4,7 @@ import type { Point } from '../model/thinning.ts';
 
 /** A shorter rise is a burst. */
 export const MIN_RISE_SECONDS = 10;
-/**
- * Values within this fraction of a rise's height from its lowest or highest value count as its bottom or top. In a rise from 0 to 100, the
- * bottom is up to 10, the top is from 90 on, and the points in between are the slope. All fractions in this file are heuristics.
- */
+/** The lowest tenth of a rise is its bottom, and the highest tenth its top. All fractions in this file are heuristics. */
 const MARGIN = 0.1;
 /** How many sudden jumps are skipped at most. The limit keeps the search linear. */
 const MAX_JUMPS = 3;
@@ -77,36 +74,50 @@ export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | 
   const peak = points.reduce((highest, point) => (point.value > highest.value ? point : highest));
   const beforePeak = points.slice(0, points.indexOf(peak));
   const afterPeak = points.slice(beforePeak.length + 1);
-  const lowestValue = beforePeak.reduce((lowest, { value }) => Math.min(lowest, value), peak.value);
-  const margin = (peak.value - lowestValue) * MARGIN;
-  const bottom = lowestValue + margin;
-  const top = peak.value - margin;
+  const levels = levelsOf(beforePeak, peak);
 
-  // The rise starts at the last point within a quarter of the margin from the lowest value, so that a flat stretch before the rise doesn't
-  // count. If the peak is the first point, there is no such point, and the rise lasts 0 s.
-  const startIndex = beforePeak.findLastIndex(({ value }) => value <= lowestValue + margin / 4);
-  const from = beforePeak[startIndex] ?? peak;
-  const riseSeconds = peak.time - from.time;
-  const slope = beforePeak.slice(startIndex).filter(({ value }) => value > bottom && value < top);
-  if (riseSeconds >= MIN_RISE_SECONDS && isGradual(slope, riseSeconds, margin)) {
-    return { from, peak, end: afterPeak.find(({ value }) => value <= bottom) ?? null, latest };
+  // A flat stretch before the rise is no part of it.
+  const startIndex = beforePeak.findLastIndex(({ value }) => value <= levels.flatUpTo);
+  const from = beforePeak[startIndex];
+  if (from !== undefined && isGradual(beforePeak.slice(startIndex), peak.time - from.time, levels)) {
+    return { from, peak, end: afterPeak.find(({ value }) => value <= levels.bottom) ?? null, latest };
   }
 
   // The peak was a jump, so search again from the lowest point after it.
+  if (jumpsLeft === 0) return null;
   const trough = afterPeak.reduce((lowest, point) => (point.value <= lowest.value ? point : lowest), peak);
-  if (trough === peak || jumpsLeft === 0) return null;
-  return riseOf(afterPeak.slice(afterPeak.indexOf(trough)), jumpsLeft - 1);
+  const endsAtPeak = trough === peak;
+  return endsAtPeak ? null : riseOf(afterPeak.slice(afterPeak.indexOf(trough)), jumpsLeft - 1);
 }
 
-/**
- * `slope` has the points between the bottom and the top of a rise. A jump has hardly any such points. In a gradual rise, they cover at
- * least a fifth of the duration and a fifth of the height (two margins).
- */
-function isGradual(slope: readonly Point[], riseSeconds: number, margin: number): boolean {
+/** The thresholds for one rise. The examples are for a rise from 0 to 100. */
+interface Levels {
+  /** Up to this value (2.5), the series has not begun to rise. */
+  readonly flatUpTo: number;
+  /** The slope is the part of the rise between the bottom (10) and the top (90). */
+  readonly bottom: number;
+  readonly top: number;
+  /** In a gradual rise, the points on the slope climb by at least this much (20). */
+  readonly minSlopeHeight: number;
+}
+
+function levelsOf(beforePeak: readonly Point[], peak: Point): Levels {
+  const lowestValue = beforePeak.reduce((lowest, { value }) => Math.min(lowest, value), peak.value);
+  const margin = (peak.value - lowestValue) * MARGIN;
+  return { flatUpTo: lowestValue + margin / 4, bottom: lowestValue + margin, top: peak.value - margin, minSlopeHeight: 2 * margin };
+}
+
+/** A jump has hardly any points on its slope. In a gradual rise, they cover a good part of the duration and of the height. */
+function isGradual(risingPoints: readonly Point[], riseSeconds: number, { bottom, top, minSlopeHeight }: Levels): boolean {
+  if (riseSeconds < MIN_RISE_SECONDS) return false;
+
+  const slope = risingPoints.filter(({ value }) => value > bottom && value < top);
   const first = slope[0];
   const last = slope.at(-1);
   if (first === undefined || last === undefined) return false;
-  return last.time - first.time >= riseSeconds / 5 && last.value - first.value >= 2 * margin;
+
+  const minSlopeSeconds = riseSeconds / 5;
+  return last.time - first.time >= minSlopeSeconds && last.value - first.value >= minSlopeHeight;
 }
 
 /**

@@ -18,6 +18,12 @@ export interface BrokerListener {
   readonly port: number;
 }
 
+/**
+ * Stands for one listener name, such as INTERNAL, and holds the ids of the nodes that have it. A Metadata response doesn't say the name,
+ * but all addresses that it lists have the same one: that of the listener on which the request arrived.
+ */
+type ListenerGroup = Set<number>;
+
 /** The listeners that brokers advertise, indexed in each way by which `Brokers` matches a captured address to a node. */
 export class AdvertisedListeners extends Store {
   /** Listeners that are advertised by IP address, by `address:port`. */
@@ -36,13 +42,8 @@ export class AdvertisedListeners extends Store {
    */
   readonly latestAddresses = new BoundedMap<string, string>(new Limits(), 'listeners', MAX_BROKER_ADDRESSES);
 
-  /**
-   * By address, the ids of the nodes that Metadata responses have listed together with that address. A Metadata response lists only the
-   * addresses of one listener name, such as INTERNAL: the one on which the request arrived. All those addresses share one Set object, so
-   * the identity of the set stands for the listener name.
-   */
-  readonly #listedWith = this.map<string, Set<number>>('listeners', MAX_BROKER_ADDRESSES);
-  readonly #listedBudget = this.budget('listeners', MAX_BROKER_ADDRESSES);
+  readonly #groupByAddress = this.map<string, ListenerGroup>('listeners', MAX_BROKER_ADDRESSES);
+  readonly #groupBudget = this.budget('listeners', MAX_BROKER_ADDRESSES);
 
   add({ clusterId, nodeId, host, port }: BrokerListener): void {
     const isHostName = isIP(host) === 0;
@@ -65,11 +66,10 @@ export class AdvertisedListeners extends Store {
 
   /** Records the brokers of a Metadata response, and returns all nodes that are known to have the listener on which it was sent. */
   recordListedTogether(addresses: readonly string[], nodeIds: readonly number[]): ReadonlySet<number> {
-    // Addresses that are listed together share one set.
-    const listedNodeIds = addresses.map((address) => this.#listedWith.get(address)).find(Boolean) ?? new Set<number>();
-    for (const address of addresses) if (this.#listedWith.get(address) !== listedNodeIds) this.#listedWith.set(address, listedNodeIds);
-    for (const nodeId of nodeIds) if (!listedNodeIds.has(nodeId) && this.#listedBudget.take()) listedNodeIds.add(nodeId);
-    return listedNodeIds;
+    const group = addresses.map((address) => this.#groupByAddress.get(address)).find(Boolean) ?? new Set<number>();
+    for (const address of addresses) if (this.#groupByAddress.get(address) !== group) this.#groupByAddress.set(address, group);
+    for (const nodeId of nodeIds) if (!group.has(nodeId) && this.#groupBudget.take()) group.add(nodeId);
+    return group;
   }
 
   /** If the node that advertised an IP address has moved, its new address; otherwise the given address. Null if no node advertised it. */
@@ -79,9 +79,9 @@ export class AdvertisedListeners extends Store {
 
     const latestAddress = this.latestAddresses.get(`${node.id}:${port}`) ?? address;
     // A node's internal and external listener may have the same port. A new address replaces only an address of the same listener name.
-    const listedNodeIds = this.#listedWith.get(address);
-    const isOfSameListener = listedNodeIds !== undefined && listedNodeIds === this.#listedWith.get(latestAddress);
-    return isOfSameListener ? latestAddress : address;
+    const group = this.#groupByAddress.get(address);
+    const hasSameListenerName = group !== undefined && group === this.#groupByAddress.get(latestAddress);
+    return hasSameListenerName ? latestAddress : address;
   }
 }
 

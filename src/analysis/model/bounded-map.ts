@@ -1,6 +1,7 @@
 import { MAX_STORE_TEXT } from '../../limits.ts';
 import type { Client } from '../../request/request-info.ts';
 import { ENTRY_BYTES, StoreSize } from './heap-budget.ts';
+import { KeyQueue } from './key-queue.ts';
 import type { Limits, PrioritizedEntry, Priority } from './store-limits.ts';
 
 /** Entries that are in use are protected from eviction only up to this share of a full map, so that new entries still have room. */
@@ -14,35 +15,26 @@ function isOfConnectedClient({ request }: PrioritizedEntry): boolean {
   return isConnected(request?.client);
 }
 
-/** A first-in, first-out queue that can also delete any key. */
-class KeyQueue<Key> extends Set<Key> {
-  /** A Set's iterator also visits keys that are added later. It is kept, because a new one would walk over all deleted keys again. */
-  #oldest: Iterator<Key> | null = null;
-
-  /** Removes and returns the oldest key. There must be one. */
-  shift(): Key {
-    this.#oldest ??= this.keys();
-    const key: Key = this.#oldest.next().value;
-    this.delete(key);
-    return key;
-  }
-}
-
 /**
  * A map that evicts its oldest entries when it exceeds a number of entries or {@link MAX_STORE_TEXT}, and counts them in {@link Limits}.
  *
  * Evicting strictly by age would lose the clients that run all the time, whose entries are the oldest. So a cursor walks through the keys
- * from the oldest on, and skips the entries that are in use or that match the user's filter (priority `chosen`). The skipped keys wait in
- * two queues, from which entries are evicted when nothing else is left.
+ * from the oldest on, and treats each entry by its priority:
+ *
+ * - `chosen` (it matches the user's filter): skipped.
+ * - `context` (the default): skipped if it is in use, and otherwise evicted.
+ * - `unrelated` (to the user's filter): evicted without a report.
+ *
+ * The skipped keys wait in two queues, from which entries are evicted when nothing else is left.
  */
 export class BoundedMap<Key, Value> extends Map<Key, Value> {
   readonly #limits: Limits;
-  readonly #what: string;
+  readonly #pluralNoun: string;
   readonly #entryCount: StoreSize;
   readonly #textLength: StoreSize;
-  readonly #textOf: (value: Value) => number;
-  readonly #entryOf: (value: Value) => unknown;
-  #isInUse: (value: Value, key: Key) => boolean = (value) => isOfConnectedClient(this.#prioritizedPartOf(value));
+  readonly #textLengthOf: (value: Value) => number;
+  readonly #prioritySourceOf: (value: Value) => unknown;
+  #isInUse: (value: Value, key: Key) => boolean = (value) => isOfConnectedClient(this.#priorityFieldsOf(value));
   #onEviction: ((value: Value) => void) | null = null;
   #hasEvicted = false;
   /** Kept between evictions: a new iterator would walk over all deleted entries each time. */
@@ -53,25 +45,25 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
   readonly #skippedInUse = new KeyQueue<Key>();
 
   /**
-   * `what` is the plural noun under which evictions are reported to the user.
+   * Evictions are reported to the user under `pluralNoun`.
    *
-   * `textOf` counts the characters from the capture that a value holds besides its key. The count must not change while the value is
-   * stored. `entryOf` returns the part of a value that determines its priority. If that is an array, its first item is used.
+   * `textLengthOf` counts the characters from the capture that a value holds besides its key. The count must not change while the value is
+   * stored. `prioritySourceOf` returns the part of a value that determines its priority. If that is an array, its first item is used.
    */
   constructor(
     limits: Limits,
-    what: string,
+    pluralNoun: string,
     maxEntries: number,
-    textOf: (value: Value) => number = () => 0,
-    entryOf: (value: Value) => unknown = (value) => value,
+    textLengthOf: (value: Value) => number = () => 0,
+    prioritySourceOf: (value: Value) => unknown = (value) => value,
   ) {
     super();
     this.#limits = limits;
-    this.#what = what;
+    this.#pluralNoun = pluralNoun;
     this.#entryCount = new StoreSize(limits.heap, maxEntries, ENTRY_BYTES);
     this.#textLength = new StoreSize(limits.heap, MAX_STORE_TEXT, 1);
-    this.#textOf = textOf;
-    this.#entryOf = entryOf;
+    this.#textLengthOf = textLengthOf;
+    this.#prioritySourceOf = prioritySourceOf;
   }
 
   /** Whether an entry that may matter to the user was evicted. A count of the entries is then a lower bound. */
@@ -107,20 +99,23 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
   }
 
   override set(key: Key, value: Value): this {
-    const addedText = this.#textIn(key, value) - this.#textIn(key, this.get(key));
+    const addedText = this.#textLengthOfEntry(key, value) - this.#textLengthOfEntry(key, this.get(key));
     this.#textLength.take(addedText);
     super.set(key, value);
     const addedEntries = this.size - this.#entryCount.used;
     this.#entryCount.take(addedEntries);
 
-    while (this.#isOverLimit()) this.#evictOrSkip();
+    while (this.#isOverLimit()) {
+      if (this.#hasSkippedAll()) this.#evictSkippedEntry();
+      else this.#evictOrSkipAtCursor();
+    }
     return this;
   }
 
   override delete(key: Key): boolean {
     if (!this.has(key)) return false;
-    this.#textLength.take(-this.#textIn(key, this.get(key)));
-    this.#entryCount.take(-1);
+    this.#textLength.release(this.#textLengthOfEntry(key, this.get(key)));
+    this.#entryCount.release(1);
     this.#skippedChosen.delete(key);
     this.#skippedInUse.delete(key);
     return super.delete(key);
@@ -131,22 +126,21 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     return this.#entryCount.left < 0 || (this.#textLength.left < 0 && this.size > 1);
   }
 
-  /**
-   * Evicts or skips the entry at the cursor. If all entries have been skipped, evicts a skipped one: an entry in use if there is any, and
-   * otherwise a `chosen` one.
-   */
-  #evictOrSkip(): void {
-    const hasSkippedAll = this.#skippedChosen.size + this.#skippedInUse.size === this.size;
-    if (hasSkippedAll) {
-      const queue = this.#skippedInUse.size > 0 ? this.#skippedInUse : this.#skippedChosen;
-      this.#evict(queue.shift());
-      return;
-    }
+  #hasSkippedAll(): boolean {
+    return this.#skippedChosen.size + this.#skippedInUse.size === this.size;
+  }
 
+  /** The entries that match the user's filter are the very last to go. */
+  #evictSkippedEntry(): void {
+    const queue = this.#skippedInUse.size > 0 ? this.#skippedInUse : this.#skippedChosen;
+    this.#evict(queue.shift());
+  }
+
+  #evictOrSkipAtCursor(): void {
     this.#evictionCursor ??= this.keys();
     const key: Key = this.#evictionCursor.next().value;
     const value = this.get(key) as Value;
-    const priority = this.#limits.priorityOf(this.#prioritizedPartOf(value));
+    const priority = this.#limits.priorityOf(this.#priorityFieldsOf(value));
     if (priority === 'chosen') this.#skippedChosen.add(key);
     else if (priority === 'context' && this.#isInUse(value, key)) this.#skipInUse(key);
     else this.#evict(key, priority);
@@ -158,12 +152,10 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     const maxInUse = MAX_IN_USE_SHARE * (this.size - this.#skippedChosen.size);
     if (this.#skippedInUse.size <= maxInUse) return;
 
-    // Too many entries are protected, so one must go: the head of the queue if it is no longer in use, and otherwise the entry that was
-    // just skipped. The head moves to the tail, so that the next call checks another entry.
-    const headKey = this.#skippedInUse.shift();
-    this.#skippedInUse.add(headKey);
-    const isHeadInUse = this.#isInUse(this.get(headKey) as Value, headKey);
-    this.#evict(isHeadInUse ? key : headKey);
+    // Too many entries are protected. Recheck one of them, each in its turn: if it has fallen out of use, it is evicted in place of `key`.
+    const recheckedKey = this.#skippedInUse.rotate();
+    const isStillInUse = this.#isInUse(this.get(recheckedKey) as Value, recheckedKey);
+    this.#evict(isStillInUse ? key : recheckedKey);
   }
 
   #evict(key: Key, priority: Priority = 'context'): void {
@@ -171,18 +163,18 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     this.delete(key);
     if (priority === 'unrelated') return;
     this.#hasEvicted = true;
-    this.#limits.countDropped(this.#what);
+    this.#limits.countDropped(this.#pluralNoun);
   }
 
-  #prioritizedPartOf(value: Value): PrioritizedEntry {
-    const entry = this.#entryOf(value);
+  #priorityFieldsOf(value: Value): PrioritizedEntry {
+    const entry = this.#prioritySourceOf(value);
     return (Array.isArray(entry) ? entry[0] : entry) ?? {};
   }
 
-  #textIn(key: Key, value: Value | undefined): number {
+  #textLengthOfEntry(key: Key, value: Value | undefined): number {
     if (value === undefined) return 0;
     const keyLength = typeof key === 'string' ? key.length : 0;
-    return this.#textOf(value) + keyLength;
+    return this.#textLengthOf(value) + keyLength;
   }
 }
 

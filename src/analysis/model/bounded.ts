@@ -23,17 +23,17 @@ export abstract class Store {
     this.limits = limits;
   }
 
-  protected map<Key, Value>(what: string, maxEntries: number, textOf?: (value: Value) => number): BoundedMap<Key, Value> {
-    return new BoundedMap(this.limits, what, maxEntries, textOf);
+  protected map<Key, Value>(pluralNoun: string, maxEntries: number, textLengthOf?: (value: Value) => number): BoundedMap<Key, Value> {
+    return new BoundedMap(this.limits, pluralNoun, maxEntries, textLengthOf);
   }
 
   /** A list of past events. None counts as in use, so the oldest are evicted even if their clients are still connected. */
-  protected list<Item>(what: string, maxEntries: number, textOf?: (item: Item) => number): BoundedList<Item> {
-    return new BoundedList(this.limits, what, maxEntries, textOf).keepWhile(() => false);
+  protected list<Item>(pluralNoun: string, maxEntries: number, textLengthOf?: (item: Item) => number): BoundedList<Item> {
+    return new BoundedList(this.limits, pluralNoun, maxEntries, textLengthOf).keepWhile(() => false);
   }
 
-  protected budget(what: string, size: number, unitBytes?: number, dropEnded?: () => void): Budget {
-    return new Budget(this.limits, what, size, unitBytes, dropEnded);
+  protected budget(pluralNoun: string, size: number, unitBytes?: number, dropEnded?: () => void): Budget {
+    return new Budget(this.limits, pluralNoun, size, unitBytes, dropEnded);
   }
 }
 

@@ -2,19 +2,12 @@ import { portOf } from '../../contract/address.ts';
 import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
 import { Server } from '../../request/server.ts';
 import type { BrokerIdentity, Topology } from '../../request/topology.ts';
-import {
-  AdvertisedListeners,
-  type BrokerListener,
-  endpointOf,
-  ipAddressesOf,
-  isSameListener,
-  LOCALHOST,
-  mayBeSameClusterId,
-  nodeOf,
-  nodeTextLength,
-} from './advertised-listeners.ts';
+import { AdvertisedListeners, type BrokerListener, isSameListener, LOCALHOST, mayBeSameClusterId, nodeOf } from './advertised-listeners.ts';
 import { Store, textLength } from './bounded.ts';
 import { LocalProxies } from './local-proxies.ts';
+import { RecordServers } from './record-servers.ts';
+import { ServedLeaders } from './served-leaders.ts';
+import { StatedNodes } from './stated-nodes.ts';
 
 /**
  * Which address belongs to which broker and cluster. Host names are never resolved, except `localhost`.
@@ -23,8 +16,6 @@ import { LocalProxies } from './local-proxies.ts';
  *
  * - stated: a message advertises the node at that address or TLS name, or the server described that node's configs; or
  * - inferred: the server is on the host of a single node, or it served the partitions that the node leads.
- *
- * In the maps below, a missing key means that there is no evidence yet, and null usually means that the evidence is ambiguous.
  */
 export class Brokers extends Store implements Topology {
   /** In the order in which they appeared. */
@@ -35,26 +26,10 @@ export class Brokers extends Store implements Topology {
   /** By `server clusterId`, a stand-in for a server at the time when it reported another cluster id: see {@link ensureServerInCluster}. */
   readonly #formerServers = this.map<string, Server>('listeners', MAX_BROKER_ADDRESSES);
 
-  // What messages state.
-
   readonly #advertised = new AdvertisedListeners(this.limits);
-  /** The listeners of controllers, by address and by `node:port`. They don't count as advertised: no client is sent to them. */
-  readonly #controllers = this.map<string, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES, nodeTextLength);
-  /** Servers that returned the configs of a node in DescribeConfigs, and so are that node. */
-  readonly #byDescribedConfigs = this.map<Server, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES);
-  // What Produce and Fetch requests imply.
-
-  /**
-   * The servers that accepted or served records, and so are not controllers. The value is the first node that was advertised at the
-   * server's address while the server handled records; null as long as there is none.
-   */
-  readonly #recordServers = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES, nodeTextLength);
-  /** The node id of the leader of the partitions that each server served; null if they had several leaders. */
-  readonly #leaderIdByServer = this.map<Server, number | null>('listeners', MAX_BROKER_ADDRESSES);
-  /** The servers that were identified as leaders, by `node host`. */
-  readonly #leaderServers = this.map<string, Server>('hosts of brokers', MAX_BROKER_ADDRESSES);
-  /** Like `#leaderIdByServer`, but also null if that leader advertises neither the server's port nor its host. */
-  readonly #leaderByServer = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES);
+  readonly #recordServers = new RecordServers(this.limits, this.#advertised);
+  readonly #leaders = new ServedLeaders(this.limits);
+  readonly #stated = new StatedNodes(this.limits, this.#advertised, this.#leaders);
 
   #lastAdvertised: readonly BrokerListener[] = [];
   #firstNodeId: number | undefined;
@@ -83,14 +58,12 @@ export class Brokers extends Store implements Topology {
     return this.#advertised.recordListedTogether(addresses, nodeIds);
   }
 
-  /** Records a controller that DescribeCluster lists (KIP-919). */
-  recordController({ clusterId, nodeId, host, port }: BrokerListener): void {
-    const addresses = ipAddressesOf(host).map((ip) => endpointOf(ip, port));
-    for (const key of [...addresses, `${nodeId}:${port}`]) this.#controllers.set(key, nodeOf(clusterId, nodeId));
+  recordController(listener: BrokerListener): void {
+    this.#stated.recordController(listener);
   }
 
-  isListedAsController({ address }: Server): boolean {
-    return this.#controllers.get(address) !== undefined;
+  isListedAsController(server: Server): boolean {
+    return this.#stated.isListedAsController(server);
   }
 
   /** Records that a server reported this cluster id, or accepted a request that contains it. */
@@ -126,18 +99,16 @@ export class Brokers extends Store implements Topology {
   }
 
   #clusterWithoutProxy(server: Server): string | null {
-    return this.#clusterIdByServer.get(server) ?? this.#statedNode(server)?.clusterId ?? this.#inferredNode(server)?.clusterId ?? null;
+    return this.#clusterIdByServer.get(server) ?? this.#stated.nodeOf(server)?.clusterId ?? this.#inferredNode(server)?.clusterId ?? null;
   }
 
-  /** Records that a server returned the configs of a broker. A broker describes only its own configs (`ConfigHelper`). */
   recordDescribedConfigs(server: Server, nodeId: string): void {
-    const node = this.#advertised.byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#controllers.get(`${nodeId}:${server.port}`);
-    if (node !== undefined && !this.#byDescribedConfigs.has(server)) this.#byDescribedConfigs.set(server, node);
+    this.#stated.recordDescribedConfigs(server, nodeId);
   }
 
   /** The stated node of a server. Later messages may change the answer, so call this only after the capture has been read. */
   statedIdentityOf(server: Server): BrokerIdentity {
-    const node = this.#statedNode(server);
+    const node = this.#stated.nodeOf(server);
     if (node === undefined) return unidentified(server);
     if (node.clusterId !== null) return node;
 
@@ -146,10 +117,7 @@ export class Brokers extends Store implements Topology {
   }
 
   markAsServingRecords(server: Server): void {
-    const recordedNode = this.#recordServers.get(server);
-    const node = recordedNode ?? this.#advertised.byAddress.get(server.address) ?? null;
-    // For a new server, `recordedNode` is undefined, so even a null is stored.
-    if (node !== recordedNode) this.#recordServers.set(server, node);
+    this.#recordServers.add(server);
   }
 
   /** If the node that advertised an IP address has moved, its new address; otherwise the given address. Null if no node advertised it. */
@@ -159,7 +127,7 @@ export class Brokers extends Store implements Topology {
 
   /** Whether a server served records for several nodes, as a proxy does, or an address that passed from one broker to another. */
   isOfSeveralNodes(server: Server): boolean {
-    return this.#leaderIdByServer.get(server) === null || this.#wasTakenOver(server);
+    return this.#leaders.hasServedForSeveralLeaders(server) || this.#recordServers.wasTakenOver(server);
   }
 
   /**
@@ -168,14 +136,7 @@ export class Brokers extends Store implements Topology {
    * identified as a node.
    */
   recordServedAsLeader(server: Server, nodeId: number): void {
-    const leader = this.#nodeAdvertisingPortOrHost(server, nodeId);
-    const previousLeader = this.#leaderByServer.get(server);
-    const isConsistent = previousLeader === undefined || previousLeader?.nodeId === nodeId;
-    this.#leaderByServer.set(server, isConsistent ? leader : null);
-    if (leader !== null) this.#leaderServers.set(`${nodeId} ${server.host}`, server);
-
-    const firstLeaderId = this.#leaderIdByServer.ensure(server, () => nodeId);
-    if (firstLeaderId !== nodeId) this.#leaderIdByServer.set(server, null);
+    this.#leaders.record(server, nodeId, this.#nodeAdvertisingPortOrHost(server, nodeId));
   }
 
   /** The node with this id, if it advertises the server's port under a host name, or any port on the server's host. */
@@ -200,8 +161,8 @@ export class Brokers extends Store implements Topology {
   }
 
   #identifyWithoutProxy(server: Server): BrokerIdentity {
-    if (this.#wasTakenOver(server)) return unidentified(server);
-    if (this.#statedNode(server) !== undefined) return this.statedIdentityOf(server);
+    if (this.#recordServers.wasTakenOver(server)) return unidentified(server);
+    if (this.#stated.nodeOf(server) !== undefined) return this.statedIdentityOf(server);
     return this.#inferredNode(server) ?? unidentified(server);
   }
 
@@ -235,67 +196,24 @@ export class Brokers extends Store implements Topology {
     return one === other || (Boolean(clusterId) && clusterId === this.clusterOf(other));
   }
 
-  /** The node that is advertised at a server's address or under its TLS name, or whose configs it described. */
-  #statedNode(server: Server): BrokerIdentity | undefined {
-    return (
-      this.#advertised.byAddress.get(server.address) ??
-      this.#nodeByTlsName(server) ??
-      this.#controllers.get(server.address) ??
-      this.#byDescribedConfigs.get(server)
-    );
-  }
-
-  #nodeByTlsName(server: Server): BrokerIdentity | null {
-    if (server.name === null) return null;
-
-    // A load balancer may route one address to several brokers by TLS name. If the capture shows several names, each gets a `Server` of its
-    // own (`isShared`). Otherwise this server also has the connections whose handshake the capture lacks, which may have gone to other
-    // brokers. So the name is not trusted if the partitions that the server served don't point to a single node.
-    const mayServeOtherBrokers = !server.isShared && this.#leaderByServer.get(server) === null;
-    if (mayServeOtherBrokers) return null;
-    return this.#advertised.byName.get(`${server.name}:${server.port}`) ?? null;
-  }
-
-  /** Whether a server served records for one node, which then moved and left the address to another node of its cluster. */
-  #wasTakenOver(server: Server): boolean {
-    const firstNode = this.#recordServers.get(server);
-    if (!firstNode) return false;
-
-    const latestNode = this.#advertised.byAddress.get(server.address);
-    if (latestNode === undefined) return false;
-    if (latestNode.nodeId === firstNode.nodeId || latestNode.clusterId !== firstNode.clusterId) return false;
-
-    const addressOfFirstNode = this.#advertised.latestAddresses.get(`${firstNode.id}:${server.port}`);
-    return addressOfFirstNode !== undefined && addressOfFirstNode !== server.address;
-  }
-
-  /**
-   * Infers the node of a server: it is an additional listener of the only broker on its host, or else the leader of the partitions it
-   * served.
-   */
   #inferredNode(server: Server): BrokerIdentity | null {
-    const leader = this.#leaderByServer.get(server);
     // A server without records may be a controller beside the broker, and a port of localhost may be forwarded to any host.
     const canInferFromHost = this.#recordServers.has(server) && !LOCALHOST.includes(server.host);
-    if (!canInferFromHost) return leader ?? null;
+    if (!canInferFromHost) return this.#leaders.nodeOf(server);
 
-    const soleNode = this.#advertised.soleNodeByHost.get(server.host);
-    if (soleNode && this.#mayBeInClusterOf(server, soleNode)) return soleNode;
-
-    const hasServedAsLeader = leader !== undefined;
-    if (!hasServedAsLeader) return null;
-    return leader ?? this.#leaderAtOtherPort(server);
+    return this.#soleNodeOnHost(server) ?? this.#leaders.nodeOf(server) ?? this.#leaderAtOtherPort(server);
   }
 
-  /**
-   * Identifies a server whose port its node doesn't advertise, such as the port behind a Kubernetes NodePort. If another port of the same
-   * host served partitions of the same leader and has been identified, this server is the same node.
-   */
-  #leaderAtOtherPort(server: Server): BrokerIdentity | null {
-    const otherServer = this.#leaderServers.get(`${this.#leaderIdByServer.get(server)} ${server.host}`);
-    if (otherServer === undefined) return null;
+  #soleNodeOnHost(server: Server): BrokerIdentity | null {
+    const node = this.#advertised.soleNodeByHost.get(server.host);
+    return node && this.#mayBeInClusterOf(server, node) ? node : null;
+  }
 
-    const node = this.#leaderByServer.get(otherServer);
+  /** Identifies a server whose port its node doesn't advertise, such as the port behind a Kubernetes NodePort. */
+  #leaderAtOtherPort(server: Server): BrokerIdentity | null {
+    if (!this.#leaders.hasServedAsLeader(server)) return null;
+
+    const node = this.#leaders.nodeAtOtherPortOf(server);
     return node && this.#mayBeInClusterOf(server, node) ? node : null;
   }
 

@@ -1,6 +1,8 @@
 import { ENTRY_BYTES, StoreSize } from './heap-budget.ts';
 import type { Limits, Priority } from './store-limits.ts';
 
+// An entry's priority is `chosen` if it matches the user's filter, `unrelated` if it can't matter to that filter, and otherwise `context`.
+
 /**
  * A cleanup (`dropEnded`) reads all entries, and may free nothing. So a full budget cleans up again only after this share of its size has
  * been requested: a budget of 6,400 entries does so once for every 100 new entries.
@@ -42,18 +44,18 @@ export class Capacity {
  */
 export class Budget {
   readonly #limits: Limits;
-  readonly #what: string;
+  readonly #pluralNoun: string;
   readonly #capacity: Capacity;
   readonly #dropEnded: (() => void) | undefined;
   #costUntilCleanup = 0;
 
   /**
-   * `what` is the plural noun under which drops are reported. `dropEnded` is called to make room before an entry is refused. It should drop
+   * Drops are reported to the user under `pluralNoun`. `dropEnded` is called to make room before an entry is refused. It should drop
    * entries that are no longer active, such as those of disconnected clients, and release their cost.
    */
-  constructor(limits: Limits, what: string, size: number, unitBytes = ENTRY_BYTES, dropEnded?: () => void) {
+  constructor(limits: Limits, pluralNoun: string, size: number, unitBytes = ENTRY_BYTES, dropEnded?: () => void) {
     this.#limits = limits;
-    this.#what = what;
+    this.#pluralNoun = pluralNoun;
     this.#capacity = new Capacity(limits, size, unitBytes);
     this.#dropEnded = dropEnded;
   }
@@ -64,17 +66,21 @@ export class Budget {
 
   /** Charges the cost of a new entry if there is room, and returns whether the entry may be stored. */
   take(cost = 1, priority: Priority = 'context'): boolean {
+    this.#cleanUpIfDue(cost, priority);
+
+    // One free unit is enough, whatever the entry costs.
+    const fits = this.#capacity.fits(1, priority);
+    if (fits) this.#capacity.take(cost, priority);
+    else if (priority !== 'unrelated') this.#limits.countDropped(this.#pluralNoun);
+    return fits;
+  }
+
+  #cleanUpIfDue(cost: number, priority: Priority): void {
     this.#costUntilCleanup -= cost;
     if (this.#costUntilCleanup <= 0 && this.isUsedUp && priority !== 'unrelated') {
       this.#costUntilCleanup = CLEANUP_INTERVAL_SHARE * this.#capacity.used;
       this.#dropEnded?.();
     }
-
-    // One free unit is enough, whatever the entry costs.
-    const fits = this.#capacity.fits(1, priority);
-    if (fits) this.#capacity.take(cost, priority);
-    else if (priority !== 'unrelated') this.#limits.countDropped(this.#what);
-    return fits;
   }
 
   /** Gives a cost back to the room for all entries. The separate count of `chosen` entries is not lowered. */
@@ -85,6 +91,6 @@ export class Budget {
   /** Releases the total `cost` of `count` dropped entries, and counts them for the report to the user. */
   releaseDropped(cost: number, count = 1, priority: Priority = 'context'): void {
     this.release(cost);
-    if (priority !== 'unrelated' && count > 0) this.#limits.countDropped(this.#what, count);
+    if (priority !== 'unrelated' && count > 0) this.#limits.countDropped(this.#pluralNoun, count);
   }
 }

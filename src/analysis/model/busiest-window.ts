@@ -28,7 +28,7 @@ export class BusiestWindow {
 
     // A late event also counts in the windows that end with the events after it.
     for (let end = index; end < this.#times.length; end++) {
-      const count = Math.min(this.#maxTimes, this.#countUntil(end));
+      const count = Math.min(this.#maxTimes, this.#countInWindowEndingAt(end));
       this.#most = Math.max(this.#most, count);
     }
     this.#expireOldTimes();
@@ -51,7 +51,7 @@ export class BusiestWindow {
   }
 
   /** The number of events in the window that ends with the event at index `end`. A binary search finds its first event. */
-  #countUntil(end: number): number {
+  #countInWindowEndingAt(end: number): number {
     const times = this.#times;
     const windowStart = (times[end] as number) - this.#spanMicros;
     let low = this.#expiredCount;

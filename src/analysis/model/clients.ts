@@ -52,9 +52,9 @@ export class Clients extends Store {
   readonly #clients = this.map<string, Client>('clients', MAX_CLIENTS).keepWhile(isLongLived);
   #nextSerial = 0;
   /** The services whose ids may be folded, each as the `clientIdentity` of its folded id and its host. */
-  #foldable = new Set<string>();
-  /** Updating `#foldable` reads all clients. So after an update with 1,000 stored clients, the next one waits for 500 new clients. */
-  #serialOfNextSearch = 0;
+  #foldableServices = new Set<string>();
+  /** Updating `#foldableServices` reads all clients. So after an update with 1,000 stored clients, the next one waits for 500 new clients. */
+  #serialOfNextUpdate = 0;
 
   all(): Iterable<Client> {
     return this.#clients.values();
@@ -82,9 +82,9 @@ export class Clients extends Store {
     const isFull = this.limits.heap.isUsedUp || this.#clients.hasEvicted;
     if (!isFull || id === null || this.isSelected(id)) return undefined;
 
-    if (this.#nextSerial >= this.#serialOfNextSearch) this.#updateFoldable();
+    if (this.#nextSerial >= this.#serialOfNextUpdate) this.#updateFoldable();
     const folded = foldedId(id);
-    if (!this.#foldable.has(clientIdentity(folded, host))) return undefined;
+    if (!this.#foldableServices.has(clientIdentity(folded, host))) return undefined;
 
     this.limits.countDropped('client ids of further connections');
     const client = this.#ensure(folded, host);
@@ -97,11 +97,11 @@ export class Clients extends Store {
     const ended = [...this.all()].filter((client) => !isLongLived(client));
     const services = groupBy(ended, ({ id, host }) => clientIdentity(id && foldedId(id), host));
 
-    this.#foldable = new Set();
+    this.#foldableServices = new Set();
     for (const [identity, endedClients] of services) {
-      if (endedClients.length >= MIN_ENDED_IDS) this.#foldable.add(identity);
+      if (endedClients.length >= MIN_ENDED_IDS) this.#foldableServices.add(identity);
     }
-    this.#serialOfNextSearch = this.#nextSerial + this.#clients.size / 2;
+    this.#serialOfNextUpdate = this.#nextSerial + this.#clients.size / 2;
   }
 
   /** If anything was dropped at a limit, marks the short-lived clients, because their number may be too low. Call this before a query. */

@@ -4,21 +4,25 @@ import type { Percentiles } from '../../contract/rows.ts';
 const STEPS_PER_DOUBLING = 16;
 /** A shorter array grows by being copied. Growing it in place would make V8 reserve spare room that most histograms never use. */
 const MAX_COPIED_LENGTH = 64;
-/** Marks an empty histogram. It is compared by identity, and never written. */
+
+// In a large cluster, many histograms have at most one value. To save an array each, they share these two markers, which are never written.
 const NO_VALUE: number[] = [];
-/** Likewise marks a histogram whose only value is `#maxMicros`. In a large cluster, this saves an array for many histograms. */
-const ONE_VALUE: number[] = [];
+const ONLY_THE_MAXIMUM: number[] = [];
 
 /**
  * A latency histogram that is small enough to keep for each of 100,000 pairs of client and topic. An HdrHistogram takes tens of kilobytes.
  */
 export class CoarseLatency {
   /** `[step, count, step, count, …]`, sorted by step. */
-  #data = NO_VALUE;
+  #storedPairs = NO_VALUE;
   #maxMicros = 0;
 
   get isEmpty(): boolean {
-    return this.#data === NO_VALUE;
+    return this.#storedPairs === NO_VALUE;
+  }
+
+  private get hasSingleValue(): boolean {
+    return this.#storedPairs === ONLY_THE_MAXIMUM;
   }
 
   /** Ignores NaN, and responses recorded before their requests. */
@@ -26,18 +30,21 @@ export class CoarseLatency {
     if (Number.isNaN(nanos) || nanos < 0) return;
 
     const micros = Math.round(nanos / 1000);
-    if (this.#data === NO_VALUE) this.#data = ONE_VALUE;
-    else this.addToStep(stepOf(micros), 1);
-    // This must come last: in the state ONE_VALUE, `addToStep` reads the earlier value from `#maxMicros`.
+    if (this.isEmpty) {
+      this.#storedPairs = ONLY_THE_MAXIMUM;
+    } else {
+      if (this.hasSingleValue) this.#storedPairs = this.pairs();
+      this.addToStep(stepOf(micros), 1);
+    }
     if (micros > this.#maxMicros) this.#maxMicros = micros;
   }
 
   static sum(histograms: readonly CoarseLatency[]): CoarseLatency {
     const sum = new CoarseLatency();
     for (const each of histograms) {
-      const data = each.pairs();
+      const pairs = each.pairs();
       sum.#maxMicros = Math.max(sum.#maxMicros, each.#maxMicros);
-      for (let at = 0; at < data.length; at += 2) sum.addToStep(data[at] as number, data[at + 1] as number);
+      for (let at = 0; at < pairs.length; at += 2) sum.addToStep(pairs[at] as number, pairs[at + 1] as number);
     }
     return sum;
   }
@@ -47,13 +54,13 @@ export class CoarseLatency {
   }
 
   percentiles(): Percentiles | null {
-    const data = this.pairs();
+    const pairs = this.pairs();
     let total = 0;
-    for (let at = 0; at < data.length; at += 2) total += data[at + 1] as number;
+    for (let at = 0; at < pairs.length; at += 2) total += pairs[at + 1] as number;
     if (total === 0) return null;
 
     const millisAt = (share: number) => {
-      const step = stepAtRank(data, share * total);
+      const step = stepAtRank(pairs, share * total);
       // A step is rounded up, but no percentile can exceed the maximum, which is exact.
       return Math.min(this.#maxMicros, microsOf(step)) / 1000;
     };
@@ -61,17 +68,16 @@ export class CoarseLatency {
   }
 
   private pairs(): number[] {
-    return this.#data === ONE_VALUE ? [stepOf(this.#maxMicros), 1] : this.#data;
+    return this.hasSingleValue ? [stepOf(this.#maxMicros), 1] : this.#storedPairs;
   }
 
   private addToStep(step: number, count: number): void {
-    if (this.#data === ONE_VALUE) this.#data = this.pairs();
-    const data = this.#data;
-    const at = indexOfStep(data, step);
+    const pairs = this.#storedPairs;
+    const at = indexOfStep(pairs, step);
 
-    if (at < data.length && data[at] === step) (data[at + 1] as number) += count;
-    else if (data.length < MAX_COPIED_LENGTH) this.#data = data.toSpliced(at, 0, step, count);
-    else data.splice(at, 0, step, count);
+    if (at < pairs.length && pairs[at] === step) (pairs[at + 1] as number) += count;
+    else if (pairs.length < MAX_COPIED_LENGTH) this.#storedPairs = pairs.toSpliced(at, 0, step, count);
+    else pairs.splice(at, 0, step, count);
   }
 }
 

@@ -53,7 +53,7 @@ export interface Unanswered {
   readonly isUnnegotiated: boolean;
 }
 
-/** A response is "late" if its delay is at least `LATE_MILLIS` (1 s), and also "slow" if the server's part alone is that long. */
+/** A response whose delay is at least `LATE_MILLIS` (1 s). */
 export interface LateResponse {
   readonly request: RequestInfo;
   readonly delayMillis: number;
@@ -62,7 +62,7 @@ export interface LateResponse {
   readonly needsIsr: boolean;
   /** The response's last packet, or its first if it was cut short. */
   readonly until: PacketPosition;
-  /** This request if its response is slow, or else an earlier one with a slow response behind which it queued. Null if there is neither. */
+  /** The request on which the server itself spent at least 1 s: this one, or else an earlier one behind which it queued. */
   readonly slowRequest: RequestInfo | null;
 }
 
@@ -114,7 +114,7 @@ interface Overtaken {
 
 type ForeignConnection = Pick<NotKafkaRow, 'client' | 'server' | 'protocol'> & { readonly at: PacketPosition };
 
-const textOf = ({ request }: { readonly request: RequestInfo }) => senderTextLength(request);
+const textLengthOf = ({ request }: { readonly request: RequestInfo }) => senderTextLength(request);
 
 /** What happened on connections, besides the contents of messages. */
 export class Connections extends Store {
@@ -140,16 +140,16 @@ export class Connections extends Store {
   /** The first and the latest request in each capture, by its index. */
   readonly captureSpans: { first: PacketPosition; last: PacketPosition }[] = [];
 
-  readonly unanswered = this.list<Unanswered>('unanswered requests', MAX_CONNECTION_EVENTS, textOf);
-  readonly late = this.list<LateResponse>('late responses', MAX_CONNECTION_EVENTS, textOf);
+  readonly unanswered = this.list<Unanswered>('unanswered requests', MAX_CONNECTION_EVENTS, textLengthOf);
+  readonly late = this.list<LateResponse>('late responses', MAX_CONNECTION_EVENTS, textLengthOf);
   /** Maps the first and last packet of a response to the first packet of its request, for exchanges over {@link QUICK_MILLIS}. */
   readonly requestOfSlowResponse = new WeakMap<PacketTime, PacketTime>();
-  readonly overtaken = this.list<Overtaken>('responses out of order', MAX_SUMMARY_ROWS, textOf);
+  readonly overtaken = this.list<Overtaken>('responses out of order', MAX_SUMMARY_ROWS, textLengthOf);
   /** The latest possible trigger of a close on each connection, by stream number. */
   readonly closeTriggers = this.map<number, CloseTrigger>(
     'last requests of connections',
     MAX_CONNECTION_EVENTS,
-    (each) => textOf(each) + ('topics' in each ? textLength(...each.topics) : 0),
+    (each) => textLengthOf(each) + ('topics' in each ? textLength(...each.topics) : 0),
   );
 
   readonly foreign = this.list<ForeignConnection>('connections that are not Kafka', MAX_CONNECTION_EVENTS);

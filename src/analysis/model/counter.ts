@@ -89,7 +89,10 @@ export class Counter {
     // stored time is a whole second earlier.
     if (this.#periods?.hasEventWithin(from, to - PRECISION_SECONDS)) return true;
 
-    // Otherwise a whole bucket must lie between the two times.
+    return this.hasWholeBucketWithin(from, to);
+  }
+
+  private hasWholeBucketWithin(from: number, to: number): boolean {
     const data = this.#data;
     let at = 0;
     while (at < data.length && (data[at] as number) < from) at += BUCKET_LENGTH;
@@ -108,7 +111,7 @@ export class Counter {
   }
 
   private widenToFit(): void {
-    while (this.#resolution.recordSizeAndCheckLimit(this.#data.length / BUCKET_LENGTH)) {
+    while (this.hasTooManyBuckets()) {
       // Wider buckets would hide the gaps in the traffic, so from here on the active periods are stored separately.
       if (this.#resolution.seconds === PRECISION_SECONDS) this.#periods = this.activePeriods();
       this.#resolution = this.#resolution.wider;
@@ -116,26 +119,31 @@ export class Counter {
     }
   }
 
+  private hasTooManyBuckets(): boolean {
+    const bucketCount = this.#data.length / BUCKET_LENGTH;
+    return this.#resolution.recordSizeAndCheckLimit(bucketCount);
+  }
+
   /** Merges, in place, the buckets that have the same start at the current resolution. */
   private mergeBuckets(): void {
     const data = this.#data;
-    // `target` is the index of the merged bucket that is being filled. It starts before the array, and never overtakes `at`.
-    let target = -BUCKET_LENGTH;
+    // `mergedAt` is the index of the merged bucket that is being filled. It starts before the array, and never overtakes `at`.
+    let mergedAt = -BUCKET_LENGTH;
     for (let at = 0; at < data.length; at += BUCKET_LENGTH) {
       const start = this.#resolution.bucketOf(data[at] as number);
       const records = data[at + RECORDS] as number;
       const bytes = data[at + BYTES] as number;
 
-      const beginsNewBucket = at === 0 || data[target] !== start;
+      const beginsNewBucket = at === 0 || data[mergedAt] !== start;
       if (beginsNewBucket) {
-        target += BUCKET_LENGTH;
-        data[target] = start;
-        data[target + RECORDS] = 0;
-        data[target + BYTES] = 0;
+        mergedAt += BUCKET_LENGTH;
+        data[mergedAt] = start;
+        data[mergedAt + RECORDS] = 0;
+        data[mergedAt + BYTES] = 0;
       }
-      this.increase(target, records, bytes);
+      this.increase(mergedAt, records, bytes);
     }
-    data.length = target + BUCKET_LENGTH;
+    data.length = mergedAt + BUCKET_LENGTH;
   }
 
   /** Returns whether a new bucket was needed. */

@@ -39,8 +39,9 @@ function trendIn(partitions: readonly PartitionProgress[], span: SecondsSpan): T
   if (totalAdvance === null || lengthOf(totalAdvance) < MIN_TREND_SECONDS) return null;
 
   // The partitions that keep up would hide a single slow one.
-  const unsteadyPartitions = totalAdvance.partitions.filter((partition) => !isSteady(partition, totalAdvance));
-  const advance = advanceIn(unsteadyPartitions, totalAdvance);
+  const measuredSpan = { from: totalAdvance.from, to: totalAdvance.to };
+  const unsteadyPartitions = totalAdvance.partitions.filter((partition) => !isSteady(partition, measuredSpan));
+  const advance = advanceIn(unsteadyPartitions, measuredSpan);
   const direction = directionOf(advance);
   if (direction === null) return null;
   if (direction === 'falls-behind') return { direction, advance };
@@ -74,11 +75,21 @@ function directionOf(advance: Advance): Trend['direction'] | null {
   return null;
 }
 
-/**
- * By how many offsets the commits may differ from the writes by chance. For example, a single consumer commits 6,000 offsets in 60 s. A
- * tolerance of 15 % is 9 s, which at 100 offsets a second gives a `timingError` of 900 offsets.
- */
+/** By how many offsets the commits may differ from the writes by chance. */
 function marginOf(advance: Advance): number {
+  return FEW_OFFSETS + interpolationErrorOf(advance) + timingErrorOf(advance);
+}
+
+/** A long series keeps only some of its points, so the offsets at the start of the span are interpolated. */
+function interpolationErrorOf({ partitions, from }: Advance): number {
+  return sumOf(
+    partitions,
+    ({ committed, logEnd }) => (committed?.maxInterpolationError(from) ?? 0) + (logEnd?.maxInterpolationError(from) ?? 0),
+  );
+}
+
+/** Commits may come some seconds early or late. At 100 offsets a second, an uncertainty of 9 s is an error of 900 offsets. */
+function timingErrorOf(advance: Advance): number {
   const seconds = lengthOf(advance);
   const consumers = unique(advance.partitions, ({ consumer }) => consumer);
 
@@ -86,14 +97,8 @@ function marginOf(advance: Advance): number {
   const skewSeconds = consumers.length > 1 ? maxOf(consumers, ({ usualSeconds }) => usualSeconds) : 0;
   // The tolerance is capped, so that a long capture can't hide a lag that has grown by more than MIN_STALL_SECONDS.
   const toleranceSeconds = Math.min(RATE_TOLERANCE * seconds, MIN_STALL_SECONDS);
-  const timingError = (advance.committed * Math.max(skewSeconds, toleranceSeconds)) / seconds;
-
-  // A long series keeps only some of its points. `error` is how far the interpolated offset at the start of the span may be off.
-  const samplingError = sumOf(
-    advance.partitions,
-    ({ committed, logEnd }) => (committed?.maxInterpolationError(advance.from) ?? 0) + (logEnd?.maxInterpolationError(advance.from) ?? 0),
-  );
-  return FEW_OFFSETS + samplingError + timingError;
+  const uncertainSeconds = Math.max(skewSeconds, toleranceSeconds);
+  return (advance.committed * uncertainSeconds) / seconds;
 }
 
 /**

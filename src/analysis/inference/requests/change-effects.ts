@@ -7,8 +7,8 @@ import { elapsed } from '../../../request/instants.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
 import type { Model } from '../../model/model.ts';
-import { aclEffect } from './acl-decisions.ts';
-import { loweredQuota } from './quota-decisions.ts';
+import { aclEffect } from './acl-effects.ts';
+import { loweredQuota } from './lowered-quotas.ts';
 
 /**
  * Errors must begin within this time after a change to count as immediate. It allows for a lowered quota, which may take 11 s to show,
@@ -113,6 +113,7 @@ export function operationCauses(model: Model, operation: AdminOperation, failure
   if (operation.kind !== 'topic-deleted') return false;
 
   // Ignore the client that deleted the topic, which checks that it is gone, and followers, which fetch until they learn of the deletion.
-  const isUninvolvedClient = request.client !== operation.request.client && request.client.nodeId === null;
-  return isUninvolvedClient && unknownTopicErrors.has(code) && failure.count >= MIN_UNKNOWN_TOPIC_ERRORS;
+  const isDeleter = request.client === operation.request.client;
+  const isBroker = request.client.nodeId !== null;
+  return !isDeleter && !isBroker && unknownTopicErrors.has(code) && failure.count >= MIN_UNKNOWN_TOPIC_ERRORS;
 }

@@ -4,7 +4,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Access } from '../../../protocol/schema/acls.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
-import { isAfter } from '../../../request/instants.ts';
+import { isBefore } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { offsetsByCommitter } from '../../entities/offsets.ts';
@@ -23,29 +23,28 @@ const creationsByClient = memoized(({ configs }) =>
 );
 
 /** The flows (a client's writes to a topic, or its reads) that the sender of a request had begun in the same cluster before a time. */
-export function flowsBefore(model: Model, { client, server }: RequestInfo, before: PacketPosition) {
+export function flowsBefore(model: Model, { client, server }: RequestInfo, time: PacketPosition) {
   const flows = flowsByClient(model).get(client) ?? [];
-  return flows.filter(({ first, request }) => isAfter(before, first) && mayBeOneCluster(model, request.server, server));
+  return flows.filter(({ first, request }) => isBefore(first, time) && mayBeOneCluster(model, request.server, server));
 }
 
 /** Whether the sender of a request had used this access (resource and operation) in the same cluster before the given time. */
-export function hadAccess(model: Model, requester: RequestInfo, access: Access, before: PacketPosition): boolean {
+export function hadAccess(model: Model, requester: RequestInfo, access: Access, time: PacketPosition): boolean {
   const { typeName, name, operation } = access;
-  if (operation.startsWith('DESCRIBE') && describedConfigsBefore(model, requester, access, before)) return true;
-  if (operation === 'CREATE') return createdTopicBefore(model, requester, before);
-  if (typeName === 'TRANSACTIONAL_ID')
-    return flowsBefore(model, requester, before).length > 0 && usesTransactionalId(model, requester, name);
+  if (operation.startsWith('DESCRIBE') && describedConfigsBefore(model, requester, access, time)) return true;
+  if (operation === 'CREATE') return createdTopicBefore(model, requester, time);
+  if (typeName === 'TRANSACTIONAL_ID') return flowsBefore(model, requester, time).length > 0 && usesTransactionalId(model, requester, name);
 
-  const flows = flowsBefore(model, requester, before).filter(({ role }) => provesOperation(role, operation));
+  const flows = flowsBefore(model, requester, time).filter(({ role }) => provesOperation(role, operation));
   // Committing an offset requires READ on the group and the topic, so a commit proves as much as consuming does.
-  const commits = provesOperation('consumer', operation) ? commitsBefore(model, requester, before) : [];
+  const commits = provesOperation('consumer', operation) ? commitsBefore(model, requester, time) : [];
   const uses = [...commits, ...flows];
   return typeName === 'GROUP' ? uses.some(({ group }) => group?.id === name) : uses.some(({ topic }) => topic.name === name);
 }
 
-function createdTopicBefore(model: Model, { client, server }: RequestInfo, before: PacketPosition): boolean {
+function createdTopicBefore(model: Model, { client, server }: RequestInfo, time: PacketPosition): boolean {
   const creations = creationsByClient(model).get(client) ?? [];
-  return creations.some((creation) => isAfter(before, creation.sentAt) && mayBeOneCluster(model, creation.server, server));
+  return creations.some((creation) => isBefore(creation.sentAt, time) && mayBeOneCluster(model, creation.server, server));
 }
 
 function usesTransactionalId(model: Model, { client, server }: RequestInfo, transactionalId: string): boolean {
@@ -64,20 +63,20 @@ function provesOperation(role: Flow['role'], operation: string): boolean {
 }
 
 /** The group offsets that the client commits, and that already had a value at the given time. */
-function commitsBefore(model: Model, { client, server }: RequestInfo, before: PacketPosition) {
+function commitsBefore(model: Model, { client, server }: RequestInfo, time: PacketPosition) {
   const offsets = offsetsByCommitter(model).get(client) ?? [];
-  return offsets.filter((offset) => mayBeOneCluster(model, offset.server, server) && offset.committed.at(secondsOf(before)) !== null);
+  return offsets.filter((offset) => mayBeOneCluster(model, offset.server, server) && offset.committed.at(secondsOf(time)) !== null);
 }
 
 /**
  * Whether the client had described the resource's configs before. For ACLs, broker configs belong to the cluster resource (`ConfigHelper`).
  */
-function describedConfigsBefore(model: Model, { client, server }: RequestInfo, access: Access, before: PacketPosition): boolean {
+function describedConfigsBefore(model: Model, { client, server }: RequestInfo, access: Access, time: PacketPosition): boolean {
   const descriptions = configResourcesOf(model, access).flatMap((resource) => resource?.descriptions ?? []);
   const apisByServer = model.profiles.of(client)?.served;
 
   return descriptions.some((description) => {
-    if (!isAfter(before, description.first) || !mayBeOneCluster(model, description.server, server)) return false;
+    if (!isBefore(description.first, time) || !mayBeOneCluster(model, description.server, server)) return false;
 
     // A stored DescribeConfigs result has only the client ids that asked for it, and other hosts may use the same id. So also check that
     // this very client has sent DescribeConfigs to that server.

@@ -9,23 +9,20 @@ import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isAfterSessionTimeout } from '../groups/removals.ts';
-import { causingChanges, remedies } from './blame.ts';
+import { causingChanges } from './blame.ts';
 import { unknownTopicErrors } from './change-effects.ts';
+import { remedies } from './fixes.ts';
 
-// A `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource. Its `recovered` is the
-// first success after the last error, or null. `longestCount` and `longestMillis` measure its longest series of errors without a success in
-// between.
+// A `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource. A run is a series of its
+// errors without a success in between.
 
 /** How serious a failure is. A `minor` one gets no finding of its own. */
 export type ErrorVerdict = 'minor' | 'notable' | 'harmful';
 
-// A retriable error is harmful once this many retries in a row have failed, over at least one of the following times.
+/** A retriable error is harmful once this many retries in a row have failed, and the run has lasted for {@link toleratedMillis}. */
 export const MIN_FAILED_RETRIES = 5;
-/** The time if a producer or consumer depends on the request, and no retry succeeded. */
-const BLOCKING_MILLIS = 5000;
-/** The time for a Produce in other cases. */
+const TOLERATED_BLOCKING_MILLIS = 5000;
 const TOLERATED_PRODUCE_MILLIS = 10_000;
-/** The time for everything else. */
 const TOLERATED_MILLIS = 30_000;
 
 /** Retriable errors that a healthy cluster never returns, unlike those that redirect a client to another leader or coordinator. */
@@ -74,43 +71,58 @@ export function verdictOf(model: Model, failure: Failure): ErrorVerdict {
 
 /** Judges by the error code, the API, and the longest run of failed retries. */
 function verdictByError(failure: Failure): ErrorVerdict {
-  const { effectiveCode: code, recovered, longestCount, longestMillis } = failure;
+  const { effectiveCode } = failure;
   const { apiKey } = failure.request;
-  if (code === THROTTLED) return 'notable';
-  if (apiKey === FETCH && fetchErrors.has(code)) return 'minor';
+  if (effectiveCode === THROTTLED) return 'notable';
+  if (apiKey === FETCH && fetchErrors.has(effectiveCode)) return 'minor';
 
-  const isRepeated = longestCount >= MIN_FAILED_RETRIES;
-  const isAboutConfigs = apiKey === DESCRIBE_CONFIGS || configWriteApis.has(apiKey);
   // For an admin client, "not found" is usually the result of a mistyped name, or of a check whether something exists.
-  if (notFoundErrors.has(code) && !dataPathApis.has(apiKey)) return isAboutConfigs || isRepeated ? 'notable' : 'minor';
+  const isAdminRequest = !dataPathApis.has(apiKey);
+  if (isAdminRequest && notFoundErrors.has(effectiveCode))
+    return isAboutConfigs(failure) || hasManyFailedRetries(failure) ? 'notable' : 'minor';
 
-  const isRetriable = errorFacts(apiKey, code).kind !== 'failure';
-  if (!isRetriable) return verdictOnFailedRequest(failure);
-  if (isRepeated && longestMillis >= harmfulAfterMillis(failure)) return 'harmful';
+  const isRetriable = errorFacts(apiKey, effectiveCode).kind !== 'failure';
+  return isRetriable ? verdictOnRetriableError(failure) : verdictOnFinalFailure(failure);
+}
 
-  const isUnusual = unhealthyClusterErrors.has(code) || isAboutConfigs;
-  if (recovered !== null) return isUnusual ? 'notable' : 'minor';
-  if (isUnusual) return verdictOnFailedRequest(failure);
-  return isRepeated && notFoundErrors.has(code) ? 'notable' : 'minor';
+function verdictOnRetriableError(failure: Failure): ErrorVerdict {
+  if (hasManyFailedRetries(failure) && failure.longestMillis >= toleratedMillis(failure)) return 'harmful';
+
+  const hasRecovered = failure.recovered !== null;
+  const isUnusual = unhealthyClusterErrors.has(failure.effectiveCode) || isAboutConfigs(failure);
+  if (isUnusual) return hasRecovered ? 'notable' : verdictOnFinalFailure(failure);
+
+  const isResourceStillMissing = notFoundErrors.has(failure.effectiveCode) && !hasRecovered;
+  return isResourceStillMissing && hasManyFailedRetries(failure) ? 'notable' : 'minor';
+}
+
+function isAboutConfigs({ request }: Failure): boolean {
+  return request.apiKey === DESCRIBE_CONFIGS || configWriteApis.has(request.apiKey);
+}
+
+function hasManyFailedRetries(failure: Failure): boolean {
+  return failure.longestCount >= MIN_FAILED_RETRIES;
 }
 
 /**
  * A request that failed for good is harmful, except between brokers. They retry all their requests to each other until a session or an
  * election has timed out, so a few failures do no harm there, unless an ACL is missing.
  */
-function verdictOnFailedRequest({ request, longestCount, effectiveCode }: Failure): ErrorVerdict {
+function verdictOnFinalFailure({ request, longestCount, effectiveCode }: Failure): ErrorVerdict {
   const mayPassOnRetry = isBetweenBrokers(request) && longestCount < MIN_FAILED_RETRIES && !isAuthorizationError(effectiveCode);
   return mayPassOnRetry ? 'notable' : 'harmful';
 }
 
-function harmfulAfterMillis({ request, recovered }: Failure): number {
+function toleratedMillis({ request, recovered }: Failure): number {
   const blocksClient = recovered === null && dataPathApis.has(request.apiKey) && !isBetweenBrokers(request);
-  if (blocksClient) return BLOCKING_MILLIS;
+  if (blocksClient) return TOLERATED_BLOCKING_MILLIS;
   return request.apiKey === PRODUCE ? TOLERATED_PRODUCE_MILLIS : TOLERATED_MILLIS;
 }
 
 function isBetweenBrokers({ client, apiKey }: RequestInfo): boolean {
-  if (client.nodeId !== null) return true;
+  const isSentByBroker = client.nodeId !== null;
+  if (isSentByBroker) return true;
+
   // The APIs that only brokers use are those that require CLUSTER_ACTION.
   return !dataPathApis.has(apiKey) && requiredAcl(apiKey, CLUSTER_AUTHORIZATION_FAILED)?.operation === 'CLUSTER_ACTION';
 }
@@ -126,7 +138,7 @@ export function isFatalToProducer(model: Model, failure: Failure): boolean {
   const hasOtherError = (produceFailures(model).get(request.client) ?? []).some(
     (other) => other.topic === topic && !sequenceErrors.has(other.code) && other.recovered === null,
   );
-  return !hasOtherError && elapsed(last, model.capture.end) >= BLOCKING_MILLIS;
+  return !hasOtherError && elapsed(last, model.capture.end) >= TOLERATED_BLOCKING_MILLIS;
 }
 
 const produceFailures = memoized((model) =>

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import { isAfter } from '../../../request/instants.ts';
+import { isAfter, isBefore } from '../../../request/instants.ts';
 import { type AdminOperation, operationsOf } from '../../entities/operations.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -12,16 +12,16 @@ export interface PartitionIncrease extends Omit<CountIncrease, 'topic'> {
   readonly isRequested: boolean;
 }
 
-/**
- * `from` and `to` are the responses with the old and the new count. If the topic was deleted or created between the two, the counts belong
- * to different topics of the same name, and are no increase.
- */
+/** If a topic was deleted or created between two counts, they belong to different topics of the same name, and are no increase. */
 const increasesByTopic = memoized((model) => {
   const increases = model.topics.countIncreases.all().flatMap(({ topic: name, from, to }): PartitionIncrease[] => {
     const topic = topicAt(model, name, to.request.server);
+    const oldCountSeenAt = from.request.answeredAt;
+    const newCountSeenAt = to.request.answeredAt;
+
     const operations = operationsByTopic(model).get(topic) ?? [];
-    const operationsBeforeNewCount = operations.filter(({ request }) => isAfter(to.request.answeredAt, request.sentAt));
-    const operationsInBetween = operationsBeforeNewCount.filter(({ request }) => isAfter(request.sentAt, from.request.answeredAt));
+    const operationsBeforeNewCount = operations.filter(({ request }) => isBefore(request.sentAt, newCountSeenAt));
+    const operationsInBetween = operationsBeforeNewCount.filter(({ request }) => isAfter(request.sentAt, oldCountSeenAt));
     if (operationsInBetween.some(({ kind }) => kind === 'topic-deleted' || kind === 'topic-created')) return [];
 
     const isRequested = operationsBeforeNewCount.some((operation) => operation.kind === 'partitions-added' && operation.count === to.count);

@@ -22,16 +22,14 @@ function periodsThatMayExplain(model: Model, failure: Failure): OutOfSyncPeriod[
   return periods.filter((period) => mayCoincide(period, failure) && mayBeTooShort(model, period, failure));
 }
 
-/**
- * Whether a replica may have been out of sync during a failure. The ISR is known only when a response lists it: `period.before` is the last
- * state with the replica in the ISR, and `period.state` the first without. The replica may have left at any time in between, or before the
- * capture if `before` is null. A listing may be out of date by up to PROPAGATION_MILLIS.
- */
+/** Whether a replica may have been out of sync during a failure. The ISR in a response may be out of date by up to PROPAGATION_MILLIS. */
 function mayCoincide(period: OutOfSyncPeriod, failure: Failure): boolean {
   if (hadRejoinedBefore(period, failure.first)) return false;
 
-  const wasInSyncAfterErrors = period.before !== null && elapsed(failure.last, period.before.seen) > PROPAGATION_MILLIS;
-  const leftAfterRecovery = elapsed(failure.recovered, period.state.since) > PROPAGATION_MILLIS;
+  const lastSeenInSyncAt = period.before?.seen ?? null;
+  const firstSeenOutOfSyncAt = period.state.since;
+  const wasInSyncAfterErrors = elapsed(failure.last, lastSeenInSyncAt) > PROPAGATION_MILLIS;
+  const leftAfterRecovery = elapsed(failure.recovered, firstSeenOutOfSyncAt) > PROPAGATION_MILLIS;
   return !wasInSyncAfterErrors && !leftAfterRecovery;
 }
 

@@ -73,32 +73,33 @@ export const aclSuspects = memoized((model) =>
     .slice(-MAX_SUSPECTS),
 );
 
-/** By topic name. The key null has the changes that are not limited to one topic. */
+/** In place of a topic name, for a change that is not limited to one topic. */
+const ANY_TOPIC = null;
+
 const suspectsByTopic = memoized((model) => groupBy(allSuspects(model), ({ change }) => topicOfChange(change)));
 
 /** The changes that are not limited to one topic, followed by those to the topic of a failure. */
 export function suspectsForTopicOf(model: Model, { topic }: Failure): CausingChange[] {
-  const topicNames = topic === null ? [null] : [null, topic.name];
+  const topicNames = topic === null ? [ANY_TOPIC] : [ANY_TOPIC, topic.name];
   return topicNames.flatMap((name) => suspectsByTopic(model).get(name)?.slice(-MAX_SUSPECTS) ?? []);
 }
 
 /** Changes to topics whose ids are unknown. A request that has only a topic id may refer to any of them. */
 export const suspectsWithUnknownIds = memoized((model) => {
   const suspects = [...suspectsByTopic(model)].flatMap(([name, suspectsOfTopic]) => {
-    if (name === null) return [];
+    if (name === ANY_TOPIC) return [];
     return suspectsOfTopic.filter(({ server }) => topicOfConfig(model, { resource: { type: TOPIC, name }, server }).id === null);
   });
   return suspects.slice(-MAX_SUSPECTS);
 });
 
-/** Null if the change is not limited to one topic. */
-export function topicOfChange(change: ConfigChange | AdminOperation): string | null {
-  if (isConfigChange(change)) return change.resource.type === TOPIC ? change.resource.name : null;
+export function topicOfChange(change: ConfigChange | AdminOperation): string | typeof ANY_TOPIC {
+  if (isConfigChange(change)) return change.resource.type === TOPIC ? change.resource.name : ANY_TOPIC;
   if ('acl' in change) {
     const { typeName, isPrefixed, name } = change.acl;
-    return typeName === 'TOPIC' && !isPrefixed && name !== '*' ? name : null;
+    return typeName === 'TOPIC' && !isPrefixed && name !== '*' ? name : ANY_TOPIC;
   }
-  return 'topic' in change ? change.topic.name : null;
+  return 'topic' in change ? change.topic.name : ANY_TOPIC;
 }
 
 export function isConfigChange(change: ConfigChange | AdminOperation): change is ConfigChange {

@@ -2,24 +2,20 @@ import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections
 import type { Instant } from '../../../contract/time.ts';
 import { PRODUCE, recordApis, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../../protocol/schema/api-keys.ts';
 import { errorCodesOf, isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
-import { elapsed, inOrder, isAfter } from '../../../request/instants.ts';
-import { RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { type Failure, failuresOf, groupEpisodesByError } from '../../entities/failures.ts';
+import { inOrder } from '../../../request/instants.ts';
+import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Outage } from '../brokers/outage.ts';
 import { mayHost, outageAt } from '../brokers/outages.ts';
-import { isFrequent } from '../episodes.ts';
 import { isForAwaitedInternalTopic } from '../groups/streams.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
 import { causingChanges } from './blame.ts';
-import { unknownTopicErrors } from './change-effects.ts';
-import { MIN_FAILED_RETRIES, verdictOf } from './error-verdicts.ts';
-import { creations } from './operations.ts';
+import { verdictOf } from './error-verdicts.ts';
 import type { CausingChange } from './suspects.ts';
 
-// Sorts failures into those that get a finding (reported), those that are not even listed (routine), and the rest, which are only listed. A
-// `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource.
+// Selects the failures that get a finding, and groups them by cause. A `Failure` is one episode of an error: the same error code, repeated
+// to one client by one API for one resource.
 
 /** The number of findings that the table of `summary` shows. */
 const MAX_GROUPS = 20;
@@ -32,14 +28,6 @@ const outageErrors = errorCodesOf(
   // These last while replication is stalled: a transaction can't complete, and a new leader or coordinator can't start to serve.
   ...['CONCURRENT_TRANSACTIONS', 'COORDINATOR_LOAD_IN_PROGRESS', 'OFFSET_NOT_AVAILABLE', 'NOT_CONTROLLER'],
 );
-/** A client goes on after these, but at a price: it loses its partitions, skips or rereads records, or sends all its partitions again. */
-const costlyErrors = errorCodesOf(
-  ...['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH'],
-  ...['OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND'],
-);
-/** A healthy producer gets this whenever it begins a transaction before the markers of its previous one are written. */
-const waitErrors = errorCodesOf('CONCURRENT_TRANSACTIONS');
-
 /** A failure that is worth a finding. */
 export interface ReportableError {
   readonly failure: Failure;
@@ -68,42 +56,6 @@ export const reportedErrors = memoized((model): ReportableError[] =>
 
 export const reportedFailures = memoized((model): ReadonlySet<Failure> => new Set(reportedErrors(model).map(({ failure }) => failure)));
 
-/**
- * The failures that `summary` and the pages don't list. Either the error is expected in normal operation, or it was rare and a retry soon
- * succeeded. Codes that are a step of the protocol, such as MEMBER_ID_REQUIRED, are no failures at all (`isProtocolStep`).
- */
-export const routineFailures = memoized((model): ReadonlySet<Failure> => {
-  const unreportedFailures = failuresOf(model).filter((failure) => !reportedFailures(model).has(failure));
-  return new Set(
-    groupEpisodesByError(unreportedFailures).flatMap((recurrences) => {
-      // An error is frequent if this many of its episodes began within one window of `REPETITION_MILLIS`.
-      const isRare = !isFrequent(recurrences, MIN_FAILED_RETRIES);
-      return recurrences.filter((failure) => isExpected(model, failure) || (isRare && recoveredEasily(failure)));
-    }),
-  );
-});
-
-function isExpected(model: Model, failure: Failure): boolean {
-  return waitErrors.has(failure.effectiveCode) || isForAwaitedInternalTopic(model, failure) || isCheckBeforeCreation(model, failure);
-}
-
-/** Whether a client asked if a topic exists, and then created it. */
-function isCheckBeforeCreation(model: Model, { code, topic, request, last }: Failure): boolean {
-  if (topic === null || !unknownTopicErrors.has(code) || recordApis.has(request.apiKey)) return false;
-
-  return (creations(model).get(topic) ?? []).some(({ request: creation }) => {
-    const isMuchLater = elapsed(last, creation.sentAt) > RECOVERY_MILLIS;
-    return creation.client === request.client && isAfter(creation.sentAt, last) && !isMuchLater;
-  });
-}
-
-function recoveredEasily({ code, first, recovered }: Failure): boolean {
-  if (recovered === null) return false;
-
-  const tookLong = elapsed(first, recovered) > RECOVERY_MILLIS;
-  return !tookLong && !costlyErrors.has(code);
-}
-
 function familyOf({ code, request: { apiKey } }: Failure): ReportableError['family'] {
   if (code === THROTTLED) return 'throttle';
   if (isAuthorizationError(code)) return 'acl';
@@ -116,9 +68,9 @@ export function outageBehindFailure(model: Model, failure: Failure): Outage | un
   const { code, effectiveCode, request, topic, first, longestSince } = failure;
   if (!outageErrors.has(code)) return undefined;
 
-  // An error for a topic's records is explained only by the outage of a broker that hosts the topic. The exception is an error that the
-  // leader passed on from the transaction coordinator, which can be any broker. For such an error, `effectiveCode` differs from `code`.
-  const isAboutReplicas = topic !== null && recordApis.has(request.apiKey) && effectiveCode === code;
+  // An error about a topic's replicas needs the outage of a broker that hosts the topic. A transaction coordinator can be any broker.
+  const isPassedOnFromCoordinator = effectiveCode !== code;
+  const isAboutReplicas = topic !== null && recordApis.has(request.apiKey) && !isPassedOnFromCoordinator;
   const mayBeCause = (outage: Outage) => !isAboutReplicas || mayHost(outage, topic);
   const causeAt = (at: Instant) => outageAt(model, request.server, at, mayBeCause);
 
@@ -148,3 +100,5 @@ export function errorGroups(
     return groups.length <= MAX_GROUPS ? groups : groupByFields(errors, ({ failure }) => [failure.request.apiKey, failure.effectiveCode]);
   });
 }
+
+export { routineFailures } from './routine-failures.ts';

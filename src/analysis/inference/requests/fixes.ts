@@ -1,0 +1,64 @@
+import { groupBy } from '../../../base/collections.ts';
+import type { ConfigChange } from '../../../configs/facts.ts';
+import { elapsed, isAfter, isKnownBefore, spanOf } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
+import { mayBeOneCluster } from '../../entities/brokers.ts';
+import { type Failure, failuresOf } from '../../entities/failures.ts';
+import { EPISODE_GAP_MILLIS } from '../../model/errors.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { causingChanges } from './blame.ts';
+import { configCauses } from './change-effects.ts';
+import { allSuspects, type CausingChange, isConfigChange, suspectsForTopicOf } from './suspects.ts';
+
+// Finds the changes that ended failures. A `Failure` is one episode of an error, and a suspect is any change that can make requests fail.
+
+/** The next change to the same target as a causing change, if that next change ended the failures. */
+export function fixOf({ next }: CausingChange, failures: readonly Failure[]): CausingChange | undefined {
+  if (next === undefined) return undefined;
+
+  const errorsContinuedMillis = elapsed(next.at, spanOf(failures).last);
+  const haveErrorsStopped = errorsContinuedMillis < PROPAGATION_MILLIS;
+  return haveErrorsStopped && !failures.some((failure) => next.causes(failure)) ? next : undefined;
+}
+
+/** The changes that ended failures caused by a config change whose old value is unknown. They may have restored that value. */
+export const fixingChanges = memoized((model) => {
+  const fixes = new Set<CausingChange['change']>();
+  for (const [causingChange, entries] of groupBy(causingChanges(model), ([, causingChange]) => causingChange)) {
+    // If the old value is known, no guess is needed: `ConfigChange.isUndo` says whether a later change restored it.
+    const isOldValueUnknown = 'from' in causingChange.change && causingChange.change.from.value === null;
+    if (!isOldValueUnknown) continue;
+
+    const failures = entries.map(([failure]) => failure);
+    const fix = fixOf(causingChange, failures);
+    if (fix !== undefined) fixes.add(fix.change);
+  }
+  return fixes;
+});
+
+/**
+ * Maps each failure that no captured change caused to the config change that ended it: the old value produces the error, and the request
+ * first succeeded with the new one.
+ */
+export const remedies = memoized((model) => {
+  const fixByFailure = new Map<Failure, ConfigChange>();
+  if (allSuspects(model).length === 0) return fixByFailure;
+
+  for (const failure of failuresOf(model).filter((each) => each.topic !== null && !causingChanges(model).has(each))) {
+    const fix = suspectsForTopicOf(model, failure).find((suspect) => wasEndedBy(model, failure, suspect))?.change;
+    if (fix !== undefined && isConfigChange(fix)) fixByFailure.set(failure, fix);
+  }
+  return fixByFailure;
+});
+
+function wasEndedBy(model: Model, failure: Failure, { change, request, server, at }: CausingChange): boolean {
+  if (!isConfigChange(change) || request === null || !mayBeOneCluster(model, server, failure.request.server)) return false;
+
+  const isDuringFailure = isAfter(at, failure.first) && isKnownBefore(at, failure.recovered);
+  const isNearLastError = Math.abs(elapsed(at, failure.last)) < EPISODE_GAP_MILLIS;
+  if (!isDuringFailure || !isNearLastError) return false;
+
+  // The change removed the cause of the error if the opposite change would produce that error.
+  const reversedChange = { ...change, from: change.to, to: change.from };
+  return configCauses(model, reversedChange, failure);
+}

@@ -1,0 +1,50 @@
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { type Quota, type QuotaClient, quotaEntitiesOf, quotaId, quotaKeysOf, quotasInOrder } from '../../../protocol/schema/quotas.ts';
+import { accessControlAt } from '../../entities/access.ts';
+import type { EntryMoment } from '../../entities/entry-history.ts';
+import type { Failure } from '../../entities/failures.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
+import { THROTTLED } from '../../model/errors.ts';
+import type { Model } from '../../model/model.ts';
+import { quotaClientOf, userOfQuota } from './quota-decisions.ts';
+
+// A quota is set for an entity: a user, a client id, both, or the default of either. Of the quotas that match a client, the one with the
+// highest precedence is effective.
+
+const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEEDED')]);
+
+/**
+ * The quota that applied to a throttled client as a result of a change. Null if the change didn't lower the client's quota, or if another
+ * quota applied by the time of the throttling.
+ */
+export function loweredQuota(model: Model, change: Extract<AdminOperation, { kind: 'quota' }>, failure: Failure): Quota | null {
+  const { key, value, request } = change;
+  if (!quotaErrors.has(failure.code) || !quotaKeysOf(failure.request.apiKey).includes(key)) return null;
+
+  const { user, clientId } = quotaClientOf(model, failure.request);
+  // A client whose login the capture lacks may be the user that the change names.
+  const client = { user: user ?? userOfQuota(change), clientId };
+  const { quotas } = accessControlAt(model, request.server);
+  const effectiveQuotaAt = (moment: EntryMoment) => quotasInOrder(client, key, (target) => quotas.entryAt(target, moment))[0];
+
+  const newQuota = effectiveQuotaAt({ at: request.sentAt });
+  if (newQuota === undefined || effectiveQuotaAt({ at: failure.first }) !== newQuota) return null;
+  if (!affectsClient(change, client, newQuota)) return null;
+
+  // After a quota is removed, the next one in order of precedence applies. If the removed value is unknown, it may have been higher.
+  const beforeChange = { at: request.sentAt, isBefore: true };
+  const isRemoval = value === null;
+  const removesUnknownValue = isRemoval && quotas.entryAt(change, beforeChange) === undefined;
+  if (removesUnknownValue) return newQuota;
+
+  const oldQuota = effectiveQuotaAt(beforeChange);
+  return oldQuota === undefined || newQuota.value < oldQuota.value ? newQuota : null;
+}
+
+/** Whether a change set the quota that is now effective for a client, or removed one that had overridden it. */
+function affectsClient({ entity: changedEntity, key }: Pick<Quota, 'entity' | 'key'>, client: QuotaClient, effectiveQuota: Quota): boolean {
+  const idsByFallingPrecedence = quotaEntitiesOf(client).map((entity) => quotaId({ entity, key }));
+  const effectiveIndex = idsByFallingPrecedence.indexOf(quotaId({ entity: effectiveQuota.entity, key }));
+  const overridingOrEffectiveIds = idsByFallingPrecedence.slice(0, effectiveIndex + 1);
+  return overridingOrEffectiveIds.includes(quotaId({ entity: changedEntity, key }));
+}

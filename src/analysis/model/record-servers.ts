@@ -1,0 +1,44 @@
+import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
+import type { Server } from '../../request/server.ts';
+import type { BrokerIdentity } from '../../request/topology.ts';
+import { type AdvertisedListeners, nodeTextLength } from './advertised-listeners.ts';
+import { Store } from './bounded.ts';
+import type { Limits } from './store-limits.ts';
+
+/** The servers that accepted or returned records, and so are not controllers. */
+export class RecordServers extends Store {
+  /** The first node that was advertised at a server's address while it handled records; null as long as there is none. */
+  readonly #firstNodeByServer = this.map<Server, BrokerIdentity | null>('listeners', MAX_BROKER_ADDRESSES, nodeTextLength);
+  readonly #advertised: AdvertisedListeners;
+
+  constructor(limits: Limits, advertised: AdvertisedListeners) {
+    super(limits);
+    this.#advertised = advertised;
+  }
+
+  add(server: Server): void {
+    const firstNode = this.#firstNodeByServer.get(server);
+    if (firstNode) return;
+
+    const isNewServer = firstNode === undefined;
+    const advertisedNode = this.#advertised.byAddress.get(server.address) ?? null;
+    if (isNewServer || advertisedNode !== null) this.#firstNodeByServer.set(server, advertisedNode);
+  }
+
+  has(server: Server): boolean {
+    return this.#firstNodeByServer.has(server);
+  }
+
+  /** Whether a server served records for one node, which then moved and left the address to another node of its cluster. */
+  wasTakenOver(server: Server): boolean {
+    const firstNode = this.#firstNodeByServer.get(server);
+    if (!firstNode) return false;
+
+    const latestNode = this.#advertised.byAddress.get(server.address);
+    if (latestNode === undefined) return false;
+    if (latestNode.nodeId === firstNode.nodeId || latestNode.clusterId !== firstNode.clusterId) return false;
+
+    const addressOfFirstNode = this.#advertised.latestAddresses.get(`${firstNode.id}:${server.port}`);
+    return addressOfFirstNode !== undefined && addressOfFirstNode !== server.address;
+  }
+}

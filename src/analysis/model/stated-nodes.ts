@@ -1,0 +1,68 @@
+import { MAX_BROKER_ADDRESSES } from '../../limits.ts';
+import type { Server } from '../../request/server.ts';
+import type { BrokerIdentity } from '../../request/topology.ts';
+import {
+  type AdvertisedListeners,
+  type BrokerListener,
+  endpointOf,
+  ipAddressesOf,
+  nodeOf,
+  nodeTextLength,
+} from './advertised-listeners.ts';
+import { Store } from './bounded.ts';
+import type { ServedLeaders } from './served-leaders.ts';
+import type { Limits } from './store-limits.ts';
+
+/** Finds the node (broker or controller) behind an address from what messages say about it. */
+export class StatedNodes extends Store {
+  readonly #advertised: AdvertisedListeners;
+  readonly #leaders: ServedLeaders;
+  /** The listeners of controllers, by address and by `node:port`. They don't count as advertised: no client is sent to them. */
+  readonly #controllers = this.map<string, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES, nodeTextLength);
+  /** Servers that returned the configs of a node in DescribeConfigs, and so are that node. */
+  readonly #byDescribedConfigs = this.map<Server, BrokerIdentity>('listeners', MAX_BROKER_ADDRESSES);
+
+  constructor(limits: Limits, advertised: AdvertisedListeners, leaders: ServedLeaders) {
+    super(limits);
+    this.#advertised = advertised;
+    this.#leaders = leaders;
+  }
+
+  /** Records a controller that DescribeCluster lists (KIP-919). */
+  recordController({ clusterId, nodeId, host, port }: BrokerListener): void {
+    const addresses = ipAddressesOf(host).map((ip) => endpointOf(ip, port));
+    for (const key of [...addresses, `${nodeId}:${port}`]) this.#controllers.set(key, nodeOf(clusterId, nodeId));
+  }
+
+  isListedAsController({ address }: Server): boolean {
+    return this.#controllers.get(address) !== undefined;
+  }
+
+  /** Records that a server returned the configs of a broker. A broker describes only its own configs (`ConfigHelper`). */
+  recordDescribedConfigs(server: Server, nodeId: string): void {
+    const node = this.#advertised.byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#controllers.get(`${nodeId}:${server.port}`);
+    if (node !== undefined && !this.#byDescribedConfigs.has(server)) this.#byDescribedConfigs.set(server, node);
+  }
+
+  /** The node that is advertised at a server's address or under its TLS name, or whose configs it described. */
+  nodeOf(server: Server): BrokerIdentity | undefined {
+    return (
+      this.#advertised.byAddress.get(server.address) ??
+      this.#nodeByTlsName(server) ??
+      this.#controllers.get(server.address) ??
+      this.#byDescribedConfigs.get(server)
+    );
+  }
+
+  #nodeByTlsName(server: Server): BrokerIdentity | null {
+    if (server.name === null) return null;
+
+    // A load balancer may route one address to several brokers by TLS name. If the capture shows only one name there, the connections
+    // whose handshake it lacks are counted under that name too, although they may have gone to other brokers.
+    const isOnlyNameAtAddress = !server.isShared;
+    const mayIncludeOtherBrokers = isOnlyNameAtAddress && this.#leaders.hasUnidentifiableLeader(server);
+    if (mayIncludeOtherBrokers) return null;
+
+    return this.#advertised.byName.get(`${server.name}:${server.port}`) ?? null;
+  }
+}

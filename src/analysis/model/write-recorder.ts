@@ -1,0 +1,64 @@
+import { type ConfigWrite, LOOK_BACK } from '../../configs/facts.ts';
+import { DELETE_TOPICS } from '../../protocol/schema/api-keys.ts';
+import type { Brokers } from './brokers.ts';
+import { appended, CHANGE_POOL, type ConfigMemory } from './config-memory.ts';
+import { type ConfigResources, closeDescriptions } from './config-resources.ts';
+import { bytesOfWrite, textOfWrite } from './config-sizes.ts';
+import { COPY_TESTS, mergeIfCopy } from './write-copies.ts';
+
+/** Stores the requests that alter configs, or that create or delete a topic. */
+export class WriteRecorder {
+  readonly allExceptDeletions = new Set<ConfigWrite>();
+  readonly #resources: ConfigResources;
+  readonly #memory: ConfigMemory;
+  readonly #brokers: Brokers;
+
+  constructor(resources: ConfigResources, memory: ConfigMemory, brokers: Brokers) {
+    this.#resources = resources;
+    this.#memory = memory;
+    this.#brokers = brokers;
+  }
+
+  /**
+   * Records a write, even a rejected one. A capture may have copies of a write: a broker forwards it to the controller in an Envelope, or
+   * it is captured at two points. Copies are merged into the original, whichever of them is recorded first.
+   */
+  record(write: ConfigWrite): void {
+    const resource = this.#resources.ensureForNewFact(write.resource, CHANGE_POOL);
+    if (resource === null) return;
+    closeDescriptions(resource);
+
+    const isDeletion = write.apiKey === DELETE_TOPICS;
+    const isCopy = this.#mergeCopies(write, isDeletion ? resource.deletions : resource.writes);
+    if (isCopy || !this.#memory.reserve(CHANGE_POOL, bytesOfWrite(write), textOfWrite(write))) return;
+
+    if (isDeletion) {
+      resource.deletions = appended(resource.deletions, write);
+    } else {
+      resource.writes = appended(resource.writes, write);
+      this.allExceptDeletions.add(write);
+    }
+  }
+
+  /**
+   * Returns true if a new write is the copy of a stored one, and has been merged into it. Conversely, stored writes that are copies of the
+   * new one are merged into it and removed.
+   */
+  #mergeCopies(write: ConfigWrite, storedWrites: ConfigWrite[]): boolean {
+    // Each test recognises one kind of copy, and the most certain test comes first.
+    for (const copyTest of COPY_TESTS) {
+      for (const stored of storedWrites.slice(-LOOK_BACK)) {
+        const isCopyOfStored = mergeIfCopy(stored, write, copyTest, this.#brokers);
+        if (isCopyOfStored) return true;
+
+        const isOriginalOfStored = mergeIfCopy(write, stored, copyTest, this.#brokers);
+        if (isOriginalOfStored) {
+          storedWrites.splice(storedWrites.lastIndexOf(stored), 1);
+          this.allExceptDeletions.delete(stored);
+          this.#memory.reserve(CHANGE_POOL, -bytesOfWrite(stored), -textOfWrite(stored));
+        }
+      }
+    }
+    return false;
+  }
+}
