@@ -17,7 +17,7 @@ import { aclSuspects, allSuspects, type CausingChange, suspectsForTopicOf, suspe
 // A `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource.
 
 /**
- * Maps each failure to the change that caused it: the latest change that was in effect and can produce that error. A change is not blamed
+ * Maps each failure to the change that caused it: the best suspect that was in effect and can produce that error. A change is not blamed
  * if the same error had already occurred before the change.
  */
 export const causingChanges = memoized((model) => {
