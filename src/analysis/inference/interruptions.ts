@@ -4,19 +4,18 @@
 // A pause is a period without any packet, which may also mean that there was no traffic. An interruption is proven if a TCP gap shows that
 // traffic was missed. It is likely if connections appear or vanish at a pause.
 
-import { countWhile, getOrCreate, unique } from '../../base/collections.ts';
+import { getOrCreate } from '../../base/collections.ts';
 import type { Instant } from '../../contract/time.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
-import { elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import type { Broker } from '../entities/brokers.ts';
-import { connectionOf, tcpConnections } from '../entities/connections.ts';
+import { connectionOf } from '../entities/connections.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { instantAt } from '../model/series.ts';
-import { SILENCE_MILLIS } from '../model/servers.ts';
-import { capturedUntil, ifDuringAnotherCapture, uncapturedPeriods, wouldShowClosing } from './coverage.ts';
-import { ALL_TIME, type EpochInterval, epochSeconds, IntervalIndex, middleOf } from './intervals.ts';
+import { capturedUntil, isDuringAnotherCapture } from './captured-spans.ts';
+import { ALL_TIME, type EpochInterval, IntervalIndex, middleOf } from './intervals.ts';
+import { firstEndingAfter, likelyInterruptions, respondsAfter } from './likely-interruptions.ts';
+import { uncapturedPeriods } from './uncaptured-periods.ts';
 
 /**
  * Until when a request is known to have had no response: the first interruption after the last packet of its connection, or else the end of
@@ -43,7 +42,7 @@ function endOfWait(model: Model, server: Server, lastSeen: PacketTime, capture: 
 
   // The end of the request's own file counts only among simultaneous captures. A rotated file is continued by the next one.
   const fileEnd = model.connections.captureSpans[capture]?.last;
-  if (fileEnd && ifDuringAnotherCapture(model, fileEnd) !== null) return fileEnd;
+  if (fileEnd && isDuringAnotherCapture(model, fileEnd)) return fileEnd;
   return capturedUntil(model, server);
 }
 
@@ -63,12 +62,6 @@ function nextProvenInterruptions(model: Model, server: Server, time: PacketTime)
   return [firstEndingAfter(byServer.get(server) ?? [], time), firstEndingAfter(ofAllServers, time)].filter((period) => period !== null);
 }
 
-function firstEndingAfter(sortedPeriods: readonly EpochInterval[], time: PacketTime): EpochInterval | null {
-  const seconds = epochSeconds(time);
-  const endedCount = countWhile(sortedPeriods, ([, to]) => to <= seconds);
-  return sortedPeriods[endedCount] ?? null;
-}
-
 function earliestStart(periods: readonly EpochInterval[]): Instant | null {
   return periods.length === 0 ? null : instantAt(Math.min(...periods.map(([from]) => from)));
 }
@@ -84,55 +77,6 @@ const provenInterruptions = memoized((model) => {
 
   // If one server's traffic was missed while nothing at all was captured, the capture of every server was interrupted.
   const ofAnyServer = new IntervalIndex([...byServer.values()].flat(), (period) => period);
-  const ofAllServers = model.connections.watched.pauses().filter((pause) => ofAnyServer.findLast(middleOf(pause)) !== undefined);
+  const ofAllServers = model.connections.watched.pauses().filter((pause) => ofAnyServer.hasOverlap(middleOf(pause)));
   return { byServer, ofAllServers };
 });
-
-/** The pauses in which connections were probably opened or closed. An interruption leaves no TCP gap if no connection outlasts it. */
-const likelyInterruptions = memoized((model) => {
-  const pauses = model.connections.watched.pauses();
-  if (pauses.length === 0 || !wouldShowClosing(model)) return [];
-
-  const suspectPauses = new Set([...pausesHidingHandshakes(model), ...pausesHidingCloses(model)]);
-  return pauses.filter((pause) => suspectPauses.has(pause));
-});
-
-/**
- * The pauses right after which several connections appear without a handshake. One such connection is not enough, since it may have been
- * open and idle since before the capture.
- */
-function pausesHidingHandshakes(model: Model): EpochInterval[] {
-  const withoutHandshake = tcpConnections(model).filter(({ synCount }) => synCount === 0);
-  const startTimes = withoutHandshake.map(({ first }) => epochSeconds(first)).sort((one, other) => one - other);
-  const countBefore = (seconds: number) => countWhile(startTimes, (start) => start < seconds);
-
-  return model.connections.watched.pauses().filter(([, pauseEnd]) => {
-    const appearedCount = countBefore(pauseEnd + SILENCE_MILLIS / 1000) - countBefore(pauseEnd);
-    return appearedCount > 1;
-  });
-}
-
-/**
- * The pauses at which connections with requests in flight vanish, at several brokers that respond again afterwards. One broker is not
- * enough, since a fault of that broker would look the same.
- */
-function pausesHidingCloses(model: Model): EpochInterval[] {
-  const { unanswered, watched } = model.connections;
-  const inFlight = unanswered.all().filter(({ request }) => request.responseState === 'in-flight');
-  const connections = unique(inFlight, ({ request }) => connectionOf(model, request)).filter((connection) => connection !== undefined);
-
-  const brokersByPause = new Map<EpochInterval, Set<Broker>>();
-  for (const { last, server, broker } of connections) {
-    const pause = firstEndingAfter(watched.pauses(), last);
-    if (pause === null) continue;
-
-    const vanishesAtPause = elapsed(last, instantAt(pause[0])) < SILENCE_MILLIS;
-    if (vanishesAtPause && respondsAfter(model, server, pause)) getOrCreate(brokersByPause, pause, () => new Set()).add(broker);
-  }
-  return [...brokersByPause].filter(([, brokers]) => brokers.size > 1).map(([pause]) => pause);
-}
-
-/** Whether a server responds after a pause. If not, a frozen server and its waiting clients explain the pause without an interruption. */
-function respondsAfter({ servers }: Model, server: Server, [, to]: EpochInterval): boolean {
-  return epochSeconds(servers.of(server).lastResponse) >= to;
-}

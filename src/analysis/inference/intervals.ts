@@ -47,6 +47,10 @@ export class IntervalIndex<Item> {
     return search(0, this.#entries.length);
   }
 
+  hasOverlap(span: EpochInterval): boolean {
+    return this.findLast(span) !== undefined;
+  }
+
   /** The items that overlap an interval, sorted by start. */
   overlapping(span: EpochInterval): Item[] {
     const found: Item[] = [];

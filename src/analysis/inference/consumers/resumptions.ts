@@ -38,9 +38,10 @@ function hasResumedAtLogEnd(model: Model, offset: CommittedOffset, firstJoinAt: 
   const positions = positionsOfGroup(model, offset);
   if (positions.length === 0) return false;
 
-  return positions.every(({ request: firstFetch, firstOffset, reset }) => {
+  return positions.every(({ request, firstOffset, reset }) => {
+    const firstFetchAt = request.sentAt;
     const startsAtCommit = firstOffset === commit.value && reset === null;
-    const followsCommitAndJoin = commit.time <= secondsOf(firstFetch.sentAt) && isAfter(firstFetch.sentAt, firstJoinAt);
+    const followsCommitAndJoin = secondsOf(firstFetchAt) >= commit.time && isAfter(firstFetchAt, firstJoinAt);
     return startsAtCommit && followsCommitAndJoin;
   });
 }

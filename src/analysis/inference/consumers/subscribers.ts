@@ -34,8 +34,8 @@ export function isUnsubscribed(model: Model, offsets: readonly CommittedOffset[]
   const subscriptions = getOrCreate(topicsOfGroups(model), first.group, () => topicsOfAllMembers(model, first.group));
   if (subscriptions === null || subscriptions.topics.has(first.topic)) return false;
 
-  const isKnownOnlyAfterEnd = isKnownBefore(end, subscriptions.since);
-  if (isKnownOnlyAfterEnd) return false;
+  const endsBeforeTopicsAreKnown = isKnownBefore(end, subscriptions.since);
+  if (endsBeforeTopicsAreKnown) return false;
 
   // A later commit shows that the group reads the topic after all.
   return !offsets.some((offset) => wasCommittedAfter(offset, subscriptions.since));
@@ -67,7 +67,7 @@ const topicsOfGroups = memoized(() => new Map<Group, GroupTopics | null>());
 
 /** Null unless the capture lists the topics of each member. A subscription by regular expression (`pattern`) doesn't list them. */
 function topicsOfAllMembers(model: Model, group: Group): GroupTopics | null {
-  const members = describedMembers(model, group) ?? membersListedToLeader(model, group);
+  const members = allMembers(model, group);
   const [first] = members;
   if (first === undefined || members.some(({ topics, pattern }) => topics === undefined || pattern)) return null;
 
@@ -78,14 +78,12 @@ function topicsOfAllMembers(model: Model, group: Group): GroupTopics | null {
   return { topics: new Set(members.flatMap(topicsOf)), since: first.request.answeredAt };
 }
 
-/**
- * The members according to a response that describes the group, such as DescribeGroups. Undefined without a current description, so that
- * the caller tries another source. Empty if the group is not stable: its members are about to change, so no source can be trusted.
- */
-function describedMembers(model: Model, group: Group): MemberTopics[] | undefined {
+/** The members according to a description of the group, such as DescribeGroups, or else to its leader's list. Empty if they are unknown. */
+function allMembers(model: Model, group: Group): MemberTopics[] {
   const description = currentDescription(model, group);
-  if (description === undefined) return undefined;
+  if (description === undefined) return membersListedToLeader(model, group);
 
+  // The members of a group that is not stable are about to change.
   const { state, members, request } = description;
   return state === 'Stable' ? members.map((member) => ({ ...member, request })) : [];
 }

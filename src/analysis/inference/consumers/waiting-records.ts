@@ -16,20 +16,20 @@ import { MAX_UNSEEN_MARKERS } from './consumers.ts';
  * Given a span in which a group stayed at `offset`, returns the part in which records were waiting; null if that part is too short for a
  * stall. The first MAX_UNSEEN_MARKERS offsets don't count, because they may be transaction markers and not records.
  */
-export function spanWithWaitingRecords(committedOffset: CommittedOffset, offset: number, span: SecondsSpan): SecondsSpan | null {
-  const logEnd = committedOffset.log?.highWatermark;
+export function spanWithWaitingRecords(history: CommittedOffset, offset: number, span: SecondsSpan): SecondsSpan | null {
+  const logEnd = history.log?.highWatermark;
   if (logEnd === undefined || lengthOf(span) < MIN_STALL_SECONDS) return null;
-  if (countWaitingRecords(committedOffset, offset, span) <= MAX_UNSEEN_MARKERS) return null;
+  if (countWaitingRecords(history, offset, span) <= MAX_UNSEEN_MARKERS) return null;
 
   // Records that were written before the capture count from the time at which the lag became known.
-  const lagKnownFrom = Math.max(span.from, knownSince(committedOffset) ?? span.to);
+  const lagKnownFrom = Math.max(span.from, knownSince(history) ?? span.to);
   const from = waitingSince(logEnd, offset, span.from, MAX_UNSEEN_MARKERS) ?? lagKnownFrom;
   return span.to - from >= MIN_STALL_SECONDS ? { from, to: span.to } : null;
 }
 
 /** The number of records beyond `offset` at the end of a span in which the group stayed at that offset. */
-export function countWaitingRecords(committedOffset: CommittedOffset, offset: number, span: SecondsSpan): number {
-  const logEnd = committedOffset.log?.highWatermark;
+export function countWaitingRecords(history: CommittedOffset, offset: number, span: SecondsSpan): number {
+  const logEnd = history.log?.highWatermark;
   if (logEnd === undefined) return 0;
 
   const estimatedLogEnd = logEnd.at(span.to) ?? offset;
@@ -38,7 +38,7 @@ export function countWaitingRecords(committedOffset: CommittedOffset, offset: nu
 
   // The exact log end was dropped, so take the highest of three lower bounds.
   // First, if the span ended with a commit, the log had reached the committed offset by then.
-  const boundByCommit = offsetCommittedAt(committedOffset, span.to) ?? offset;
+  const boundByCommit = offsetCommittedAt(history, span.to) ?? offset;
 
   // Second, each write added at least one record: 60 s with at most 10 s between writes added at least 6. The log end still can't have
   // exceeded its value at the end of the interval.
@@ -76,18 +76,13 @@ export function waitingSince(logEnd: Gauge, offset: number, reachedAt: number, i
   const estimatedTime = logEnd.roseAboveAt(offset + ignoredRecords) ?? to.time;
   if (dropped === null) return Math.max(reachedAt, estimatedTime);
 
-  // The time of the write was dropped, and `estimatedTime` assumes evenly spaced writes, so it is kept within two limits. Suppose that the
-  // consumer reached the offset at 100 s, writes were at most 20 s apart, and 2 records are ignored:
-  //
-  // - The consumer may have emptied the log at 100 s, and had nothing to read until 120 s. An earlier result could count idle time as a
-  //   wait.
-  // - By 160 s, three more writes had certainly added more than 2 records. A later result would be wrong.
-  //
-  // Neither limit exceeds the end of the interval, where a stored point proves that the records existed.
+  // The time of the write was dropped, and `estimatedTime` assumes evenly spaced writes. Only a deadline for each write is certain: if
+  // writes were at most 20 s apart, the first came within 20 s and the third within 60 s. All had come by the end of the interval.
   const idleFrom = Math.max(reachedAt, from.time);
-  const latestTimeOfWrite = (ordinal: number) => Math.min(to.time, idleFrom + ordinal * dropped.longestSeconds);
-  const lowerLimit = latestTimeOfWrite(1);
-  const upperLimit = latestTimeOfWrite(1 + ignoredRecords);
-  const writtenAt = Math.max(lowerLimit, Math.min(estimatedTime, upperLimit));
-  return Math.max(reachedAt, writtenAt);
+  const deadlineOfWrites = (count: number) => Math.min(to.time, idleFrom + count * dropped.longestSeconds);
+  const possiblyIdleUntil = deadlineOfWrites(1);
+  const certainlyWaitingFrom = deadlineOfWrites(ignoredRecords + 1);
+
+  const clampedEstimate = Math.max(possiblyIdleUntil, Math.min(estimatedTime, certainlyWaitingFrom));
+  return Math.max(reachedAt, clampedEstimate);
 }

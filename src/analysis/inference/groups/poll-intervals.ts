@@ -1,5 +1,5 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed, isAfter } from '../../../request/instants.ts';
+import { elapsed, isBefore } from '../../../request/instants.ts';
 import { HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import type { Removal } from './removals.ts';
@@ -21,7 +21,7 @@ export interface PollGap {
 export function pollGapsUntil({ fetchedAt, assignment, firstRequest, isNew }: Member, end: PacketPosition): PollGap[] {
   const gaps: PollGap[] = [];
   if (fetchedAt !== null) {
-    const belongsToPreviousMembership = isNew && isAfter(firstRequest.sentAt, fetchedAt);
+    const belongsToPreviousMembership = isNew && isBefore(fetchedAt, firstRequest.sentAt);
     if (!belongsToPreviousMembership) gaps.push({ since: 'fetch', millis: elapsed(fetchedAt, end) });
   }
 
@@ -36,14 +36,14 @@ export function pollGapsUntil({ fetchedAt, assignment, firstRequest, isNew }: Me
  * as it gives up its partitions, which shows no poll. So a commit just before the leave is skipped in favour of the previous one.
  */
 export function gapSinceCommit(member: Member, leftAt: PacketPosition): PollGap | null {
-  const { advancedAt: lastCommitAt, advancedBefore: previousCommitAt } = member;
-  for (const committedAt of [lastCommitAt, previousCommitAt]) {
+  const { advancedAt, advancedBefore } = member;
+  for (const committedAt of [advancedAt, advancedBefore]) {
     const millis = elapsed(committedAt, leftAt);
     if (millis > POLL_TOLERANCE_MILLIS) return { since: 'commit', millis };
   }
 
   // With two commits just before it left, the member made progress until the end.
-  return previousCommitAt === null ? null : { since: 'commit', millis: 0 };
+  return advancedBefore === null ? null : { since: 'commit', millis: 0 };
 }
 
 /** Whether a gap is as long as the poll interval. The tolerance is smaller for very short intervals. */
@@ -62,13 +62,13 @@ export function pollIntervalOf(model: Model, member: Member, { gaps, hasStatedRe
   const source = timeoutSourceOf(model, member);
   if (source === undefined) return null;
 
-  const { assumedPollIntervalMillis: rebalanceTimeoutMillis, assumedSessionTimeoutMillis: sessionTimeoutMillis, lastRequest } = source;
-  const isPollInterval = sendsPollInterval(model, lastRequest.client);
+  const rebalanceTimeoutMillis = source.assumedPollIntervalMillis;
+  const isPollInterval = sendsPollInterval(model, source.lastRequest.client);
   if (isPollInterval !== null) return isPollInterval ? rebalanceTimeoutMillis : null;
 
   // The library is unknown. A value that equals the session timeout needs confirmation: aiokafka sends its session timeout there by
   // default, and version 0 of JoinGroup has no such field.
-  if (rebalanceTimeoutMillis !== sessionTimeoutMillis) return rebalanceTimeoutMillis;
+  if (rebalanceTimeoutMillis !== source.assumedSessionTimeoutMillis) return rebalanceTimeoutMillis;
   const isConfirmed = hasStatedReason || gaps.some((gap) => equalsInterval(gap, rebalanceTimeoutMillis));
   return isConfirmed ? rebalanceTimeoutMillis : null;
 }

@@ -5,11 +5,12 @@ import { connectionOf } from '../../entities/connections.ts';
 import type { Group } from '../../entities/groups.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
 import { type CommittedOffset, knownSince, lagAt, offsetsByGroup } from '../../entities/offsets.ts';
-import { AUTO_COMMIT_MILLIS, type Member } from '../../model/members.ts';
+import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { wouldShowClosing } from '../coverage.ts';
+import { firstLongGap, gapSinceLastPoll, hasRejoined, isProbableTimeout } from './poll-inactivity.ts';
 import { equalsInterval, gapSinceCommit, POLL_TOLERANCE_MILLIS, type PollGap, pollGapsUntil, pollIntervalOf } from './poll-intervals.ts';
 import { pollLimitOf, sendsPollInterval, successorOf, WORKER_POLL_KEY } from './timeouts.ts';
 
@@ -37,16 +38,6 @@ export interface PollTimeout {
   readonly isCertain: boolean;
 }
 
-/** For how long a member had been inactive when it left. */
-interface Inactivity {
-  /** Its poll interval; null if the capture doesn't show it. */
-  readonly intervalMillis: number | null;
-  /** The time since it got records or partitions, if that is at least the poll interval. */
-  readonly longGap: PollGap | null;
-  /** The time since it advanced a committed offset, if it did. */
-  readonly commitGap: PollGap | null;
-}
-
 export function pollTimeoutsOf(model: Model, { group, members }: Membership): PollTimeout[] {
   const offsets = offsetsByGroup(model).get(group) ?? [];
   const candidates = members.flatMap((member) => pollTimeoutOf(model, member, offsets) ?? []);
@@ -56,10 +47,9 @@ export function pollTimeoutsOf(model: Model, { group, members }: Membership): Po
 
   // A probable timeout requires waiting records. The capture may not show them at every leave, because the known log end is out of date
   // while the consumer doesn't fetch. So records that were waiting at the first or the last leave count for all leaves.
-  const isIdleGroup = wasGroupIdle(model, offsets, first) && wasGroupIdle(model, offsets, last);
-  if (!isIdleGroup) return candidates;
+  if (mayHaveHadLag(model, offsets, first) || mayHaveHadLag(model, offsets, last)) return candidates;
 
-  // In an idle group, a probable timeout counts only if the same client also had a certain one.
+  // Without waiting records, a probable timeout counts only if the same client also had a certain one.
   const certainClients = new Set(candidates.filter(({ isCertain }) => isCertain).map(({ request }) => request.client));
   return candidates.filter(({ request }) => certainClients.has(request.client));
 }
@@ -84,10 +74,7 @@ function pollTimeoutOf(model: Model, member: Member, offsets: readonly Committed
   const exactGap = gaps.find((gap) => intervalMillis !== null && equalsInterval(gap, intervalMillis));
   if (exactGap !== undefined) return { ...timeout, gap: exactGap, isCertain: true };
 
-  // If the poll interval is unknown, the default commit interval serves as a heuristic minimum for a long gap.
-  const minLongMillis = (intervalMillis ?? AUTO_COMMIT_MILLIS) - POLL_TOLERANCE_MILLIS;
-  const longGap = gaps.find(({ millis }) => millis >= minLongMillis) ?? null;
-  const inactivity = { intervalMillis, longGap, commitGap: gapSinceCommit(member, request.sentAt) };
+  const inactivity = { intervalMillis, longGap: firstLongGap(gaps, intervalMillis), commitGap: gapSinceCommit(member, request.sentAt) };
   if (!hasStatedReason && !isProbableTimeout(model, member, inactivity, offsets)) return null;
   return { ...timeout, gap: gapSinceLastPoll(inactivity), isCertain: hasStatedReason };
 }
@@ -100,58 +87,17 @@ function keptRunning(model: Model, member: Member, leave: RequestInfo): boolean 
   return elapsed(leave.sentAt, connectedUntil) >= SHUTDOWN_MILLIS;
 }
 
-function hasRejoined(model: Model, member: Member): boolean {
-  return successorOf(model, member) !== undefined;
-}
-
-function isProbableTimeout(model: Model, member: Member, inactivity: Inactivity, offsets: readonly CommittedOffset[]): boolean {
-  if (hasCommittedRecently(inactivity) || !hasRejoined(model, member)) return false;
-
-  // The last poll must have been at least one interval before the leave. If the capture shows no event that early, the poll can only have
-  // preceded the capture, and so the member must have joined before the capture too.
-  const { intervalMillis, longGap } = inactivity;
-  if (longGap === null) return !member.isNew;
-
-  const hasConsumed = offsets.length > 0 || member.fetchedAt !== null;
-  if (hasConsumed) return true;
-
-  // Without any record or commit, the only evidence is a membership that ended within two poll intervals (a heuristic limit).
-  return intervalMillis !== null && longGap.millis <= 2 * intervalMillis;
-}
-
-/** Whether a commit shows that the application still polled within the last poll interval, which rules out a timeout. */
-function hasCommittedRecently({ intervalMillis, commitGap }: Inactivity): boolean {
-  if (commitGap === null) return false;
-
-  const advancedUntilLeave = commitGap.millis <= 2 * POLL_TOLERANCE_MILLIS;
-  if (advancedUntilLeave) return true;
-
-  // An automatic commit may come up to 5 s after the last poll. With a poll interval of 30 s, a member that timed out has therefore not
-  // advanced an offset in the 25 s before it left.
-  return intervalMillis !== null && commitGap.millis <= intervalMillis - AUTO_COMMIT_MILLIS - POLL_TOLERANCE_MILLIS;
-}
-
-/** The best estimate of the last poll is a Fetch, then a commit, and then the assignment. */
-function gapSinceLastPoll({ intervalMillis, longGap, commitGap }: Inactivity): PollGap | null {
-  if (longGap?.since === 'fetch' || commitGap === null) return longGap;
-
-  // An event less than one poll interval before the member left can't have been its last poll.
-  const isTooRecent = intervalMillis !== null && commitGap.millis < intervalMillis - POLL_TOLERANCE_MILLIS;
-  return isTooRecent ? null : commitGap;
-}
-
-/** Whether the group had committed all records when a member left. */
-function wasGroupIdle(model: Model, offsets: readonly CommittedOffset[], { member, request, gap }: PollTimeout): boolean {
+/** Whether the group may have had uncommitted records when a member left. */
+function mayHaveHadLag(model: Model, offsets: readonly CommittedOffset[], { member, request, gap }: PollTimeout): boolean {
   const offsetsWithKnownLag = offsets.filter((offset) => knownSince(offset) !== null);
   const hasLagAt = (time: number) => maxOf(offsetsWithKnownLag, (offset) => lagAt(offset, time)) > MAX_UNSEEN_MARKERS;
-  if (offsetsWithKnownLag.length === 0 || hasLagAt(secondsOf(request.sentAt))) return false;
+  if (offsetsWithKnownLag.length === 0 || hasLagAt(secondsOf(request.sentAt))) return true;
 
   // Records that were written while the consumer didn't fetch become visible only just after it rejoins. They count if it was back soon.
   // For example, if it last fetched 60 s before the leave and rejoined 10 s after it, most of them were probably written before the leave.
   const rejoinedAt = successorOf(model, member)?.firstRequest.answeredAt;
   const isBackSoon = rejoinedAt !== undefined && gap?.since === 'fetch' && elapsed(request.sentAt, rejoinedAt) < gap.millis / 2;
-  if (!isBackSoon) return true;
-  return !hasLagAt(secondsOf(rejoinedAt) + POLL_TOLERANCE_MILLIS / 1000);
+  return isBackSoon && hasLagAt(secondsOf(rejoinedAt) + POLL_TOLERANCE_MILLIS / 1000);
 }
 
 /** Those of a group's clients whose rebalance timeout is their poll interval, as their library or a poll timeout shows. */

@@ -2,7 +2,7 @@ import { isNonEmpty, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
-import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
+import { elapsed, isAfter, isBefore, spanOf } from '../../../request/instants.ts';
 import { assignedPartitions } from '../../entities/assignments.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
@@ -14,8 +14,7 @@ import { wouldShowTraffic } from '../coverage.ts';
 import { type Expiry, expiriesOf } from './expiries.ts';
 import { type Rebalance, rebalancesOf } from './rebalances.ts';
 
-// Finds out what each slow rebalance waited for. A rebalance begins at `first`, its JoinGroup phase ends at `joinedAt`, and its SyncGroup
-// phase at `syncedAt`.
+// Finds out what each slow rebalance waited for.
 
 /** A wait of this length is slow. Members normally learn of a rebalance by their next heartbeat, within 3 to 5 s by default. */
 const SLOW_MILLIS = 10_000;
@@ -73,13 +72,13 @@ function waitsOf(model: Model, rebalance: Rebalance): RebalanceWait[] {
 }
 
 function waitForJoins(model: Model, rebalance: Rebalance): RebalanceWait | null {
-  const { first, joinedAt, participants, late, absent, retained: absentStaticMembers } = rebalance;
+  const { first, joinedAt, participants, late, absent, retained } = rebalance;
   const wait = { rebalance, millis: elapsed(first, joinedAt) };
 
-  if (absentStaticMembers.length > 0) {
-    const ids = new Set(absentStaticMembers.map(({ id }) => id));
+  if (retained.length > 0) {
+    const ids = new Set(retained.map(({ id }) => id));
     const partitions = participants.filter(({ memberId }) => ids.has(memberId)).flatMap((each) => assignedPartitions(model, each));
-    return { ...wait, reason: 'static-member-gone', members: absentStaticMembers, partitions };
+    return { ...wait, reason: 'static-member-gone', members: retained, partitions };
   }
   if (late.length > 0) return { ...wait, reason: 'rejoined-late', members: late };
 
@@ -152,7 +151,7 @@ function followersWaitedUntil(model: Model, { group, generation, participants, l
 function waitForExpiry(model: Model, { member, rebalance, partitions }: Expiry): RebalanceWait {
   const connection = connectionOf(model, member.lastRequest);
   const closedAt = connection?.outcome === 'closed-by-client' ? connection.ended : null;
-  const hasDisconnected = closedAt !== null && isAfter(rebalance.first, closedAt);
+  const hasDisconnected = closedAt !== null && isBefore(closedAt, rebalance.first);
 
   const since = hasDisconnected ? closedAt : member.lastRequest.answeredAt;
   const reason = hasDisconnected ? 'member-disconnected' : 'member-silent';

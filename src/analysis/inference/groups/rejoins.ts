@@ -1,16 +1,12 @@
-import { groupByFields, lastWhere } from '../../../base/collections.ts';
-import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { compareTimes, elapsed, isAfter, spanOf } from '../../../request/instants.ts';
+import { groupByFields } from '../../../base/collections.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
-import { type CommittedOffset, knownSince, offsetsByGroup } from '../../entities/offsets.ts';
-import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { secondsOf } from '../../model/series.ts';
-import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { finalRequestOf, type Rejoin, rejoinChainsOf } from './rejoin-chains.ts';
+import { committedAllByRejoin } from './rejoin-commits.ts';
 
-// Finds consumers that leave and rejoin their group again and again. Each time, the consumer becomes a new member: a `Rejoin` links the
-// member `before` to the member `after`, and a chain lists the successive rejoins of one consumer.
+// Finds consumers that leave and rejoin their group again and again. Each time, the consumer becomes a new member. A chain lists the
+// successive rejoins of one consumer.
 
 /** The number of consecutive memberships that make a loop. Two are just one restart. */
 const MIN_MEMBERSHIPS = 3;
@@ -47,9 +43,9 @@ function loopsOf(model: Model, membership: Membership): RejoinLoop[] {
     .sort((one, other) => other.length - one.length);
   if (chains.length === 0) return [];
 
-  const verdicts = commitVerdictsOf(model, membership, chains.map(lastRejoinOf));
+  const committedAll = committedAllByRejoin(model, membership, chains.map(lastRejoinOf));
   return chains.map((rejoins) => {
-    const commitsAllRecords = verdicts.get(lastRejoinOf(rejoins)) ?? null;
+    const commitsAllRecords = committedAll.get(lastRejoinOf(rejoins)) ?? null;
     return { rejoins, commitsAllRecords, isJob: mostly(rejoins, (rejoin) => isNextRunOfJob(rejoin, commitsAllRecords)) };
   });
 }
@@ -65,64 +61,6 @@ function countMemberships(chain: readonly Rejoin[]): number {
 
 function lastRejoinOf(chain: readonly Rejoin[]): Rejoin {
   return chain.at(-1) as Rejoin;
-}
-
-/** Decides {@link RejoinLoop.commitsAllRecords} for the last rejoin of each loop. */
-function commitVerdictsOf(model: Model, { group, members }: Membership, rejoins: readonly Rejoin[]): Map<Rejoin, boolean | null> {
-  const verdicts = new Map<Rejoin, boolean | null>();
-
-  // If another member stays in the group, that member takes over the partitions. The group's commits then don't show that the rejoining
-  // consumer did its work, and each rejoin interrupts the staying member.
-  const joins = indexJoins(members);
-  for (const rejoin of rejoins) {
-    if (hasStayingMember(joins, rejoin)) verdicts.set(rejoin, false);
-  }
-
-  // Consumers of the same generations share the partitions, so they are judged together.
-  const undecidedRejoins = rejoins.filter((rejoin) => !verdicts.has(rejoin));
-  const offsets = (offsetsByGroup(model).get(group) ?? []).filter((offset) => knownSince(offset) !== null);
-  for (const simultaneousRejoins of groupByFields(undecidedRejoins, ({ before, after }) => [before.generation, after.generation])) {
-    const verdict = offsets.length === 0 ? null : hasCommittedAllRecords(offsets, simultaneousRejoins);
-    for (const rejoin of simultaneousRejoins) verdicts.set(rejoin, verdict);
-  }
-  return verdicts;
-}
-
-interface IndexedJoin {
-  readonly joinedAt: PacketPosition;
-  /** The last packet of any member that had joined by then. */
-  readonly activeUntil: PacketPosition;
-}
-
-/** The joins in order of time, for a binary search. */
-function indexJoins(members: readonly Member[]): IndexedJoin[] {
-  const joins: IndexedJoin[] = [];
-  let activeUntil: PacketPosition | null = null;
-  const membersByJoinTime = members.toSorted((one, other) => compareTimes(one.firstRequest.sentAt, other.firstRequest.sentAt));
-  for (const { firstRequest, lastRequest } of membersByJoinTime) {
-    if (activeUntil === null || !isAfter(activeUntil, lastRequest.answeredAt)) activeUntil = lastRequest.answeredAt;
-    joins.push({ joinedAt: firstRequest.sentAt, activeUntil });
-  }
-  return joins;
-}
-
-/** Whether some member joined earlier than the old member of a rejoin, and was still active when the new one joined. */
-function hasStayingMember(joins: readonly IndexedJoin[], { before, after }: Rejoin): boolean {
-  const previousJoin = lastWhere(joins, ({ joinedAt }) => isAfter(before.firstRequest.sentAt, joinedAt));
-  return previousJoin !== undefined && isAfter(previousJoin.activeUntil, after.firstRequest.sentAt);
-}
-
-/** Whether the consumers committed all records that existed when they joined. */
-function hasCommittedAllRecords(offsets: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean {
-  // The period includes the next member, whose OffsetFetch reveals a commit that the capture missed.
-  const period = spanOf(rejoins.map(({ before, after }) => ({ first: before.firstRequest.sentAt, last: after.lastRequest.answeredAt })));
-
-  return offsets.every(({ log, committed }) => {
-    const initialLogEnd = log?.highWatermark.at(secondsOf(period.first)) ?? 0;
-    const finalOffset = committed.at(secondsOf(period.last));
-    // The last few offsets of a log may be transaction markers, which a consumer need not commit.
-    return finalOffset === null || finalOffset >= initialLogEnd - MAX_UNSEEN_MARKERS;
-  });
 }
 
 /** Whether a consumer finished its work, and then stayed away for longer than a restart takes. */

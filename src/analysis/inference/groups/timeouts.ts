@@ -1,27 +1,25 @@
-import { groupBy, lastWhere } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { BROKER, GROUP } from '../../../protocol/schema/enums.ts';
-import { isAfter } from '../../../request/instants.ts';
-import type { Client, RequestInfo } from '../../../request/request-info.ts';
-import { keyInLibrary, libraryOf } from '../../../wording/client-libraries.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { groupOfMember, memberships } from '../../entities/memberships.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { finalRequestOf } from './rejoin-chains.ts';
+import { libraryOfClient, POLL_KEY } from './member-libraries.ts';
+import { successorOf } from './successors.ts';
 
-// Finds a member's timeouts, which depend on its protocol and its library. Only a join request states (contains) their values. For a member
+export { libraryOfClient, POLL_KEY, sendsPollInterval } from './member-libraries.ts';
+export { successorOf } from './successors.ts';
+
+// Finds a member's timeouts, which depend on its protocol and its library. Only a join request states their values. For a member
 // that joined before the capture, they are taken from another member whose join was captured, called the source.
 
 /** The default of `group.min.session.timeout.ms`. */
-const MIN_SESSION_MILLIS = 6000;
+const MIN_CLASSIC_SESSION_MILLIS = 6000;
 /** The default of `group.consumer.min.session.timeout.ms`, and of the same keys for share and Streams groups. */
 const MIN_BROKER_SESSION_MILLIS = 45_000;
 /** The longest default heartbeat interval. It is also the default of `group.consumer.min.heartbeat.interval.ms`. */
 const HEARTBEAT_INTERVAL_MILLIS = 5000;
-/** KafkaJS sends no software name, but has its own name for its assignor. */
-const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 
-export const POLL_KEY = 'max.poll.interval.ms';
 export const WORKER_POLL_KEY = 'rebalance.timeout.ms';
 
 export interface Timeout {
@@ -65,7 +63,7 @@ export function shortestSessionMillis(model: Model, member: Member): number {
   const heartbeatMillis =
     member.heartbeatIntervalMillis ?? successorOf(model, member)?.heartbeatIntervalMillis ?? HEARTBEAT_INTERVAL_MILLIS;
   // A session is assumed to last for at least two heartbeats.
-  const shortestPlausibleMillis = Math.max(MIN_SESSION_MILLIS, 2 * heartbeatMillis);
+  const shortestPlausibleMillis = Math.max(MIN_CLASSIC_SESSION_MILLIS, 2 * heartbeatMillis);
   if (mayBeClassic(member)) return shortestPlausibleMillis;
 
   const configuredMillis = configuredSessionMillis(model, member);
@@ -101,41 +99,4 @@ export function pollLimitOf(model: Model, member: Member): typeof POLL_KEY | typ
   if (kind === 'connect') return WORKER_POLL_KEY;
   if (kind === 'other' || member.protocol === 'share') return null;
   return libraryOfClient(model, member.lastRequest.client)?.hasNoPollLimit ? null : POLL_KEY;
-}
-
-/** The library of a client; null if it is unknown. KafkaJS doesn't send its name, but its assignor shows it. */
-export function libraryOfClient(model: Model, client: Client): ReturnType<typeof libraryOf> {
-  const isKafkaJs = model.profiles.of(client)?.settings.get('partition.assignment.strategy')?.includes(KAFKAJS_ASSIGNOR);
-  return libraryOf(isKafkaJs ? { clientId: 'kafkajs', software: null } : identityOf(model, client));
-}
-
-/** Whether a client's library sends its `max.poll.interval.ms` as the rebalance timeout; null if the library is unknown. */
-export function sendsPollInterval(model: Model, client: Client): boolean | null {
-  const identity = identityOf(model, client);
-  if (libraryOf(identity) === null) return null;
-  // `keyInLibrary` returns the library's name for a Java config. It returns the Java name unless the library is known to use another.
-  return keyInLibrary(identity, POLL_KEY) === POLL_KEY;
-}
-
-function identityOf({ profiles }: Model, client: Client) {
-  const software = profiles.of(client)?.software ?? [];
-  return { clientId: client.id, software: software.length > 0 ? software : null };
-}
-
-/** The members that joined on each connection, the latest first. */
-const joinsByConnection = memoized((model) => {
-  const joined = [...model.groups.members()].filter(({ isNew }) => isNew);
-  return groupBy(joined.reverse(), ({ groupId, firstRequest }) => connectionKey(groupId, firstRequest));
-});
-
-/** The next membership on the same connection, which shows that the process kept running. */
-export function successorOf(model: Model, member: Member): Member | undefined {
-  const request = finalRequestOf(member);
-  const latestFirst = joinsByConnection(model).get(connectionKey(member.groupId, request)) ?? [];
-  // This is a binary search. The list is reversed, so its last match is the earliest in time.
-  return lastWhere(latestFirst, (each) => isAfter(each.firstRequest.sentAt, request.sentAt));
-}
-
-function connectionKey(groupId: string, request: RequestInfo): string {
-  return `${request.endpoint} ${request.server} ${groupId}`;
 }

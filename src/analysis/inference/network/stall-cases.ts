@@ -5,7 +5,7 @@ import { IDLE_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/t
 import { peerHost, type TcpStall } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { runsBetweenPauses, type Timed } from '../episodes.ts';
-import type { StallCase } from './causes.ts';
+import { lossCountsOf } from './episode-counts.ts';
 import { hasDataWithin, type NetworkPath, stalls } from './paths.ts';
 
 // Collects the circumstances of stalls, from which causes.ts decides what caused them. Here a stall is a wait of seconds in which a
@@ -13,6 +13,23 @@ import { hasDataWithin, type NetworkPath, stalls } from './paths.ts';
 
 /** Random loss explains a stall if it would produce one of that length in at least about one of 100 such episodes. */
 const MIN_EXPECTED_STALLS = 0.01;
+
+/**
+ * Simultaneous stalls on one path, with their circumstances. The evidence is that of the longest stall, which had most time to collect it.
+ */
+export interface StallCase extends StallEvidence {
+  readonly isIpv6: boolean;
+  /** The packet loss rate at that time makes a stall of this length likely. */
+  readonly isLikelyByLoss: boolean;
+  /** All the connections had been idle, and none of them recovered. */
+  readonly wereIdleAndNeverRecovered: boolean;
+  /** The first connection to stall had been idle for long enough to hit a common firewall timeout. */
+  readonly wasIdleLong: boolean;
+  /** The receiving host sent data on this path during the stalls, or just after them. */
+  readonly isPathWorking: boolean;
+  /** Connections of the same client host or server that had not been idle stalled at the same time. */
+  readonly didActiveConnectionsFail: boolean;
+}
 
 /** `simultaneousStalls` are on one path, and sorted by time. */
 export function stallCaseOf(
@@ -33,10 +50,10 @@ export function stallCaseOf(
     ...(evidence as StallEvidence),
     isIpv6: path.server.isIpv6,
     isLikelyByLoss,
-    wereIdle: simultaneousStalls.every(({ idleMillis, outcome }) => idleMillis >= STALL_MILLIS && outcome !== 'recovered'),
+    wereIdleAndNeverRecovered: simultaneousStalls.every(({ idleMillis, outcome }) => idleMillis >= STALL_MILLIS && outcome !== 'recovered'),
     wasIdleLong: simultaneousStalls[0].idleMillis >= IDLE_MILLIS,
     isPathWorking: hasDataWithin(directionFromReceiver, span.first, span.millis + RECOVERY_MILLIS),
-    didActiveFail: overlapsAny(span, failuresOfHost) || overlapsAny(span, failuresOfServer),
+    didActiveConnectionsFail: overlapsAny(span, failuresOfHost) || overlapsAny(span, failuresOfServer),
   };
 }
 
@@ -58,20 +75,26 @@ function periodsBy(sortedStalls: readonly TcpStall[], keyOf: (stall: TcpStall) =
 
 /** `periods` are sorted and disjoint, so only the last one that begins before the span's end needs to be checked. */
 function overlapsAny(span: Timed, periods: readonly Timed[]): boolean {
-  const period = lastWhere(periods, ({ first }) => elapsed(span.first, first) <= span.millis);
-  return period !== undefined && elapsed(period.first, span.first) <= period.millis;
+  const lastPeriod = lastWhere(periods, (period) => beginsByEndOf(period, span));
+  return lastPeriod !== undefined && beginsByEndOf(span, lastPeriod);
+}
+
+function beginsByEndOf(one: Timed, other: Timed): boolean {
+  return elapsed(other.first, one.first) <= other.millis;
 }
 
 /** Whether an episode of random packet loss is likely to have produced a stall of this length. */
 export function isExplainedByLoss(stall: TcpStall, episode: Episode): boolean {
   // The stall must begin within the episode, or less than STALL_MILLIS before or after it.
-  const isDuringEpisode = elapsed(stall.first, episode.first) < STALL_MILLIS && elapsed(episode.last, stall.first) < STALL_MILLIS;
-  if (episode.kind !== 'loss' || !isDuringEpisode) return false;
+  const millisBeforeEpisode = elapsed(stall.first, episode.first);
+  const millisAfterEpisode = elapsed(episode.last, stall.first);
+  const isNearEpisode = millisBeforeEpisode < STALL_MILLIS && millisAfterEpisode < STALL_MILLIS;
+  if (episode.kind !== 'loss' || !isNearEpisode) return false;
 
   // Each retransmission timeout (RTO) doubles the wait, so a stall of 3.2 s takes about log2(3200 / 200) = 4 timeouts in a row. A timeout
   // happens if either the segment or its ACK is lost, which is about twice as likely as one loss. If 50 of 1000 segments were lost, that
   // probability is 0.1, and 1000 * 0.1 ** 4 = 0.1 such stalls are expected.
-  const { amount: lostSegments, chances: sentSegments } = episode;
+  const { lostSegments, sentSegments } = lossCountsOf(episode);
   const timeoutsInARow = Math.log2(stall.presumedMillis / MIN_RTO_MILLIS);
   const timeoutProbability = (2 * lostSegments) / sentSegments;
   const expectedStalls = sentSegments * timeoutProbability ** timeoutsInARow;

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import { isAfter } from '../../../request/instants.ts';
+import { isBefore } from '../../../request/instants.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
 import { historiesOf } from '../../entities/replicas.ts';
 import { logsOf, type Partition, type Topic } from '../../entities/topics.ts';
@@ -23,7 +23,7 @@ export function addedPartitionsInUse(model: Model, operation: AdminOperation): P
   // Whether a response listed the partition before the operation. A partition has one history for each time that its topic was created.
   const wasListedBefore = (partition: Partition) => {
     const firstListedAt = historiesOf(model, partition).at(-1)?.states[0]?.since;
-    return firstListedAt !== undefined && isAfter(request.sentAt, firstListedAt);
+    return firstListedAt !== undefined && isBefore(firstListedAt, request.sentAt);
   };
 
   // The request has only the new total, `count`. Every topic has a partition 0, so an earlier listing of that partition means that the old

@@ -1,5 +1,5 @@
 import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
-import { compareTimes, isAfter } from '../../../request/instants.ts';
+import { compareTimes, isAfter, isBefore } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
@@ -34,7 +34,7 @@ function isAmongRefusals({ request, details }: Failure, { producer, refusals }: 
   if (refusals === null) return false;
   if (details.transactionalId !== null && details.transactionalId !== producer.transactionalId) return false;
 
-  const isEarlier = isAfter(refusals.firstRequest.answeredAt, request.answeredAt);
+  const isEarlier = isBefore(request.answeredAt, refusals.firstRequest.answeredAt);
   const isLater = isAfter(request.answeredAt, refusals.lastRequest.answeredAt);
   return !isEarlier && !isLater;
 }

@@ -1,39 +1,24 @@
-import { groupBy, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { type CommittedOffset, firstUncommittedOffset } from '../../entities/offsets.ts';
 import type { Partition, PartitionLog } from '../../entities/topics.ts';
 import type { Gauge } from '../../model/gauge.ts';
-import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt } from '../../model/series.ts';
-import type { Point } from '../../model/thinning.ts';
 import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
-import { MAX_UNSEEN_MARKERS, ownerOf } from '../consumers/consumers.ts';
-import { type FetchActivity, fetchActivityOf } from './fetch-activity.ts';
+import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
+import { type Consumer, consumerOf, lagMeasuredAt, memberOf } from './consumer.ts';
+
+export { type Consumer, UNKNOWN_CONSUMER } from './consumer.ts';
+export { changedAt, commitTimesFrom, rewindsAmong } from './offset-changes.ts';
 
 // How far a group has got in each of its partitions. Times are seconds since 1970, and `end` is the end of the examined time window.
-// A `Gauge` is an offset over time. It may interpolate, and its `error` says how far off the interpolated value can be.
+// A `Gauge` is an offset over time. It may interpolate, and knows how far off an interpolated value can be.
 
 /** A lag, or a change of it, of up to this many offsets is within what a few batches cause. */
 export const FEW_OFFSETS = 20;
 /** A healthy consumer commits every 5 s by default (`auto.commit.interval.ms`), so a record is uncommitted for less than twice that. */
 export const NORMAL_WAIT_SECONDS = 10;
-/** A commit counts as due after this multiple of the usual interval. */
-const DUE_FACTOR = 1.25;
-/** A client may commit its partitions in separate requests. Those within this time count as one commit. */
-const SAME_COMMIT_SECONDS = 1;
-
-/** A member of the group, or a client that commits without joining it. */
-export interface Consumer {
-  readonly member: Member | null;
-  readonly fetches: FetchActivity;
-  /** When any of its offsets last changed; null if none did. */
-  readonly advancedAt: number | null;
-  /** The seconds between successive commits that changed an offset. */
-  readonly intervals: readonly number[];
-  /** The median of `intervals`; 0 if there are none. */
-  readonly usualSeconds: number;
-}
 
 export interface PartitionProgress {
   readonly partition: Partition;
@@ -51,8 +36,6 @@ export interface PartitionProgress {
   /** `behind`: a record has waited for {@link MIN_STALL_SECONDS}, or may have. `unknown`: the lag is unknown or out of date. */
   readonly status: 'up-to-date' | 'behind' | 'unknown';
 }
-
-export const UNKNOWN_CONSUMER: Consumer = { member: null, fetches: 'unknown', advancedAt: null, intervals: [], usualSeconds: 0 };
 
 export function committedPartitions(model: Model, offsets: readonly CommittedOffset[], span: SecondsSpan): PartitionProgress[] {
   const byConsumer = groupBy(offsets, (offset) => memberOf(model, offset) ?? offset.lastCommit?.client);
@@ -80,7 +63,7 @@ export function uncommittedPartition(
   end: number,
 ): PartitionProgress {
   const offset = logEnd.first?.value ?? 0;
-  const isDue = hasWaitedSince({ logEnd, offset }, judgedAt(consumer, end) - MIN_STALL_SECONDS);
+  const isDue = hasWaitedSince({ logEnd, offset }, lagMeasuredAt(consumer, end) - MIN_STALL_SECONDS);
   return { partition, consumer, committed: null, committedAt: null, logEnd, offset, status: isDue ? 'behind' : 'unknown' };
 }
 
@@ -102,72 +85,12 @@ export function hasLateRecord({ partition: { log }, consumer, committed, logEnd,
 
   // Only fetched records show whether a log has transaction markers.
   const mayHaveMarkers = !log?.bytesConsumed || Boolean(log.markers?.length);
-  return hasWaitedSince({ logEnd, offset }, judgedAt(consumer, end) - NORMAL_WAIT_SECONDS, mayHaveMarkers ? MAX_UNSEEN_MARKERS : 0);
-}
-
-/** When an offset last changed; null if it never did. */
-export function changedAt(offset: Gauge | null): number | null {
-  return offset?.last && offset.changes > 0 ? offset.last.time : null;
-}
-
-/** The points at which an offset went back to a lower value. */
-export function rewindsAmong(points: readonly Point[]): Point[] {
-  return points.filter((point, index) => {
-    const previous = points[index - 1];
-    return previous !== undefined && point.value < previous.value;
-  });
-}
-
-/** The times from `from` on at which any of these offsets was first seen or changed, in order. */
-export function commitTimesFrom(offsets: readonly { readonly committed: Gauge | null }[], from: number): number[] {
-  const times = new Set<number>();
-  for (const { committed } of offsets) {
-    for (const { time } of committed?.samples() ?? []) {
-      if (time >= from) times.add(time);
-    }
-  }
-  return [...times].sort((one, other) => one - other);
-}
-
-/** The member that is assigned the partition or, if that is unknown, the member that committed the offset. */
-function memberOf(model: Model, offset: CommittedOffset): Member | null {
-  return ownerOf(model, offset) ?? offset.member;
-}
-
-function consumerOf(model: Model, offsets: NonEmpty<CommittedOffset>, span: SecondsSpan): Consumer {
-  const member = memberOf(model, offsets[0]);
-  const fetches = member === null ? 'unknown' : fetchActivityOf(model, member.lastRequest.client, span);
-  const lastChangeAt = maxOf(offsets, ({ committed }) => changedAt(committed) ?? 0);
-
-  const intervals = intervalsBetween(commitTimesFrom(offsets, span.from));
-  const medianIndex = Math.floor((intervals.length - 1) / 2);
-  const usualSeconds = intervals.toSorted((one, other) => one - other)[medianIndex] ?? 0;
-
-  return { member, fetches, advancedAt: lastChangeAt > 0 ? lastChangeAt : null, intervals, usualSeconds };
-}
-
-function intervalsBetween(times: readonly number[]): number[] {
-  const intervals: number[] = [];
-  let previous = times[0] ?? 0;
-  for (const time of times) {
-    if (time - previous < SAME_COMMIT_SECONDS) continue;
-    intervals.push(time - previous);
-    previous = time;
-  }
-  return intervals;
-}
-
-/**
- * The time at which to measure a consumer's lag: its last commit while the next one is not yet due, and otherwise `end`. A sink that
- * commits every 60 s always has old uncommitted records 50 s after a commit, so it is judged as of that commit until 75 s have passed.
- */
-function judgedAt({ advancedAt, usualSeconds }: Consumer, end: number): number {
-  return advancedAt !== null && end - advancedAt <= DUE_FACTOR * usualSeconds ? advancedAt : end;
+  return hasWaitedSince({ logEnd, offset }, lagMeasuredAt(consumer, end) - NORMAL_WAIT_SECONDS, mayHaveMarkers ? MAX_UNSEEN_MARKERS : 0);
 }
 
 function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number): PartitionProgress['status'] {
   // Records that were written by this time should have been committed.
-  const dueAt = judgedAt(consumer, end) - MIN_STALL_SECONDS;
+  const dueAt = lagMeasuredAt(consumer, end) - MIN_STALL_SECONDS;
   if (hasWaitedSince({ logEnd, offset }, dueAt)) return 'behind';
 
   // The records that a log had when it was first seen may be of any age. If many of them are still uncommitted, they count as a backlog. A

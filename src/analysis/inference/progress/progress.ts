@@ -12,6 +12,7 @@ import { getOrCreate } from '../../../base/collections.ts';
 import type { ProgressState } from '../../../contract/traffic-rows.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
+import type { Gauge } from '../../model/gauge.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
@@ -102,12 +103,16 @@ function isIdle(model: Model, { members, offsets, partitions, span }: GroupEvide
   if (offsets.some(isInDoubt) || partitions.some(({ status }) => status === 'behind')) return false;
 
   const isAtEndOfIdleLog = ({ status, logEnd, offset }: PartitionProgress) =>
-    status === 'up-to-date' && offset >= (logEnd?.value ?? 0) && (changedAt(logEnd) ?? 0) <= span.from;
+    status === 'up-to-date' && offset >= (logEnd?.value ?? 0) && isUnchangedIn(logEnd, span);
   if (partitions.length > 0 && partitions.every(isAtEndOfIdleLog)) return true;
 
   const readers = members.filter(({ assignment }) => assignment?.partitions !== 0);
   const getsNothing = ({ lastRequest }: Member) => fetchActivityOf(model, lastRequest.client, span) === 'empty';
   return lengthOf(span) >= MIN_STALL_SECONDS && readers.length > 0 && readers.every(getsNothing);
+}
+
+function isUnchangedIn(logEnd: Gauge | null, span: SecondsSpan): boolean {
+  return (changedAt(logEnd) ?? 0) <= span.from;
 }
 
 function keepsUp(model: Model, evidence: GroupEvidence, advance: Advance | null): boolean {
@@ -124,11 +129,11 @@ function keepsUp(model: Model, evidence: GroupEvidence, advance: Advance | null)
   if (showsAllFetches(model) && advancing.some(({ logEnd }) => logEnd === null)) return false;
 
   // An offset that was seen only once shows no change. It still proves progress if it lies beyond the log end at the start of the span.
-  const withNewRecords = partitions.filter(({ logEnd, offset }) => {
+  const beyondInitialLogEnd = partitions.filter(({ logEnd, offset }) => {
     const initialLogEnd = logEnd?.at(span.from) ?? logEnd?.first?.value;
     return initialLogEnd !== undefined && offset > initialLogEnd;
   });
-  return [...advancing, ...withNewRecords].some(({ status }) => status === 'up-to-date');
+  return [...advancing, ...beyondInitialLogEnd].some(({ status }) => status === 'up-to-date');
 }
 
 function isPartial(model: Model, evidence: GroupEvidence, state: ProgressState, judgedCount: number): boolean {

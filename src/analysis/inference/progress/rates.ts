@@ -15,6 +15,8 @@ export const COMMIT_SECONDS = AUTO_COMMIT_MILLIS / 1000;
 export const RATE_TOLERANCE = 0.15;
 /** The ratio between two counts that lie about one tolerance above and below the same value. */
 const MAX_SIMILAR_RATIO = 1 + 2 * RATE_TOLERANCE;
+/** A heuristic number of offsets by which small counts may differ beyond that ratio. */
+const SMALL_COUNT_MARGIN = FEW_OFFSETS / 2;
 /** A shorter span gives no rate. */
 const MIN_RATE_SECONDS = 2;
 
@@ -43,7 +45,9 @@ export function groupAdvance(partitions: readonly PartitionProgress[], span: Sec
 
   const commitsAndWrites = advanceWithWrites(withKnownLag, span);
   if (commitsAndWrites === null || !showsWrites(commitsAndWrites)) return commitsOnly;
-  return lengthOf(commitsAndWrites) >= lengthOf(commitsOnly) / 2 ? commitsAndWrites : commitsOnly;
+
+  const keepsHalfOfTime = lengthOf(commitsAndWrites) >= lengthOf(commitsOnly) / 2;
+  return keepsHalfOfTime ? commitsAndWrites : commitsOnly;
 }
 
 /** Whether the bounds of the writes are close enough to be given as one rate. */
@@ -51,12 +55,9 @@ export function showsWrites({ writtenAtLeast, writtenAtMost }: Advance): boolean
   return writtenAtMost <= MAX_SIMILAR_RATIO * writtenAtLeast;
 }
 
-/**
- * Whether far more was written than committed, however short the span. The added offsets are a heuristic margin for small counts: 100
- * committed offsets are outpaced by more than 130 + 10 written ones.
- */
+/** Whether far more was written than committed, however short the span. */
 export function isOutpaced({ committed, writtenAtLeast }: Advance): boolean {
-  return writtenAtLeast > MAX_SIMILAR_RATIO * committed + FEW_OFFSETS / 2;
+  return writtenAtLeast > MAX_SIMILAR_RATIO * committed + SMALL_COUNT_MARGIN;
 }
 
 /** The advance in the part of a span in which both the commits and the log ends are known. */
@@ -111,19 +112,19 @@ export function advanceIn(partitions: readonly PartitionProgress[], { from, to }
  * fetches rarely: if it saw a log end of 100 before that time and of 500 afterwards, the bounds are 100 and 500.
  */
 function logEndAt({ logEnd, status }: PartitionProgress, time: number): { atLeast: number; atMost: number } {
-  const atLeast = logEnd?.at(time) ?? null;
-  if (logEnd === null || atLeast === null || status === 'unknown') return { atLeast: 0, atMost: Number.POSITIVE_INFINITY };
-  if (status === 'up-to-date') return { atLeast, atMost: atLeast };
+  const value = logEnd?.at(time) ?? null;
+  if (logEnd === null || value === null || status === 'unknown') return { atLeast: 0, atMost: Number.POSITIVE_INFINITY };
+  if (status === 'up-to-date') return { atLeast: value, atMost: value };
 
   // The two stored points of the log end that surround the time.
   const [interval] = logEnd.intervals(time, time);
   if (interval === undefined) {
     // There is no later value, and the last one holds only for a short time.
     const isCurrent = time - secondsAt(logEnd.lastSeenAt) <= COMMIT_SECONDS;
-    return { atLeast, atMost: isCurrent ? atLeast : Number.POSITIVE_INFINITY };
+    return { atLeast: value, atMost: isCurrent ? value : Number.POSITIVE_INFINITY };
   }
 
-  // Where points were dropped to save memory, `atLeast` is interpolated, and is off by at most `error`.
+  // Where points were dropped to save memory, the value is interpolated.
   const isInterpolated = interval.dropped !== null;
-  return { atLeast, atMost: isInterpolated ? atLeast + logEnd.maxInterpolationError(time) : interval.to.value };
+  return { atLeast: value, atMost: isInterpolated ? value + logEnd.maxInterpolationError(time) : interval.to.value };
 }

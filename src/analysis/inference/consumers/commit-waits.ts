@@ -1,0 +1,102 @@
+import { maxOf } from '../../../base/collections.ts';
+import type { CommittedOffset } from '../../entities/offsets.ts';
+import type { Gauge } from '../../model/gauge.ts';
+import { type GaugeInterval, longestUnchangedSeconds, MIN_PAUSE_SECONDS } from '../../model/thinning.ts';
+import { MIN_INTERVALS } from './commit-rhythm.ts';
+import { waitingSince } from './waiting-records.ts';
+
+// Estimates how long records waited for each commit. Times are seconds since 1970.
+//
+// The committed offset is a time series, and an interval is the time between two of its points. Normally each commit has a point. In a long
+// capture, points are dropped to save memory, and an interval then covers many commits. Its wait is then known only within bounds.
+// The log end is such a series too. A pause is a period of at least MIN_PAUSE_SECONDS in which a series does not change.
+
+/** This many waits of known length are a sufficient sample. */
+const MIN_MEASURED_WAITS = 16;
+/**
+ * A consumer is prompt if it had caught up at the start of this share of the intervals with a pause. The share is low because an interval
+ * with dropped points may start in the middle of a burst of writes, when even a prompt consumer has not caught up.
+ */
+const PROMPT_SHARE = 1 / 3;
+
+/** The longest time that records waited for a commit in one interval of the committed offset. */
+export interface CommitWait {
+  readonly interval: GaugeInterval;
+  readonly seconds: number;
+}
+
+/** The bounds of a {@link CommitWait}. They are equal unless points were dropped. */
+interface WaitBounds {
+  readonly interval: GaugeInterval;
+  readonly minSeconds: number;
+  readonly maxSeconds: number;
+}
+
+export function commitWaitsOf(offset: CommittedOffset): { waits: CommitWait[]; hasSufficientSample: boolean } {
+  const bounds = offset.committed.intervals().map((interval) => boundsOfWait(interval, offset.log?.highWatermark));
+  const hasSufficientSample = bounds.filter(isKnownWithinFactorOfTwo).length >= MIN_MEASURED_WAITS;
+  const needsEstimates = bounds.some(({ minSeconds, maxSeconds }) => minSeconds < maxSeconds);
+  const pausesOnlyWhenIdle = needsEstimates && catchesUpPromptly(offset);
+
+  const waits = bounds.map((each) => ({
+    interval: each.interval,
+    seconds: estimateSeconds(each, { hasSufficientSample, pausesOnlyWhenIdle }),
+  }));
+  return { waits, hasSufficientSample };
+}
+
+function isKnownWithinFactorOfTwo({ minSeconds, maxSeconds }: WaitBounds): boolean {
+  return minSeconds >= maxSeconds / 2;
+}
+
+function estimateSeconds(
+  { minSeconds, maxSeconds }: WaitBounds,
+  consumer: { hasSufficientSample: boolean; pausesOnlyWhenIdle: boolean },
+): number {
+  // Records are assumed to have waited throughout a pause, unless the consumer pauses only when it has nothing to read.
+  const isPause = maxSeconds >= MIN_PAUSE_SECONDS;
+  if (isPause && !consumer.pausesOnlyWhenIdle) return maxSeconds;
+
+  // The other waits already show what is usual, so only the certain part of this one counts.
+  if (consumer.hasSufficientSample) return minSeconds;
+
+  // With nothing else to go by, assume MIN_PAUSE_SECONDS, clamped to the bounds.
+  return Math.max(minSeconds, Math.min(maxSeconds, MIN_PAUSE_SECONDS));
+}
+
+function boundsOfWait(interval: GaugeInterval, logEnd: Gauge | undefined): WaitBounds {
+  const { from, to, dropped } = interval;
+  if (dropped !== null) {
+    // The longest time without a commit may have coincided with the longest time without a write. With 60 s and 45 s, records waited for
+    // between 15 and 60 s.
+    const idleSeconds = maxOf(logEnd?.intervals(from.time, to.time) ?? [], longestUnchangedSeconds);
+    return { interval, minSeconds: Math.max(0, dropped.longestSeconds - idleSeconds), maxSeconds: dropped.longestSeconds };
+  }
+
+  // The interval lies between two successive commits. The wait began when a record was written beyond the first commit.
+  const writtenAt = logEnd ? waitingSince(logEnd, from.value, from.time) : null;
+  const minSeconds = Math.max(0, to.time - (writtenAt ?? from.time));
+  const writeInterval = logEnd?.intervalOfRiseAbove(from.value);
+  if (!writeInterval?.dropped) return { interval, minSeconds, maxSeconds: minSeconds };
+
+  // The time of the write was dropped, so it may have been at the very start of its interval.
+  return { interval, minSeconds, maxSeconds: to.time - Math.max(from.time, writeInterval.from.time) };
+}
+
+/**
+ * Whether the consumer soon commits the offset at which the log becomes idle. A sink that commits only full files doesn't, so its records
+ * wait for as long as the log is idle. Both series keep exact points on a common time grid, so they can be compared despite dropped points.
+ */
+function catchesUpPromptly({ committed, log }: CommittedOffset): boolean {
+  const hasPause = (interval: GaugeInterval) => longestUnchangedSeconds(interval) >= MIN_PAUSE_SECONDS;
+  const commitPauses = committed.intervals().filter(hasPause);
+  if (commitPauses.length < MIN_INTERVALS) return false;
+
+  const writePauses = log?.highWatermark.intervals().filter(hasPause) ?? [];
+  const writeTimeByOffset = new Map(writePauses.map(({ from }) => [from.value, from.time]));
+  const promptCommits = commitPauses.filter(({ from: commit }) => {
+    const writtenAt = writeTimeByOffset.get(commit.value);
+    return writtenAt !== undefined && commit.time - writtenAt < MIN_PAUSE_SECONDS;
+  });
+  return promptCommits.length >= Math.max(MIN_INTERVALS, PROMPT_SHARE * commitPauses.length);
+}

@@ -1,0 +1,49 @@
+import type { NonEmpty } from '../../../base/collections.ts';
+import type { Instant } from '../../../contract/time.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
+import type { Participant } from '../../model/participants.ts';
+import { wouldShowTraffic } from '../coverage.ts';
+import { type JoinPhase, SIMULTANEOUS_MILLIS } from './join-phase.ts';
+
+// A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.
+
+/** The members of the previous generation that never joined in a classic rebalance. `absent` includes `absentStatic`. */
+export function absentMembers(
+  model: Model,
+  participants: NonEmpty<Participant>,
+  previousMembers: readonly Member[],
+  { first, joinedAt }: JoinPhase,
+): { absent: Member[]; absentStatic: Member[] } {
+  const joinedIds = new Set(participants.map(({ memberId }) => memberId));
+  const missing = previousMembers
+    .filter((member) => wasMemberUntil(member, joinedAt) && !joinedIds.has(member.id))
+    // A join counts as missing only if the capture would have shown it.
+    .filter((member) => wouldShowTraffic(model, member.lastRequest, first, joinedAt));
+
+  const absentStatic = absentStaticMembers(model, participants, first, joinedAt);
+  return { absent: [...absentStatic, ...missing], absentStatic };
+}
+
+/** Whether a membership lasted until about `time`, or longer. A silent member stays in the group for one session timeout. */
+function wasMemberUntil({ end, lastRequest, assumedSessionTimeoutMillis }: Member, time: Instant): boolean {
+  if (end !== null) return elapsed(end.request.sentAt, time) < SIMULTANEOUS_MILLIS;
+  return elapsed(lastRequest.answeredAt, time) < SIMULTANEOUS_MILLIS + assumedSessionTimeoutMillis;
+}
+
+/**
+ * The static members that did not rejoin. At the rebalance timeout the coordinator removes only dynamic members. A static one stays in the
+ * leader's list, and is assigned partitions (`GroupMetadataManager.completeClassicGroupJoin`).
+ */
+function absentStaticMembers(model: Model, participants: NonEmpty<Participant>, from: Instant, to: Instant): Member[] {
+  return participants.flatMap(({ groupId, generation, memberId, request, join, sync }) => {
+    const hasTakenPart = join !== undefined || sync !== undefined;
+    if (hasTakenPart) return [];
+
+    // Only the leader's list names this participant. It was absent if it is static, and none of its own requests reached this generation.
+    const member = model.groups.member(groupId, memberId, request.server);
+    if (!member?.instanceId || member.generation >= generation) return [];
+    return wouldShowTraffic(model, member.lastRequest, from, to) ? [member] : [];
+  });
+}

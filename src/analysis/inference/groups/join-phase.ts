@@ -1,0 +1,72 @@
+import type { NonEmpty } from '../../../base/collections.ts';
+import type { Instant } from '../../../contract/time.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Model } from '../../model/model.ts';
+import { type Participant, PENDING } from '../../model/participants.ts';
+
+// A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.
+// The generation of a JoinGroup that was never answered is PENDING.
+
+/** Requests within this time of each other count as simultaneous. */
+export const SIMULTANEOUS_MILLIS = 1000;
+const classicApis = apiKeysOf('JoinGroup', 'SyncGroup');
+
+/** A classic group has no members before this generation. */
+export const FIRST_GENERATION = 1;
+
+/** The first phase of a rebalance, in which the coordinator waits for the members to join. */
+export interface JoinPhase {
+  /** Null if the phase had not ended when the capture did. */
+  readonly generation: number | null;
+  readonly isClassic: boolean;
+  readonly first: PacketPosition;
+  /** When the coordinator stopped waiting for joins. */
+  readonly joinedAt: Instant;
+  /** The participants that joined before the phase ended. */
+  readonly joiners: readonly Participant[];
+  /** The last packet of their JoinGroup and SyncGroup exchanges. */
+  readonly lastPacket: PacketPosition;
+}
+
+export function joinPhaseOf(model: Model, participants: NonEmpty<Participant>): JoinPhase {
+  const [{ generation, request }] = participants;
+  const isClassic = participants.every(isInClassicGroup);
+
+  if (generation === PENDING) {
+    const { first, last } = spanOf([request, ...joinsAndSyncsOf(participants)]);
+    return { isClassic, generation: null, joiners: participants, first, joinedAt: model.capture.end ?? last, lastPacket: last };
+  }
+  if (!isClassic) {
+    const { first, last } = spanOf([request, ...joinsAndSyncsOf(participants)]);
+    return { isClassic, generation, joiners: participants, first, joinedAt: last, lastPacket: last };
+  }
+
+  // The coordinator answers all joins at once, so the response to the first participant ends the phase. A follower may repeat its JoinGroup
+  // later and get the same generation, but the rebalance did not wait for that join.
+  const joinedAt = request.answeredAt;
+  const joiners = participants.filter(({ join }) => join === undefined || !isAfter(join.sentAt, joinedAt));
+  const { first, last } = spanOf([request, ...joinsAndSyncsOf(joiners)]);
+  return { isClassic, generation, joiners, first, joinedAt, lastPacket: last };
+}
+
+function isInClassicGroup({ request, leaderId }: Participant): boolean {
+  // A classic member of a consumer group also sends JoinGroup, but gets an empty leader id (KIP-848).
+  return classicApis.has(request.apiKey) && leaderId !== '';
+}
+
+function joinsAndSyncsOf(participants: readonly Participant[]): RequestInfo[] {
+  return participants.flatMap(({ join, sync }) => [join, sync]).filter((request) => request !== undefined);
+}
+
+/** Whether the others waited for this participant's join or revocation. */
+export function isLate({ join, isNew, revocationMillis = 0 }: Participant, { generation, isClassic, first, joinedAt }: JoinPhase): boolean {
+  if (join === undefined || generation === null || isNew) return false;
+  if (!isClassic) return revocationMillis >= SIMULTANEOUS_MILLIS;
+
+  const cameAfterOthers = elapsed(first, join.sentAt) >= SIMULTANEOUS_MILLIS;
+  const endedTheWait = elapsed(join.sentAt, joinedAt) < SIMULTANEOUS_MILLIS;
+  return generation > FIRST_GENERATION && cameAfterOthers && endedTheWait;
+}

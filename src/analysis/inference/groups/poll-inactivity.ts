@@ -1,0 +1,64 @@
+import type { CommittedOffset } from '../../entities/offsets.ts';
+import { AUTO_COMMIT_MILLIS, type Member } from '../../model/members.ts';
+import type { Model } from '../../model/model.ts';
+import { POLL_TOLERANCE_MILLIS, type PollGap } from './poll-intervals.ts';
+import { successorOf } from './timeouts.ts';
+
+// Judges whether a member left its group because it had not polled for a whole poll interval (`max.poll.interval.ms`). A capture doesn't
+// show polls, only events that accompany them: a Fetch, a commit or an assignment. A gap is the time from such an event until the leave.
+
+/** For how long a member had been inactive when it left. */
+interface Inactivity {
+  /** Its poll interval; null if the capture doesn't show it. */
+  readonly intervalMillis: number | null;
+  /** The time since it got records or partitions, if that is at least the poll interval. */
+  readonly longGap: PollGap | null;
+  /** The time since it advanced a committed offset, if it did. */
+  readonly commitGap: PollGap | null;
+}
+
+export function firstLongGap(gaps: readonly PollGap[], intervalMillis: number | null): PollGap | null {
+  // If the poll interval is unknown, the default commit interval serves as a heuristic minimum.
+  const minMillis = (intervalMillis ?? AUTO_COMMIT_MILLIS) - POLL_TOLERANCE_MILLIS;
+  return gaps.find(({ millis }) => millis >= minMillis) ?? null;
+}
+
+export function isProbableTimeout(model: Model, member: Member, inactivity: Inactivity, offsets: readonly CommittedOffset[]): boolean {
+  if (hasCommittedRecently(inactivity) || !hasRejoined(model, member)) return false;
+
+  // Without a long gap, the capture shows nothing early enough to be the last poll. That poll may still have preceded the capture.
+  const { intervalMillis, longGap } = inactivity;
+  const joinedBeforeCapture = !member.isNew;
+  if (longGap === null) return joinedBeforeCapture;
+
+  const hasConsumed = offsets.length > 0 || member.fetchedAt !== null;
+  if (hasConsumed) return true;
+
+  // Without any record or commit, the only evidence is a membership that ended within two poll intervals (a heuristic limit).
+  return intervalMillis !== null && longGap.millis <= 2 * intervalMillis;
+}
+
+/** Whether a commit shows that the application still polled within the last poll interval, which rules out a timeout. */
+function hasCommittedRecently({ intervalMillis, commitGap }: Inactivity): boolean {
+  if (commitGap === null) return false;
+
+  const advancedUntilLeave = commitGap.millis <= 2 * POLL_TOLERANCE_MILLIS;
+  if (advancedUntilLeave) return true;
+
+  // An automatic commit may come up to 5 s after the last poll. With a poll interval of 30 s, a member that timed out has therefore not
+  // advanced an offset in the 25 s before it left.
+  return intervalMillis !== null && commitGap.millis <= intervalMillis - AUTO_COMMIT_MILLIS - POLL_TOLERANCE_MILLIS;
+}
+
+/** The best estimate of the last poll is a Fetch, then a commit, and then the assignment. */
+export function gapSinceLastPoll({ intervalMillis, longGap, commitGap }: Inactivity): PollGap | null {
+  if (longGap?.since === 'fetch' || commitGap === null) return longGap;
+
+  // An event less than one poll interval before the member left can't have been its last poll.
+  const isTooRecent = intervalMillis !== null && commitGap.millis < intervalMillis - POLL_TOLERANCE_MILLIS;
+  return isTooRecent ? null : commitGap;
+}
+
+export function hasRejoined(model: Model, member: Member): boolean {
+  return successorOf(model, member) !== undefined;
+}
