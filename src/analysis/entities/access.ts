@@ -20,9 +20,11 @@ const aclKind: EntryKind<Acl, Acl, AclFilter> = {
   selects: filterSelectsAcl,
   // An ACL has no value: it either exists or is null.
   isSame: (one, other) => (one === null) === (other === null),
-  // A deleted ACL existed before, since DeleteAcls lists only what existed. The state before a creation is unknown (undefined), since
-  // CreateAcls also succeeds for an ACL that exists.
-  before: ({ target, entry }) => (entry === null ? target : undefined),
+  entryBefore: ({ target, entry }) => {
+    const isDeletion = entry === null;
+    // DeleteAcls lists only ACLs that existed. CreateAcls succeeds whether the ACL existed or not, so its previous state is unknown.
+    return isDeletion ? target : undefined;
+  },
 };
 
 const quotaKind: EntryKind<QuotaTarget, Quota, QuotaFilter> = {
@@ -30,7 +32,7 @@ const quotaKind: EntryKind<QuotaTarget, Quota, QuotaFilter> = {
   selects: (filter, { entity }) => filterSelectsEntity(filter, entity),
   isSame: (one, other) => one?.value === other?.value,
   // A change doesn't show the previous value of a quota.
-  before: () => undefined,
+  entryBefore: () => undefined,
 };
 
 const byClusterId = memoized(() => new Map<string | null, AccessControl>());

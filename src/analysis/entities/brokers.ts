@@ -36,9 +36,13 @@ const inferredNodeIds = memoized(() => new Map<Server, number>());
 
 /** Gives servers the node ids that inference has found. This discards all entities and other derived values of the query. */
 export function identifyServers(model: Model, nodeIds: ReadonlyMap<Server, number>): void {
-  // `memoized` caches its values by the identity of `model.capture`, so replacing that object with a copy empties all caches.
-  model.capture = { ...model.capture };
+  clearMemoizedValues(model);
   for (const [server, nodeId] of nodeIds) inferredNodeIds(model).set(server, nodeId);
+}
+
+function clearMemoizedValues(model: Model): void {
+  // `memoized` caches its values by the identity of `model.capture`.
+  model.capture = { ...model.capture };
 }
 
 function nodeIdAt(model: Model, server: Server): number | null {
@@ -93,10 +97,11 @@ export function brokerAt(model: Model, server: Server): Broker {
     if (nodeId !== null) return brokerWithId(model, nodeId, server);
 
     // The listeners of a local proxy share one Broker with the server that they forward to.
-    const addresses = model.brokers.proxies.addressesOf(server);
-    const [realServer] = addresses;
-    if (realServer !== server) return brokerAt(model, realServer);
-    return newBroker(model, null, clusterIdOf(model, server), addresses);
+    const serverAndProxies = model.brokers.proxies.addressesOf(server);
+    const [realServer] = serverAndProxies;
+    const isProxy = server !== realServer;
+    if (isProxy) return brokerAt(model, realServer);
+    return newBroker(model, null, clusterIdOf(model, server), serverAndProxies);
   });
 }
 

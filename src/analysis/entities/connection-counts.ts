@@ -19,11 +19,11 @@ export function countConnections(connections: readonly Countable[]): ConnectionC
   let syns = sumOf(connections, ({ synCount }) => synCount);
   let isLowerBound = connections.some(({ hasUncountedPeers }) => hasUncountedPeers);
 
-  for (const [series, members] of groupBy(connections, (connection) => connection.series)) {
+  for (const [series, listedConnections] of groupBy(connections, (connection) => connection.series)) {
     if (!series) continue;
 
     // If the list has all kept connections of a series, they stand for the whole series: 10 kept and 90 dropped count as 100.
-    if (members.length === series.kept) {
+    if (listedConnections.length === series.kept) {
       count += series.dropped;
       syns += series.droppedAttempts;
     } else if (series.dropped > 0) {

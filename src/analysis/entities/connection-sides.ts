@@ -12,25 +12,34 @@ const SSH_AND_HTTP_PORTS = [SSH_PORT, '80', '443'];
 /** What the TCP analysis measured on each path, which is the traffic between one client host and one server. */
 export const pathFacts = memoized(({ connections }) => connections.watched.paths());
 
-/** Endpoints that are known to be servers: from the protocol, from a SYN, or because they have several peers. */
+/** The endpoints that are known to be servers. */
 const knownServers = memoized((model) => {
-  const paths = pathFacts(model);
-  const servers = new Set(Array.from(model.servers.states.keys(), ({ address }) => address));
+  const decodedServers = Array.from(model.servers.states.keys(), ({ address }) => address);
+  return new Set([...decodedServers, ...confirmedServers(model), ...serversMistakenForClients(model)]);
+});
 
-  for (const [server, pathsToServer] of groupBy(paths, (path) => path.server)) {
-    const [firstPath] = pathsToServer;
-    const hasSeveralConnections = pathsToServer.length > 1 || firstPath.connections > 1;
-    if (firstPath.isServerCertain || hasSeveralConnections) servers.add(server);
-  }
-
-  // A wrong guess makes a server look like one client endpoint that is connected to several servers, so such an endpoint counts as a
-  // server. But a real client may also use one source port for several servers, so the guess stands if a peer has a well-known port.
-  const guessedPaths = paths.filter(({ isServerCertain, connections }) => !isServerCertain && connections === 1);
-  for (const [supposedClient, pathsToPeers] of groupBy(guessedPaths, (path) => path.client)) {
-    if (pathsToPeers.length > 1 && !pathsToPeers.some(({ server }) => hasWellKnownPort(server))) servers.add(supposedClient);
+/** The endpoints that were taken for servers, and that a SYN or several connections confirm. */
+function confirmedServers(model: Model): string[] {
+  const servers: string[] = [];
+  for (const [server, paths] of groupBy(pathFacts(model), (path) => path.server)) {
+    const [firstPath] = paths;
+    const hasSeveralConnections = paths.length > 1 || firstPath.connections > 1;
+    if (firstPath.isServerCertain || hasSeveralConnections) servers.push(server);
   }
   return servers;
-});
+}
+
+/** A supposed client that has several peers on one port is really a server, unless one of those peers looks like a server itself. */
+function serversMistakenForClients(model: Model): string[] {
+  const guessedPaths = pathFacts(model).filter(({ isServerCertain, connections }) => !isServerCertain && connections === 1);
+
+  const servers: string[] = [];
+  for (const [supposedClient, paths] of groupBy(guessedPaths, (path) => path.client)) {
+    const peers = paths.map((path) => path.server);
+    if (peers.length > 1 && !peers.some(hasWellKnownPort)) servers.push(supposedClient);
+  }
+  return servers;
+}
 
 function hasWellKnownPort(endpoint: string): boolean {
   return hasKafkaPort(endpoint) || hasSshOrHttpPort(endpoint);

@@ -1,6 +1,6 @@
 import { getOrCreate, groupBy } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
+import { compareTimes, elapsed, isAfter, isBefore } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import type { EntryListing } from '../model/listings.ts';
@@ -16,7 +16,7 @@ export interface EntryKind<Target, Entry, Filter> {
   selects(filter: Filter, target: Target): boolean;
   isSame(one: Entry | null, other: Entry | null): boolean;
   /** The entry before a change, as far as the change itself shows it; undefined if it doesn't. */
-  before(change: EntryChange<Target, Entry>): Entry | null | undefined;
+  entryBefore(change: EntryChange<Target, Entry>): Entry | null | undefined;
 }
 
 /** A change that a broker accepted. `entry` is the target's new state, or null if the request removed the target. */
@@ -79,16 +79,17 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
    * The entry at a moment: null if there was none, undefined if the capture doesn't show it. A later listing counts as evidence, unless a
    * change lies between the moment and that listing.
    */
-  entryAt(target: Target, { at, isBefore = false }: EntryMoment): Entry | null | undefined {
+  entryAt(target: Target, moment: EntryMoment): Entry | null | undefined {
+    const { at } = moment;
     const periods = this.periodsOf(target);
-    const hasBegun = ({ first }: Period<Target, Entry>) => (isBefore ? isAfter(at, first) : !isAfter(first, at));
+    const hasBegun = ({ first }: Period<Target, Entry>) => (moment.isBefore ? isBefore(first, at) : !isAfter(first, at));
     const index = periods.findLastIndex(hasBegun);
     const currentPeriod = periods[index];
     const nextPeriod = periods[index + 1];
 
     if (nextPeriod === undefined) return currentPeriod?.entry;
     // The moment is before the first observation. A state that was only listed is assumed to have held earlier too.
-    if (currentPeriod === undefined) return nextPeriod.isChange ? this.#kind.before(nextPeriod) : nextPeriod.entry;
+    if (currentPeriod === undefined) return nextPeriod.isChange ? this.#kind.entryBefore(nextPeriod) : nextPeriod.entry;
 
     // If two successive listings differ, somebody made a change that the capture lacks. The nearer listing is more likely right: an ACL
     // that was listed at 10 s and missing at 50 s is taken to exist until 30 s.

@@ -1,6 +1,6 @@
 import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../base/collections.ts';
 import { NOT_ENOUGH_REPLICAS } from '../../protocol/schema/effective-error.ts';
-import { elapsed, inOrder, isAfter } from '../../request/instants.ts';
+import { elapsed, inOrder, isAfter, isBefore } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import { THROTTLED } from '../model/errors.ts';
 import { type Model, memoized } from '../model/model.ts';
@@ -35,7 +35,8 @@ export interface FailurePart extends Failure {
  * is a second store, which has recorded only the matching exchanges.
  */
 export function failurePartsOf(model: Model, errors: Model['errors']): FailurePart[] {
-  if (errors === model.errors) return failuresOf(model).map(markAsWholeEpisode);
+  const isUnfiltered = errors === model.errors;
+  if (isUnfiltered) return failuresOf(model).map(markAsWholeEpisode);
 
   const keyOf = ({ request, effectiveCode, resource }: Failure) =>
     `${request.client.serial} ${request.apiKey} ${effectiveCode} ${resource?.name}`;
@@ -43,7 +44,7 @@ export function failurePartsOf(model: Model, errors: Model['errors']): FailurePa
 
   return errors.all().map((stored) => {
     const part = resolvedFailure(model, stored);
-    const containsStartOfPart = ({ first, last }: Failure) => !isAfter(first, part.first) && !isAfter(part.first, last);
+    const containsStartOfPart = ({ first, last }: Failure) => !isBefore(part.first, first) && !isAfter(part.first, last);
     const episode = episodes.get(keyOf(part))?.find(containsStartOfPart);
     return { ...part, episode: episode ?? part };
   });
@@ -148,24 +149,20 @@ export function countResponses(failures: readonly Failure[]): number {
   return sumOf(byClientAndApi, minResponseCount);
 }
 
-/**
- * The larger of two lower bounds for the number of responses, given failures of one client and API. For example, 3 responses each failed
- * for topic A and then for topic B. Given only the failures of B, there are 3 repetitions and 0 first errors. If 3 responses failed only
- * for A and 2 others only for B, there are at most 3 repetitions, but 5 first errors.
- */
+/** The larger of two lower bounds for the number of responses, given failures of one client and API. */
 function minResponseCount(failures: readonly Failure[]): number {
   // Each repetition of one error for one resource is another response.
   const byErrorAndResource = groupByFields(failures, ({ effectiveCode, resource }) => [effectiveCode, resource]);
   const mostRepetitions = maxOf(byErrorAndResource, (episodes) => sumOf(episodes, ({ count }) => count));
 
-  // `firstInResponses` counts the responses in which a failure was the first one, so this sum counts no response twice.
-  const firstErrors = sumOf(failures, ({ firstInResponses }) => firstInResponses);
-  return Math.max(mostRepetitions, firstErrors);
+  // Each response is credited only to the first failure in it, so this sum counts no response twice.
+  const creditedResponses = sumOf(failures, (failure) => failure.firstInResponses);
+  return Math.max(mostRepetitions, creditedResponses);
 }
 
 const clientAndError = ({ request, code }: Failure) => `${request.client.serial} ${code}`;
 
-const failuresWithNames = memoized((model) =>
+const failuresOfNamedTopics = memoized((model) =>
   groupBy(
     failuresOf(model).filter(({ topic, isForUnnamedTopic }) => topic !== null && !isForUnnamedTopic),
     clientAndError,
@@ -177,8 +174,9 @@ const failuresWithNames = memoized((model) =>
  * They suggest the missing name. For example, a consumer of a deleted topic fetches it by id, and commits its offsets by name.
  */
 export function sameErrorsByName(model: Model, failure: Failure): Failure[] {
-  return (failuresWithNames(model).get(clientAndError(failure)) ?? []).filter(
-    ({ first, request }) =>
-      Math.abs(elapsed(first, failure.first)) < PROPAGATION_MILLIS && mayBeOneCluster(model, request.server, failure.request.server),
-  );
+  const sameErrors = failuresOfNamedTopics(model).get(clientAndError(failure)) ?? [];
+  return sameErrors.filter(({ first, request }) => {
+    const beganTogether = Math.abs(elapsed(first, failure.first)) < PROPAGATION_MILLIS;
+    return beganTogether && mayBeOneCluster(model, request.server, failure.request.server);
+  });
 }

@@ -33,12 +33,13 @@ export const kafkaServers = memoized((model) => {
   const tlsConnections = [...model.connections.tls.values()].filter(({ facts }) => facts.reason !== 'not-kafka');
   const tlsServers = new Set(tlsConnections.map(({ facts }) => serverOf(facts)));
   const portsAndHosts = kafkaPortsAndHosts(model);
+  const isNoListenerKnown = portsAndHosts.size === 0;
 
   const mayBeListener = (server: string) => {
     if (hasSshOrHttpPort(server)) return false;
     if (hasKafkaPort(server) || portsAndHosts.has(portOf(server))) return true;
     // TLS on another port may be one more listener of a known broker's host. If no listener is known, any TLS server may be one.
-    return tlsServers.has(server) && (portsAndHosts.size === 0 || portsAndHosts.has(hostOf(server)));
+    return tlsServers.has(server) && (isNoListenerKnown || portsAndHosts.has(hostOf(server)));
   };
 
   const tcpServers = pathFacts(model).map(serverOf);

@@ -85,14 +85,16 @@ export function isGone(model: Model, member: Member): boolean {
  * nobody joins and no assignment changes, that interrupts no member, and is left out.
  */
 export function effectiveRebalances({ participants }: Membership): PacketPosition[] {
-  const assignmentByMember = new Map<string, string>();
+  const assignmentByMember = new Map<string, string | undefined>();
   const effectiveGenerations = new Set<number>();
 
   for (const { generation, memberId, member, isNew, revocationMillis, assignment } of participants) {
     const previousAssignment = assignmentByMember.get(memberId);
-    if (assignment !== undefined) assignmentByMember.set(memberId, comparableText(assignment));
+    const currentAssignment = assignment === undefined ? previousAssignment : comparableText(assignment);
+    assignmentByMember.set(memberId, currentAssignment);
 
-    const isReassigned = revocationMillis !== undefined || assignmentByMember.get(memberId) !== previousAssignment;
+    const hasRevokedPartitions = revocationMillis !== undefined;
+    const isReassigned = hasRevokedPartitions || currentAssignment !== previousAssignment;
     const mayBeClassic = (member?.protocol ?? 'classic') === 'classic';
     if (isNew || isReassigned || mayBeClassic) effectiveGenerations.add(generation);
   }

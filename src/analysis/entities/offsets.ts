@@ -27,7 +27,8 @@ type OffsetStores = Pick<Model, 'offsets' | 'traffic'>;
 
 /** The committed offsets, one for each group and partition. `stores` may be the stores as they were at an earlier time. */
 export function committedOffsetsOf(model: Model, stores: OffsetStores = model): readonly CommittedOffset[] {
-  if (stores.offsets === model.offsets) return allOffsets(model);
+  const isEndOfCapture = stores.offsets === model.offsets;
+  if (isEndOfCapture) return allOffsets(model);
 
   const atEnd = new Map(allOffsets(model).map((offset) => [keyOf(offset), offset]));
   return resolvedOffsets(model, stores).map((offset) => Object.assign(offset, { atEnd: atEnd.get(keyOf(offset)) }));
@@ -110,17 +111,17 @@ export function lagSums(offsets: readonly CommittedOffset[], times: readonly num
   let firstKnownTime = Number.POSITIVE_INFINITY;
 
   for (const offset of offsets) {
-    const since = knownSince(offset);
-    if (since === null) continue;
-    firstKnownTime = Math.min(firstKnownTime, since);
+    const lagKnownSince = knownSince(offset);
+    if (lagKnownSince === null) continue;
+    firstKnownTime = Math.min(firstKnownTime, lagKnownSince);
 
-    // The lag is constant before `since` and after its last change, which saves looking it up for those times.
-    const lastChangeTime = Math.max(offset.committed.last?.time ?? since, offset.log?.highWatermark.last?.time ?? since);
-    const firstLag = knownLagAt(offset, since);
+    // The lag is constant before `lagKnownSince` and after its last change, which saves looking it up for those times.
+    const lastChangeTime = Math.max(offset.committed.last?.time ?? lagKnownSince, offset.log?.highWatermark.last?.time ?? lagKnownSince);
+    const firstLag = knownLagAt(offset, lagKnownSince);
     const lastLag = knownLagAt(offset, lastChangeTime);
     for (let i = 0; i < times.length; i++) {
       const time = times[i] as number;
-      if (time <= since) (sums[i] as number) += firstLag;
+      if (time <= lagKnownSince) (sums[i] as number) += firstLag;
       else if (time >= lastChangeTime) (sums[i] as number) += lastLag;
       else (sums[i] as number) += knownLagAt(offset, time);
     }
@@ -138,25 +139,26 @@ export function lagOverTime(offsets: readonly CommittedOffset[]): Point[] {
   let initialLag = 0;
 
   for (const offset of offsets) {
-    const since = knownSince(offset);
-    if (since === null) continue;
+    const lagKnownSince = knownSince(offset);
+    if (lagKnownSince === null) continue;
 
-    initialLag += knownLagAt(offset, since);
-    for (const delta of lagDeltas(offset, since)) deltas.push(delta);
+    initialLag += knownLagAt(offset, lagKnownSince);
+    for (const delta of lagDeltas(offset, lagKnownSince)) deltas.push(delta);
   }
   return runningTotals(initialLag, deltas.sort(byTime));
 }
 
-/** By how much the lag of one partition changed at each time. A delta of 0 at `since` gives even a constant lag one point. */
-function lagDeltas(offset: CommittedOffset, since: number): Point[] {
+/** By how much the lag of one partition changed at each time. A delta of 0 at `lagKnownSince` gives even a constant lag one point. */
+function lagDeltas(offset: CommittedOffset, lagKnownSince: number): Point[] {
   const watermarkPoints = offset.log?.highWatermark.points() ?? [];
   const points = [...offset.committed.points(), ...watermarkPoints].sort(byTime);
 
   const deltas: Point[] = [];
-  let previousLag = knownLagAt(offset, since);
+  let previousLag = knownLagAt(offset, lagKnownSince);
   for (const { time } of points) {
-    const lag = knownLagAt(offset, Math.max(time, since));
-    if (time === since || lag !== previousLag) deltas.push({ time, value: lag - previousLag });
+    const lag = knownLagAt(offset, Math.max(time, lagKnownSince));
+    const isFirstPoint = time === lagKnownSince;
+    if (isFirstPoint || lag !== previousLag) deltas.push({ time, value: lag - previousLag });
     previousLag = lag;
   }
   return deltas;

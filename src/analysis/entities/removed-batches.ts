@@ -31,7 +31,8 @@ export function isRemoved(model: Model, { request, topic, partition: index, base
     const isSameLog = range.partition === partition && range.request.server === request.server;
     const isInRange = baseOffset >= range.from && baseOffset < range.to;
     // A later batch may have reused the offset after the truncation.
-    return isSameLog && isInRange && !isAfter(request.sentAt, range.request.sentAt);
+    const isLaterBatch = isAfter(request.sentAt, range.request.sentAt);
+    return isSameLog && isInRange && !isLaterBatch;
   });
 }
 
@@ -65,6 +66,6 @@ export function mayBeRemoved(model: Model, original: Produced, retry: Produced):
 function endedSoonAfter({ end }: Leadership, produce: RequestInfo): boolean {
   if (!end?.errorCode || end.request.server !== produce.server) return false;
 
-  const millis = elapsed(produce.answeredAt, end.request.answeredAt);
-  return millis >= 0 && millis < REQUEST_TIMEOUT_MILLIS;
+  const millisUntilError = elapsed(produce.answeredAt, end.request.answeredAt);
+  return millisUntilError >= 0 && millisUntilError < REQUEST_TIMEOUT_MILLIS;
 }

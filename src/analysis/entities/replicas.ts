@@ -7,7 +7,8 @@ import type { LeaderSign } from '../model/leader-signs.ts';
 import { type Model, memoized } from '../model/model.ts';
 import type { ListedState } from '../model/partition-states.ts';
 import { brokerWithId } from './brokers.ts';
-import { type LeaderState, leaderStates } from './leaders.ts';
+import type { LeaderState } from './leader-claims.ts';
+import { leaderStates } from './leaders.ts';
 import { type Partition, topicAt } from './topics.ts';
 
 /** A partition over time. */
@@ -30,7 +31,8 @@ const serversByTopic = memoized(
 
 /** The evidence of a partition's leader besides its listed states: messages that named it, and requests that only a leader serves. */
 export function leaderSignsOf(model: Model, { topic, index }: Partition): LeaderSign[] {
-  if (topic.clusterId === null) return model.topics.signsOf(topic.name, index);
+  const isOnlyCluster = topic.clusterId === null;
+  if (isOnlyCluster) return model.topics.signsOf(topic.name, index);
 
   // The capture has several clusters, and the store needs a server to select one.
   const server = serversByTopic(model).get(topic);
@@ -64,10 +66,13 @@ function listedStatesOf(model: Model, partition: Partition): ListedState[] {
   const latestState = partition.topic.stateOf(partition.index);
   if (latestState !== undefined) states.push(latestState);
 
-  // The changes A to B and B to C give the list A, B, B, C, in which the second B may be a more recent copy of the first. Copies of a state
-  // share one `isr` array, so comparing the arrays by identity finds them.
-  const isLastCopy = (state: ListedState, index: number) => state.isr !== states[index + 1]?.isr;
-  return states.filter(isLastCopy);
+  // The changes A to B and B to C give the list A, B, B, C. The second B is kept, since it may be a more recent copy.
+  return states.filter((state, index) => !areCopiesOfOneState(state, states[index + 1]));
+}
+
+/** When a message repeats a state, the model makes a shallow copy with the new time. So the copies share one `isr` array. */
+function areCopiesOfOneState(one: ListedState, other: ListedState | undefined): boolean {
+  return one.isr === other?.isr;
 }
 
 /**

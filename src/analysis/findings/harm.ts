@@ -60,6 +60,10 @@ export function compareHarm(one: Harm | null | undefined, other: Harm | null | u
   return ranks[one.kind] - ranks[other.kind] || sizeOf(other) - sizeOf(one);
 }
 
+export function isAtLeastAsBad(one: Harm | null | undefined, other: Harm): boolean {
+  return compareHarm(one, other) <= 0;
+}
+
 /** Whether the harm is that clients could not work for a time. */
 export function isBlocking(harm: Harm): harm is Blocked {
   return 'clients' in harm;

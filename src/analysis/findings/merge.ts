@@ -57,14 +57,14 @@ function unionOf<Item>(findings: readonly Finding[], pick: (about: About) => rea
   return [...new Set(findings.flatMap(({ about }) => pick(about) ?? []))];
 }
 
-/** Ignores nulls: `elapsed(one, other)` is `other` minus `one`, and NaN if either is null. */
+/** Ignores nulls. */
 function earliest<Time extends Instant>(times: readonly (Time | null)[]): Time | null {
-  return times.reduce((one, other) => (one === null || elapsed(one, other) < 0 ? other : one));
+  return times.reduce((earliestSoFar, time) => (earliestSoFar === null || isKnownBefore(time, earliestSoFar) ? time : earliestSoFar));
 }
 
 /** Null if the first time is null. Later nulls are ignored. */
 function latest(times: readonly (Instant | null)[]): Instant | null {
-  return times.reduce((one, other) => (isKnownBefore(one, other) ? other : one));
+  return times.reduce((latestSoFar, time) => (isKnownBefore(latestSoFar, time) ? time : latestSoFar));
 }
 
 /**

@@ -9,19 +9,19 @@ import {
   mismatchesOf,
   WILDCARD,
 } from '../../../protocol/schema/acls.ts';
-import { FIND_COORDINATOR, METADATA } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { aclResourceMessage, grantMessage } from '../../../wording/access.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { plainName } from '../../../wording/resources.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { type MissingAcl, missingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
+import { refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { nearestBy } from '../../inference/requests/nearest-entry.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import type { Finding, Sentences } from '../rule.ts';
+
+export { aclMessage, furtherAclSentence, impliedAclSentence, neededAclMessage } from './needed-acls.ts';
 
 /** A refused request, and what the ACLs that the capture shows say about it. */
 export type Refusal = AclDecision & {
@@ -99,7 +99,10 @@ function explainRefusalDespiteAllow(model: Model, { failure: { request, lastRequ
 
   // A period is a time in which the ACL was known to exist, or known not to exist (its `entry` is then null).
   const periods = accessControlAt(model, request.server).acls.periodsOf(acl);
-  const periodsBeforeRefusal = periods.filter(({ first }) => elapsed(first, request.sentAt) >= 0);
+  const periodsBeforeRefusal = periods.filter(({ first }) => {
+    const millisUntilRefusal = elapsed(first, request.sentAt);
+    return millisUntilRefusal >= 0;
+  });
   if (periodsBeforeRefusal.length === 0) {
     return {
       acl,
@@ -111,7 +114,8 @@ function explainRefusalDespiteAllow(model: Model, { failure: { request, lastRequ
 
   const creations = periodsBeforeRefusal.filter(({ isChange, entry }) => isChange && entry !== null);
   // A new ACL takes time to reach all brokers. That explains the failure only if even the last refused request came within that time.
-  if (creations.some(({ first }) => elapsed(first, lastRequest.sentAt) < PROPAGATION_MILLIS)) {
+  const wasJustCreated = creations.some(({ first }) => elapsed(first, lastRequest.sentAt) < PROPAGATION_MILLIS);
+  if (wasJustCreated) {
     return {
       acl,
       sentences: [grant, message`it had just been created`],
@@ -193,59 +197,4 @@ function mismatchMessage(part: AclPart, acl: Acl, { typeName, name, principal, o
       if (acl.isPrefixed) return message`the name does not begin with that prefix`;
       return name.startsWith(acl.name) ? message`its pattern type is LITERAL, not PREFIXED` : message`it is for another name`;
   }
-}
-
-interface FurtherAcl {
-  readonly operation: string;
-  readonly sentence: Message;
-}
-
-/** What clients need on a resource once they have found its broker. READ and WRITE imply DESCRIBE (`StandardAuthorizerData.findResult`). */
-const NEEDED_NEXT: Readonly<Record<string, FurtherAcl>> = {
-  GROUP: { operation: 'READ', sentence: message`a consumer needs READ on its group, which includes DESCRIBE` },
-  TOPIC: {
-    operation: 'READ (to consume) or WRITE (to produce)',
-    sentence: message`a consumer needs READ on the topic and a producer needs WRITE; both include DESCRIBE`,
-  },
-  TRANSACTIONAL_ID: { operation: 'WRITE', sentence: message`a producer needs WRITE on its transactional id, which includes DESCRIBE` },
-};
-
-/**
- * The ACL that a client will need next, if it was refused while it looked up a broker; otherwise null. The lookup needs only DESCRIBE, but
- * granting just that would move the refusal to the client's next request.
- */
-function furtherAcl(apiKey: number, { operation, typeName }: MissingAcl): FurtherAcl | null {
-  const isBrokerLookup = apiKey === METADATA || apiKey === FIND_COORDINATOR;
-  if (!isBrokerLookup || operation !== 'DESCRIBE') return null;
-  return NEEDED_NEXT[typeName] ?? null;
-}
-
-export function furtherAclSentence(apiKey: number, acl: MissingAcl): Message | null {
-  return furtherAcl(apiKey, acl)?.sentence ?? null;
-}
-
-/**
- * Follows advice to grant READ or WRITE (the "that" of the sentence), and explains why, although DESCRIBE was refused. Null if the advice
- * names the refused operation.
- */
-export function impliedAclSentence(model: Model, failures: readonly Failure[]): Message | null {
-  const needsMore = failures.some((failure) => {
-    const acl = missingAcl(model, failure);
-    return acl !== null && furtherAcl(failure.request.apiKey, acl) !== null;
-  });
-  return needsMore ? message`that includes DESCRIBE, which alone would not be enough for the next request` : null;
-}
-
-/** For advice: the ACL with which the client's next request succeeds too. */
-export function neededAclMessage(apiKey: number, acl: MissingAcl): Message {
-  return message`${literal(furtherAcl(apiKey, acl)?.operation ?? acl.operation)} on ${resourceOf(acl)}`;
-}
-
-/** `WRITE on topic "orders"`; `WRITE on its topic` if the name isn't known. */
-export function aclMessage(acl: MissingAcl): Message {
-  return message`${literal(acl.operation)} on ${resourceOf(acl)}`;
-}
-
-function resourceOf(acl: MissingAcl): Message {
-  return acl.name === null ? literal(`its ${plainName(acl.typeName)}`) : aclResourceMessage(acl);
 }

@@ -1,0 +1,69 @@
+// Builds the "Do" lines of a finding. They may include the advice of three of its symptoms (symptoms.ts):
+//
+// - The "deeper" symptom knows what probably caused the finding itself, such as the record on which a restarting consumer fails.
+// - The "config" symptom shows that a config turned the finding into failed requests, as min.insync.replicas does while a broker is down.
+// - The "lasting" symptom goes on after its cause is removed, such as a producer that stays stopped.
+
+import type { FindingCode } from '../../contract/findings.ts';
+import type { FindingLine } from '../../wording/finding-lines.ts';
+import { literal, type Message } from '../../wording/message.ts';
+import { isBlocking } from './harm.ts';
+import type { LinkedFinding } from './link.ts';
+import { doubtOf, mentionsConfigOf, probableCauseOf, sentence } from './sentences.ts';
+import { configSymptom, deeperSymptom, lastingSymptom } from './symptoms.ts';
+import { topicNameAdvice } from './wording/topic-ids.ts';
+
+/** These also happen in the normal operation of a cluster. */
+const NORMAL_EVENTS: ReadonlySet<FindingCode> = new Set(['broker-stopped', 'cluster-changed', 'config-changed', 'leader-changed']);
+
+export function adviceLines(linked: LinkedFinding): FindingLine<Message>[] {
+  // A symptom that ends with its cause needs no advice of its own, which might contradict that for the cause.
+  if (endsWithCause(linked)) return [];
+
+  const isDetail = isAdviceDetail(linked);
+  return actionsFor(linked).map((text) => ({ label: 'Do', text, isDetail }));
+}
+
+/** Whether a finding is a symptom that needs no remedy of its own. Blocked clients resume, but other harm, such as lost records, stays. */
+function endsWithCause({ rule, finding, cause }: LinkedFinding): boolean {
+  if (cause === null || rule.outlastsCause) return false;
+  return !finding.harm || isBlocking(finding.harm);
+}
+
+/** Advice on a harmless event or on unexplained general slowness stays off the first screen, where it would read as an alarm. */
+function isAdviceDetail(linked: LinkedFinding): boolean {
+  const { rule, finding } = linked;
+  if (finding.harm) return false;
+  if (NORMAL_EVENTS.has(rule.code)) return true;
+
+  const isGeneralSlowness = rule.isUnspecific === true;
+  const isUnexplained = !finding.cause && !probableCauseOf(linked);
+  return isGeneralSlowness && isUnexplained;
+}
+
+/** The advice for the underlying cause, followed by that for the symptoms which it doesn't cover. */
+function actionsFor(linked: LinkedFinding): Message[] {
+  const underlying = deeperSymptom(linked) ?? linked;
+  const actions = [actionOf(underlying)];
+
+  const configRefusal = configSymptom(linked);
+  if (configRefusal && !mentionsConfigOf(configRefusal.finding, actions)) actions.push(actionOf(configRefusal));
+
+  const lasting = lastingSymptom(linked);
+  if (lasting) actions.push(actionOf(lasting));
+
+  // To follow the advice, the user may first have to look up the name of a topic of which the capture has only the id.
+  let nameAdvice = topicNameAdvice(underlying.finding, actions.flat());
+  if (configRefusal) nameAdvice ??= topicNameAdvice(configRefusal.finding, actions.flat());
+  if (nameAdvice) actions.push(sentence(nameAdvice));
+
+  return actions;
+}
+
+function actionOf(linked: LinkedFinding): Message {
+  const { rule, finding } = linked;
+  if (doubtOf(linked) && finding.actionInDoubt) return sentence(finding.actionInDoubt);
+
+  const action = finding.action ?? rule.docs.action;
+  return typeof action === 'string' ? literal(action) : sentence(action);
+}
