@@ -6,7 +6,7 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { textLength } from './bounded.ts';
 import { Listings } from './listings.ts';
-import type { OffsetMove } from './offsets.ts';
+import type { OffsetMove } from './non-member-client.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
 /** An admin action that a broker accepted. */
@@ -38,11 +38,11 @@ export class Operations extends PerClusterStore {
     ({ action, request }) => textLength(JSON.stringify(action), request.client.id),
   );
   /** The latest entry of `#operations` for each client id and action. Both collections hold the same object. */
-  readonly #latest = this.perCluster<string, { request: RequestInfo }>('admin operations', MAX_SUMMARY_ROWS);
+  readonly #latestByAction = this.perCluster<string, { request: RequestInfo }>('admin operations', MAX_SUMMARY_ROWS);
   /** The periodic actions that have been recorded, by client and action. */
-  readonly #periodic = this.perCluster<string, true>('admin operations', MAX_SUMMARY_ROWS);
+  readonly #periodicActions = this.perCluster<string, true>('admin operations', MAX_SUMMARY_ROWS);
   /** By partition and topic, the replicas that a listed reassignment was adding. */
-  readonly #adding = this.perCluster<string, readonly number[]>('reassignments', MAX_SUMMARY_ROWS, ({ length }) => length);
+  readonly #addingReplicas = this.perCluster<string, readonly number[]>('reassignments', MAX_SUMMARY_ROWS, ({ length }) => length);
   #recordedCount = 0;
 
   /** False once the oldest operations have been dropped. */
@@ -55,12 +55,9 @@ export class Operations extends PerClusterStore {
     if (isRepetition) return;
 
     const key = JSON.stringify([request.client.id, action]);
-    const previous = this.#latest.get(request.server, key);
-    // If a broker or a proxy forwards a request, the capture has the action twice, in this order: original sent, copy sent, copy answered,
-    // original answered. Actions are recorded when they are answered. So if this request was sent no later than the recorded one, it is the
-    // original, and replaces the copy, whose host is that of the forwarder.
-    const isOriginalOfPrevious = previous !== undefined && elapsed(request.sentAt, previous.request.sentAt) >= 0;
-    if (isOriginalOfPrevious) {
+    const previous = this.#latestByAction.get(request.server, key);
+    if (previous !== undefined && isForwardedCopy(previous.request, request)) {
+      // The original replaces the copy, whose host is that of the forwarder.
       previous.request = { ...request, principal: request.principal ?? previous.request.principal };
       return;
     }
@@ -70,7 +67,7 @@ export class Operations extends PerClusterStore {
     if (action.kind === 'quota') this.quotaListings.recordChange();
     this.#recordedCount++;
     this.#operations.push(operation);
-    this.#latest.set(request.server, key, operation);
+    this.#latestByAction.set(request.server, key, operation);
   }
 
   /**
@@ -81,17 +78,17 @@ export class Operations extends PerClusterStore {
     if (action.kind !== 'offsets-set' && action.kind !== 'records-deleted') return false;
 
     const key = JSON.stringify([client.serial, action]);
-    if (this.#periodic.get(server, key)) return true;
-    this.#periodic.set(server, key, true);
+    if (this.#periodicActions.get(server, key)) return true;
+    this.#periodicActions.set(server, key, true);
     return false;
   }
 
   recordAddingReplicas(server: Server, topic: string, partition: number, nodeIds: readonly number[]): void {
-    if (nodeIds.length > 0) this.#adding.set(server, `${partition} ${topic}`, [...nodeIds]);
+    if (nodeIds.length > 0) this.#addingReplicas.set(server, `${partition} ${topic}`, [...nodeIds]);
   }
 
   isAdding(server: Server, topic: string, partition: number, nodeId: number): boolean {
-    return this.#adding.get(server, `${partition} ${topic}`)?.includes(nodeId) === true;
+    return this.#addingReplicas.get(server, `${partition} ${topic}`)?.includes(nodeId) === true;
   }
 
   /** In order of time. */
@@ -101,4 +98,13 @@ export class Operations extends PerClusterStore {
       .map(({ action, request }) => ({ ...action, request }))
       .sort((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
   }
+}
+
+/**
+ * If a broker or a proxy forwards a request, the capture has the action twice, in this order: original sent, copy sent, copy answered,
+ * original answered. So the request that was answered first is a copy if it was sent last, or at the same time.
+ */
+function isForwardedCopy(answeredFirst: RequestInfo, answeredLast: RequestInfo): boolean {
+  const forwardingMillis = elapsed(answeredLast.sentAt, answeredFirst.sentAt);
+  return forwardingMillis >= 0;
 }

@@ -1,4 +1,4 @@
-import { isAfter } from '../../request/instants.ts';
+import { isBefore } from '../../request/instants.ts';
 import type { Sighting } from './topic-ids.ts';
 
 /** The partition count of a topic in one response. */
@@ -51,6 +51,6 @@ export function compareCounts(highest: ListedCount, listed: ListedCount): CountV
   // A lower leader epoch suggests a new topic, which was created with more partitions.
   const hasEpochStartedOver = listed.leaderEpoch >= 0 && listed.leaderEpoch < highest.leaderEpoch;
   // A gap in a TCP stream delays decoding, so `listed` may be the older of the two responses. Its higher count is then no increase.
-  const isLate = isAfter(highest.request.answeredAt, listed.request.answeredAt);
-  return hasEpochStartedOver || isLate ? 'current' : 'increased';
+  const isOlderResponse = isBefore(listed.request.answeredAt, highest.request.answeredAt);
+  return hasEpochStartedOver || isOlderResponse ? 'current' : 'increased';
 }

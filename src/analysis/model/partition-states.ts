@@ -1,17 +1,11 @@
 // The leader, ISR and replicas of a partition, as messages such as Metadata list them. Brokers learn of a change at different times, so a
 // listing may be stale: it may show a state that another message has already replaced.
 
-import { getOrCreate } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
 import type { Brokers } from './brokers.ts';
 import { STALE_MILLIS } from './leader-signs.ts';
-import { NO_ITEMS } from './small-index.ts';
-
-const MAX_POOLED_STATES = 10_000;
-const MAX_REPLACED_STATES = 4;
-const MAX_CONFIRMATIONS = 8;
 
 export interface ReplicationState {
   /** -1 for none. */
@@ -42,73 +36,6 @@ export interface ListedState extends ReplicationState {
 /** Whether a state is the controller's decision, or comes from a broker's metadata cache. */
 export type StateSource = 'controller' | 'broker';
 
-/** Creates listed states. Most partitions of one response are in one of a few states, so they share these objects to save memory. */
-export class StatePool {
-  /**
-   * The objects that were created for the current response. {@link newState} finds them by a string of their fields, and {@link
-   * repeatedState} by the previous object, of which they are an updated copy.
-   */
-  readonly #states = new Map<string | ListedState, ListedState>();
-  #responseAt: PacketPosition | null = null;
-
-  /** The object for a partition's first state, or for one that differs from `previous`. */
-  newState(state: ReplicationState, previous?: ListedState): ListedState {
-    const { leader, leaderEpoch, isr, replicas, offlineReplicas, since, server } = state;
-    this.#clearForNewResponse(since);
-
-    const replaced = previous === undefined ? NO_ITEMS : replacedStates(previous, since);
-    const key = `${leader} ${leaderEpoch} ${isr} ${replicas} ${offlineReplicas} ${replaced.join(';')}`;
-    return getOrCreate(this.#states, key, () => ({
-      leader,
-      leaderEpoch,
-      isr: isr.slice(),
-      replicas: replicas.slice(),
-      offlineReplicas: offlineReplicas?.length === 0 ? NO_ITEMS : offlineReplicas?.slice(),
-      since,
-      seen: since,
-      seenInWindow: since,
-      server,
-      replaced,
-      confirmedBy: NO_ITEMS,
-    }));
-  }
-
-  /** A copy of `previous`, which `state` repeats. It has the new time, and the fields that earlier messages lacked. */
-  repeatedState(state: ReplicationState, previous: ListedState, isInWindow: (at: PacketPosition) => boolean): ListedState {
-    const seen = state.since;
-    this.#clearForNewResponse(seen);
-
-    const pooledCopy = this.#states.get(previous);
-    if (pooledCopy !== undefined && isSameState(pooledCopy, state)) return pooledCopy;
-
-    // `isStale` needs `confirmedBy` only while a change is still spreading among the brokers, so servers are added only in that time.
-    const isRecentChange = previous.replaced.length > 0 && isPropagating(previous, seen);
-    const isNewConfirmation = isRecentChange && !hasListed(state.server, previous);
-    // The members are in the same order as in `newState`, so that V8 gives all states one hidden class. A spread would not.
-    const copy = {
-      leader: previous.leader,
-      leaderEpoch: Math.max(previous.leaderEpoch, state.leaderEpoch),
-      isr: previous.isr,
-      replicas: previous.replicas,
-      offlineReplicas: previous.offlineReplicas ?? state.offlineReplicas?.slice(),
-      since: previous.since,
-      seen,
-      seenInWindow: isInWindow(seen) ? seen : previous.seenInWindow,
-      server: previous.server,
-      replaced: previous.replaced,
-      confirmedBy: isNewConfirmation ? [...previous.confirmedBy, state.server].slice(-MAX_CONFIRMATIONS) : previous.confirmedBy,
-    };
-    this.#states.set(previous, copy);
-    return copy;
-  }
-
-  /** States contain the time of their response, so the pool is emptied for each new response. */
-  #clearForNewResponse(at: PacketPosition): void {
-    if (at !== this.#responseAt || this.#states.size > MAX_POOLED_STATES) this.#states.clear();
-    this.#responseAt = at;
-  }
-}
-
 /** Whether a listed state that differs from the current one is older than it. */
 export function isStale(state: ReplicationState, current: ListedState, source: StateSource, brokers: Brokers): boolean {
   const haveEpochs = state.leaderEpoch >= 0 && current.leaderEpoch >= 0;
@@ -123,7 +50,8 @@ export function isStale(state: ReplicationState, current: ListedState, source: S
 
   // A broker's metadata only moves forward, so what it lists after the current state is newer. That holds only if the server is known
   // to be one node, since an address may also lead to several brokers.
-  if (hasListed(state.server, current) && brokers.nodeAt(state.server) !== null) return false;
+  const isFromUpToDateBroker = hasListed(state.server, current) && brokers.nodeAt(state.server) !== null;
+  if (isFromUpToDateBroker) return false;
 
   // Otherwise the listing is stale if the current state is recent, and the listing shows one of the states before it.
   return isPropagating(current, state.since) && current.replaced.includes(leaderAndIsr(state));
@@ -148,18 +76,12 @@ function isSameList(one: readonly number[], other: readonly number[]): boolean {
   return one.length === other.length && one.every((node, index) => node === other[index]);
 }
 
-/** After several changes in quick succession, a lagging broker may list any of the earlier states. */
-function replacedStates(previous: ListedState, now: PacketPosition): string[] {
-  const olderStates = isPropagating(previous, now) ? previous.replaced : [];
-  return [...olderStates, leaderAndIsr(previous)].slice(-MAX_REPLACED_STATES);
-}
-
-function hasListed(server: Server, state: ListedState): boolean {
+export function hasListed(server: Server, state: ListedState): boolean {
   return server === state.server || state.confirmedBy.includes(server);
 }
 
 /** Whether some broker may not have learned of a state yet. */
-function isPropagating({ since }: ListedState, now: PacketPosition): boolean {
+export function isPropagating({ since }: ListedState, now: PacketPosition): boolean {
   return elapsed(since, now) < STALE_MILLIS;
 }
 
@@ -167,6 +89,6 @@ function isPropagating({ since }: ListedState, now: PacketPosition): boolean {
  * Identifies a state, as in "1 1,2,3". The ISR isn't sorted, because all brokers list it in the controller's order. If it goes from 1,2,3
  * to 1,3 and then to 1,3,2, node 2 has rejoined: a lagging broker would list 1,2,3.
  */
-function leaderAndIsr({ leader, isr }: ReplicationState): string {
+export function leaderAndIsr({ leader, isr }: ReplicationState): string {
   return `${leader} ${isr}`;
 }

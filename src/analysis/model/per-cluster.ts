@@ -10,9 +10,7 @@ interface Entry<Value> {
   readonly value: Value;
   /** The server that the value came from. */
   readonly server: Server | undefined;
-  /**
-   * Used while the cluster of `server` is unknown: the cluster of the first other server that updated the entry and had a known cluster.
-   */
+  /** Stands in for the cluster of `server` while that is unknown. It is taken from another server that wrote the same entry. */
   assumedClusterId: string | null;
 }
 
@@ -70,11 +68,12 @@ export class PerCluster<Key, Value> {
 
   set(server: Server | undefined, key: Key, value: Value): void {
     const entry = this.#find(server, key);
-    this.#store(key, { value, server, assumedClusterId: entry ? this.#clusterOfEntry(entry) : null }, entry);
+    const assumedClusterId = entry ? this.#clusterOfEntry(entry) : null;
+    this.#store(key, { value, server, assumedClusterId }, entry);
   }
 
   delete(server: Server | undefined, key: Key): void {
-    const others = this.#without(key, this.#find(server, key));
+    const others = this.#entriesExcept(key, this.#find(server, key));
     if (others.length === 0) this.#entries.delete(key);
     else this.#entries.set(key, others);
   }
@@ -110,12 +109,13 @@ export class PerCluster<Key, Value> {
     const exactMatch = candidates.findLast((each) => each.server === server || this.#clusterOfEntry(each) === clusterId);
     if (exactMatch !== undefined) return exactMatch;
 
-    const possibleMatches = clusterId === null ? candidates : candidates.filter((each) => this.#clusterOfEntry(each) === null);
+    const isClusterKnown = clusterId !== null;
+    const possibleMatches = isClusterKnown ? candidates.filter((each) => this.#hasUnknownCluster(each)) : candidates;
     return possibleMatches.length === 1 ? possibleMatches[0] : undefined;
   }
 
   #store(key: Key, entry: Entry<Value>, replacedEntry?: Entry<Value>): Value {
-    const others = this.#without(key, replacedEntry);
+    const others = this.#entriesExcept(key, replacedEntry);
     if (others.length >= MAX_CLUSTERS_PER_NAME) {
       others.shift();
       this.#reportDrop();
@@ -124,8 +124,12 @@ export class PerCluster<Key, Value> {
     return entry.value;
   }
 
-  #without(key: Key, entry: Entry<Value> | undefined): Entry<Value>[] {
+  #entriesExcept(key: Key, entry: Entry<Value> | undefined): Entry<Value>[] {
     return listOf(this.#entries.get(key)).filter((each) => each !== entry);
+  }
+
+  #hasUnknownCluster(entry: Entry<Value>): boolean {
+    return this.#clusterOfEntry(entry) === null;
   }
 
   #clusterOfEntry({ server, assumedClusterId }: Entry<Value>): string | null {

@@ -1,19 +1,10 @@
-// These histograms count durations in buckets, called "steps". Steps widen with the duration, and are stored in "pages" of 1024:
-//
-//   page 0   steps    0-1023   512 ns wide   from 0
-//   page 1   steps 1024-2047   512 ns wide   from 0.52 ms
-//   page 2   steps 2048-3071  1024 ns wide   from 1.05 ms
-//   page 3   steps 3072-4095  2048 ns wide   from 2.10 ms, and so on
-//
-// So `step >> STEP_BITS` is the page of a step, and the low bits are its index in that page.
+// These histograms count durations in buckets, called "steps", which widen with the duration. The counts are stored in "pages" of steps.
 
 import type { Percentiles } from '../../contract/rows.ts';
+import { indexInPage, pageOf, STEPS_PER_PAGE, startNanosOf, stepOf } from './histogram-steps.ts';
 
-/** With 2^10 steps for each doubling of the duration, the precision is 0.1 %. */
-const STEP_BITS = 10;
-const STEPS_PER_PAGE = 1 << STEP_BITS;
-const FINEST_NANOS = 512;
-const HIGHEST_NANOS = 24 * 3600 * 1e9;
+export { isOffScale } from './histogram-steps.ts';
+
 const BUFFER_SIZE = 512;
 /** A list of this many steps takes about as much memory as a histogram's pages. */
 const MAX_SPARSE_VALUES = 4096;
@@ -47,6 +38,11 @@ export class TimeHistogram {
     if (nanos > this.#maxNanos) this.#maxNanos = nanos;
   }
 
+  /** Passes on the exact maximum of values that were rounded to steps before they were recorded. */
+  raiseMaximum(nanos: number): void {
+    this.#maxNanos = Math.max(this.#maxNanos, nanos);
+  }
+
   include(other: TimeHistogram): void {
     other.#flushBuffer();
     for (const [index, page] of other.#pages.entries()) {
@@ -63,8 +59,8 @@ export class TimeHistogram {
   }
 
   #count(step: number, count: number): void {
-    const page = this.#pages[step >> STEP_BITS] ?? this.#addPage(step >> STEP_BITS);
-    (page[step & (STEPS_PER_PAGE - 1)] as number) += count;
+    const page = this.#pages[pageOf(step)] ?? this.#addPage(pageOf(step));
+    (page[indexInPage(step)] as number) += count;
   }
 
   #addPage(index: number): Uint32Array {
@@ -80,7 +76,7 @@ export class TimeHistogram {
     // A percentile is the last nanosecond of the step that holds its value, but no more than the longest recorded duration.
     const percentile = (share: number) => {
       const rank = Math.round(share * this.#total);
-      const endOfStepNanos = startOf(this.#stepAfter(rank)) - 1;
+      const endOfStepNanos = startNanosOf(this.#stepAfter(rank)) - 1;
       return millis(Math.min(endOfStepNanos, this.#maxNanos));
     };
     return { p50: percentile(0.5), p95: percentile(0.95), p99: percentile(0.99), max: millis(this.#maxNanos) };
@@ -91,11 +87,11 @@ export class TimeHistogram {
     let step = 0;
     let valuesSoFar = 0;
     while (valuesSoFar < rank) {
-      const page = this.#pages[step >> STEP_BITS];
+      const page = this.#pages[pageOf(step)];
       if (page === undefined) {
         step += STEPS_PER_PAGE;
       } else {
-        valuesSoFar += page[step % STEPS_PER_PAGE] as number;
+        valuesSoFar += page[indexInPage(step)] as number;
         step++;
       }
     }
@@ -123,9 +119,11 @@ export class SparseTimeHistogram {
   }
 
   include(other: SparseTimeHistogram): void {
-    // The values of `other` are either all in `#dense` or all in `#steps`, so only one of the next two lines adds any.
-    if (other.#dense !== null) other.#addTo(this.#dense ?? this.#makeDense());
-    for (const step of other.#steps) this.record(startOf(step));
+    if (other.#dense === null) {
+      for (const step of other.#steps) this.record(startNanosOf(step));
+    } else {
+      other.#addTo(this.#dense ?? this.#makeDense());
+    }
     this.#maxNanos = Math.max(this.#maxNanos, other.#maxNanos);
   }
 
@@ -145,37 +143,12 @@ export class SparseTimeHistogram {
   }
 
   #addTo(sum: TimeHistogram): void {
-    for (const step of this.#steps) sum.record(startOf(step));
-    // A count of 0 passes on the exact maximum without adding a value.
-    sum.record(this.#maxNanos, 0);
+    for (const step of this.#steps) sum.record(startNanosOf(step));
+    sum.raiseMaximum(this.#maxNanos);
     if (this.#dense !== null) sum.include(this.#dense);
   }
 }
 
-/**
- * The step of a duration. For example, 2.56 ms are 5000 units of 512 ns. Two halvings bring that below 2048, to 1250. So the step width has
- * doubled twice, and the step is 2 * 1024 + 1250 = 3298.
- */
-function stepOf(nanos: number): number {
-  const units = Math.min(nanos, HIGHEST_NANOS) / FINEST_NANOS;
-  // `32 - clz32(x)` is the number of bits in the integer part of x, and `| 0` rounds down.
-  const doublings = 32 - Math.clz32(units / (2 * STEPS_PER_PAGE));
-  return doublings * STEPS_PER_PAGE + ((units / (1 << doublings)) | 0);
-}
-
-/** The shortest duration of a step, in nanoseconds: the inverse of {@link stepOf}. The width first doubles on page 2, hence the `- 1`. */
-function startOf(step: number): number {
-  const doublings = Math.max(0, (step >> STEP_BITS) - 1);
-  return (step - doublings * STEPS_PER_PAGE) * (1 << doublings) * FINEST_NANOS;
-}
-
 function millis(nanos: number): number {
   return Math.round(nanos / NANOS_PER_MICRO) / 1e3;
-}
-
-/**
- * Whether a percentile is in the last two steps, at about 24 hours. Longer durations count as 24 hours, so the true value may be higher.
- */
-export function isOffScale(millis: number): boolean {
-  return millis * 1e6 >= startOf(stepOf(HIGHEST_NANOS) - 1);
 }

@@ -102,7 +102,7 @@ export class Producers extends PerClusterStore {
     if (isWritten && maxTimestamp > 0 && isSkewed(request, maxTimestamp)) this.#recordSkewedBatch(event);
     if (errorCode !== 0) return;
 
-    const sender = this.senders.ensure(stream, () => ({
+    const connection = this.senders.ensure(stream, () => ({
       request,
       age: new Gauge(this.#resolution),
       waitedMillis: 0,
@@ -112,34 +112,34 @@ export class Producers extends PerClusterStore {
     }));
 
     // Only the first accepted partition of each request counts.
-    if (sender.lastRequest === request) return;
-    sender.lastRequest = request;
-    this.#recordWait(sender, request, throttleMillis);
-    this.#recordAge(sender, event);
+    if (connection.lastRequest === request) return;
+    connection.lastRequest = request;
+    this.#recordWait(connection, request, throttleMillis);
+    this.#recordAge(connection, event);
   }
 
-  #recordWait(sender: ProducingConnection, { sentAt, answeredAt }: RequestInfo, throttleMillis: number): void {
-    sender.waitedMillis += elapsed(sentAt, answeredAt) + throttleMillis;
+  #recordWait(connection: ProducingConnection, { sentAt, answeredAt }: RequestInfo, throttleMillis: number): void {
+    connection.waitedMillis += elapsed(sentAt, answeredAt) + throttleMillis;
 
-    const nextStepMillis = (sender.waited?.value ?? 0) + WAITED_STEP_MILLIS;
-    if (sender.waitedMillis >= nextStepMillis) {
-      sender.waited ??= new Gauge(this.#resolution);
-      sender.waited.set(answeredAt, sender.waitedMillis);
+    const nextStepMillis = (connection.waited?.value ?? 0) + WAITED_STEP_MILLIS;
+    if (connection.waitedMillis >= nextStepMillis) {
+      connection.waited ??= new Gauge(this.#resolution);
+      connection.waited.set(answeredAt, connection.waitedMillis);
     }
   }
 
-  #recordAge(sender: ProducingConnection, { request, batches }: Produced): void {
+  #recordAge(connection: ProducingConnection, { request, batches }: Produced): void {
     // Only a batch with newer records than all before it is measured. That leaves out repeated batches, and those without timestamps (-1).
-    if (batches.maxTimestamp <= sender.newestTimestamp) return;
-    sender.newestTimestamp = batches.maxTimestamp;
+    if (batches.maxTimestamp <= connection.newestTimestamp) return;
+    connection.newestTimestamp = batches.maxTimestamp;
 
     const ageMillis = Math.round(ageWhenSentMillis(request, batches.baseTimestamp) / AGE_STEP_MILLIS) * AGE_STEP_MILLIS;
     // After a throttle, a producer sends its waiting batches at once, the oldest first. The younger ones don't show a smaller backlog.
-    const isInBurst = elapsed(sender.age.lastSeenAt, request.sentAt) < AGE_STEP_MILLIS;
-    const isYounger = ageMillis < (sender.age.value ?? 0);
+    const isInBurst = elapsed(connection.age.lastSeenAt, request.sentAt) < AGE_STEP_MILLIS;
+    const isYounger = ageMillis < (connection.age.value ?? 0);
     if (isInBurst && isYounger) return;
 
-    sender.age.set(request.sentAt, ageMillis);
+    connection.age.set(request.sentAt, ageMillis);
   }
 
   #recordSkewedBatch({
@@ -154,16 +154,21 @@ export class Producers extends PerClusterStore {
     const skewed = this.skewed.ensure(request.server, `${request.client.serial} ${topic}`, create);
     skewed.records += records;
     skewed.lastRequest = request;
-    skewed.isDeleted ||= partition === skewed.partition && skewed.baseOffset >= 0 && logStartOffset > skewed.baseOffset;
+
+    const isFirstOffsetKnown = skewed.baseOffset >= 0;
+    if (partition === skewed.partition && isFirstOffsetKnown && logStartOffset > skewed.baseOffset) skewed.isDeleted = true;
   }
 
   /** Records the batches that a non-idempotent producer wrote twice, or may have written twice. */
   #recordIfResent(stream: number, event: Produced): void {
     const { request, topic, partition, acks, errorCode, baseOffset } = event;
     const { checksum, maxTimestamp, producerId } = event.batches;
-    // Three kinds of batches are skipped. A broker discards the duplicates of an idempotent producer. Without timestamps, identical batches
-    // may simply hold identical values. And with acks=0, a producer gets no response that would make it retry.
-    if (producerId >= 0 || maxTimestamp <= 0 || acks === 0) return;
+    // A broker discards the duplicates of an idempotent producer.
+    const isIdempotent = producerId >= 0;
+    // Without timestamps, identical batches may simply hold identical values.
+    const lacksTimestamps = maxTimestamp <= 0;
+    const neverRetries = acks === 0;
+    if (isIdempotent || lacksTimestamps || neverRetries) return;
 
     const resend = this.#resends.check({
       client: request.client,

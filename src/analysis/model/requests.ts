@@ -7,80 +7,21 @@ import {
   MAX_STORE_TEXT,
   MAX_SUMMARY_CLIENTS,
   MAX_SUMMARY_ROWS,
-  MAX_WINDOW_REQUESTS,
 } from '../../limits.ts';
-import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Call } from '../../pipeline/kafka/exchange.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { textLength } from './bounded.ts';
-import { BusiestWindow } from './busiest-window.ts';
 import { isLongLived, senderTextLength } from './clients.ts';
+import { ConfigClient } from './config-client.ts';
 import { PerClusterStore } from './per-cluster.ts';
 import { TimeHistogram } from './percentiles.ts';
+import { countCall, RequestCounts, ResponseCounts } from './request-counts.ts';
 import { SmallMap } from './small-map.ts';
 
-/**
- * A client id causes a DescribeConfigs "storm" if it sends at least 100 requests within 60 seconds, and asks for all config keys of at
- * least 90 % of the resources. These thresholds are part of the output contract.
- */
-const STORM_SECONDS = 60;
-const STORM_REQUESTS = 100;
-const STORM_ALL_KEYS_SHARE = 0.9;
-
-export const SIZE_PREFIX_BYTES = 4;
-
-/** The byte counts exclude size prefixes. */
-export class RequestCounts {
-  requests = 0;
-  answered = 0;
-  requestBytes = 0;
-  responseBytes = 0;
-}
-
-export function countCall(counts: RequestCounts, { requestBytes, response, responseState }: Call): void {
-  counts.requests++;
-  counts.requestBytes += requestBytes - SIZE_PREFIX_BYTES;
-  if (response === null) return;
-  counts.responseBytes += response.bytes - SIZE_PREFIX_BYTES;
-  if (responseState === 'answered') counts.answered++;
-}
-
-/** For each state of a request without a whole response, the member of {@link ResponseCounts} that counts it. */
-const counterOf = {
-  'cut-short': 'unanswered',
-  unanswered: 'unanswered',
-  'not-expected': 'notExpected',
-  'in-flight': 'inFlight',
-  'not-captured': 'notCaptured',
-} as const;
-
-/** Also counts what became of the requests that were not answered. */
-export class ResponseCounts extends RequestCounts {
-  /** Includes the requests whose response was cut short. */
-  unanswered = 0;
-  notExpected = 0;
-  inFlight = 0;
-  notCaptured = 0;
-
-  count(call: Call): void {
-    countCall(this, call);
-    if (call.responseState !== 'answered') this[counterOf[call.responseState]]++;
-  }
-}
-
-/**
- * The counts to print. `overdue` is the number of requests that were in flight when the capture ended, but had already waited too long.
- * They are moved from `inFlight` to `unanswered`.
- */
-export function missingResponses(
-  { unanswered, inFlight, notCaptured }: Pick<ResponseCounts, 'unanswered' | 'inFlight' | 'notCaptured'>,
-  overdue: number,
-) {
-  const overdueInFlight = Math.min(overdue, inFlight);
-  return { unanswered: unanswered + overdueInFlight, inFlight: inFlight - overdueInFlight, notCaptured };
-}
+export { ConfigClient } from './config-client.ts';
+export { countCall, missingResponses, RequestCounts, ResponseCounts, SIZE_PREFIX_BYTES } from './request-counts.ts';
 
 export interface ApiTimes {
   /** From the end of a request to the end of its response. */
@@ -126,30 +67,6 @@ export class ClientLoad {
 
 const newLoad = (client: Client) => new ClientLoad(client);
 
-/** The DescribeConfigs requests of one client id. */
-export class ConfigClient extends RequestCounts {
-  first: PacketPosition | null = null;
-  last: PacketPosition | null = null;
-  connections = 0;
-  /** Requests that were decoded to their end, and the resources in them. */
-  decoded = 0;
-  resources = 0;
-  /** How many of these resources were asked for all their keys. */
-  allKeys = 0;
-  readonly versions: Record<string, number> = {};
-  /** A default client id can be in use on thousands of hosts. */
-  readonly addresses = new Set<string>();
-  principals: readonly (string | null)[] = [];
-  /** The first servers that it asked, which show its clusters. */
-  servers: readonly Server[] = [];
-  software: readonly Software[] = [];
-  readonly busiest = new BusiestWindow(STORM_SECONDS, MAX_WINDOW_REQUESTS);
-
-  get isStorm(): boolean {
-    return (this.busiest.most ?? 0) >= STORM_REQUESTS && this.allKeys / this.resources >= STORM_ALL_KEYS_SHARE;
-  }
-}
-
 interface RequestOfVersion {
   readonly request: RequestInfo;
   readonly apiVersion: number;
@@ -183,7 +100,7 @@ export class Requests extends PerClusterStore {
   );
   /** By API key: a version that Kafka 4 rejects, and that a client used because its broker offered no higher one. */
   readonly oldBrokerMaximums = new Map<number, number>();
-  readonly #listedText = this.budget(LISTED_VALUES_NAME, MAX_STORE_TEXT, BYTES_PER_CHARACTER);
+  readonly #textBudget = this.budget(LISTED_VALUES_NAME, MAX_STORE_TEXT, BYTES_PER_CHARACTER);
 
   ensureApi(apiKey: number): ApiStatistics {
     let api = this.apis.get(apiKey);
@@ -211,13 +128,14 @@ export class Requests extends PerClusterStore {
   }
 
   ensureConfigClient(id: string | null, server?: Server): ConfigClient {
-    return this.#configClients.ensure(server, id, () => [id, new ConfigClient()])[1];
+    const [, client] = this.#configClients.ensure(server, id, () => [id, new ConfigClient()]);
+    return client;
   }
 
   /** Adds an address, a principal and a software version to the lists of a client id. */
   recordIdentity(client: ConfigClient, server: Server, address: string, principal: string | null, software: Software | null): void {
     if (client.servers.length < MAX_LISTED_PER_CLIENT && !client.servers.includes(server)) client.servers = client.servers.concat(server);
-    if (!client.addresses.has(address) && this.#listedText.take(address.length)) client.addresses.add(address);
+    if (!client.addresses.has(address) && this.#textBudget.take(address.length)) client.addresses.add(address);
     if (!client.principals.includes(principal)) client.principals = this.#withItem(client.principals, principal, textLength(principal));
     if (software === null) return;
 
@@ -227,7 +145,7 @@ export class Requests extends PerClusterStore {
 
   /** A copy with one more item; the same list if there is no room. */
   #withItem<Item>(items: readonly Item[], item: Item, characters: number): readonly Item[] {
-    if (items.length < MAX_LISTED_PER_CLIENT) return this.#listedText.take(characters) ? items.concat([item]) : items;
+    if (items.length < MAX_LISTED_PER_CLIENT) return this.#textBudget.take(characters) ? items.concat([item]) : items;
     this.limits.countDropped(LISTED_VALUES_NAME);
     return items;
   }

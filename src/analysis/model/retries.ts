@@ -47,20 +47,20 @@ export class Retries<Attempt> {
     if (producerId < 0 || baseSequence < 0) return false;
 
     const key = `${topicSerial} ${event.partition} ${producerId}`;
-    let newestRun = this.#runs.get(key);
+    const newestRun = this.#runs.get(key);
     const containingRun = findRunAndTrimList(event, newestRun);
-    // A failed attempt is a duplicate if its accepted retry got here first. That happens because an attempt without a response gets here
-    // only when its connection ends, or when a frozen broker finally responds.
-    if (!isAccepted) return containingRun !== undefined;
-
-    if (containingRun !== undefined) {
-      if (isAcceptedAgain(event, containingRun)) return true;
-      // A new batch reuses a sequence number. So the producer's numbering has started over, and the earlier runs no longer apply.
-      this.#runs.delete(key);
-      newestRun = undefined;
+    if (containingRun === undefined) {
+      if (isAccepted) this.#runs.set(key, addToRuns(event, newestRun));
+      return false;
     }
 
-    this.#runs.set(key, addToRuns(event, newestRun));
+    // A failed attempt can get here after its accepted retry: only when its connection ends, or when a frozen broker finally responds.
+    if (!isAccepted) return true;
+    if (isAcceptedAgain(event, containingRun)) return true;
+
+    // A new batch reuses a sequence number. So the producer's numbering has started over, and the earlier runs no longer apply.
+    this.#runs.delete(key);
+    this.#runs.set(key, beginRun(event));
     return false;
   }
 
@@ -100,9 +100,9 @@ function isOfSameSender({ request, batches }: Produced, run: Run): boolean {
 
 /** Whether an accepted batch is one that the run has already, and not a new one that reuses a sequence number. */
 function isAcceptedAgain({ request, batches, baseOffset }: Produced, run: Run): boolean {
-  // A broker answers a duplicate with the offset of the first copy. An offset beyond the run's latest batch thus means a newly written
-  // batch.
-  if (baseOffset > run.lastBaseOffset) return false;
+  // A broker answers a duplicate with the offset of the first copy.
+  const isNewlyWritten = baseOffset > run.lastBaseOffset;
+  if (isNewlyWritten) return false;
 
   // A broker recognises only duplicates of its most recent batches. But a gap in a TCP stream delays decoding, so a batch may get here
   // after batches that were sent later, and that have pushed its sequence number out of `recentSequences`.
@@ -112,7 +112,7 @@ function isAcceptedAgain({ request, batches, baseOffset }: Produced, run: Run): 
 
 /** Adds an accepted batch to the run that it continues, or to a new one. Returns the run that is then the newest. */
 function addToRuns(event: Produced, newestRun: Run | undefined): Run {
-  if (newestRun === undefined) return beginRun(event, undefined);
+  if (newestRun === undefined) return beginRun(event);
 
   for (let run: Run | undefined = newestRun; run !== undefined; run = run.previous) {
     if (isOfSameSender(event, run) && run.nextSequence === event.batches.baseSequence) {
@@ -123,7 +123,7 @@ function addToRuns(event: Produced, newestRun: Run | undefined): Run {
   return beginRun(event, newestRun);
 }
 
-function beginRun(event: Produced, previous: Run | undefined): Run {
+function beginRun(event: Produced, previous?: Run): Run {
   const { request, batches } = event;
   const run: Run = {
     client: request.client,

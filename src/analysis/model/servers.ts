@@ -37,7 +37,7 @@ export interface ServerState {
    */
   leaderChecks: number;
   /**
-   * `leaderChecks` at the end of the server's last silence. The limit applies anew from there, because another broker may have taken over
+   * The number of look-ups at the end of the server's last silence. The limit applies anew from there, because another broker may have taken over
    * the address.
    */
   leaderChecksAtSilence: number;
@@ -80,7 +80,7 @@ export interface OfflineLogDir {
   /** The responses with the error, and the latest of them. */
   count: number;
   last: PacketPosition;
-  /** When the directory was online again: the first response without the error after `last`. */
+  /** The first response without the error after `last`. */
   back: PacketPosition | null;
 }
 
@@ -122,15 +122,14 @@ export class Servers extends PerClusterStore {
 
   recordResponse(server: Server, apiKey: number, at: PacketPosition): ServerState {
     const state = this.ensure(server);
-    // The time before a server's first response counts as a silence.
-    const pauseMillis = state.lastResponse === null ? SILENCE_MILLIS : elapsed(state.lastResponse, at);
-    if (pauseMillis >= SILENCE_MILLIS) {
+    const isFirstResponse = state.lastResponse === null;
+    if (isFirstResponse || isSilence(state.lastResponse, at)) {
       this.#silences.push(silenceOf(state, at));
       state.leaderChecksAtSilence = state.leaderChecks;
     }
 
     // Responses may be recorded out of order, and an older one must not move `lastResponse` back.
-    if (pauseMillis > 0) state.lastResponse = at;
+    if (isFirstResponse || isKnownBefore(state.lastResponse, at)) state.lastResponse = at;
     if (apiKey === PRODUCE) state.lastProduce = at;
     if (controllerApis.has(apiKey)) state.isController = true;
     state.apis.add(apiKey);
@@ -139,16 +138,16 @@ export class Servers extends PerClusterStore {
 
   recordRedirect({ server, answeredAt }: RequestInfo): void {
     const state = this.ensure(server);
-    // The first redirect is always recorded: `elapsed` is then NaN, and the comparison false.
-    if (elapsed(state.lastRedirect, answeredAt) < SILENCE_MILLIS) return;
+    const hasRecentRedirect = state.lastRedirect !== null && elapsed(state.lastRedirect, answeredAt) < SILENCE_MILLIS;
+    if (hasRecentRedirect) return;
+
     state.lastRedirect = answeredAt;
     this.redirects.push({ server, at: answeredAt });
   }
 
   recordAcceptedHeartbeat({ server, answeredAt }: RequestInfo): void {
     const state = this.ensure(server);
-    if (state.lastHeartbeat === null || elapsed(state.lastHeartbeat, answeredAt) >= SILENCE_MILLIS)
-      this.activations.push({ server, at: answeredAt });
+    if (state.lastHeartbeat === null || isSilence(state.lastHeartbeat, answeredAt)) this.activations.push({ server, at: answeredAt });
     state.lastHeartbeat = answeredAt;
   }
 
@@ -168,8 +167,7 @@ export class Servers extends PerClusterStore {
 
   recordFollowerFetch(nodeId: number, request: RequestInfo): void {
     const silence = this.#sinceLastFetch.ensure(request.server, nodeId, () => ({ nodeId, lastFetch: request, to: null }));
-    if (elapsed(silence.lastFetch.answeredAt, request.sentAt) >= SILENCE_MILLIS)
-      this.#followerSilences.push({ ...silence, to: request.sentAt });
+    if (isSilence(silence.lastFetch.answeredAt, request.sentAt)) this.#followerSilences.push({ ...silence, to: request.sentAt });
     if (isKnownBefore(silence.lastFetch.answeredAt, request.answeredAt)) silence.lastFetch = request;
   }
 
@@ -184,6 +182,10 @@ export class Servers extends PerClusterStore {
   followerSilences(): Readonly<FollowerSilence>[] {
     return [...this.#followerSilences.values(), ...this.#sinceLastFetch.values()];
   }
+}
+
+function isSilence(from: PacketPosition | null, to: PacketPosition): boolean {
+  return elapsed(from, to) >= SILENCE_MILLIS;
 }
 
 function silenceOf({ server, lastResponse, lastProduce }: ServerState, to: PacketPosition | null): ResponseSilence {

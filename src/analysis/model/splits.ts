@@ -1,5 +1,5 @@
 import { Recent } from '../../protocol/decode/records/recent.ts';
-import { isAfter } from '../../request/instants.ts';
+import { isBefore } from '../../request/instants.ts';
 import type { Produced } from './traffic-events.ts';
 
 export const MESSAGE_TOO_LARGE = 10;
@@ -54,7 +54,7 @@ export class Splits {
 /** Parts keep the sequence numbers and the timestamps of their records (`ProducerBatch.split`). */
 function isPartOf({ request, batches: part }: Produced, { refused, remainingRecords, hasBegun }: Split): boolean {
   const whole = refused.batches;
-  const isSentBeforeRefusal = isAfter(refused.request.answeredAt, request.sentAt);
+  const isSentBeforeRefusal = isBefore(request.sentAt, refused.request.answeredAt);
   if (isSentBeforeRefusal || part.records > remainingRecords || part.maxTimestamp > whole.maxTimestamp) return false;
 
   // The first part begins with the first record of the whole batch.

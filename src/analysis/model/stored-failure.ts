@@ -4,7 +4,7 @@ import type { SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
 import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
 import { effectiveErrorCode } from '../../protocol/schema/effective-error.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
-import { elapsed, isAfter } from '../../request/instants.ts';
+import { elapsed, isBefore } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 
@@ -82,14 +82,14 @@ export class StoredFailure {
   smallestBatchBytes = 0;
   largestBatchBytes = 0;
   longestThrottleMillis = 0;
-  /** The longest duration of a run, the most errors in a run, and when the run with that duration began. */
   longestMillis = 0;
+  /** The most errors in one run, which need not be the longest run. */
   longestCount = 0;
   longestSince: PacketPosition;
   /** The success after the last error; null if none was seen. */
   recovered: PacketPosition | null = null;
   /**
-   * A successful request that shows that the cause of the error is gone. Usually it is the request of `recovered`. After a size error, a
+   * A successful request that shows that the cause of the error is gone. Usually it is that of the recovery. After a size error, a
    * smaller batch proves nothing, so it is the first request with a batch at least as large as the smallest refused one.
    */
   comparableSuccess: RequestInfo | null = null;
@@ -125,9 +125,11 @@ export class StoredFailure {
   recordError(request: RequestInfo, partitions: readonly number[]): void {
     const previousErrorAt = this.last;
     // An exchange that follows a gap in the TCP stream is reported late, and so out of order.
-    if (!isAfter(previousErrorAt, request.answeredAt)) this.lastRequest = request;
+    const isOutOfOrder = isBefore(request.answeredAt, previousErrorAt);
+    if (!isOutOfOrder) this.lastRequest = request;
 
-    if (this.recovered !== null) this.beginRun(elapsed(previousErrorAt, request.answeredAt));
+    const isRelapse = this.recovered !== null;
+    if (isRelapse) this.beginRun(elapsed(previousErrorAt, request.answeredAt));
     this.extendRun(request.answeredAt);
     this.addServer(request.server);
 

@@ -1,5 +1,5 @@
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { elapsed } from '../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 
 /** Where the time of a client's Produce or Fetch requests went: sums of milliseconds over all its connections. The sums don't overlap. */
@@ -51,22 +51,13 @@ export interface ExchangeTimes {
  */
 export class ConnectionTimer {
   #previousResponseAt: PacketPosition | null = null;
-  /** The throttle time in the previous response. */
-  #throttleMillis = 0;
+  #previousThrottleMillis = 0;
   #isConnectionCounted = false;
 
-  /**
-   * Adds an exchange to the sums. Returns how long the broker held the request, not counting its wait behind the previous request.
-   *
-   * For example, after a response with a throttle time of 100 ms, a client pauses for 30 ms. It then sends a Fetch that allows a wait of
-   * 500 ms, and the broker holds it for 600 ms. The throttle explains the pause and 70 ms of the hold. Of the other 530 ms, 500 are
-   * `askedMillis` and 30 are `brokerMillis`.
-   */
+  /** Adds an exchange to the sums. Returns how long the broker held the request, not counting its wait behind the previous request. */
   add(breakdown: RequestTimeBreakdown, { sentAt, answeredAt }: RequestInfo, times: ExchangeTimes): number {
     const previousResponseAt = this.#previousResponseAt;
-    // This is NaN without a previous response, so the first request doesn't count as pipelined.
-    const sincePreviousMillis = elapsed(previousResponseAt, sentAt);
-    const isPipelined = sincePreviousMillis < 0;
+    const isPipelined = isKnownBefore(sentAt, previousResponseAt);
     const exchangeMillis = elapsed(isPipelined ? previousResponseAt : sentAt, answeredAt);
     // An exchange is skipped if its packets have no times, or times in the wrong order.
     if (Number.isNaN(exchangeMillis) || exchangeMillis < 0) return 0;
@@ -77,42 +68,52 @@ export class ConnectionTimer {
     if (isPipelined) breakdown.pipelined++;
 
     // The time has three parts: the client's pause before the request, the time for which the broker held it, and the transit.
-    const pauseMillis = previousResponseAt === null ? 0 : Math.max(0, sincePreviousMillis);
+    const pauseMillis = previousResponseAt === null ? 0 : Math.max(0, elapsed(previousResponseAt, sentAt));
     const heldMillis = millisAtBroker(times, previousResponseAt ?? sentAt);
     breakdown.transitMillis += Math.max(0, exchangeMillis - heldMillis);
+    this.#addPauseAndHold(breakdown, pauseMillis, heldMillis, times.allowedMillis);
 
+    this.#isConnectionCounted = true;
+    this.#previousResponseAt = answeredAt;
+    this.#previousThrottleMillis = Math.max(0, times.throttleMillis);
+    return heldMillis;
+  }
+
+  /**
+   * Divides the client's pause and the broker's hold among their causes.
+   *
+   * For example, after a response with a throttle time of 100 ms, a client pauses for 30 ms. It then sends a Fetch that allows a wait of
+   * 500 ms, and the broker holds it for 600 ms. The throttle explains the pause and 70 ms of the hold. Of the other 530 ms, the client
+   * asked for 500, and 30 are the broker's own.
+   */
+  #addPauseAndHold(breakdown: RequestTimeBreakdown, pauseMillis: number, heldMillis: number, allowedWaitMillis: number): void {
     // A throttle explains the pause first. If the client didn't wait it out, the broker holds the request for the rest of it.
-    const throttledPauseMillis = Math.min(pauseMillis, this.#throttleMillis);
-    const throttledHoldMillis = Math.min(heldMillis, this.#throttleMillis - throttledPauseMillis);
+    const throttledPauseMillis = Math.min(pauseMillis, this.#previousThrottleMillis);
+    const throttledHoldMillis = Math.min(heldMillis, this.#previousThrottleMillis - throttledPauseMillis);
     breakdown.throttledMillis += throttledPauseMillis + throttledHoldMillis;
     breakdown.pauseMillis += pauseMillis - throttledPauseMillis;
 
     // Of the remaining time at the broker, only what exceeds the wait that the client allowed is the broker's own.
     const remainingMillis = heldMillis - throttledHoldMillis;
-    const askedMillis = Math.min(remainingMillis, times.allowedMillis);
+    const askedMillis = Math.min(remainingMillis, allowedWaitMillis);
     breakdown.askedMillis += askedMillis;
     breakdown.brokerMillis += remainingMillis - askedMillis;
-
-    this.#isConnectionCounted = true;
-    this.#previousResponseAt = answeredAt;
-    this.#throttleMillis = Math.max(0, times.throttleMillis);
-    return heldMillis;
   }
 
   /** Called when requests may be missing from the capture, so that the time until the next request isn't counted as a pause. */
   forgetPreviousResponse(): void {
     this.#previousResponseAt = null;
-    this.#throttleMillis = 0;
+    this.#previousThrottleMillis = 0;
   }
 }
 
-/**
- * How long the broker held a request; 0 without a response. A broker handles a connection's requests one at a time, so a pipelined request
- * counts only from `earliestStart`, the previous response. The round trip isn't subtracted from that second bound, because both responses
- * take equally long to reach the capture point.
- */
+/** How long the broker held a request; 0 without a response. */
 function millisAtBroker({ sent, responded, roundTripMillis }: ExchangeTimes, earliestStart: PacketPosition): number {
   const sinceArrivalMillis = elapsed(sent, responded) - roundTripMillis;
   if (Number.isNaN(sinceArrivalMillis) || sinceArrivalMillis <= 0) return 0;
-  return Math.max(0, Math.min(sinceArrivalMillis, elapsed(earliestStart, responded)));
+
+  // A broker handles a connection's requests one at a time, so it starts on a pipelined request only after the previous response. Both
+  // responses take equally long to reach the capture point, so no round trip is subtracted here.
+  const sinceEarliestStartMillis = elapsed(earliestStart, responded);
+  return Math.max(0, Math.min(sinceArrivalMillis, sinceEarliestStartMillis));
 }

@@ -62,7 +62,7 @@ export interface StoredFlow {
   codecs: number;
   /** At least one of its requests has a whole response. */
   hasResponse: boolean;
-  /** Empty for a consumer or a follower, unless {@link Traffic.timesFetches} is set. */
+  /** Empty for a consumer or a follower, unless `Traffic.measuresFetchLatency` is set. */
   readonly latency: CoarseLatency;
   readonly volume: Counter;
 }
