@@ -12,7 +12,7 @@ import type { Scope } from '../scope/scope.ts';
  * If no request of a connection is readable, rules judge by its number of responses whether it ended in the handshake, in the login or
  * during real work. Higher numbers than this make no difference to them.
  */
-const DISTINCT_RESPONSES = 8;
+const MAX_RELEVANT_RESPONSES = 8;
 
 /** Counts are capped at this, because only "none", "one" and "several" need to be told apart. */
 const SEVERAL = 2;
@@ -39,9 +39,9 @@ export function dropObserver(scope: Scope): DropObserver {
 
 /** Whether the filter matches a connection, and where it lies relative to `--since` and `--until`. */
 function filterTraits(scope: Scope, facts: ConnectionFacts): boolean[] {
-  // `overlapsWindow(start, end)` takes null as an open end, so each call tests only one bound of the window.
+  const openStart = null;
   const beginsBeforeUntil = scope.isBeforeWindowEnd(facts.first);
-  const beginsAfterSince = scope.overlapsWindow(null, facts.first);
+  const beginsAfterSince = scope.overlapsWindow(openStart, facts.first);
   const endsBeforeUntil = scope.isBeforeWindowEnd(facts.ended);
   return [scope.selectsNetworkEvent(facts), beginsBeforeUntil, beginsAfterSince, endsBeforeUntil];
 }
@@ -51,7 +51,13 @@ function contentTraits({ network, clients }: Model, facts: ConnectionFacts): unk
   const { stream, clientFirstBytes, serverFirstBytes, responses, firstToAlert } = facts;
   const kafkaUse = network.byStream.get(stream);
   if (kafkaUse === undefined)
-    return [clientFirstBytes[0], serverFirstBytes[0], Math.min(responses, DISTINCT_RESPONSES), firstToAlert, network.alerted.has(stream)];
+    return [
+      clientFirstBytes[0],
+      serverFirstBytes[0],
+      Math.min(responses, MAX_RELEVANT_RESPONSES),
+      firstToAlert,
+      network.alerted.has(stream),
+    ];
 
   const { client, produces } = kafkaUse;
   return [client.host, ownerKey(client), clients.isSelected(client.id), Math.min(produces, SEVERAL)];

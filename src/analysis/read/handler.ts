@@ -19,6 +19,8 @@ import type { FetchedPartition, ProducedPartition, RequestedPartition } from './
 /** `Produce`, `Metadata`, … */
 export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ? Api : never }[keyof Bodies];
 
+type Messages = Pick<DecodedExchange, 'request' | 'response'>;
+
 /**
  * A request with its response, as it is passed to the functions ("hooks") of a {@link Handler}. It is valid only until the hook returns;
  * only `request` may be kept.
@@ -45,6 +47,11 @@ export class ReadExchange<Name extends Api = Api> {
     this.messages = messages;
   }
 
+  /** Whether the request was decoded as a Produce, Fetch or ShareFetch. */
+  get isProduceOrFetch(): boolean {
+    return this.requestOutline !== null;
+  }
+
   /** Null if the message is missing, truncated or malformed. */
   get requestBody(): Bodies[`${Name}Request`] | null {
     return viewOf<`${Name}Request`>(this.messages.request);
@@ -69,8 +76,6 @@ export function isMalformed(message: Decoded | null, frame: Frame | null): boole
   if (message === null || frame?.damage) return false;
   return message.error !== null || message.trailingBytes > 0;
 }
-
-type Messages = Pick<DecodedExchange, 'request' | 'response'>;
 
 /**
  * Reads one exchange. `counts` is where sums go: normally the model itself. With a filter, the handlers of filtered-counts.ts see a
@@ -126,7 +131,7 @@ export type Handler = { readonly [Name in Api]?: ExchangeHook<Name> } & {
   readonly dnsResponse?: (message: Uint8Array, host: string, at: PacketPosition, model: Model) => void;
   /** Turns on the TCP analysis, and receives the object in which that collects its results. */
   readonly watchConnections?: (watched: WatchedConnections, model: Model, isInTimeRange: (at: PacketTime) => boolean) => void;
-  /** See `TrafficObserver.maxConnections`. */
+  /** A lower limit than usual on the connections that are followed at once. */
   readonly maxConnections?: number | undefined;
   /** Called for the exchanges that fetch KRaft's metadata log, without the cost of decoding other fetches. */
   readonly metadataLog?: ExchangeHook<'Fetch' | 'FetchSnapshot'>;

@@ -3,12 +3,13 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, UNKNOWN_OFFSET } from '../../prot
 import type { CountingStores } from '../model/counts.ts';
 import type { Model } from '../model/model.ts';
 import { READ_COMMITTED } from './fetch-positions.ts';
+import { isFirstPass } from './first-pass.ts';
 import type { ReadExchange } from './handler.ts';
 import { ByPartition, CONSUMER_REPLICA_ID } from './partitions.ts';
 
 /**
- * Reads the start and end offsets of logs that a consumer asked for. `counts` is the model itself, or the stores of the user's filter when
- * an exchange that matches it is read a second time.
+ * Reads the start and end offsets of logs that a consumer asked for. `counts` is the model in the first pass over an exchange, and the
+ * stores of the user's filter in the second.
  */
 export function readListOffsets(
   { request, requestBody, responseBody }: ReadExchange<'ListOffsets'>,
@@ -17,7 +18,6 @@ export function readListOffsets(
 ): void {
   if (requestBody?.replicaId !== CONSUMER_REPLICA_ID || responseBody === null) return;
 
-  const isFirstReading = counts === model;
   const timestamps = requestedTimestamps(requestBody);
   const latestOffsetField = requestBody.isolationLevel === READ_COMMITTED ? 'lastStableOffset' : 'highWatermark';
 
@@ -39,10 +39,10 @@ export function readListOffsets(
       };
       if (timestamp === EARLIEST_TIMESTAMP) {
         watermarks.logStartOffset = offset;
-        if (isFirstReading) model.fetchers.recordListedStart(request.client, partition, offset);
+        if (isFirstPass(counts, model)) model.fetchers.recordListedStart(request.client, partition, offset);
       } else {
         watermarks[latestOffsetField] = offset;
-        if (isFirstReading) model.groupStarts.recordLogEnd({ request, topic, partition }, offset);
+        if (isFirstPass(counts, model)) model.groupStarts.recordLogEnd({ request, topic, partition }, offset);
       }
       counts.traffic.recordWatermarks(watermarks);
     }

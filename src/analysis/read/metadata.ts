@@ -1,85 +1,16 @@
 import { groupBy } from '../../base/collections.ts';
 import { NO_TOPIC_ID } from '../../protocol/decode/topic-names.ts';
-import { partialViewOf } from '../../protocol/decode/views.ts';
-import { BROKER } from '../../protocol/schema/enums.ts';
 import { UNKNOWN_TOPIC } from '../../protocol/schema/error-codes.ts';
-import type { RequestInfo } from '../../request/request-info.ts';
-import { type BrokerListener, endpointOf } from '../model/advertised-listeners.ts';
+import { endpointOf } from '../model/advertised-listeners.ts';
 import type { Model } from '../model/model.ts';
 import type { ReplicationState } from '../model/partition-states.ts';
 import { sightingOf } from '../model/topic-ids.ts';
-import type { Topics } from '../model/topics.ts';
 import type { Handler, ReadExchange } from './handler.ts';
-import { type PartitionListing, provenState } from './listed-partitions.ts';
+import { provenState } from './listed-partitions.ts';
+import type { PartitionListing } from './partition-listing.ts';
 
-/** `EndpointType.BROKER`; the other type lists controllers (KIP-919). */
-const BROKER_ENDPOINTS = 1;
 /** `LeaderAndIsr.LeaderDuringDelete` */
 const BEING_DELETED = -2;
-
-/** Which address is which broker, and which id is which topic. */
-export const names: Handler = {
-  // A short snapshot length truncates the topics but leaves the brokers, so partial responses are read too.
-  Metadata({ request, decoded }, { brokers, topics }) {
-    if (decoded.response === null) return;
-    const responseBody = partialViewOf<'MetadataResponse'>(decoded.response);
-    const { clusterId = null } = responseBody;
-    if (clusterId !== null) brokers.recordClusterId(request.server, clusterId);
-
-    const listeners: BrokerListener[] = [];
-    // The port comes after the node id and the host, so a broker that has one wasn't truncated before them.
-    for (const { nodeId = -1, host = '', port } of responseBody.brokers ?? [])
-      if (port !== undefined) listeners.push({ clusterId, nodeId, host, port });
-    brokers.recordListeners(listeners);
-    nameTopics(responseBody.topics, request, topics);
-  },
-
-  DescribeCluster({ request, responseBody }, { brokers }) {
-    if (responseBody?.errorCode !== 0) return;
-    const { clusterId, endpointType = BROKER_ENDPOINTS } = responseBody;
-    brokers.recordClusterId(request.server, clusterId);
-    const listeners = responseBody.brokers.map(({ brokerId: nodeId, host, port }) => ({ clusterId, nodeId, host, port }));
-    if (endpointType === BROKER_ENDPOINTS) brokers.recordListeners(listeners);
-    else for (const listener of listeners) brokers.recordController(listener);
-  },
-
-  // Unlike Metadata, these two have all listeners of a broker.
-  UpdateMetadata({ request, requestBody }, { brokers }) {
-    const clusterId = brokers.clusterOf(request.server);
-    for (const { id: nodeId, endpoints = [] } of requestBody?.liveBrokers ?? [])
-      brokers.recordListeners(endpoints.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
-  },
-
-  BrokerRegistration({ request, requestBody, responseBody }, { brokers }) {
-    if (requestBody === null || responseBody?.errorCode !== 0) return;
-    const { clusterId, brokerId: nodeId } = requestBody;
-    brokers.recordClusterId(request.server, clusterId);
-    brokers.recordListeners(requestBody.listeners.map(({ host, port }) => ({ clusterId, nodeId, host, port })));
-  },
-
-  // A broker describes only its own configs, so the name of the resource is the server's node id.
-  DescribeConfigs({ request, responseBody }, { brokers }) {
-    for (const result of responseBody?.results ?? [])
-      if (result.resourceType === BROKER && result.errorCode === 0) brokers.recordDescribedConfigs(request.server, result.resourceName);
-  },
-
-  DescribeTopicPartitions({ request, responseBody }, { topics }) {
-    nameTopics(responseBody?.topics, request, topics);
-  },
-
-  CreateTopics({ request, responseBody }, { topics }) {
-    nameTopics(responseBody?.topics, request, topics);
-  },
-};
-
-function nameTopics(
-  listedTopics: Iterable<{ topicId?: string; name?: string | null }> | undefined,
-  request: RequestInfo,
-  topics: Topics,
-): void {
-  const sighting = sightingOf(request);
-  for (const { topicId, name = null } of listedTopics ?? []) topics.recordName(topicId, name, sighting);
-}
 
 /** Leaders, ISRs and replicas, and the addresses that can't identify a leader because several brokers share them. */
 export const partitionStates: Handler = {
@@ -140,22 +71,22 @@ function readControllerRequest(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMe
 }
 
 /**
- * Reads the partitions that a broker lists. `withListener` are the nodes that are known to have the listener on which it was asked.
+ * Reads the partitions that a broker lists. `nodesWithListener` are known to have the listener to which the client is connected.
  * `continuedTopic` is the topic whose further partitions follow in the next response (KIP-966).
  */
 function readTopics(
   exchange: ReadExchange<'Metadata' | 'DescribeTopicPartitions'>,
-  withListener: PartitionListing['withListener'],
+  nodesWithListener: PartitionListing['nodesWithListener'],
   { topics }: Model,
   continuedTopic?: string,
 ): void {
-  const request = sightingOf(exchange.request);
-  const { server } = request;
-  const listing = { ...request, apiVersion: exchange.decoded.exchange.apiVersion, withListener };
+  const sighting = sightingOf(exchange.request);
+  const { server } = sighting;
+  const listing = { ...sighting, apiVersion: exchange.decoded.exchange.apiVersion, nodesWithListener };
 
   for (const { name, topicId = NO_TOPIC_ID, errorCode, partitions } of exchange.responseBody?.topics ?? []) {
     // A lagging broker may still list a topic under the id that it had before it was deleted and created again.
-    if (name === null || topics.isFormerId(topicId, request)) continue;
+    if (name === null || topics.isFormerId(topicId, sighting)) continue;
     if (errorCode === UNKNOWN_TOPIC) topics.recordUnknownTopic(name, server);
 
     const previousStateOf = (partition: number) => topics.partition(name, partition, server);
@@ -177,7 +108,7 @@ function readTopics(
         count: partitionCount,
         topicId: topicId === NO_TOPIC_ID ? null : topicId,
         leaderEpoch: epochOfPartition0,
-        request,
+        request: sighting,
       });
   }
 }

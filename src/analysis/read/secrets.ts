@@ -38,9 +38,8 @@ export const exposedLogins: Handler = {
 
 /** Secrets in the fields of other messages. */
 export const exposedFields: Handler = {
-  anyApi({ request, decoded, requestOutline }, model) {
+  anyApi({ request, decoded, isProduceOrFetch }, model) {
     // Produce and Fetch have no secret fields.
-    const isProduceOrFetch = requestOutline !== null;
     if (isProduceOrFetch) return;
     const { connection, response: frame } = decoded.exchange;
     if (request.apiKey === SASL_AUTHENTICATE || connection.tls !== undefined) return;

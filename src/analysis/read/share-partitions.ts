@@ -1,18 +1,13 @@
-import { FINAL_EPOCH, type ShareRequest, shareTransfersOf } from '../../protocol/decode/shares.ts';
-import type { RequestInfo } from '../../request/request-info.ts';
+import { FINAL_EPOCH, shareTransfersOf } from '../../protocol/decode/shares.ts';
 import type { Model } from '../model/model.ts';
 import { secondsOf } from '../model/series.ts';
-import type { ShareSession } from '../model/share-partitions.ts';
-import type { ConnectionState } from './connection-state.ts';
 import type { Handler, ReadExchange } from './handler.ts';
+import { advanceSession, endSession } from './share-sessions.ts';
 
 /** `RecordState.ARCHIVED` */
 const ARCHIVED = 4;
 /** A group's first member gets epoch 1 or 2, depending on the release. Each later join and leave raises the epoch. */
 const MAX_FIRST_MEMBER_EPOCH = 2;
-
-/** The share session on each connection, and the epoch that its next request must have. */
-const openSessions = new WeakMap<ConnectionState, ShareSession & { nextEpoch: number }>();
 
 /** Where share groups began, and what became of the records that their members acquired. Only rules need this. */
 export const sharePartitions: Handler = {
@@ -75,42 +70,4 @@ function readTransfers(exchange: ReadExchange<'ShareFetch' | 'ShareAcknowledge'>
 
   if (responseBody?.errorCode !== 0) endSession(connectionState, 'interrupted');
   else if (requestBody.shareSessionEpoch === FINAL_EPOCH) endSession(connectionState, 'closed-by-member');
-}
-
-/** Records a request in the session of its connection, which is opened if necessary, and returns that session. */
-function advanceSession(
-  connectionState: ConnectionState,
-  { memberId, shareSessionEpoch: epoch }: ShareRequest,
-  request: RequestInfo,
-): ShareSession {
-  const openSession = openSessions.get(connectionState);
-  // A request with an unexpected epoch begins a new session, or follows requests that the capture lacks.
-  const isExpectedEpoch = epoch === openSession?.nextEpoch || epoch === FINAL_EPOCH;
-  if (openSession?.memberId !== memberId || !isExpectedEpoch) endSession(connectionState, 'interrupted');
-
-  // The session is looked up again, because `endSession` may just have removed it.
-  const session = openSessions.get(connectionState) ?? {
-    memberId,
-    lastRequest: request,
-    knownUntil: Number.POSITIVE_INFINITY,
-    isClosed: false,
-    nextEpoch: 0,
-  };
-  session.lastRequest = request;
-  session.nextEpoch = epoch + 1;
-  openSessions.set(connectionState, session);
-  return session;
-}
-
-/**
- * Stops following a connection's session. 'interrupted' is any end that the member didn't choose, including requests that the capture
- * lacks. `endSeconds` is the time of the end, in seconds since 1970. Without it, the session is known only until its latest request.
- */
-function endSession(connectionState: ConnectionState, how: 'closed-by-member' | 'interrupted', endSeconds?: number): void {
-  const session = openSessions.get(connectionState);
-  if (session === undefined) return;
-
-  session.knownUntil = endSeconds ?? secondsOf(session.lastRequest.sentAt);
-  session.isClosed = how === 'closed-by-member';
-  openSessions.delete(connectionState);
 }

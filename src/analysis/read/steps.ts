@@ -46,11 +46,11 @@ export function contextHandler(isTraced: (client: Client) => boolean): Handler {
     (exchange, model) => {
       if (isTraced(exchange.request.client)) hook(exchange, model);
     };
-  const groupHooks = Object.entries(groupMembers).map(([api, hook]) => [api, ifTraced(hook as ExchangeHook)] as const);
+  const { closed, ...groupHooksByApi } = groupMembers;
+  const tracedGroupHooks = Object.entries(groupHooksByApi).map(([api, hook]) => [api, ifTraced(hook as ExchangeHook)] as const);
 
   return {
-    // Later members replace earlier ones. In particular, `lifeCycles` replaces `closed`, the only group hook that takes no exchange.
-    ...Object.fromEntries(groupHooks),
+    ...Object.fromEntries(tracedGroupHooks),
     ...lifeCycles,
     anyApi: ifTraced(lifeCycles.anyApi),
 

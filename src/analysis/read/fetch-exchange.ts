@@ -1,0 +1,120 @@
+// A "flow" counts what one client read from one topic. An "outline" has the topics, partitions and offsets of a message, without its
+// records.
+
+import { fetcherRole, type TopicOutline } from '../../protocol/decode/outline.ts';
+import type { CountingStores } from '../model/counts.ts';
+import type { Fetcher } from '../model/fetchers.ts';
+import type { Model } from '../model/model.ts';
+import type { StoredFlow } from '../model/traffic-entries.ts';
+import { readFetcher } from './fetch-positions.ts';
+import { type CountedFetch, recordFetchedPartition } from './fetched-records.ts';
+import type { PartitionHandler, ReadExchange } from './handler.ts';
+import { batchesOf, lacksPartitions, latencyNanos } from './partitions.ts';
+
+/** How much is recorded. Each level includes those before it. */
+type FetchDetail = 'volumes' | 'sessions' | 'positions';
+
+/** What the request and the response of one Fetch are read with. */
+interface FetchContext extends CountedFetch {
+  readonly role: ReturnType<typeof fetcherRole>;
+  readonly detail: FetchDetail;
+  /** The fetch state of a consumer's connection; null for a follower, for an incomplete exchange, and if sessions aren't tracked. */
+  readonly fetcher: Fetcher | null;
+  readonly latencyNanos: number;
+  /** The other handlers that need each partition. */
+  readonly partitionHandler: PartitionHandler | undefined;
+}
+
+export function readFetch(
+  exchange: ReadExchange<'Fetch'>,
+  model: Model,
+  detail: FetchDetail,
+  partitionHandler?: PartitionHandler,
+  counts: CountingStores = model,
+): void {
+  const { decoded, requestOutline, responseOutline } = exchange;
+  if (requestOutline === null || decoded.isOfMetadataLog) return;
+
+  const isRequestIncomplete = Boolean(decoded.request?.error);
+  const role = fetcherRole(requestOutline, isRequestIncomplete);
+  const fetcher = detail === 'volumes' ? null : readFetcher(exchange, model, role === 'consumer');
+  const context: FetchContext = { exchange, model, counts, role, detail, fetcher, latencyNanos: latencyNanos(decoded), partitionHandler };
+
+  for (const topic of requestOutline.topics) readRequestedTopic(context, topic);
+  if (fetcher !== null && requestOutline.forgotten.length > 0) forgetPartitions(fetcher, requestOutline.forgotten);
+  if (responseOutline !== null) for (const topic of responseOutline.topics) readFetchedTopic(context, topic);
+  fetcher?.endRound();
+}
+
+/**
+ * Counts the request in its client's flow for a topic, and returns that flow. A topic that is in both the request and the response is
+ * counted once. Null if the client's role or the topic is unknown, or if the limit on flows has been reached.
+ */
+function countRequest(context: FetchContext, { topic, isId }: TopicOutline): StoredFlow | null {
+  if (context.role === null || topic === '') return null;
+  return context.counts.traffic.recordRequest(context.exchange.request, context.role, topic, isId, context.latencyNanos);
+}
+
+/** The consumer's position in a partition; null if it isn't tracked. */
+function ensurePosition({ model, fetcher, detail }: FetchContext, topic: string, partition: number) {
+  return fetcher !== null && detail === 'positions' ? model.fetchers.ensurePosition(fetcher, topic, partition) : null;
+}
+
+function readRequestedTopic(context: FetchContext, requestedTopic: TopicOutline): void {
+  const { exchange, model, counts, role, partitionHandler } = context;
+  const { request, responseOutline } = exchange;
+  const { topic, isId, partitions } = requestedTopic;
+
+  const flow = countRequest(context, requestedTopic);
+  // If the whole request failed, the response lists no topics, so its error counts for each requested one.
+  if (flow && responseOutline?.errorCode && responseOutline.topics.length === 0)
+    counts.traffic.recordError(flow, responseOutline.errorCode);
+  if (role === 'follower') return;
+
+  for (const { partition, offset } of partitions) {
+    ensurePosition(context, topic, partition)?.recordFetchOffset(offset);
+    partitionHandler?.requested?.({ request, topic, isId, partition, offset }, exchange, model);
+  }
+}
+
+/** Records the partitions that a request removes from its fetch session. Later responses say nothing about them. */
+function forgetPartitions(fetcher: Fetcher, forgottenTopics: readonly TopicOutline[]): void {
+  for (const { topic, partitions } of forgottenTopics) {
+    for (const { partition } of partitions) fetcher.position(topic, partition)?.leaveRun(fetcher.run);
+  }
+}
+
+function readFetchedTopic(context: FetchContext, fetchedTopic: TopicOutline): void {
+  const { exchange, model, fetcher, partitionHandler } = context;
+  const { request, decoded } = exchange;
+  const { topic, isId, partitions } = fetchedTopic;
+
+  const flow = countRequest(context, fetchedTopic);
+  if (flow && lacksPartitions(fetchedTopic)) flow.uncounted++;
+
+  for (const outline of partitions) {
+    const { partition, errorCode, highWatermark, lastStableOffset, logStartOffset, records: recordsEntry } = outline;
+    // The captured part of the response ends before this partition's result.
+    if (errorCode === null) continue;
+
+    const batches = batchesOf(decoded, 'response', outline);
+    const position = flow === null ? null : ensurePosition(context, topic, partition);
+    const event = {
+      request,
+      topic,
+      isId,
+      partition,
+      errorCode,
+      highWatermark,
+      lastStableOffset,
+      logStartOffset,
+      batches,
+      recordsEntry,
+      position,
+    };
+
+    if (flow) recordFetchedPartition(context, outline, flow, event);
+    if (flow && fetcher) model.fetchers.recordPartition(fetcher, position, event);
+    partitionHandler?.fetched?.(event, exchange, model);
+  }
+}
