@@ -1,4 +1,4 @@
-import { getOrCreate, groupBy } from '../../base/collections.ts';
+import { getOrCreate } from '../../base/collections.ts';
 import { hidesTraffic } from '../../contract/unread.ts';
 import type { Client } from '../../request/request-info.ts';
 import { unreadData } from '../entities/connections.ts';
@@ -12,6 +12,7 @@ import { type Model, memoized } from '../model/model.ts';
 import { STORE_NAMES } from '../model/store-names.ts';
 import { groupsOfFlow } from './consumers/consumer-groups.ts';
 import { wouldShowTraffic } from './coverage.ts';
+import { hasPossibleAlias, onePerKindOfTopic, representativeFlowsByRole } from './topic-aliases.ts';
 
 // Decides whether a write, a read, a commit or a member may have existed although the model lacks it. Code must check this before it says
 // that there was none. This file covers the captured hosts: capture-point.ts says which those are, and coverage.ts at which times.
@@ -61,47 +62,25 @@ export function blindSpotOf(model: Model, activity: ActivityKind, subject: Activ
 
   const { group, topics = [] } = subject;
   const clients = clientsOfSubject(model, subject);
-  const flows = flowsToCheck(model, clients, activity === 'writes' ? 'producer' : 'consumer');
+  const role = activity === 'writes' ? 'producer' : 'consumer';
+  const flows = clients === 'anybody' ? (representativeFlowsByRole(model).get(role) ?? []) : flowsOfClients(model, clients, role);
   if (hasPossibleAlias(topics, flows)) return 'topic-id';
 
   if (activity === 'reads') {
     if (group && mayHaveUnattributedReads(model, group, topics, flows)) return 'group';
-    if (clients?.some((client) => hasSessionFromBeforeCapture(model, client))) return 'fetch-session';
+    if (clients !== 'anybody' && clients.some((client) => hasSessionFromBeforeCapture(model, client))) return 'fetch-session';
   }
   return hasUnreadTraffic(model) ? 'unread' : null;
 }
 
-/** Null if the question is about any client. */
-function clientsOfSubject(model: Model, { clients, group }: ActivitySubject): readonly Client[] | null {
+function clientsOfSubject(model: Model, { clients, group }: ActivitySubject): readonly Client[] | 'anybody' {
   if (clients) return clients;
-  return group ? clientsOf(model, group) : null;
+  return group ? clientsOfGroup(model, group) : 'anybody';
 }
 
-function flowsToCheck(model: Model, clients: readonly Client[] | null, role: 'producer' | 'consumer'): readonly Flow[] {
-  if (clients === null) return sampleFlows(model).get(role) ?? [];
+function flowsOfClients(model: Model, clients: readonly Client[], role: 'producer' | 'consumer'): readonly Flow[] {
   return clients.flatMap((client) => flowsByClient(model).get(client) ?? []).filter((flow) => flow.role === role);
 }
-
-/** Whether two topics of the model may be one, because no message relates the name of one to the id of the other (KIP-516). */
-function mayBeSameTopic(one: Topic, other: Topic): boolean {
-  if (one.clusterId !== other.clusterId) return false;
-  return (one.isUnnamed && other.id === null) || (other.isUnnamed && one.id === null);
-}
-
-function hasPossibleAlias(topics: readonly Topic[], facts: readonly { readonly topic: Topic }[]): boolean {
-  return topics.some((topic) => facts.some((fact) => mayBeSameTopic(topic, fact.topic)));
-}
-
-/**
- * Shrinks a list of flows for {@link hasPossibleAlias}. That test depends only on a topic's cluster, and on whether its name and its id are
- * known, so one flow for each role and each such combination gives the same result as all flows.
- */
-function onePerKindOfTopic(flows: readonly Flow[]): Flow[] {
-  const kindOf = ({ role, topic }: Flow) => `${role} ${topic.clusterId} ${topic.isUnnamed} ${topic.id === null}`;
-  return Array.from(groupBy(flows, kindOf).values(), ([first]) => first);
-}
-
-const sampleFlows = memoized((model) => groupBy(onePerKindOfTopic(flowsOf(model)), ({ role }) => role));
 
 export const hasUnreadTraffic = memoized((model) => unreadData(model).some(hidesTraffic));
 
@@ -124,7 +103,7 @@ export function wouldShowCommitsOf(model: Model, { firstRequest, lastRequest }: 
 const clientsByGroup = memoized(() => new Map<Group, Client[]>());
 
 /** The clients that are members of a group, or commit for it. */
-function clientsOf(model: Model, group: Group): Client[] {
+function clientsOfGroup(model: Model, group: Group): Client[] {
   return getOrCreate(clientsByGroup(model), group, () => {
     const requests = [
       ...membersOf(model, group).flatMap(({ firstRequest, lastRequest }) => [firstRequest, lastRequest]),
@@ -136,7 +115,7 @@ function clientsOf(model: Model, group: Group): Client[] {
 
 const readsWithoutGroup = memoized((model) => {
   const flows = flowsOf(model).filter((flow) => flow.role === 'consumer' && groupsOfFlow(model, flow).length === 0);
-  return { topics: new Set(flows.map(({ topic }) => topic)), sample: onePerKindOfTopic(flows) };
+  return { topics: new Set(flows.map(({ topic }) => topic)), representativeFlows: onePerKindOfTopic(flows) };
 });
 
 /** Whether some reads of the topics may be the group's, although they could not be attributed to it alone. */
@@ -150,7 +129,7 @@ function mayHaveUnattributedReads(model: Model, group: Group, topics: readonly T
 
   // Any consumer without a known group may be one of the unknown members.
   const ungroupedReads = readsWithoutGroup(model);
-  return topics.some((topic) => ungroupedReads.topics.has(topic)) || hasPossibleAlias(topics, ungroupedReads.sample);
+  return topics.some((topic) => ungroupedReads.topics.has(topic)) || hasPossibleAlias(topics, ungroupedReads.representativeFlows);
 }
 
 /** Whether the client uses a fetch session although it was never seen to create one. */

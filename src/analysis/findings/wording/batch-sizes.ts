@@ -1,5 +1,5 @@
 import { unique } from '../../../base/collections.ts';
-import { isAfter, spanOf } from '../../../request/instants.ts';
+import { isBefore, spanOf } from '../../../request/instants.ts';
 import { type Message, message, messageText } from '../../../wording/message.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { sizeErrors } from '../../model/stored-failure.ts';
@@ -28,7 +28,8 @@ export function batchSizeSentence(failures: readonly Failure[]): Message | null 
 
   // A batch at least as large was accepted, so no single limit explains both. Its time shows whether the limit may have been lowered since.
   const acceptedBatch = accepted.bytes === refusedBytes ? message`that size` : message`one of ${acceptedSize}`;
-  return isAfter(spanOf(refusals).first, accepted.at)
+  const wasAcceptedBeforeRefusals = isBefore(accepted.at, spanOf(refusals).first);
+  return wasAcceptedBeforeRefusals
     ? message`${opening} ${refusedSize}; ${acceptedBatch} was accepted before the errors began`
     : message`${opening} ${refusedSize}, but ${acceptedBatch} was accepted after the first refusal`;
 }

@@ -57,9 +57,10 @@ function lacksBrokersForTopic(
   { topic, factorKey, apis }: CoordinatorKind,
 ): boolean {
   if (model.topics.partitionCount(topic, server) !== null) return false;
-  // If a coordinator served any request, the topic exists. But if this client later succeeded (`recovered`), the topic may have been
-  // created only after the errors.
-  if (recovered === null && hasServed(model, broker, apis)) return false;
+
+  // If a coordinator served any request, the topic exists. But if the errors ended, it may have been created only then.
+  const didErrorsPersist = recovered === null;
+  if (didErrorsPersist && hasServed(model, broker, apis)) return false;
 
   const brokerConfigs = model.configs.ofBrokerAt(server);
   const atEndOfCapture = undefined;

@@ -26,7 +26,7 @@ export function withMinIsrAdvice(brokerAdvice: Message, periods: readonly OutOfS
 
 /** The advice is for the topics with the shortest ISR. If some replicas are still out of sync, only their topics are considered. */
 function minIsrAdvice(allPeriods: readonly OutOfSyncPeriod[]): Message | null {
-  const ongoingPeriods = allPeriods.filter(({ back: rejoinedAt }) => rejoinedAt === null);
+  const ongoingPeriods = allPeriods.filter((period) => period.back === null);
   const isOngoing = ongoingPeriods.length > 0;
   const periods = isOngoing ? ongoingPeriods : allPeriods;
 

@@ -32,8 +32,9 @@ export function explainThrottle(model: Model, failure: Failure): Explanation {
   const keys = quotaKeysOf(request.apiKey);
   // For each key that limits this API, the quotas that match the client, in order of precedence.
   const matchesPerKey = keys.map((key) => quotasFor(model, request, key)).filter((matches) => matches.length > 0);
-  const [quota, overridden] = matchesPerKey[0] ?? [];
-  const quotaOfOtherKey = matchesPerKey[1]?.[0];
+  const [matchesOfFirstKey, matchesOfOtherKey] = matchesPerKey;
+  const [quota, overridden] = matchesOfFirstKey ?? [];
+  const quotaOfOtherKey = matchesOfOtherKey?.[0];
 
   // If the capture doesn't show the client's user, the quota of any user may be the one that applied.
   const userQuotas = quotasOfPossibleUsers(model, request);
@@ -95,8 +96,8 @@ function explainNoQuota(model: Model, { request }: Failure, keys: readonly strin
     names: quota.entity.map(({ type, name }) => [name, type === 'user' ? client.user : client.clientId]),
   }));
 
-  // With no quota to override (undefined), this checks that the capture would show every quota that can match the client.
-  const isCertain = keys.every((key) => showsAllOverridingQuotas(model, request, key, undefined));
+  const noMatchingQuota = undefined;
+  const isCertain = keys.every((key) => showsAllOverridingQuotas(model, request, key, noMatchingQuota));
   return {
     sentences: [
       isCertain

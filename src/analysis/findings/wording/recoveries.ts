@@ -1,11 +1,10 @@
 // The only place that says what became of errors. A success is a recovery only if the errors had stopped, and a comparable request to the
 // same broker succeeded.
 //
-// A failure is one episode of an error, and a series is all episodes with the same client, API, error code and resource. An episode has
-// `recovered` after any later success, but a `comparableSuccess` only after one that could have failed too: for a size error, that takes
-// a batch that is large enough. A relapse is the return of an error after a success.
+// A `Failure` is one episode of an error. Any later success is recorded, but it is comparable only if the request could have failed too:
+// for a size error, that takes a batch that is large enough.
 
-import { maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
+import { type NonEmpty, unique } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, isKnownBefore, spanOf } from '../../../request/instants.ts';
@@ -17,6 +16,7 @@ import { dataPathApis } from '../../inference/requests/error-verdicts.ts';
 import type { Model } from '../../model/model.ts';
 import { sizeErrors } from '../../model/stored-failure.ts';
 import * as say from '../../wording/say.ts';
+import { mayStillRelapse } from './relapses.ts';
 
 /** These depend on the records, values or offsets in a request, which we don't compare with those of a later one. */
 const contentErrors = errorCodesOf(
@@ -25,31 +25,26 @@ const contentErrors = errorCodesOf(
 );
 /** A member doesn't retry after these: it joins its group again (`AbstractCoordinator`). */
 const rejoinErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION');
-/**
- * An error with relapses counts as stopped once it has stayed away for this multiple of the longest time that it took to return. If it once
- * returned after 30 s, it must stay away for 60 s.
- */
-const QUIET_FACTOR = 2;
 
 /**
  * What the successes after some errors show. Null if an error had no later success, or if the producer split the refused batches and sent
  * them again (`isResent`). `end` is the end of the capture, or of the selected time range.
  */
 export function successSentence(model: Model, failures: readonly Failure[], end = model.capture.end): Message | null {
-  const series = groupEpisodesByError(failures);
-  const lastEpisodes = series.map(latestOf);
+  const episodesPerError = groupEpisodesByError(failures);
+  const lastEpisodes = episodesPerError.map(latestOf);
   if (lastEpisodes.some(({ recovered, isResent }) => recovered === null || isResent)) return null;
 
   const successes = lastEpisodes.flatMap(({ comparableSuccess }) => comparableSuccess ?? []);
   if (successes.length < lastEpisodes.length) {
-    // Only a size error can recover without a comparable success. `smallestBatchBytes` is 0 if the size of the refused batches is unknown.
-    const which = lastEpisodes.every(({ smallestBatchBytes }) => smallestBatchBytes > 0) ? 'smaller' : 'other';
+    // Only after a size error can a success fail to be comparable.
+    const areRefusedSizesKnown = lastEpisodes.every(({ smallestBatchBytes }) => smallestBatchBytes > 0);
+    const which = areRefusedSizesKnown ? 'smaller' : 'other';
     return message`${which} batches were accepted, but that does not show that the limit was raised`;
   }
 
   const { last } = spanOf(failures);
-  const relapseMillis = maxOf(series, longestRelapse);
-  if (relapseMillis > 0 && elapsed(last, end) < QUIET_FACTOR * relapseMillis)
+  if (mayStillRelapse(episodesPerError, elapsed(last, end)))
     return message`the errors alternated with successes and may not have stopped: the last came ${beforeEnd(model, last, end)}`;
 
   if (lastEpisodes.some(({ code }) => contentErrors.has(code)))
@@ -84,13 +79,13 @@ function successElsewhereSentence(model: Model, failures: readonly Failure[], la
 export function outcomeSentence(model: Model, failures: NonEmpty<Failure>, end: Instant | null): Message | null {
   if (failures.every(({ isResent }) => isResent)) return literal('the producer sent the records again in smaller batches');
 
-  const series = groupEpisodesByError(failures);
-  const lastEpisodes = series.map(latestOf);
+  const episodesPerError = groupEpisodesByError(failures);
+  const lastEpisodes = episodesPerError.map(latestOf);
   const unrecovered = lastEpisodes.filter(({ recovered }) => recovered === null);
   if (unrecovered.length === 0) return successSentence(model, failures, end);
   if (unrecovered.length < lastEpisodes.length) return literal('only some of these requests are known to have succeeded later');
 
-  if (series.every(hasFailedAgain)) return persistentErrorSentence(model, failures, end);
+  if (episodesPerError.every(hasFailedAgain)) return persistentErrorSentence(model, failures, end);
 
   const expectsRetry = isApiRetried(failures[0]) && !rejoinErrors.has(failures[0].code);
   return expectsRetry ? literal('the capture does not show whether a later retry succeeded') : null;
@@ -119,18 +114,9 @@ function latestOf(episodes: NonEmpty<Failure>): Failure {
 
 /** Whether the last two attempts both failed: within the last episode, or in two episodes without a success between them. */
 function hasFailedAgain(episodes: NonEmpty<Failure>): boolean {
-  // `runCount` is the number of consecutive errors at the end of an episode.
-  return latestOf(episodes).runCount > 1 || episodes.at(-2)?.recovered === null;
-}
-
-/** The longest time in milliseconds that the error took to return, within an episode or between two. It is 0 without a relapse. */
-function longestRelapse(episodes: NonEmpty<Failure>): number {
-  const relapsesMillis = episodes.map(({ longestRelapseMillis }) => longestRelapseMillis);
-  for (const [index, { recovered, last }] of episodes.entries()) {
-    const nextEpisode = episodes[index + 1];
-    if (recovered && nextEpisode) relapsesMillis.push(elapsed(last, nextEpisode.first));
-  }
-  return maxOf(relapsesMillis, (millis) => millis);
+  const endsWithRepeatedError = latestOf(episodes).runCount > 1;
+  const previousEpisode = episodes.at(-2);
+  return endsWithRepeatedError || previousEpisode?.recovered === null;
 }
 
 function beforeEnd({ capture }: Model, last: Instant, end: Instant | null): Message {

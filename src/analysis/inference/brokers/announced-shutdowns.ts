@@ -40,9 +40,9 @@ export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
     let shutdown = currentShutdowns.get(broker);
 
     if (kind === 'start') {
-      // The broker registered with the controller again. That sets the end of the outage (`back`) only if none of the broker's listeners
-      // was captured. Otherwise their connections show the end.
-      if (shutdown?.servers.length === 0) shutdown.back = at;
+      // The broker registered with the controller again. If its listeners were captured, their connections show the end instead.
+      const hasNoCapturedListener = shutdown?.servers.length === 0;
+      if (shutdown && hasNoCapturedListener) shutdown.back = at;
       currentShutdowns.delete(broker);
       continue;
     }

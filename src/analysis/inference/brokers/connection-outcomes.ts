@@ -17,7 +17,7 @@ export function isServed(connection: CapturedConnection): boolean {
  * Whether a connection proves that the listener was running at its first captured packet. An idle connection from before the capture
  * doesn't: its first captured packet may be the FIN of a broker that is stopping.
  */
-export function showsWork(connection: CapturedConnection): boolean {
+export function provesListenerRan(connection: CapturedConnection): boolean {
   return isServed(connection) && (connection.synCount > 0 || connection.serverBytes > 0);
 }
 

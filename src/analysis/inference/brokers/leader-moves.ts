@@ -7,7 +7,6 @@ import type { Partition } from '../../entities/topics.ts';
 import type { Model } from '../../model/model.ts';
 
 // As in Kafka's metadata, a `leader` of -1 means that the partition has none, and a `leaderEpoch` of -1 is unknown.
-// A state that was inferred from traffic, instead of listed in metadata, has a `sign`, which is the evidence for its leader.
 
 /** A partition got another leader, or lost its leader. */
 export interface LeaderMove {
@@ -48,7 +47,8 @@ function isMove(from: LeaderState, to: LeaderState): boolean {
   if (restsOnlyOnProduce(from, to) && !isBetweenReplicas) return false;
 
   // Epoch 0 is that of a new topic's first leader, so an earlier leader that was only inferred can't have led this topic.
-  if (from.sign && to.leaderEpoch === 0) return false;
+  const isOldLeaderInferred = from.sign !== undefined;
+  if (isOldLeaderInferred && to.leaderEpoch === 0) return false;
   if (!hasLeader(to)) return true;
 
   // Kafka gives each new leader a new epoch, whereas WarpStream names a different leader to each client under the same epoch.

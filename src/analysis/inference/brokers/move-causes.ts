@@ -1,6 +1,6 @@
 import { groupBy } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed, isAfter } from '../../../request/instants.ts';
+import { elapsed, isAfter, isBefore } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import type { Partition } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -60,12 +60,12 @@ const moveRequestsByTopic = memoized((model) =>
 function directCauseOf(model: Model, { partition, from, to, first: movedAt }: LeaderMove): MoveCause {
   const outage = outageBehind(model, from.leader, to);
   const operations = moveRequestsByTopic(model).get(partition.topic) ?? [];
-  const requestedAt = operations.findLast(({ request }) => isAfter(movedAt, request.sentAt))?.request.sentAt;
+  const requestedAt = operations.findLast(({ request }) => isBefore(request.sentAt, movedAt))?.request.sentAt;
   if (outage === undefined || requestedAt === undefined) return outage ?? requestedAt;
 
-  // An outage that began after the move doesn't explain it, if an operator had just asked for the move.
-  const wasRequestedFirst = isAfter(outage.first, movedAt) && elapsed(requestedAt, movedAt) < PROPAGATION_MILLIS;
-  return wasRequestedFirst ? requestedAt : outage;
+  const outageBeganAfterMove = isAfter(outage.first, movedAt);
+  const wasJustRequested = elapsed(requestedAt, movedAt) < PROPAGATION_MILLIS;
+  return outageBeganAfterMove && wasJustRequested ? requestedAt : outage;
 }
 
 /** The outage of the new leader, if the move may give it back a partition that it led before. */
@@ -76,11 +76,11 @@ function outageBeforeFailback(model: Model, { to }: LeaderMove, previousMove: Le
     if (outageAtPreviousMove !== undefined) return outageAtPreviousMove;
   }
 
-  // Otherwise, Kafka fails back only to the preferred leader, which is the first replica. If the replicas are unknown, only an outage that
-  // lasted until about the time of the move counts (`outageBehind`).
-  const [preferredLeader] = to.replicas;
-  if (preferredLeader === undefined) return outageBehind(model, to.leader, to);
-  if (preferredLeader !== to.leader) return undefined;
+  const areReplicasKnown = to.replicas.length > 0;
+  if (!areReplicasKnown) return outageBehind(model, to.leader, to);
+
+  // Kafka fails back only to the preferred leader, which is the first replica.
+  if (to.leader !== to.replicas[0]) return undefined;
 
   const isRestart = ({ nodeId, kind }: Outage) => nodeId === to.leader && kind !== 'unresponsive';
   return outageAt(model, to.server, to.since, isRestart, RETURN_MILLIS) ?? outageBehind(model, to.leader, to);

@@ -1,6 +1,6 @@
 import { groupBy } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed, spanOf } from '../../../request/instants.ts';
+import { isKnownBefore, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
@@ -29,7 +29,8 @@ export function mayReplace(model: Model, server: Server, old: Server): boolean {
   if (server.host === old.host || server.port !== old.port || server.isIpv6 !== old.isIpv6) return false;
 
   const firstServedAt = servedConnections(model).get(server)?.[0].first ?? null;
-  return elapsed(lastServedAt(model).get(old) ?? null, firstServedAt) > 0;
+  const oldLastServedAt = lastServedAt(model).get(old) ?? null;
+  return isKnownBefore(oldLastServedAt, firstServedAt);
 }
 
 /** When each server last responded. If its responses can't be decoded, as under TLS, the start of its last served connection is used. */

@@ -1,4 +1,5 @@
 import { getOrCreate } from '../../../base/collections.ts';
+import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isKnownBefore } from '../../../request/instants.ts';
 import { connectionOf } from '../../entities/connections.ts';
@@ -24,28 +25,42 @@ export function outageDelaying(model: Model, outages: IntervalIndex<Outage>, wai
 }
 
 /** Whether an outage delayed a response, because the broker that was down was either the server or a follower in its ISR. */
-export function isDelayedBy(model: Model, outage: Outage, { request, needsIsr, until, millis }: ResponseWait): boolean {
-  const { server, sentAt } = request;
-  // A request that was sent before the outage may have been queued on its connection until the outage began. So also test the time at which
-  // its response was due, which is `millis` before the wait ended (`until`).
-  const responseDueAt = until === null ? sentAt : instantAt(secondsOf(until) - millis / 1000);
-  if (![sentAt, responseDueAt].some((at) => isDuring(model, outage, server, at))) return false;
+export function isDelayedBy(model: Model, outage: Outage, wait: ResponseWait): boolean {
+  const { server, sentAt } = wait.request;
+  const wasSentDuringOutage = isDuring(model, outage, server, sentAt);
+  const wasDueDuringOutage = isDuring(model, outage, server, responseDueAt(wait));
+  if (!wasSentDuringOutage && !wasDueDuringOutage) return false;
   if (outage.servers.includes(server)) return true;
 
-  // The broker that was down is not the server, so it can delay the request only as a follower. `hasFollowers` is null if that is unknown.
-  return needsIsr && mayStillBeInIsr(model, outage, sentAt) && hasFollowers(model, request) !== false;
+  // The broker that was down is not the server, so it can delay the request only as a follower.
+  return wait.needsIsr && mayStillBeInIsr(model, outage, sentAt) && mayHaveFollowers(model, wait);
 }
 
-function mayStillBeInIsr(model: Model, outage: Outage, at: PacketPosition): boolean {
+/** This is later than the request if that was a long poll, or was queued on its connection. */
+function responseDueAt(wait: ResponseWait): Instant {
+  if (wait.until === null) return wait.request.sentAt;
+
+  const overdueSeconds = wait.millis / 1000;
+  return instantAt(secondsOf(wait.until) - overdueSeconds);
+}
+
+function mayHaveFollowers(model: Model, { request }: ResponseWait): boolean {
+  return hasFollowers(model, request) !== false;
+}
+
+function mayStillBeInIsr(model: Model, outage: Outage, sentAt: PacketPosition): boolean {
   // A controlled shutdown first removes the broker from every ISR.
   if (outage.kind === 'shutdown') return false;
 
-  const isWithinLagTime = elapsed(outage.first, at) < ISR_MILLIS;
+  const isWithinLagTime = elapsed(outage.first, sentAt) < ISR_MILLIS;
   if (!isWithinLagTime) return false;
 
   const exit = isrExitOf(model, outage);
-  const hadLeftIsr = exit !== null && (isKnownBefore(exit, outage.first) || isKnownBefore(exit, at));
-  return !hadLeftIsr;
+  if (exit === null) return true;
+
+  const leftBeforeOutage = isKnownBefore(exit, outage.first);
+  const leftBeforeRequest = isKnownBefore(exit, sentAt);
+  return !leftBeforeOutage && !leftBeforeRequest;
 }
 
 const isrExitCache = memoized(() => new Map<Outage, PacketPosition | null>());

@@ -1,6 +1,6 @@
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed } from '../../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
@@ -43,7 +43,7 @@ export function stoppedAt({ stops, first }: Outage): PacketPosition {
 /** Whether an event at a server of the outage's cluster happened during the outage, or at most `graceMillis` after it. */
 export function isDuring(model: Model, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
   // An effect of the outage may appear up to EARLY_MILLIS before `first`, for example on a request that was already in flight.
-  const hadBegun = elapsed(outage.first, at) > -EARLY_MILLIS;
+  const hadBegun = isKnownBefore(outage.first, at) || elapsed(at, outage.first) < EARLY_MILLIS;
   const hadEnded = outage.back !== null && elapsed(outage.back, at) > graceMillis;
   return hadBegun && !hadEnded && mayBeOneCluster(model, outage.observedServer, server);
 }

@@ -1,6 +1,6 @@
 import { groupBy, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import { LATE_MILLIS } from '../../../contract/exchange-timing.ts';
-import { elapsed } from '../../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../../request/instants.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -41,10 +41,13 @@ function continues(model: Model, sequence: NonEmpty<Outage>, next: Outage): bool
   if (previous.back === null || !mayBePlanned(model, previous) || !mayBePlanned(model, next)) return false;
   if (sequence.some((outage) => brokerOf(model, outage) === brokerOf(model, next))) return false;
 
-  // The time from the previous broker's return (`back`) to the next stop may be slightly negative. A return is seen only when a client
-  // connects, which it may not do until the next broker hands over its partitions.
-  const pauseMillis = elapsed(previous.back, stoppedAt(next));
-  return pauseMillis > -EARLY_MILLIS && pauseMillis < MAX_PAUSE_MILLIS;
+  const nextStopAt = stoppedAt(next);
+  if (isKnownBefore(previous.back, nextStopAt)) return elapsed(previous.back, nextStopAt) < MAX_PAUSE_MILLIS;
+
+  // The outages may seem to overlap slightly. A broker's return is seen only when a client connects, which it may not do until the next
+  // broker hands over its partitions.
+  const overlapMillis = elapsed(nextStopAt, previous.back);
+  return overlapMillis < EARLY_MILLIS;
 }
 
 /**

@@ -8,7 +8,6 @@ import { type ReplicationLink, SLOW_FOLLOWER_MILLIS, type SlowPeriod } from '../
 import { type Model, memoized } from '../../model/model.ts';
 import { IntervalIndex, interval } from '../intervals.ts';
 import { type NetworkPath, pathKey, paths, pathsTo } from '../network/paths.ts';
-import type { ResponseWait } from './waits.ts';
 
 // A follower confirms the records of a Fetch response by sending its next Fetch. A write with acks=all waits for that confirmation from
 // each follower in the ISR. A link is one follower's replication from one listener of a leader.
@@ -17,8 +16,6 @@ import type { ResponseWait } from './waits.ts';
 const MIN_PERIOD_MILLIS = 10_000;
 /** A follower stands out if it takes this many times as long as another. */
 const TIMES_SLOWER = 4;
-/** Records that just miss a Fetch response wait for its confirmation, and then for their own. */
-const CONFIRMATIONS_PER_WRITE = 2;
 
 /** How a follower kept up with a leader in some period. */
 export interface FollowerPace {
@@ -59,7 +56,6 @@ function slowFollowerIn(model: Model, period: SlowPeriod): SlowFollower | null {
   const standsOut = pace.delayMillis >= TIMES_SLOWER * usualMillis;
   if (!standsOut) return null;
 
-  // `link.request` is the first Fetch that returned records for the follower to confirm.
   const wasSlowFromStart = elapsed(link.request.answeredAt, first) < EARLY_MILLIS;
   const isStillSlow = link.openSlowPeriod?.first === first;
   return { ...pace, leader, link, first, last, count: slowCount, isThroughout: wasSlowFromStart && isStillSlow, others };
@@ -91,9 +87,11 @@ function paceOf(model: Model, { nodeId, request }: ReplicationLink, delays: Coar
 /** The delays of a follower's slow periods if these cover most of a span, and otherwise all its delays. */
 function delaysDuring({ first, last }: Span, link: ReplicationLink, periods: readonly SlowPeriod[]): CoarseLatency {
   const spanMillis = elapsed(first, last);
-  // Times count from the start of the span. A period from -5 s to 8 s overlaps a span of 20 s by min(20, 8) - max(0, -5) = 8 s.
-  const overlapMillis = (period: SlowPeriod) =>
-    Math.min(spanMillis, elapsed(first, period.last)) - Math.max(0, elapsed(first, period.first));
+  const overlapMillis = (period: SlowPeriod) => {
+    const startOffsetMillis = Math.max(0, elapsed(first, period.first));
+    const endOffsetMillis = Math.min(spanMillis, elapsed(first, period.last));
+    return endOffsetMillis - startOffsetMillis;
+  };
   if (sumOf(periods, overlapMillis) < spanMillis / 2) return link.delays;
 
   return periods.map(({ delays }) => delays).reduce((one, other) => one.joined(other));
@@ -115,33 +113,4 @@ export function hasSlowNetwork({ path, delayMillis }: FollowerPace): boolean {
   return (path?.rttMillis ?? 0) >= delayMillis / 2;
 }
 
-/**
- * Groups the waits for responses at one server by the slow follower that explains them, or by null. A follower explains the waits for the
- * ISR during its slow period if it accounts for at least half of their median. For example, a delay of 300 ms accounts for 600 ms of each
- * write, and so explains a median of up to 1.2 s.
- */
-export function waitsByFollower(model: Model, waits: readonly ResponseWait[]) {
-  const followerByWait = new Map<ResponseWait, Broker>();
-  for (const [period, waitsInPeriod] of groupBy(waits, (wait) => slowFollowerDuring(model, wait))) {
-    if (period === undefined) continue;
-
-    const explainedMillis = CONFIRMATIONS_PER_WRITE * period.delayMillis;
-    if (explainedMillis < medianMillis(waitsInPeriod) / 2) continue;
-    for (const wait of waitsInPeriod) followerByWait.set(wait, period.broker);
-  }
-  return groupBy(waits, (wait) => followerByWait.get(wait) ?? null);
-}
-
-const slowFollowersByTime = memoized(
-  (model) => new IntervalIndex(slowFollowers(model), ({ first, last }) => interval(first, last, EARLY_MILLIS)),
-);
-
-function slowFollowerDuring(model: Model, { needsIsr, request, until }: ResponseWait): SlowFollower | undefined {
-  if (!needsIsr) return undefined;
-  return slowFollowersByTime(model).findLast(interval(request.sentAt, until), (period) => isLeader(period, request.server));
-}
-
-function medianMillis(waits: readonly ResponseWait[]): number {
-  const durations = waits.map(({ millis }) => millis).sort((one, other) => one - other);
-  return durations[Math.floor(durations.length / 2)] ?? 0;
-}
+export { waitsByFollower } from './follower-waits.ts';

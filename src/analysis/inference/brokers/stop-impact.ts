@@ -19,12 +19,13 @@ const lossesByServer = memoized((model) => groupBy(lossesOf(model), ({ request }
 export function recordsLostIn(model: Model, outage: Outage): number {
   const losses = listenersOf(model, outage).flatMap((server) => lossesByServer(model).get(server) ?? []);
   const lossesAtStop = losses.filter(({ request, proof }) => {
-    // An in-sync follower lags by at most ISR_MILLIS, so older records would have been replicated before the outage.
-    const wasWrittenShortlyBefore =
-      elapsed(request.sentAt, stoppedAt(outage)) >= 0 && elapsed(request.answeredAt, outage.first) < ISR_MILLIS;
-    // `proof` is the exchange that revealed the loss. If it came clearly before the outage, the outage is not the cause.
-    const wasMissedOnlyAfterwards = elapsed(proof.answeredAt, outage.first) < EARLY_MILLIS;
-    return wasWrittenShortlyBefore && wasMissedOnlyAfterwards;
+    const wasSentBeforeStop = elapsed(request.sentAt, stoppedAt(outage)) >= 0;
+    // An in-sync follower lags by at most ISR_MILLIS, so older records would have been replicated.
+    const ageAtOutageMillis = elapsed(request.answeredAt, outage.first);
+    const mayBeUnreplicated = ageAtOutageMillis < ISR_MILLIS;
+    const lossNoticedAt = proof.answeredAt;
+    const wasNoticedNearOrAfterOutage = elapsed(lossNoticedAt, outage.first) < EARLY_MILLIS;
+    return wasSentBeforeStop && mayBeUnreplicated && wasNoticedNearOrAfterOutage;
   });
   return sumOf(lossesAtStop, ({ records }) => records);
 }

@@ -1,0 +1,116 @@
+import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
+import { isClusterDefault } from '../../../configs/values.ts';
+import { fallbackMessage, valueMessage } from '../../../configs/wording.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { dottedKeyOf } from '../../../protocol/schema/config-keys.ts';
+import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import type { ConfigOutcome } from '../../inference/configs/outcomes.ts';
+import type { Model } from '../../model/model.ts';
+import * as say from '../../wording/say.ts';
+
+/** With more different values at the end, they are counted instead of listed. */
+const MAX_LISTED = 2;
+
+/** The sentence on the values that changed configs had at the end of the capture. */
+export function valuesAtEnd(model: Model, outcomes: NonEmpty<ConfigOutcome>): Message {
+  // Many resources may end with the same value of a key. One outcome represents each such group.
+  const distinctEnds = groupByFields(outcomes, ({ change, end, isRestored }) => [change.key, end.value, isRestored]).map(
+    ([first]) => first,
+  );
+
+  if (outcomes.every(isUnchanged)) {
+    const times = outcomes.map(({ change }) => change.at);
+    return message`${noFurtherChange(model, times)}${lastValueClause(distinctEnds)}`;
+  }
+  if (!fitInSentence(distinctEnds)) return message`at the end of the capture, ${countsClause(outcomes)}`;
+
+  const timeClause = outcomes.length === 1 ? lastChangeClause(outcomes[0]) : [];
+  return message`at the end of the capture, ${say.list(distinctEnds.map(keyAndEndValue))}${timeClause}`;
+}
+
+/** Whether the config still has the value that the change gave it. An unknown (null) new value is assumed to have stayed. */
+function isUnchanged(outcome: ConfigOutcome): boolean {
+  const wasChangedAgain = outcome.last !== outcome.change;
+  if (wasChangedAgain || differsByBroker(outcome)) return false;
+
+  const newValue = outcome.change.to.value;
+  return newValue === null || isSameValue(newValue, outcome.end.value);
+}
+
+/** Says only that no later change was seen, and not that the changes still hold: a request outside the capture may have undone them. */
+export function noFurtherChange({ capture }: Model, changes: readonly PacketPosition[]): Message {
+  const millis = elapsed(spanOf(changes).last, capture.end);
+  const remainingTime = millis < 1000 ? literal('less than 1 s') : say.duration(millis);
+  return message`no further change was seen before the capture ended${Number.isNaN(millis) ? '' : message` ${remainingTime} later`}`;
+}
+
+/** `; last value: 1 hour`, if there is only one. */
+function lastValueClause([outcome, ...others]: readonly ConfigOutcome[]): Message {
+  if (outcome === undefined || others.length > 0) return [];
+
+  // After the default for all brokers is deleted, each broker falls back to a value of its own.
+  const isDeletedDefault = isClusterDefault(outcome.change.resource) && outcome.end.isSet === false;
+  return isDeletedDefault ? [] : message`; last value: ${endMessage(outcome)}`;
+}
+
+function fitInSentence(distinctEnds: readonly ConfigOutcome[]): boolean {
+  // A value that differs by broker is a list itself, and fills the sentence.
+  const maxListed = distinctEnds.some(differsByBroker) ? 1 : MAX_LISTED;
+  const hasOneValuePerKey = unique(distinctEnds, ({ change }) => change.key).length === distinctEnds.length;
+  return distinctEnds.length <= maxListed && hasOneValuePerKey;
+}
+
+function differsByBroker({ byBroker }: ConfigOutcome): boolean {
+  return byBroker.length > 0;
+}
+
+/** `3 configs had the new value and 1 config had the old value again` */
+function countsClause(outcomes: readonly ConfigOutcome[]): Message {
+  const unchangedCount = outcomes.filter(isUnchanged).length;
+  const restoredCount = outcomes.filter(({ isRestored }) => isRestored).length;
+  const otherCount = outcomes.length - unchangedCount - restoredCount;
+
+  const clauses: Message[] = [];
+  if (unchangedCount > 0) clauses.push(message`${say.pluralize(unchangedCount, 'config')} had the new value`);
+  if (restoredCount > 0) clauses.push(message`${say.pluralize(restoredCount, 'config')} had the old value again`);
+  if (otherCount > 0) clauses.push(message`${say.pluralize(otherCount, 'config')} had another value`);
+  return say.list(clauses);
+}
+
+/** When the final value was set. Other sentences already give the times of the first change and of the one that replaced it. */
+function lastChangeClause(outcome: ConfigOutcome): Message {
+  const { change, last } = outcome;
+  const isTimeAlreadyStated = last === change || last === change.next;
+  if (isTimeAlreadyStated || differsByBroker(outcome)) return [];
+  return message`, as set ${say.duration(elapsed(change.at, last.at))} after the first change`;
+}
+
+/** `retention.ms was 7 days again` */
+function keyAndEndValue(outcome: ConfigOutcome): Message {
+  const isRestoredEverywhere = outcome.isRestored && !differsByBroker(outcome);
+  return message`${say.configKey(outcome.change.key)} was ${endMessage(outcome)}${isRestoredEverywhere ? ' again' : ''}`;
+}
+
+function endMessage({ last, end, byBroker }: ConfigOutcome): Message {
+  if (byBroker.length > 0) return valuesByBroker(last.key, byBroker);
+  if (end.value !== null && !last.isSecret) return valueMessage(last.key, end.value);
+  if (end.isSet === false) return fallbackMessage(last.resource, end);
+  // The key is set to an unknown value, for example after an item was appended to a list that the capture doesn't show.
+  if (!last.isSecret) return literal('the result of that edit');
+
+  // A misspelt form of a known key, such as one with underscores, has its value hidden too, but it is not called a secret.
+  const isMisspeltKey = dottedKeyOf(last.resource.type, last.key) !== null;
+  return literal(isMisspeltKey ? 'hidden' : 'a secret');
+}
+
+/** `1 hour on broker 1, but 7 days on brokers 2 and 3` */
+function valuesByBroker(key: string, byBroker: ConfigOutcome['byBroker']): Message {
+  const [firstClause, ...otherClauses] = groupByFields(byBroker, ([, value]) => value).map((entries) => {
+    const [, value] = entries[0];
+    const nodeIds = entries.map(([nodeId]) => say.node(nodeId));
+    return message`${valueMessage(key, value)} on ${say.plural(nodeIds.length, 'broker')} ${say.list(nodeIds)}`;
+  });
+  return say.joined(', but ', firstClause, say.list(otherClauses));
+}

@@ -1,0 +1,64 @@
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, inOrder, isAfter, isBefore, spanOf } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import { EARLY_MILLIS } from '../../../request/timings.ts';
+import type { CapturedConnection } from '../../entities/connections.ts';
+import type { Model } from '../../model/model.ts';
+import { interval } from '../intervals.ts';
+import { outOfSyncPeriodsWithin } from './isr.ts';
+import { laterServersOf } from './new-addresses.ts';
+import { brokerOf, type Outage, stoppedAt } from './outage.ts';
+import { ISR_MILLIS } from './outage-delays.ts';
+import { followerSilencesAtStart } from './outage-node-id.ts';
+
+// A broker may be running again long before a client connects to its old address. This file has the other signs that an outage ended.
+
+/** Ends an outage at a time when the broker was seen running. A known end is moved earlier only if no connection failed after that time. */
+export function endWhenSeenRunning(outage: Outage, runningAt: PacketPosition | null): void {
+  if (runningAt === null) return;
+  if (outage.back === null) {
+    outage.back = runningAt;
+    return;
+  }
+
+  const isAfterFailures = outage.stops.every(
+    ({ at, failed }) => isAfter(runningAt, at) && failed.every(({ last }) => isAfter(runningAt, last)),
+  );
+  if (isAfterFailures && isBefore(runningAt, outage.back)) outage.back = runningAt;
+}
+
+/** A restarted broker fetches as a follower long before it leads a partition and clients connect to it. */
+export function resumedFetchingAt(model: Model, outage: Outage): PacketPosition | null {
+  return followerSilencesAtStart(model, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null;
+}
+
+export function endAtNewAddress(model: Model, outage: Outage): void {
+  const connection = newAddressOf(model, outage);
+  if (connection === undefined) return;
+  if (outage.back === null || isBefore(connection.first, outage.back)) outage.back = connection.first;
+}
+
+/** The first connection that the broker of an outage served at another address, if the old address never served one again. */
+export function newAddressOf(model: Model, outage: Outage): CapturedConnection | undefined {
+  const broker = brokerOf(model, outage);
+  const respondedAgain = (server: Server) => outage.back !== null && elapsed(outage.back, model.servers.of(server).lastResponse) >= 0;
+  const abandonedServers = outage.servers.filter((server) => !respondedAgain(server));
+
+  const firstConnections = abandonedServers
+    .map((server) => laterServersOf(model, server, broker).find(({ first }) => isAfter(first, outage.first)))
+    .filter((connection) => connection !== undefined);
+  return inOrder(firstConnections)[0];
+}
+
+/**
+ * When a broker that had stopped was first seen in an ISR again. A listing within EARLY_MILLIS of the stop is too early to show a restart.
+ */
+export function rejoinedIsrAt(model: Model, outage: Outage): PacketPosition | null {
+  // The broker may have left the ISR before its outage was noticed, so search from ISR_MILLIS earlier to the end of the capture.
+  const searchInterval = interval(outage.first, null, ISR_MILLIS);
+  const rejoinTimes = outOfSyncPeriodsWithin(model, outage.observedServer, searchInterval)
+    .filter(({ nodeId }) => nodeId === outage.nodeId)
+    .flatMap(({ back }) => back ?? [])
+    .filter((rejoinedAt) => elapsed(stoppedAt(outage), rejoinedAt) > EARLY_MILLIS);
+  return rejoinTimes.length === 0 ? null : spanOf(rejoinTimes).first;
+}

@@ -1,0 +1,44 @@
+import { countWhile, groupBy, lastWhere } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { SILENCE_MILLIS } from '../../model/servers.ts';
+import { SHUTDOWN_MILLIS } from './stop-timings.ts';
+
+// A redirect is a NOT_LEADER_OR_FOLLOWER response. A broker sends them while it hands over its partitions in a controlled shutdown.
+
+/** The model keeps only a sample of a server's redirects: at most one in this time. */
+const REDIRECT_SAMPLING_MILLIS = SILENCE_MILLIS;
+
+/** Even continuous redirects are sampled one interval apart, so it takes two intervals to show that they paused. */
+const RUN_ENDING_GAP_MILLIS = 2 * REDIRECT_SAMPLING_MILLIS;
+
+const redirectsByServer = memoized((model) => groupBy(model.servers.redirects.values(), ({ server }) => server));
+
+/** Whether the server redirected a client shortly before it stopped, and did not lead a partition after that. */
+export function endedWithRedirects(model: Model, server: Server, stopAt: PacketPosition, lastProduce: PacketPosition | null): boolean {
+  const lastRedirect = lastWhere(redirectsByServer(model).get(server) ?? [], ({ at }) => !isAfter(at, stopAt));
+  if (lastRedirect === undefined) return false;
+
+  // One sampling interval later, another redirect would have been recorded. So a Produce response from then on came from a leader.
+  const ledAgain = elapsed(lastRedirect.at, lastProduce) >= REDIRECT_SAMPLING_MILLIS;
+  return elapsed(lastRedirect.at, stopAt) < SHUTDOWN_MILLIS && !ledAgain;
+}
+
+/** The server's last unbroken run of redirects before it stopped. With many partitions and clients, a handover takes many seconds. */
+export function lastRedirects(model: Model, server: Server, stopAt: PacketPosition): PacketPosition[] {
+  const redirects = redirectsByServer(model).get(server) ?? [];
+  const startIndex = countWhile(redirects, ({ at }) => elapsed(at, stopAt) >= SHUTDOWN_MILLIS);
+  const endIndex = countWhile(redirects, ({ at }) => !isAfter(at, stopAt));
+  const redirectsShortlyBeforeStop = redirects.slice(startIndex, endIndex);
+
+  let run: PacketPosition[] = [];
+  for (const { at } of redirectsShortlyBeforeStop) {
+    const previous = run.at(-1);
+    const continuesRun = previous !== undefined && elapsed(previous, at) < RUN_ENDING_GAP_MILLIS;
+    if (continuesRun) run.push(at);
+    else run = [at];
+  }
+  return run;
+}

@@ -1,0 +1,64 @@
+import { groupBy } from '../../../base/collections.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { EARLY_MILLIS } from '../../../request/timings.ts';
+import { brokerAt, mayBeOneCluster } from '../../entities/brokers.ts';
+import { connectionOf } from '../../entities/connections.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { SILENCE_MILLIS } from '../../model/servers.ts';
+import { wouldShowTraffic } from '../coverage.ts';
+import { type IntervalIndex, interval } from '../intervals.ts';
+import { brokerOf, type Outage } from './outage.ts';
+import { waits } from './waits.ts';
+
+/** A tentative outage for each period in which a follower sent no Fetch, unless something else in the capture explains that. */
+export function* suspectedOutages(model: Model, knownOutages: IntervalIndex<Outage>): Generator<Outage> {
+  for (const { nodeId, lastFetch, to: resumedAt } of model.servers.followerSilences()) {
+    const { server: leader, answeredAt: silentSince } = lastFetch;
+    const suspect: Outage = {
+      kind: 'unresponsive',
+      nodeId,
+      servers: [],
+      observedServer: leader,
+      first: silentSince,
+      back: resumedAt,
+      stops: [],
+    };
+    if (wasAlreadyDown(model, suspect, knownOutages)) continue;
+
+    const isLongEnough = elapsed(silentSince, resumedAt ?? model.capture.end) >= SILENCE_MILLIS;
+    if (!isLongEnough || !wouldShowTraffic(model, { server: leader }, silentSince, resumedAt)) continue;
+    if (isWaitingForLeader(model, lastFetch)) continue;
+
+    const connection = connectionOf(model, lastFetch);
+    const hasClosedConnection = connection?.endedBy === 'client' && elapsed(silentSince, connection.ended) < EARLY_MILLIS;
+    if (!hasClosedConnection) {
+      yield suspect;
+      continue;
+    }
+
+    // A healthy follower also closes its connection once the leader has lost its partitions. So the close is no evidence against the
+    // follower if the leader had an outage at that time.
+    const aroundClose = interval(silentSince, connection.ended, EARLY_MILLIS, EARLY_MILLIS);
+    const outageOfLeader = knownOutages.findLast(aroundClose, (outage) => brokerOf(model, outage) === brokerAt(model, leader));
+    if (outageOfLeader === undefined) yield { ...suspect, kind: 'stopped' };
+  }
+}
+
+function wasAlreadyDown(model: Model, suspect: Outage, knownOutages: IntervalIndex<Outage>): boolean {
+  const beganLater = (outage: Outage) => elapsed(suspect.first, outage.first) > EARLY_MILLIS;
+  const silence = interval(suspect.first, suspect.back);
+  return knownOutages.findLast(silence, (outage) => isSameNode(model, outage, suspect) && !beganLater(outage)) !== undefined;
+}
+
+export function isSameNode(model: Model, one: Outage, other: Outage): boolean {
+  return one.nodeId === other.nodeId && mayBeOneCluster(model, one.observedServer, other.observedServer);
+}
+
+const waitsByEndpoint = memoized((model) => groupBy(waits(model), ({ request }) => request.endpoint));
+
+/** If a follower's last Fetch is itself waiting for a response, the leader is the silent one. */
+function isWaitingForLeader(model: Model, lastFetch: RequestInfo): boolean {
+  const waitsOfConnection = waitsByEndpoint(model).get(lastFetch.endpoint) ?? [];
+  return waitsOfConnection.some(({ request, millis }) => request.sentAt.number === lastFetch.sentAt.number && millis >= SILENCE_MILLIS);
+}

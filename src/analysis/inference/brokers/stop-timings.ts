@@ -1,0 +1,8 @@
+/** A broker that stops closes all its connections within this time (`SocketServer.shutdown`). */
+export const STOP_MILLIS = 2000;
+
+/** The shortest time in which a broker can restart. */
+export const RESTART_MILLIS = 3000;
+
+/** The longest time from the handover of a broker's leaderships to the closing of its listeners. */
+export const SHUTDOWN_MILLIS = 30_000;
