@@ -36,23 +36,22 @@ export interface Refusals {
 /**
  * One transaction, as far as the capture shows it.
  *
- * Traffic is counted once in the "full model", which covers the whole capture, and again in separate counters for each of the user's
- * filters that it matches. To "settle" a write is to add the transaction's outcome to those counters.
+ * Traffic is counted once unfiltered, and again in separate counters for each of the user's filters that it matches. To "settle" a write is
+ * to add the transaction's outcome to its counters.
  */
 export class Transaction {
   readonly producer: ProducerOfId;
   readonly client: Client;
-  /** Its first request in the capture. */
+  /** Earlier requests may precede the capture. */
   readonly request: RequestInfo;
   /** Null where the capture lacks the producer's InitProducerId. */
   readonly timeoutMillis: number | null;
-  /** By the partition's entry in the full model: the write in the full model first, and then one write for each matching filter. */
+  /** For each partition, which its unfiltered counters identify: the unfiltered write, and then one for each matching filter. */
   readonly writes = new Map<StoredPartitionLog, Write[]>();
   /** Its latest accepted request. */
   lastRequest: RequestInfo;
   /** The earliest evidence that the transaction has ended; null while it is open. */
   endedAt: PacketPosition | null = null;
-  /** Whether the evidence at `endedAt` is a transaction marker. */
   hasMarker = false;
   outcome: TransactionOutcome | null = null;
   /**
@@ -83,7 +82,7 @@ export class Transaction {
   /** The writes that are known to be aborted. */
   get abortedWrites(): Write[] {
     if (this.outcome !== 'aborted') return [];
-    return [...this.writes.values()].flatMap(([fullModelWrite]) => (fullModelWrite?.isSettled ? [fullModelWrite] : []));
+    return [...this.writes.values()].flatMap(([unfilteredWrite]) => (unfilteredWrite?.isSettled ? [unfilteredWrite] : []));
   }
 
   get abortedRecords(): number {
@@ -107,24 +106,27 @@ export class Transaction {
    * Whether a batch certainly belongs to this transaction. The end of a transaction writes a marker, which takes an offset. So if the
    * transaction wrote the offsets 10-19, a batch at 20 continues it, and one below 20 is a retry. A batch at 21 may follow a marker.
    */
-  isContinuedBy(partition: StoredPartitionLog, { request, baseOffset }: Produced): boolean {
-    if (request === this.request) return true;
+  isContinuedBy(unfilteredLog: StoredPartitionLog, { request, baseOffset }: Produced): boolean {
+    const isFirstRequest = request === this.request;
+    if (isFirstRequest) return true;
 
-    const nextOffset = this.writes.get(partition)?.[0]?.nextOffset ?? -1;
+    const nextOffset = this.writes.get(unfilteredLog)?.[0]?.nextOffset ?? -1;
     return baseOffset <= nextOffset;
   }
 
-  /** `partition` is the entry in the full model. `log` is the same entry, or its counterpart in a filtered count. */
-  recordWrite(partition: StoredPartitionLog, flow: StoredFlow, log: StoredPartitionLog, { baseOffset, batches }: Produced): void {
-    const writes = this.writes.get(partition) ?? [];
+  /** Records a batch whose outcome will be counted in `flow` and `log`, which may be filtered or unfiltered counters. */
+  recordWrite(unfilteredLog: StoredPartitionLog, flow: StoredFlow, log: StoredPartitionLog, { baseOffset, batches }: Produced): void {
+    const writes = this.writes.get(unfilteredLog) ?? [];
     let write = writes.find((each) => each.log === log);
     if (write === undefined) {
       write = { flow, log, firstOffset: baseOffset, nextOffset: 0, records: 0, isSettled: false };
-      this.writes.set(partition, [...writes, write]);
+      this.writes.set(unfilteredLog, [...writes, write]);
     }
 
     // A batch that is sent again gets the offset of its first copy.
-    if (baseOffset < write.nextOffset) return;
+    const isRetry = baseOffset < write.nextOffset;
+    if (isRetry) return;
+
     write.nextOffset = baseOffset + batches.records;
     write.records += batches.records;
   }
@@ -139,6 +141,12 @@ export class Transaction {
 
     this.#isSettled = true;
     for (const writes of this.writes.values()) this.settleWrites(writes, outcome);
+  }
+
+  /** Records an abort, and attributes it to the coordinator unless a captured request has ended the transaction. */
+  abortByCoordinator(): void {
+    this.endedBy ??= 'coordinator';
+    this.settle('aborted');
   }
 
   /** Records the outcome, and counts it for the writes to one partition. */

@@ -3,7 +3,7 @@ import { elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { PartitionEvent, Produced } from './traffic-events.ts';
 
-/** See {@link TransactionalWriter.starts}. */
+/** See {@link TransactionalWriter.startOffsets}. */
 const KEPT_STARTS = 64;
 
 /** What a transactional producer wrote to a partition, in all its transactions. */
@@ -19,9 +19,9 @@ export interface TransactionalWriter extends PartitionEvent {
   readonly starts: number[];
   /** When the batch at the latest start was sent. */
   startedAt: PacketPosition;
-  /** The start with the longest time until the next start, or -1 if there is none yet. It is remembered even after `starts` drops it. */
+  /** The start of the transaction that seems to have lasted longest; -1 if there is none yet. It may no longer be in `startOffsets`. */
   longestStart: number;
-  /** The time from `longestStart` to the next start. */
+  /** How long that transaction lasted, measured until the next start. */
   longestMillis: number;
   /** The offset after the latest batch; -1 before the first batch. */
   nextOffset: number;
@@ -48,9 +48,9 @@ export function recordAcceptedBatches(writer: TransactionalWriter, { request, ba
 }
 
 function recordStart(writer: TransactionalWriter, offset: number, at: PacketPosition): void {
-  const millis = elapsed(writer.startedAt, at);
-  if (millis > writer.longestMillis) {
-    writer.longestMillis = millis;
+  const previousTransactionMillis = elapsed(writer.startedAt, at);
+  if (previousTransactionMillis > writer.longestMillis) {
+    writer.longestMillis = previousTransactionMillis;
     writer.longestStart = writer.starts.at(-1) ?? -1;
   }
 

@@ -2,7 +2,7 @@
 // be captured at both ends. This file recognises these copies.
 
 import { type ConfigWrite, MAX_LAG_MILLIS } from '../../configs/facts.ts';
-import { elapsed, isAfter } from '../../request/instants.ts';
+import { elapsed, isAfter, isBefore } from '../../request/instants.ts';
 import type { Brokers } from './brokers.ts';
 
 /** Whether `copy` is the same request as `write`. Both have the same API and correlation id. */
@@ -29,14 +29,14 @@ function isForwarded(write: ConfigWrite, copy: ConfigWrite): boolean {
 /**
  * An Envelope has the client's address as the broker saw it. Behind a NAT, that differs from the captured address, so the clients don't
  * match. The Envelope still counts as a copy if `write` has no Envelope yet, and the broker that received `write` forwarded the same edits
- * under the same client id. (`forwarder` is the node id of the Envelope's sender, as a string.)
+ * under the same client id.
  */
 function isForwardedBehindNat(write: ConfigWrite, copy: ConfigWrite, brokers: Brokers): boolean {
   return (
     isEnvelopeDuring(write, copy) &&
     write.forwardedIn === null &&
     write.client.id === copy.client.id &&
-    copy.forwarder === brokers.nodeAt(write.server)?.toString() &&
+    copy.forwarder === receiverNodeId(write, brokers) &&
     brokers.mayBeOneCluster(write.server, copy.server) &&
     hasSameEdits(write, copy)
   );
@@ -59,7 +59,7 @@ function isForwardedOnOtherClock(write: ConfigWrite, copy: ConfigWrite, brokers:
   if (!isEnvelope(copy) || hasEnvelopeInThatCapture || write.client !== copy.client) return false;
 
   // If `write` was itself read from an Envelope, it names the forwarder. Otherwise the broker that received it must be the forwarder.
-  const expectedForwarder = write.forwarder ?? brokers.nodeAt(write.server)?.toString();
+  const expectedForwarder = write.forwarder ?? receiverNodeId(write, brokers);
   if (expectedForwarder !== undefined && copy.forwarder !== expectedForwarder) return false;
 
   return brokers.mayBeOneCluster(write.server, copy.server) && isEqualAndNear(write, copy);
@@ -74,9 +74,8 @@ function isEnvelope({ forwardedIn, sentAt }: ConfigWrite): boolean {
 function isEnvelopeDuring(write: ConfigWrite, copy: ConfigWrite): boolean {
   if (!isEnvelope(copy) || isEnvelope(write)) return false;
 
-  const hasResponse = write.errorCode !== null;
-  const isBeforeRequest = isAfter(write.sentAt, copy.sentAt);
-  const isAfterResponse = hasResponse && isAfter(copy.sentAt, write.answeredAt);
+  const isBeforeRequest = isBefore(copy.sentAt, write.sentAt);
+  const isAfterResponse = hasResponse(write) && isAfter(copy.sentAt, write.answeredAt);
   return !isBeforeRequest && !isAfterResponse;
 }
 
@@ -85,9 +84,17 @@ function hasSameEdits(write: ConfigWrite, copy: ConfigWrite): boolean {
 }
 
 function isEqualAndNear(write: ConfigWrite, copy: ConfigWrite): boolean {
-  const areBothAnswered = write.errorCode !== null && copy.errorCode !== null;
+  const areBothAnswered = hasResponse(write) && hasResponse(copy);
   if (areBothAnswered && write.errorCode !== copy.errorCode) return false;
 
   const isNearInTime = Math.abs(elapsed(write.sentAt, copy.sentAt)) <= MAX_LAG_MILLIS;
   return isNearInTime && write.validateOnly === copy.validateOnly && hasSameEdits(write, copy);
+}
+
+function hasResponse({ errorCode }: ConfigWrite): boolean {
+  return errorCode !== null;
+}
+
+function receiverNodeId({ server }: ConfigWrite, brokers: Brokers): string | undefined {
+  return brokers.nodeAt(server)?.toString();
 }

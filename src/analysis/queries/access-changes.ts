@@ -18,20 +18,17 @@ import type { Scope } from '../scope/scope.ts';
 import type { ConfigOptions } from './config-members.ts';
 
 /** The name in a row for each type of quota entity, in the order of the row's members. */
-const entityMembers = new Map([
+const memberNamesByEntityType = new Map([
   ['user', 'user'],
   ['client-id', 'clientId'],
   ['ip', 'address'],
 ]);
 
-/**
- * A change of an ACL or a quota, with the period that it began. If `isChange` is set, `request` made the change. Otherwise `request` only
- * listed the entries, and its result differs from that of the previous period.
- */
+/** A change of an ACL or a quota, with the period that it began. Its `request` either made the change, or is a listing that revealed it. */
 interface AccessChange<Target, Entry> extends Period<Target, Entry> {
   readonly previous: Period<Target, Entry> | undefined;
   /** The entry before the change: null if it was not set, undefined if the capture doesn't show it. */
-  readonly before: Entry | null | undefined;
+  readonly oldEntry: Entry | null | undefined;
 }
 
 /** The changes of the ACLs and quotas that match the filter, in order of time. */
@@ -57,7 +54,7 @@ export function accessChangeRows(options: ConfigOptions): AccessChangeRow[] {
   return inOrder(timedRows).map(({ row }) => row);
 }
 
-/** Every period of a target begins with a change, except a first period that only a listing shows: its entry may always have been so. */
+/** A period begins with a change if it follows another period, or if a captured request set its entry. */
 function changesIn<Target, Entry extends Target, Filter>(
   history: EntryHistory<Target, Entry, Filter>,
   matchesFilter: (target: Target) => boolean,
@@ -67,9 +64,9 @@ function changesIn<Target, Entry extends Target, Filter>(
     let previous: Period<Target, Entry> | undefined;
     for (const period of history.periodsOf(target)) {
       if (previous !== undefined) {
-        changes.push({ ...period, previous, before: previous.entry });
+        changes.push({ ...period, previous, oldEntry: previous.entry });
       } else if (period.isChange) {
-        changes.push({ ...period, previous, before: history.entryAt(target, { at: period.first, isBefore: true }) });
+        changes.push({ ...period, previous, oldEntry: history.entryAt(target, { at: period.first, isBefore: true }) });
       }
       previous = period;
     }
@@ -98,9 +95,8 @@ function matchesQuota(scope: Scope, { key }: QuotaTarget): boolean {
 }
 
 function aclRow(change: AccessChange<Acl, Acl>, options: ConfigOptions): AclChangeRow {
-  const { target: acl, entry, before } = change;
-  // Creating an ACL that already exists changes nothing. If `before` is undefined, `effectOf` ignores this flag.
-  const isCreatedAgain = entry !== null && before !== null;
+  const { target: acl, entry, oldEntry } = change;
+  const isCreatedAgain = Boolean(oldEntry && entry);
   return {
     type: 'aclChange',
     op: entry === null ? 'DELETE' : 'CREATE',
@@ -110,16 +106,16 @@ function aclRow(change: AccessChange<Acl, Acl>, options: ConfigOptions): AclChan
 }
 
 function quotaRow(change: AccessChange<QuotaTarget, Quota>, options: ConfigOptions): QuotaChangeRow {
-  const { target, entry, before } = change;
-  const parts = [...entityMembers].flatMap(([type, member]) =>
+  const { target, entry, oldEntry } = change;
+  const parts = [...memberNamesByEntityType].flatMap(([type, member]) =>
     target.entity.filter((part) => part.type === type).map(({ name }) => [member, name]),
   );
-  const isUnchanged = before?.value === entry?.value;
+  const isUnchanged = oldEntry?.value === entry?.value;
   return {
     type: 'quotaChange',
     entity: Object.fromEntries(parts),
     key: target.key,
-    from: quotaValue(before),
+    from: quotaValue(oldEntry),
     to: quotaValue(entry),
     ...changeMembers(change, isUnchanged, options),
   };
@@ -151,7 +147,7 @@ function changeMembers(
   };
 }
 
-function effectOf({ before }: AccessChange<unknown, unknown>, isUnchanged: boolean): AccessChangeMembers['effect'] {
-  if (before === undefined) return 'unknown';
+function effectOf({ oldEntry }: AccessChange<unknown, unknown>, isUnchanged: boolean): AccessChangeMembers['effect'] {
+  if (oldEntry === undefined) return 'unknown';
   return isUnchanged ? 'none' : 'changed';
 }

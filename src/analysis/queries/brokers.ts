@@ -66,9 +66,14 @@ export class BrokerQuery {
     return this.listeners.get(broker)?.findLast(({ rack }) => rack)?.rack ?? null;
   }
 
-  /** `latest` is the last response that listed the brokers of its cluster, and `own` is the last one that included this broker. */
-  listingsOf(broker: Broker): { readonly latest: PacketPosition | null; readonly own: PacketPosition | null } {
-    return { latest: this.#latestListings.get(broker.clusterId) ?? null, own: lastListed(this.listeners.get(broker) ?? []) };
+  /** The last response that listed the brokers of a cluster. */
+  latestListingOf(clusterId: string | null): PacketPosition | null {
+    return this.#latestListings.get(clusterId) ?? null;
+  }
+
+  /** The last response that listed this broker. */
+  lastListedAt(broker: Broker): PacketPosition | null {
+    return lastListed(this.listeners.get(broker) ?? []);
   }
 
   row(broker: Broker): BrokerRow {
@@ -104,9 +109,9 @@ export class BrokerQuery {
 
   /** Null if the broker's node id is unknown, or if no response listed the brokers of its cluster. */
   #isInLatestListing(broker: Broker): boolean | null {
-    const listings = this.listingsOf(broker);
-    if (broker.nodeId === null || listings.latest === null) return null;
-    return listings.own === listings.latest;
+    const latestListing = this.latestListingOf(broker.clusterId);
+    if (broker.nodeId === null || latestListing === null) return null;
+    return this.lastListedAt(broker) === latestListing;
   }
 }
 
@@ -146,8 +151,8 @@ function countPartitions(broker: Broker, partitions: ByBroker<Partition>, knownC
 export type Volume = 'recordsProduced' | 'recordsUnconfirmed' | 'bytesProduced' | 'bytesConsumed' | 'bytesReplicated';
 
 /** Null if no request of that kind was seen. */
-export function volumeAt(logs: readonly PartitionLog[], member: Volume): number | null {
-  return logs.map((log) => log[member]).reduce(plus, null);
+export function volumeAt(logs: readonly PartitionLog[], volume: Volume): number | null {
+  return logs.map((log) => log[volume]).reduce(plus, null);
 }
 
 function lastListed(listeners: readonly AdvertisedListener[]): PacketPosition | null {

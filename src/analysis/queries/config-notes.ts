@@ -93,13 +93,14 @@ function* notesOn(configured: Configured, changes: readonly ConfigChange[], opti
 }
 
 /** Says why a config's current value may differ from the one in its last response; null if there is no such doubt. */
-function replacedMessage({ resource }: Configured, last: LastValue): Message | null {
-  if (last.value === null || last.isSecret) return null;
+function replacedMessage({ resource }: Configured, lastValue: LastValue): Message | null {
+  if (lastValue.value === null || lastValue.isSecret) return null;
 
-  const value = () => valueWithSourceMessage(resource, last.key, last);
-  if (last.conflictsWith === 'change') return message`it was still ${value()} after a change of the value that it inherits`;
-  if (last.conflictsWith === 'response') return message`a change would make it ${value()}, but a later response differs`;
-  if (last.isOutdated) return message`it was ${value()}, but a later change may have replaced that`;
-  if (last.defaultOf === 'brokers') return message`the CreateTopics response has the controller's default; on the brokers it is ${value()}`;
-  return last.isDescribed ? null : message`after a change that was not read back, it is ${value()}`;
+  const value = () => valueWithSourceMessage(resource, lastValue.key, lastValue);
+  if (lastValue.conflictsWith === 'change') return message`it was still ${value()} after a change of the value that it inherits`;
+  if (lastValue.conflictsWith === 'response') return message`a change would make it ${value()}, but a later response differs`;
+  if (lastValue.isOutdated) return message`it was ${value()}, but a later change may have replaced that`;
+  if (lastValue.defaultOf === 'brokers')
+    return message`the CreateTopics response has the controller's default; on the brokers it is ${value()}`;
+  return lastValue.isDescribed ? null : message`after a change that was not read back, it is ${value()}`;
 }

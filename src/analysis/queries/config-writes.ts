@@ -6,13 +6,14 @@ import { isoTime } from '../../contract/time.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
 import { redundantWrites } from '../inference/configs/redundant-writes.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { type ConfigOptions, redactable, resourceMembers } from './config-members.ts';
 
 /** One row for each resource of each AlterConfigs and IncrementalAlterConfigs request. */
 export function* alterationRows(model: Model, options: ConfigOptions): Generator<AlterationRow> {
-  for (const write of chosenWrites(model, options).filter((each) => !isCreation(each))) {
+  for (const write of selectedWrites(model, options).filter((each) => !isCreation(each))) {
     yield {
       type: 'alteration',
       time: isoTime(write.sentAt),
@@ -31,7 +32,7 @@ export function* alterationRows(model: Model, options: ConfigOptions): Generator
 
 /** One row for each topic of each CreateTopics request. */
 export function* createdRows(model: Model, options: ConfigOptions): Generator<CreatedRow> {
-  for (const write of chosenWrites(model, options).filter(isCreation)) {
+  for (const write of selectedWrites(model, options).filter(isCreation)) {
     yield {
       type: 'created',
       time: isoTime(write.sentAt),
@@ -48,37 +49,37 @@ export function* createdRows(model: Model, options: ConfigOptions): Generator<Cr
   }
 }
 
-/** The deletions of each topic, in order of time. All other operations fall under the key null, which is never looked up. */
-const deletionsByTopic = memoized(({ operations, topics }) =>
-  groupBy(operations.all(), (operation) => (operation.kind === 'topic-deleted' ? topics.name(operation.topic) : null)),
-);
+/** The deletions of each topic name in all clusters, in order of time. */
+const deletionsByTopic = memoized(({ operations, topics }) => {
+  const deletions = operations.all().flatMap((operation) => (operation.kind === 'topic-deleted' ? operation : []));
+  return groupBy(deletions, ({ topic }) => topics.name(topic));
+});
 
 /** The `deleted` member, if the topic that `write` created was deleted again before the end of the selected time window. */
 export function deletionMembers(write: ConfigWrite | null, model: Model, { packets, scope }: ConfigOptions): Pick<CreatedRow, 'deleted'> {
   if (write === null || !isCreation(write) || !isAccepted(write)) return {};
 
-  // Other clusters may have a topic of the same name, so the next deletion need not be the right one. The deletions after the creation are
-  // searched for one in this cluster. `LOOK_BACK` only limits the length of that search, which runs forwards here.
-  const deletions = deletionsByTopic(model).get(write.resource.name) ?? [];
-  const earlierCount = countUntil(deletions, write.sentAt, ({ request }) => request.sentAt);
-  const laterDeletions = deletions.slice(earlierCount, earlierCount + LOOK_BACK);
-  const deletion = laterDeletions.find(({ request }) => model.brokers.mayBeOneCluster(request.server, write.server));
-  if (deletion === undefined) return {};
+  const deletion = nextDeletionAfter(write, model);
+  if (deletion === undefined || !scope.isBeforeWindowEnd(deletion.sentAt)) return {};
 
-  const openEnd = null;
-  const isDeletedByWindowEnd = scope.overlapsWindow(deletion.request.sentAt, openEnd);
-  if (!isDeletedByWindowEnd) return {};
-
-  const { sentAt, client, endpoint, principal } = deletion.request;
+  const { sentAt, client, endpoint, principal } = deletion;
   return { deleted: { time: isoTime(sentAt), ...packets.ref(sentAt), clientId: client.id, client: endpoint, principal } };
 }
 
-function chosenWrites({ configs }: Model, { scope }: ConfigOptions): ConfigWrite[] {
-  // `selectsRequest` tests the request as a whole. With a filter for configs, the request must also name something that the filter selects.
-  const matchesConfigFilter = ({ sentAt }: ConfigWrite) => !scope.filter?.choosesConfigs || scope.selectsPacketAndItsResource(sentAt);
-  return configs
-    .writes()
-    .filter((write) => scope.selectsRequest(write) && scope.selectsResource(write.resource) && matchesConfigFilter(write));
+/** The first request that deleted the created topic in the same cluster. */
+function nextDeletionAfter(creation: ConfigWrite, model: Model): RequestInfo | undefined {
+  const deletions = deletionsByTopic(model).get(creation.resource.name) ?? [];
+  const earlierCount = countUntil(deletions, creation.sentAt, ({ request }) => request.sentAt);
+  const laterDeletions = deletions.slice(earlierCount, earlierCount + LOOK_BACK);
+  return laterDeletions.find(({ request }) => model.brokers.mayBeOneCluster(request.server, creation.server))?.request;
+}
+
+function selectedWrites({ configs }: Model, { scope }: ConfigOptions): ConfigWrite[] {
+  const writes = configs.writes().filter((write) => scope.selectsRequest(write) && scope.selectsResource(write.resource));
+  if (!scope.filter?.choosesConfigs) return writes;
+
+  // With a filter for configs, the request must also name something that this filter selects.
+  return writes.filter(({ sentAt }) => scope.selectsPacketAndItsResource(sentAt));
 }
 
 function changesOf({ resource, edits }: ConfigWrite, { showSecrets, scope }: ConfigOptions): AlterationRow['changes'] {

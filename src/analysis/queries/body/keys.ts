@@ -75,7 +75,9 @@ function isDominant(key: KeyCount, total: KeyCount, writtenRecords: number): boo
   const sampledShare = key.sampled / total.sampled;
   const estimatedShare = key.weight / total.weight;
   const isRepresentative = Math.abs(estimatedShare - sampledShare) <= MAX_SHARE_ERROR;
-  return isRepresentative && sampledShare > SKEWED_SHARE && key.weight > SKEWED_SHARE * writtenRecords;
+  const hasMostSampledRecords = sampledShare > SKEWED_SHARE;
+  const hasMostWrittenRecords = key.weight > SKEWED_SHARE * writtenRecords;
+  return isRepresentative && hasMostSampledRecords && hasMostWrittenRecords;
 }
 
 function totalOf(entries: readonly (readonly [string | null, KeyCount])[]): KeyCount {

@@ -11,7 +11,7 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 /** A finding about more subjects of one kind than this, such as a broker's outage, singles out none of them. */
 const MAX_SUBJECTS = 10;
 
-/** How closely the findings concern a subject, which is a topic, a group or a client. The level is 0 if no finding does. */
+/** How closely the findings concern a subject, which is a topic, a group or a client. */
 const Level = {
   /** The subject is named by a problem (a finding that reports harm), or by a finding that a problem caused. */
   ofProblem: 3,
@@ -20,6 +20,8 @@ const Level = {
   /** Only findings without harm concern the subject. */
   ofNotice: 1,
 } as const;
+/** The level of a subject that no finding concerns. */
+export const NO_FINDING = 0;
 
 /** A writer or reader of a topic, with its {@link Level}. */
 export interface RankedUser {
@@ -65,15 +67,15 @@ export class Relevance {
   }
 
   ofTopic(topic: Topic): number {
-    return this.#levels.get(topic) ?? 0;
+    return this.#levels.get(topic) ?? NO_FINDING;
   }
 
   ofGroup(group: Group): number {
-    return this.#levels.get(group) ?? 0;
+    return this.#levels.get(group) ?? NO_FINDING;
   }
 
   ofClients(clients: readonly Client[]): number {
-    return maxOf(clients, (client) => this.#levels.get(keyOf(client)) ?? 0);
+    return maxOf(clients, (client) => this.#levels.get(keyOf(client)) ?? NO_FINDING);
   }
 
   #addFinding(facts: ScopeFacts, linked: LinkedFinding): void {
@@ -101,7 +103,7 @@ export class Relevance {
     const distinctSubjects = new Set(subjects);
     if (distinctSubjects.size > MAX_SUBJECTS) return;
 
-    for (const subject of distinctSubjects) this.#levels.set(subject, Math.max(level, this.#levels.get(subject) ?? 0));
+    for (const subject of distinctSubjects) this.#levels.set(subject, Math.max(level, this.#levels.get(subject) ?? NO_FINDING));
   }
 }
 

@@ -50,10 +50,9 @@ function activityOf(facts: ScopeFacts, group: Group): Activity {
   if (facts.membersOf(group).every((member) => facts.isGone(member))) return 'left';
 
   const sendsMoreThanHeartbeats = facts.membersOf(group).some(({ lastRequest: { client }, hasStatedTimeouts }) => {
-    // A member states its timeouts only when it joins.
-    const hasJoined = hasStatedTimeouts;
     const requests = model.profiles.of(client)?.requests;
-    return hasJoined || [FETCH, SHARE_FETCH, OFFSET_COMMIT].some((apiKey) => requests?.has(apiKey));
+    // A member states its timeouts only when it joins.
+    return hasStatedTimeouts || [FETCH, SHARE_FETCH, OFFSET_COMMIT].some((apiKey) => requests?.has(apiKey));
   });
   return sendsMoreThanHeartbeats ? 'other' : 'only-heartbeats';
 }

@@ -10,27 +10,19 @@ import { errorNames } from '../../../protocol/schema/error-codes.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { type Flow, topicAt } from '../../entities/topics.ts';
 import { sumOfFlows } from '../../entities/traffic.ts';
-import { RequestIntervals } from '../../model/details/request-intervals.ts';
 import { TopicWriter } from '../../model/details/writers.ts';
 import { isOffScale } from '../../model/percentiles.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 import * as say from '../../wording/say.ts';
 import { type ClientService, serviceCell } from '../../wording/services.ts';
 import { flowKey } from '../flow-totals.ts';
-import { roughly } from '../shared/figures.ts';
 import { volumeOf } from '../shared/flow-counts.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { batchingClauses } from './batching.ts';
 import { type Clauses, clause, recordsText, statement, unusualClause } from './clauses.ts';
 import { keyClause } from './keys.ts';
 
-/** Requests follow a timer if 95 % of the intervals are at most this many times the median. */
-const STEADY_RATIO = 1.1;
-/** A single interval of more than this many times the median shows that the requests don't follow a timer. */
-const PAUSE_RATIO = 2;
-/** If the interval between requests is more than this many times the latency, waiting for the broker can't explain the interval. */
-const WAIT_RATIO = 10;
-const MIN_REQUESTS_FOR_STEADY = 10;
 /** A lower median age of the sent records is not printed: such records only waited for their batch to fill (`linger.ms`). */
 const NOTABLE_AGE_MILLIS = 100;
 /** From this age on, the clause is highlighted. No client's default `linger.ms` explains it, since those are at most about a second. */
@@ -88,40 +80,6 @@ function refusalClause({ recordsRefused, recordsInRefusedAttempts, errors }: Flo
   // A record that was refused three times counts once in `recordsRefused`, and three times in `recordsInRefusedAttempts`.
   const retries = recordsInRefusedAttempts > recordsRefused ? ' despite retries' : '';
   return unusualClause(message`${say.pluralize(recordsRefused, 'record')} refused${retries}${reasons}`);
-}
-
-/** The records in each request, and the time between requests: `1 per request, always 100 ms apart`. */
-function batchingClauses(writers: readonly TopicWriter[], total: Flow, instanceCount: number): Clauses {
-  const sentRecords = total.records + total.recordsInRefusedAttempts + total.recordsDeduplicated;
-  const hasUnreadableBatches = total.uncounted > 0;
-  if (total.requests < 2 || sentRecords === 0 || hasUnreadableBatches) return [];
-
-  const size = message`${roughly(sentRecords / total.requests)} per request`;
-  const intervals = RequestIntervals.summaryOf(writers.map((each) => each.intervals));
-  if (intervals === null) return [clause(size)];
-
-  if (writers.some(({ hasParallelConnections }) => hasParallelConnections))
-    return [clause(message`${size}, about ${literal(millisText(TopicWriter.millisPerConnection(writers)))} apart on each connection`)];
-
-  const perInstance = instanceCount > 1 ? ' in each instance' : '';
-  const isSteady = areEven(intervals) && total.requests >= MIN_REQUESTS_FOR_STEADY * instanceCount;
-  if (!isSteady) return [clause(message`${size}, about ${literal(millisText(intervals.mean))} apart${perInstance}`)];
-
-  const sendsSingleRecords = sentRecords === total.requests;
-  const medianLatencyMillis = total.latency.percentiles()?.p50 ?? 0;
-  const isPacedByClient = sendsSingleRecords && intervals.p50 > WAIT_RATIO * medianLatencyMillis;
-  return [
-    clause(message`${size}, always ${literal(millisText(intervals.p50))} apart${perInstance}`),
-    isPacedByClient && clause(literal('the client sets this pace, not the broker')),
-  ];
-}
-
-/** Whether the intervals between requests are all about as long as their median. */
-function areEven({ p50, p95, max, mean }: Record<'p50' | 'p95' | 'max' | 'mean', number>): boolean {
-  const hasNoLongIntervals = p95 <= STEADY_RATIO * p50 && max <= PAUSE_RATIO * p50;
-  // Short intervals show only in a mean below the median. For example, 100, 100 and 1 ms have a median of 100, but a mean of 67.
-  const hasNoShortIntervals = p50 <= STEADY_RATIO * mean;
-  return hasNoLongIntervals && hasNoShortIntervals;
 }
 
 /** `acks=all, median 4 ms` */

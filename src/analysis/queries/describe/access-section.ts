@@ -36,15 +36,17 @@ export function accessSection(facts: ScopeFacts, subjects: Subjects, server: Ser
 
   const { acls, quotas } = accessControlAt(facts.model, server);
   const concerns = new AccessConcerns(facts, subjects);
-  // `countAsVisited` returns its argument. It only adds the entries to a count of the work that was spent on pages.
-  const quotaRows = facts.countAsVisited(quotas.entriesAt({ at })).flatMap((quota) => {
+  const currentQuotas = quotas.entriesAt({ at });
+  const currentAcls = acls.entriesAt({ at });
+  // These counts only measure the work that is spent on pages.
+  facts.countAsVisited(currentQuotas);
+  facts.countAsVisited(currentAcls);
+
+  const quotaRows = currentQuotas.flatMap((quota) => {
     const request = concerns.requestSubjectTo(quota);
     return request ? [quotaRow(facts.model, quota, request, at)] : [];
   });
-  const aclRows = facts
-    .countAsVisited(acls.entriesAt({ at }))
-    .filter((acl) => concerns.includesAcl(acl))
-    .map(aclRow);
+  const aclRows = currentAcls.filter((acl) => concerns.includesAcl(acl)).map(aclRow);
 
   const rows = [...quotaRows, ...aclRows].sort((one, other) => other.weight - one.weight);
   return table(facts, TITLE, rows, [{ heading: '', of: ({ text }) => say.joined(' ', ...punctuated(text)) }], {

@@ -1,25 +1,19 @@
 // The failed connection attempts on a page of `describe`. The subjects of a page are the clients, hosts, brokers, topics or groups that it
 // is about. `indexedLookup(itemsOf, keysOf)` returns a function that finds the items by any of their keys.
 
-import { countWhile, groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
-import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { compareTimes, elapsed, inOrder, isAfter, spanOf } from '../../../request/instants.ts';
-import type { Client } from '../../../request/request-info.ts';
-import { literal, type Message, message } from '../../../wording/message.ts';
+import { groupByFields } from '../../../base/collections.ts';
+import { spanOf } from '../../../request/instants.ts';
 import { brokerAt } from '../../entities/brokers.ts';
-import { connectionCount, wereSimilarConnectionsDropped } from '../../entities/connection-counts.ts';
+import { connectionCount } from '../../entities/connection-counts.ts';
 import { brokersOnHost, type CapturedConnection } from '../../entities/connections.ts';
 import { isExpectedToBeKafka } from '../../entities/kafka-servers.ts';
-import type { Sentences } from '../../findings/rule.ts';
-import { attemptsSentence, brokerHostSentence, closingStageText, wasIdle } from '../../findings/wording/attempts.ts';
-import { rangeMessage } from '../../findings/wording/range.ts';
+import { closingStageText, wasIdle } from '../../findings/wording/attempts.ts';
 import { failedConnections, isHelloGivenUp } from '../../inference/connections/failed-attempts.ts';
 import { lacksOneDirection } from '../../inference/coverage.ts';
-import * as say from '../../wording/say.ts';
-import { connectionsAbout, indexedLookup, oncePerCapture } from '../shared/lookups.ts';
+import { indexedLookup, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { lookupKeysOf, type Subjects, soleClient } from '../shared/subjects.ts';
-import { hasOtherClients } from './connection-section.ts';
+import { lookupKeysOf, type Subjects } from '../shared/subjects.ts';
+import { failedAttemptSentences } from './attempt-sentences.ts';
 import type { PageEvent } from './events.ts';
 
 /** When a list of events is too long, a failed attempt counts half as much as an error response or a closed connection. */
@@ -41,7 +35,7 @@ export function failedAttempts(facts: ScopeFacts, subjects: Subjects): PageEvent
   return groupByFields(attempts, kindOf).map((similarAttempts) => ({
     ...spanOf(similarAttempts.map(({ first }) => first)),
     weight: connectionCount(similarAttempts) * WEIGHT_PER_ATTEMPT,
-    text: () => attemptSentences(facts, subjects, similarAttempts),
+    text: () => failedAttemptSentences(facts, subjects, similarAttempts),
   }));
 }
 
@@ -97,64 +91,4 @@ const healthChecksAt = indexedLookup(
 
 function isHealthCheck(facts: ScopeFacts, { host, server, clientBytes }: CapturedConnection): boolean {
   return clientBytes === 0 && healthChecksAt(facts, [server]).some(({ linked }) => linked.finding.about.hosts?.includes(host));
-}
-
-function attemptSentences(facts: ScopeFacts, subjects: Subjects, attempts: NonEmpty<CapturedConnection>): Sentences {
-  const pageClients = new Set(subjects.clients);
-  const hosts = unique(attempts, ({ host }) => host);
-  const isHostShared = pageClients.size > 0 && hosts.some((host) => hasOtherClients(facts, host, pageClients));
-
-  return [
-    attemptsSentence(facts.model, attempts),
-    brokerHostSentence(facts.model, attempts) || unlistedAddressSentence(facts, attempts[0]),
-    nextConnectionSentence(facts, soleClient(subjects), attempts),
-    isHostShared && literal('other clients run on that host too, and may have opened these connections'),
-  ];
-}
-
-/** Says that the attempts went to an address that belongs to none of the brokers in Metadata responses; null if that isn't certain. */
-function unlistedAddressSentence({ brokers }: ScopeFacts, { broker }: CapturedConnection): Message | null {
-  if (broker.nodeId !== null) return null;
-
-  // An advertised host name may stand for any address, so the addresses of all listed brokers must be known.
-  const listedBrokers = brokers.members.filter((each) => brokers.listeners.has(each));
-  if (listedBrokers.length === 0 || listedBrokers.some(({ servers }) => servers.length === 0)) return null;
-
-  const addresses = listedBrokers.flatMap(({ servers }) => servers.map(say.server));
-  return message`that address is not one of the brokers that Metadata listed (${say.list(addresses)}); clients get such an address from bootstrap.servers or from earlier Metadata`;
-}
-
-/** How long a client stayed without any connection while its host retransmitted a SYN. */
-function nextConnectionSentence(facts: ScopeFacts, client: Client | undefined, attempts: readonly CapturedConnection[]): Message | null {
-  if (client === undefined) return null;
-  // If the model forgot connections at its memory limit, the client may have been connected through one of those.
-  const wereConnectionsDropped = attempts.some(wereSimilarConnectionsDropped) || facts.model.network.withDroppedConnections.has(client);
-  if (wereConnectionsDropped) return null;
-
-  const connections = inOrder(connectionsAbout(facts, [client]));
-  const closeTimes = connections.flatMap(({ ended }) => ended ?? []).sort(compareTimes);
-  const delays = attempts.flatMap((attempt) => millisUntilConnected(attempt, connections, closeTimes) ?? []);
-  if (delays.length === 0) return null;
-
-  return message`during ${say.number(delays.length)} of these attempts the client had no connection; it reached a broker only ${rangeMessage(delays, say.duration)} after the attempt began`;
-}
-
-/** From a failed attempt to the client's next connection; null if it had a connection meanwhile. Both lists are sorted by time. */
-function millisUntilConnected(
-  failed: CapturedConnection,
-  connections: readonly CapturedConnection[],
-  closeTimes: readonly PacketPosition[],
-): number | null {
-  const hasRetransmittedSyn = failed.synCount > 1;
-  if (!hasRetransmittedSyn) return null;
-
-  const openedBefore = countWhile(connections, ({ first }) => isAfter(failed.first, first));
-  const closedBefore = countWhile(closeTimes, (closedAt) => isAfter(failed.first, closedAt));
-  const hadOpenConnection = openedBefore !== closedBefore;
-  if (hadOpenConnection) return null;
-
-  // This is the first connection after the attempt began. Without a captured SYN, it may have been open all along.
-  const next = connections[openedBefore];
-  const hasSynAfterFailure = next !== undefined && next.synCount > 0 && isAfter(next.first, failed.last);
-  return hasSynAfterFailure ? elapsed(failed.first, next.first) : null;
 }

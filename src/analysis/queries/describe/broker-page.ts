@@ -29,7 +29,7 @@ import { brokerFollowerSection } from './replica-sections.ts';
 import { requestSection } from './request-sections.ts';
 
 /** Looks up a broker's usages, including the sums of those that the model dropped at its memory limit. */
-const serverUsagesAt = indexedLookup(
+const usagesIncludingDropped = indexedLookup(
   ({ serverUsages }) => serverUsages,
   ({ request }, { model }) => [brokerAt(model, request.server)],
 );
@@ -54,7 +54,7 @@ export function brokerPage(facts: ScopeFacts, broker: Broker): DescribePage {
     ...configAndLoggerSections(facts, broker),
     brokerClientSection(facts, usages, connections),
     openConnectionsSection(facts.scope, connections),
-    requestSection(facts, serverUsagesAt(facts, [broker]), 'broker'),
+    requestSection(facts, usagesIncludingDropped(facts, [broker]), 'broker'),
   ];
 
   const busiest = busiestClient(usages);
@@ -63,9 +63,13 @@ export function brokerPage(facts: ScopeFacts, broker: Broker): DescribePage {
     introduction: brokerIntroduction(facts, broker),
     caveats: punctuated([...brokerCaveats(facts, broker), ...inferredNameCaveats(facts.brokers.logs.get(broker) ?? [])]),
     // If some traffic can't be read, the sections that say "none were seen" are left out, since they would read as "there were none".
-    sections: unreadableConnections.length > 0 ? sections.filter(({ absent }) => absent === undefined) : sections,
+    sections: unreadableConnections.length > 0 ? sections.filter((section) => !saysNoneWereSeen(section)) : sections,
     related: busiest ? [clientOption(busiest)] : [],
   };
+}
+
+function saysNoneWereSeen({ absent }: Section): boolean {
+  return absent !== undefined;
 }
 
 function configAndLoggerSections(facts: ScopeFacts, broker: Broker): Section[] {

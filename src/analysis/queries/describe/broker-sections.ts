@@ -21,7 +21,8 @@ const WEIGHTS = { outage: 1, outOfSync: 2 };
 /** A broker's rack, and whether its cluster still lists it: `rack r1, listed in the latest Metadata response, at 12:03:10`. */
 export function brokerIntroduction(facts: ScopeFacts, broker: Broker): Message {
   const { rack, isListed } = facts.brokers.row(broker);
-  const { latest: latestListAt, own: lastListedAt } = facts.brokers.listingsOf(broker);
+  const latestListAt = facts.brokers.latestListingOf(broker.clusterId);
+  const lastListedAt = facts.brokers.lastListedAt(broker);
   const hasPeers = facts.brokers.members.length > 1;
   const listing = isListed ? 'listed in the latest Metadata response,' : 'last listed';
 
@@ -46,15 +47,15 @@ export function availabilitySection(facts: ScopeFacts, broker: Broker): Section 
 }
 
 function outageEvent(model: Model, broker: Broker, outage: Outage): PageEvent {
-  const { first, back: recoveredAt } = outage;
+  const { first } = outage;
   const newServer = newAddressOf(model, outage)?.server;
-  const outcome = recoveredAt
-    ? message`was seen back ${say.duration(elapsed(first, recoveredAt))} later`
+  const outcome = outage.back
+    ? message`was seen back ${say.duration(elapsed(first, outage.back))} later`
     : message`was not seen to come back`;
 
   return {
     first,
-    last: recoveredAt ?? first,
+    last: outage.back ?? first,
     weight: WEIGHTS.outage,
     text: () => [
       message`the ${broker.role} became unavailable, and ${outcome}`,
@@ -63,16 +64,16 @@ function outageEvent(model: Model, broker: Broker, outage: Outage): PageEvent {
   };
 }
 
-/** One event for all periods in which a broker was out of an ISR. A period's `back` is when the broker rejoined; null if not seen. */
+/** One event for all periods in which a broker was out of an ISR. */
 function outOfSyncEvent(facts: ScopeFacts, broker: Broker): PageEvent | null {
   const { model, scope } = facts;
   const periods = outOfSyncPeriods(model).filter((each) => each.broker === broker && scope.overlapsWindow(each.state.since, each.back));
   if (periods.length === 0) return null;
 
   const partitions = say.pluralize(unique(periods, ({ partition }) => partition).length, 'partition');
-  const openPeriods = periods.filter(({ back }) => back === null || !facts.hasHappened(back));
+  const openPeriods = periods.filter((period) => period.back === null || !facts.hasHappened(period.back));
   const outcome = isrReturnSentence(openPeriods.length, periods.length);
-  const span = spanOf(periods.map(({ state, lastSeen, back }) => ({ first: state.since, last: back ?? lastSeen })));
+  const span = spanOf(periods.map((period) => ({ first: period.state.since, last: period.back ?? period.lastSeen })));
   return { ...span, weight: WEIGHTS.outOfSync, text: () => [message`it was out of the ISR of ${partitions}`, outcome] };
 }
 

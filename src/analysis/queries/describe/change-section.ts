@@ -1,26 +1,20 @@
 // The section "Changes" of a page of `describe`. The subjects of a page are the clients, brokers, topics or groups that it is about.
 // `indexedLookup(itemsOf, keysOf)` returns a function that finds the items by any of their keys.
 
-import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { timeOf, topicEventsOf } from '../../../configs/updates.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
-import { spanOf } from '../../../request/instants.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, message } from '../../../wording/message.ts';
-import type { AdminOperation } from '../../entities/operations.ts';
 import { topicAt } from '../../entities/topics.ts';
-import type { Sentences } from '../../findings/rule.ts';
-import { operationMessage } from '../../findings/wording/operations.ts';
 import { increaseMessage, increaseSourceSentences } from '../../findings/wording/partition-increases.ts';
-import { adminOperations } from '../../inference/requests/operations.ts';
 import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
 import * as say from '../../wording/say.ts';
-import { ANY_SUBJECT, failuresOfClients, indexedLookup } from '../shared/lookups.ts';
+import { indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { concerning, lookupKeysOf, type Mentioned, type Subjects, soleClient } from '../shared/subjects.ts';
-import { AccessConcerns } from './access-concerns.ts';
-import { type Actor, CHANGE_WEIGHTS, configChangeEvents, configWriteEvents, repeatsText } from './config-events.ts';
+import { type Subjects, soleClient } from '../shared/subjects.ts';
+import { type Actor, CHANGE_WEIGHTS, configChangeEvents, configWriteEvents } from './config-events.ts';
 import { eventSection, type PageEvent } from './events.ts';
+import { operationEvents, operationsAbout } from './operation-events.ts';
 import { movedKeySentences } from './record-sections.ts';
 import { configChangesAbout, otherWritesAbout } from './relevant-config-changes.ts';
 
@@ -37,62 +31,6 @@ export function changeSection(facts: ScopeFacts, subjects: Subjects): Section {
 
   if (events.length === 0) return { title: 'Changes', absent: subjects.brokers.length > 0 ? 'config changes' : 'admin changes' };
   return eventSection(facts, 'Changes', events);
-}
-
-/**
- * Finds the operations on topics and groups by their sender, topic or group. Every lookup also returns all operations on ACLs, quotas and
- * users, which the caller must filter. Topic creations are left out, because they are listed as config writes.
- */
-const operationsNaming = indexedLookup(
-  ({ model, scope }) => adminOperations(model).filter(({ kind, request }) => kind !== 'topic-created' && scope.isInWindow(request.sentAt)),
-  (operation) => {
-    const targets = targetsOf(operation);
-    return targets ? lookupKeysOf({ ...targets, clients: [operation.request.client] }) : [ANY_SUBJECT];
-  },
-);
-
-/** What an operation on a topic or a group is about; null for one on ACLs, quotas or users. */
-function targetsOf(operation: AdminOperation): Mentioned | null {
-  if ('topic' in operation) return { topics: [operation.topic] };
-  if ('group' in operation) return { groups: [operation.group], topics: 'topics' in operation ? operation.topics : [] };
-  return null;
-}
-
-function operationsAbout(facts: ScopeFacts, subjects: Subjects): AdminOperation[] {
-  const isConcerned = concerning(subjects);
-  const access = new AccessConcerns(facts, subjects);
-  const refusedUsers = new Set(failuresOfClients(facts, subjects.clients).map(({ details }) => details.login?.user));
-
-  return operationsNaming(facts, lookupKeysOf(subjects)).filter((operation) => {
-    // The lookup has already matched these to the subjects.
-    if ('topic' in operation || 'group' in operation) return true;
-
-    if (isConcerned({ clients: [operation.request.client] })) return true;
-    if ('acl' in operation) return access.includesAcl(operation.acl);
-    if ('user' in operation) return refusedUsers.has(operation.user);
-    // Only operations on quotas remain.
-    return access.requestSubjectTo(operation) !== undefined;
-  });
-}
-
-/** One event for each operation, however often its client repeated it. */
-function operationEvents(facts: ScopeFacts, operations: readonly AdminOperation[], actor: Actor): PageEvent[] {
-  // Operations are compared as JSON, without the `request`, which differs for each repeat, and without an ACL's `target`, which follows
-  // from the ACL.
-  const identityOf = (operation: AdminOperation) => [operation.request.client.serial, { ...operation, request: null, target: null }];
-  return groupByFields(operations, identityOf).map((repeats) => ({
-    ...spanOf(repeats.map(({ request }) => request.sentAt)),
-    weight: CHANGE_WEIGHTS.major,
-    text: () => operationSentences(facts, repeats, actor),
-  }));
-}
-
-function operationSentences(facts: ScopeFacts, repeats: NonEmpty<AdminOperation>, actor: Actor): Sentences {
-  const [operation] = repeats;
-  const targetCount = 1;
-  const action = message`${actor(operation.request)} ${operationMessage(operation)}${repeatsText(repeats.length, targetCount)}`;
-  if (operation.kind !== 'partitions-added') return [action];
-  return [action, ...movedKeySentences(facts, operation.topic, operation.request.sentAt)];
 }
 
 const increasesOfTopics = indexedLookup(
@@ -131,7 +69,8 @@ function loggedTopicEvents(facts: ScopeFacts, { topics }: Subjects): PageEvent[]
     topicEventsOf(resource).flatMap((event) => {
       const at = timeOf(event);
       const topic = topicAt(model, resource.name, server);
-      if (event.write !== null || !scope.isInWindow(at)) return [];
+      const isRequestCaptured = event.write !== null;
+      if (isRequestCaptured || !scope.isInWindow(at)) return [];
 
       const verb = event.kind === 'deletion' ? 'deleted' : 'created again';
       return {

@@ -2,25 +2,21 @@
 // what one client wrote to one topic, or read from it. A usage (`ApiUsage`) holds the counts of the requests of one API that one client
 // sent to one server.
 
-import { groupBy, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { groupBy, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Section } from '../../../wording/description.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { CapturedConnection } from '../../entities/connections.ts';
-import type { Flow } from '../../entities/topics.ts';
-import { apiOutweighingRecords } from '../../inference/requests/main-api.ts';
 import { isLongLived } from '../../model/clients.ts';
 import type { ApiUsage } from '../../model/details/request-log.ts';
-import { preparingApis } from '../../model/life-cycle.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
 import { byService, serviceCell } from '../../wording/services.ts';
-import { type CellValue, clientIdCell, hostsCell, listOf, topicName } from '../shared/cells.ts';
+import { clientIdCell, hostsCell } from '../shared/cells.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { type Column, table, topRowsOf } from '../shared/table.ts';
 import { connectionColumn, connectionsLeftOpen } from './connection-section.ts';
-import { apiCounts, volumeColumns } from './request-sections.ts';
+import { mainWork, outweighingApi } from './main-work.ts';
+import { volumeColumns } from './request-sections.ts';
 
 /** One client, or the instances of a service. */
 interface ClientSet {
@@ -91,7 +87,7 @@ function singleClient(client: Client): ClientSet {
   return { clients: [client], nameCell: () => clientIdCell(client.id) };
 }
 
-/** Groups the clients by service. Instances that differ in their {@link outweighingApi} get separate rows, since their work differs. */
+/** Groups the clients by service. Instances in which another API outweighs the writes and reads get a separate row for each such API. */
 function servicesOf(model: Model, clients: readonly Client[], usagesOf: (client: Client) => readonly ApiUsage[]): ClientSet[] {
   const byMainApi = groupBy(clients, (client) => outweighingApi(usagesOf(client)));
   const services = [...byMainApi.values()].flatMap((similarClients) => byService(model, similarClients, (client) => client));
@@ -113,51 +109,4 @@ function commonColumns(): Column<Row>[] {
     },
     ...volumeColumns(({ usages }: Row) => usages),
   ];
-}
-
-const verbs = { producer: 'wrote', consumer: 'read', follower: 'replicated' } as const;
-
-/** `DescribeConfigs`, `wrote orders` */
-function mainWork(usages: readonly ApiUsage[], flows: readonly Flow[]): CellValue {
-  const mainApi = outweighingApi(usages);
-  if (mainApi !== undefined) return say.api(mainApi);
-
-  const flow = largestFlow(flows);
-  if (flow !== undefined) return message`${verbs[flow.role]} ${flow.topic.isUnnamed ? 'an unnamed topic' : topicName(flow.topic)}`;
-
-  return listOf(mostFrequentApis(usages).map(say.api));
-}
-
-/** The key of an API with more requests and bytes than a client's writes and reads, if there is one. */
-function outweighingApi(usages: readonly ApiUsage[]): number | undefined {
-  const byApi = groupBy(usages, ({ request }) => request.apiKey);
-  return apiOutweighingRecords(Array.from(byApi.values(), apiCounts))?.apiKey;
-}
-
-/** Sums the bytes by role and topic, and returns a flow of the largest sum. */
-function largestFlow(flows: readonly Flow[]): Flow | undefined {
-  const byWork = groupBy(flows, ({ role, topic }) => `${role} ${topic.serial}`);
-  const totals = Array.from(byWork.values(), (workFlows) => ({ flow: workFlows[0], bytes: sumOf(workFlows, ({ bytes }) => bytes) }));
-  return totals.sort((one, other) => other.bytes - one.bytes)[0]?.flow;
-}
-
-function mostFrequentApis(usages: readonly ApiUsage[]): number[] {
-  const byApi = groupBy(usages, ({ request }) => request.apiKey);
-  const countOf = (apiKey: number) => sumOf(byApi.get(apiKey) ?? [], ({ requests }) => requests);
-
-  const candidates = withoutPreparation([...byApi.keys()]);
-  const highestCount = maxOf(candidates, countOf);
-  return candidates.filter((apiKey) => countOf(apiKey) === highestCount);
-}
-
-/** Admin tools send this before their actual request. */
-const clusterLookups = apiKeysOf('DescribeCluster');
-
-/** Leaves out the APIs that only prepare a client's work, as long as another one remains. */
-function withoutPreparation(apiKeys: readonly number[]): readonly number[] {
-  const workApis = apiKeys.filter((apiKey) => !preparingApis.has(apiKey));
-  if (workApis.length === 0) return apiKeys;
-
-  const specificApis = workApis.filter((apiKey) => !clusterLookups.has(apiKey));
-  return specificApis.length > 0 ? specificApis : workApis;
 }
