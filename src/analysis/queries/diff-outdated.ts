@@ -2,7 +2,7 @@ import type { ConfigEntry } from '../../configs/config-set.ts';
 import { type ConfigChange, type ConfigResource, mayHaveEffect, type ResourceDescription } from '../../configs/facts.ts';
 import type { LastConfig } from '../../configs/last-values.ts';
 import { hasChanged } from '../../protocol/schema/config-verdicts.ts';
-import { isAfter } from '../../request/instants.ts';
+import { isBefore } from '../../request/instants.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import { belongsToSide, type ComparedSide, descriptionsOf, snapshotOf } from './diff-snapshots.ts';
 
@@ -23,7 +23,9 @@ export function outdatedConfigs(side: ComparedSide, resources: readonly ConfigRe
   const alteredConfigs = chosenChanges(side.scope)
     .filter((change) => isLastAlteration(side, change) && !isDescribedAfter(side, change))
     .map(({ resource, key, conflictingRead }) => ({ resource, key, hasConflictingRead: conflictingRead !== undefined }));
-  if (kind !== 'broker' && kind !== 'topic') return alteredConfigs;
+
+  const isOneResource = kind === 'broker' || kind === 'topic';
+  if (!isOneResource) return alteredConfigs;
 
   // If the side is one topic or broker, `alteredConfigs` has only that resource's own changes. A value also goes stale when the default
   // that it inherits changes, such as `log.retention.ms` of the brokers for a topic's `retention.ms`.
@@ -40,16 +42,13 @@ function isLastAlteration(side: ComparedSide, change: ConfigChange): boolean {
   return isOfSide(change) && !isSuperseded;
 }
 
-/**
- * Whether the side described the changed key of the changed resource once the new value was visible. `shownAt` is the first response with
- * the new value, but that response may be about another resource: a topic can be the first to show a broker's new default.
- */
+/** Whether the side described the changed config at or after the time at which any response first showed the new value. */
 function isDescribedAfter(side: ComparedSide, { resource, key, shownAt }: ConfigChange): boolean {
   if (shownAt === null) return false;
 
   const descriptions = side.model.configs.get(resource.type, resource.name)?.descriptions ?? [];
   return descriptions.some(({ configs, isComplete, absentKeys, server, last }) => {
-    const predatesNewValue = isAfter(shownAt, last);
+    const predatesNewValue = isBefore(last, shownAt);
     if (predatesNewValue) return false;
 
     // A response also settles a key by lacking it, if the response lists all keys or the request asked for this one (`absentKeys`).
@@ -67,12 +66,10 @@ function outdatedInheritedConfigs(side: ComparedSide, resourceInAnyCluster: Conf
   const { server } = descriptions.at(-1) as ResourceDescription;
   const resource = model.configs.get(resourceInAnyCluster.type, resourceInAnyCluster.name, server) ?? resourceInAnyCluster;
 
-  // The snapshot has the values that `diff` compares. `latestConfigs` also applies the changes up to the end of the time window.
-  const snapshot = snapshotOf({ side, resource, descriptions });
-  const openEnd = null;
-  const latestConfigs = model.configs.history.lastConfigs({ resource, server }, (at) => scope.overlapsWindow(at, openEnd));
-  return latestConfigs
-    .filter((latest) => scope.selectsKey(latest.key) && inheritsNewValue(latest, snapshot.configs.get(latest.key)?.inEffect))
+  const comparedSnapshot = snapshotOf({ side, resource, descriptions });
+  const configsAtWindowEnd = model.configs.history.lastConfigs({ resource, server }, (at) => scope.isBeforeWindowEnd(at));
+  return configsAtWindowEnd
+    .filter((latest) => scope.selectsKey(latest.key) && inheritsNewValue(latest, comparedSnapshot.configs.get(latest.key)?.inEffect))
     .map(({ key, conflictsWith }) => ({ resource, key, hasConflictingRead: conflictsWith === 'change' }));
 }
 

@@ -80,9 +80,9 @@ function isInCluster(model: Model, server: Server, cluster: string | null): bool
   if (cluster === null || cluster === servers.clusterIdOf(server)) return true;
 
   const namedServer = serverAt(model, cluster);
-  // `isOneCluster` compares cluster ids, but separate clusters may have the same id, for example if they run the same container image.
-  // `clusterOf` tells those apart.
-  return servers.isOneCluster(namedServer, server) && servers.clusterOf(namedServer) === servers.clusterOf(server);
+  // Separate clusters may have the same id, for example if they run the same container image.
+  const doClusterIdsAgree = servers.isOneCluster(namedServer, server);
+  return doClusterIdsAgree && servers.clusterOf(namedServer) === servers.clusterOf(server);
 }
 
 /** Applies the descriptions in order. A complete one replaces all earlier values, and a partial one only those that it lists. */

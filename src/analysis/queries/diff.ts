@@ -1,27 +1,19 @@
-import { groupBy, unique } from '../../base/collections.ts';
-import type { ConfigEntry } from '../../configs/config-set.ts';
-import type { ConfigResource, ResourceDescription } from '../../configs/facts.ts';
+import { unique } from '../../base/collections.ts';
+import type { ConfigResource } from '../../configs/facts.ts';
 import { isSecretEntry } from '../../configs/secret-classifier.ts';
-import { ownSource } from '../../configs/values.ts';
 import type { DifferenceRow, SideValue } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
-import { hasChanged, isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
+import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../protocol/schema/enums.ts';
 import { type ConfigOptions, resourceMembers, sourcedValue } from './config-members.ts';
 import { outdatedConfigs } from './diff-outdated.ts';
+import { compareResource, type ValuePair } from './diff-resource.ts';
 import type { DiffSide } from './diff-side.ts';
-import {
-  type ComparedSide,
-  type ConfigSnapshot,
-  descriptionsOf,
-  type SideResource,
-  type SnapshotValue,
-  snapshotOf,
-} from './diff-snapshots.ts';
+import { type ComparedSide, descriptionsOf, type SideResource, type SnapshotValue } from './diff-snapshots.ts';
 
 // `diff` compares the configs of two "sides", such as two captures, times, brokers or topics. A "description" is a DescribeConfigs result
-// for one resource, and a "snapshot" has the last value of each key over several descriptions.
+// for one resource.
 
 /** The differences between two sides, and counts of what could and could not be compared. */
 export interface ConfigComparison {
@@ -42,22 +34,6 @@ export interface ConfigComparison {
 }
 
 type DiffOptions = Omit<ConfigOptions, 'packets' | 'scope'>;
-
-interface Pair<Value> {
-  readonly left: Value;
-  readonly right: Value;
-}
-
-/** A value is undefined if its side listed all keys, but not this one. */
-type ValuePair = Pair<SnapshotValue | undefined>;
-
-interface Difference extends ValuePair {
-  readonly key: string;
-}
-
-interface ResourceComparison extends Pick<ConfigComparison, 'compared' | 'neverAsked'> {
-  readonly differences: readonly Difference[];
-}
 
 /** The resources that a side described. */
 export function resourcesOf(side: ComparedSide): ConfigResource[] {
@@ -81,14 +57,14 @@ export function compare(left: ComparedSide, right: ComparedSide, options: DiffOp
   const leftResources = resourcesOf(left);
   const rightResources = new Set(resourcesOf(right));
   // Resources are paired by name, unless each side names its own, as in `broker:1` against `broker:2`.
-  const rightName = resourceNameOf(right.selector);
+  const explicitRightName = resourceNameOf(right.selector);
 
   const rows: DifferenceRow[] = [];
   let pairedCount = 0;
   let compared = 0;
   let neverAsked = 0;
   for (const resource of leftResources) {
-    const counterpart = right.model.configs.get(resource.type, rightName ?? resource.name);
+    const counterpart = right.model.configs.get(resource.type, explicitRightName ?? resource.name);
     if (counterpart === undefined || !rightResources.has(counterpart)) continue;
 
     const result = compareResource(describedBy(left, resource), describedBy(right, counterpart));
@@ -96,7 +72,7 @@ export function compare(left: ComparedSide, right: ComparedSide, options: DiffOp
     compared += result.compared;
     neverAsked += result.neverAsked;
 
-    const names = rightName === null ? {} : bothNames(resource, counterpart);
+    const names = explicitRightName === null ? {} : bothNames(resource, counterpart);
     for (const difference of result.differences) {
       if (options.onlySet && hasOnlyDefaults(resource, difference)) continue;
       rows.push({
@@ -132,91 +108,6 @@ function resourceNameOf(side: DiffSide): string | null {
 
 function describedBy(side: ComparedSide, resource: ConfigResource): SideResource {
   return { side, resource, descriptions: descriptionsOf(side, resource) };
-}
-
-function compareResource(left: SideResource, right: SideResource): ResourceComparison {
-  // Responses with equal contents share one `configs` object. If all have the same object, nothing can differ, and no snapshots are needed.
-  // Each side has at least one description, since `resourcesOf` selected the resource.
-  const { scope } = left.side;
-  const { configs } = left.descriptions[0] as ResourceDescription;
-  const areIdentical = [...left.descriptions, ...right.descriptions].every((description) => description.configs === configs);
-  if (areIdentical) return { differences: [], compared: configs.entries.filter(({ key }) => scope.selectsKey(key)).length, neverAsked: 0 };
-
-  const differences: Difference[] = [];
-  let compared = 0;
-  let neverAsked = 0;
-  for (const { key, pairs } of comparableValues(left, right)) {
-    if (pairs.length === 0) neverAsked++;
-    else compared++;
-
-    const differingPair = pairs.find(valuesDiffer);
-    if (differingPair !== undefined) differences.push({ key, ...differingPair });
-  }
-  return { differences, compared, neverAsked };
-}
-
-/** For each selected key, the pairs of values that should be equal. There are none if a side never asked for the key. */
-function* comparableValues(left: SideResource, right: SideResource): Generator<{ key: string; pairs: ValuePair[] }> {
-  // The overall pair merges the responses of all brokers on each side. A broker pair has the responses of just one broker.
-  const overallPair = { left: snapshotOf(left), right: snapshotOf(right) };
-  const brokerPairs = snapshotsOfSharedBrokers(left, right);
-  const keys = new Set([overallPair, ...brokerPairs].flatMap((pair) => [...pair.left.configs.keys(), ...pair.right.configs.keys()]));
-  const hasOneClusterPerSide = countClusters(left) === 1 && countClusters(right) === 1;
-
-  for (const key of keys) {
-    if (!left.side.scope.selectsKey(key)) continue;
-
-    // An override, which is set on the resource itself, is the same whichever broker of a cluster reports it. Defaults may differ between
-    // brokers, so each broker is compared with itself. If no broker answered on both sides, only the overall pair is left.
-    const isOverride = [overallPair.left, overallPair.right].some(
-      ({ configs }) => configs.get(key)?.entry.source === ownSource(left.resource),
-    );
-    const isSameOnAllBrokers = isOverride && hasOneClusterPerSide;
-    const snapshotPairs = isSameOnAllBrokers || brokerPairs.length === 0 ? [overallPair] : brokerPairs;
-
-    const pairs = snapshotPairs
-      .filter((pair) => coversKey(pair.left, key) && coversKey(pair.right, key))
-      .map((pair) => ({ left: pair.left.configs.get(key), right: pair.right.configs.get(key) }));
-    yield { key, pairs };
-  }
-}
-
-/** A pair for each broker that answered on both sides. */
-function snapshotsOfSharedBrokers(left: SideResource, right: SideResource): Pair<ConfigSnapshot>[] {
-  const rightSnapshots = snapshotsByBroker(right);
-  return [...snapshotsByBroker(left)].flatMap(([brokerId, leftSnapshot]) => {
-    const rightSnapshot = rightSnapshots.get(brokerId);
-    return rightSnapshot === undefined ? [] : { left: leftSnapshot, right: rightSnapshot };
-  });
-}
-
-function snapshotsByBroker({ side, resource, descriptions }: SideResource): Map<string, ConfigSnapshot> {
-  const byBroker = groupBy(descriptions, ({ server }) => side.model.configs.history.servers.of(server).id);
-  return new Map(Array.from(byBroker, ([brokerId, group]) => [brokerId, snapshotOf({ side, resource, descriptions: group })]));
-}
-
-function countClusters({ side: { model }, descriptions }: SideResource): number {
-  return unique(descriptions, ({ server }) => model.configs.history.servers.clusterOf(server)).length;
-}
-
-function coversKey({ isComplete, configs }: ConfigSnapshot, key: string): boolean {
-  return isComplete || configs.has(key);
-}
-
-/**
- * The values must differ both as listed and in effect. For example, `log.retention.ms` is listed as null while `log.retention.hours`
- * applies. If only the hours differ, the difference is reported for that key, and not again for `log.retention.ms`.
- */
-function valuesDiffer({ left, right }: ValuePair): boolean {
-  return entriesDiffer(left?.entry, right?.entry) && entriesDiffer(left?.inEffect, right?.inEffect);
-}
-
-function entriesDiffer(one: ConfigEntry | undefined, other: ConfigEntry | undefined): boolean {
-  if (one === undefined || other === undefined) return one !== other;
-  // While `log.retention.ms` is set dynamically, a broker reports Kafka's default for `log.retention.hours` instead of the value in its
-  // file. Such a value is "masked", and only its source can be compared.
-  if (one.isMasked || other.isMasked) return one.source !== other.source;
-  return hasChanged(one, other);
 }
 
 function bothNames(left: Resource, right: Resource): Pick<DifferenceRow, 'topics' | 'brokers'> {

@@ -1,34 +1,19 @@
-import { argumentsOf, withCommand, withSuggestedPage } from '../../base/text/filter-words.ts';
 import { isSecurityRisk } from '../../contract/findings.ts';
 import type { FindingRow } from '../../contract/rows.ts';
-import { isoEndTime, isoTime } from '../../contract/time.ts';
 import type { PacketNames } from '../../request/instants.ts';
-import type { FindingLabel, LabelledFindingRow } from '../../wording/finding-lines.ts';
-import { literal, type Message, messageText, withMessages } from '../../wording/message.ts';
-import { withPatternsAmong } from '../../wording/service-name.ts';
 import { withCluster } from '../findings/clusters.ts';
 import { tryRule } from '../findings/failed-checks.ts';
 import { type Fold, fold, isFolded } from '../findings/fold.ts';
 import { type LinkedFinding, link } from '../findings/link.ts';
-import { render, type Wording } from '../findings/render.ts';
 import type { Finding, Rule } from '../findings/rule.ts';
 import { withConfigValues } from '../findings/wording/config-values.ts';
 import { memoized } from '../model/model.ts';
 import { rules } from '../rules/index.ts';
 import { chosenFindings } from '../scope/chosen-findings.ts';
 import type { Scope } from '../scope/scope.ts';
-import { suggestedPage } from '../scope/suggested-page.ts';
-import { suggestion } from '../scope/suggestion.ts';
-import * as say from '../wording/say.ts';
-import { knownIds } from '../wording/services.ts';
+import { isProblem, type RenderedFinding, renderFinding } from './finding-rows.ts';
 
-/** A finding that is ready for output. */
-export interface RenderedFinding {
-  /** The finding with its rule, its cause and its symptoms. */
-  readonly linked: LinkedFinding;
-  readonly wording: Wording;
-  readonly row: FindingRow;
-}
+export { labelledRow, type RenderedFinding } from './finding-rows.ts';
 
 /** Runs the rules on the whole capture. The worst finding is first, and each symptom follows its cause. */
 export const linkedFindings = memoized((model) => {
@@ -42,11 +27,6 @@ export function countHiddenProblems(scope: Scope): number {
   const findings = linkedFindings(scope.model);
   const matchingFindings = chosenFindings(findings, scope);
   return findings.filter((linked) => isProblem(linked) && !matchingFindings.has(linked)).length;
-}
-
-/** A problem is a root cause that did harm. All other findings are notices. */
-function isProblem({ finding, cause }: LinkedFinding): boolean {
-  return cause === null && Boolean(finding.harm);
 }
 
 /** The findings that match the filter, in the order of {@link linkedFindings}. Their ids don't depend on the filter. */
@@ -70,113 +50,19 @@ export function withoutRedundant(findings: readonly RenderedFinding[]): readonly
  * its `members`. A finding that is merged with no other becomes a fold with one member.
  */
 export function foldedFindings(findings: readonly RenderedFinding[], scope: Scope, packets: PacketNames): RenderedFinding[] {
-  const originals = new Map(withoutRedundant(findings).map((found) => [found.linked, found]));
-  const folds = fold(scope.model, [...originals.keys()]);
+  const renderedByFinding = new Map(withoutRedundant(findings).map((rendered) => [rendered.linked, rendered]));
+  const folds = fold(scope.model, [...renderedByFinding.keys()]);
+  const firstMemberOf = ({ members }: Fold) => renderedByFinding.get(members[0]) as RenderedFinding;
 
-  // A fold has no id of its own. Mapping it to its first member makes `idOf` return the id of that member.
-  for (const each of folds) originals.set(each, originals.get(each.members[0]) as RenderedFinding);
-  const originalOf = (linked: LinkedFinding) => originals.get(linked) as RenderedFinding;
-  const idOf = (linked: LinkedFinding) => originals.get(linked)?.row.id as string;
+  // A fold takes the id of its first member.
+  const foldIds = new Map<LinkedFinding, FindingRow['id']>(folds.map((each) => [each, firstMemberOf(each).row.id]));
+  const idOf = (linked: LinkedFinding) => (foldIds.get(linked) ?? renderedByFinding.get(linked)?.row.id) as string;
 
-  const results = folds.map((each) => (standsAlone(each) ? originalOf(each) : renderFinding(each, idOf, scope, packets)));
+  const results = folds.map((each) => (standsAlone(each) ? firstMemberOf(each) : renderFinding(each, idOf, scope, packets)));
   return [...results.filter(({ row }) => !isSecurityRisk(row)), ...results.filter(({ row }) => isSecurityRisk(row))];
 }
 
 /** A single finding without a cause or symptoms reads the same after folding, so it need not be rendered again. */
 function standsAlone(candidate: Fold): boolean {
   return !isFolded(candidate) && candidate.cause === null && candidate.members[0].symptoms.length === 0;
-}
-
-/**
- * Adds a finding's labelled lines ("Cause", "Do" and so on) to its row, and returns that same row. A copy would lose the messages and
- * commands that are attached to the row, since they are not enumerable.
- */
-export function labelledRow({ row, wording, linked }: RenderedFinding): LabelledFindingRow {
-  const lines = wording.lines.map(({ text, ...line }) =>
-    withMessages({ ...line, text: messageText(text) }, { label: literal(line.label), text }),
-  );
-  return Object.assign(row, { lines, isAboutKeys: linked.finding.isAboutKeys === true });
-}
-
-function renderFinding(
-  linked: LinkedFinding,
-  idOf: (linked: LinkedFinding) => string,
-  scope: Scope,
-  packets: PacketNames,
-): RenderedFinding {
-  const { rule, finding } = linked;
-  const wording = wordingOf(linked, scope);
-  const { title, text, routine, lines } = wording;
-  const cause = textUnder('Cause', lines);
-  const probableCause = textUnder('Probably', lines);
-  const advice = textUnder('Do', lines);
-  const command = suggestion(finding, scope);
-
-  const row: FindingRow = {
-    type: 'finding',
-    code: rule.code,
-    severity: isProblem(linked) ? 'problem' : 'notice',
-    text: messageText(text),
-    title: messageText(title),
-    count: finding.count,
-    ...timeMembers(finding, packets),
-    ...optionalMembers(finding),
-    see: command === null ? [] : argumentsOf(command),
-    id: idOf(linked),
-    causedBy: linked.cause && idOf(linked.cause),
-    ...(routine && { routine: messageText(routine) }),
-    cause: cause && messageText(cause),
-    probableCause: probableCause && messageText(probableCause),
-    advice: advice && messageText(advice),
-  };
-
-  // `suggestedPage` picks a page of `describe` from the names in the title. The title of a fold may omit what its members have in common,
-  // such as their client, so the fold's text is searched too.
-  const titleForPage = isFolded(linked) ? [...finding.title, ...text] : finding.title;
-
-  // These attach hidden members to the row, for the terminal and for `--redact`.
-  withSuggestedPage(row, suggestedPage({ ...finding, title: titleForPage }, scope));
-  withMessages(row, { title, text, routine, cause, probableCause, advice });
-  return { linked, wording, row: withCommand(row, command) };
-}
-
-/** Renders a finding, and narrows each client id pattern in it, such as `cart-*`, so that it matches no other service in the capture. */
-function wordingOf(linked: LinkedFinding, { model }: Scope): Wording {
-  const narrowPatterns = (words: Message) => withPatternsAmong(words, () => knownIds(model));
-  const { title, lines, text, routine } = render(linked);
-  return {
-    title: narrowPatterns(title),
-    lines: lines.map((line) => ({ ...line, text: narrowPatterns(line.text) })),
-    text: narrowPatterns(text),
-    routine: routine && narrowPatterns(routine),
-  };
-}
-
-function timeMembers({ first, last }: Finding, packets: PacketNames) {
-  // `first` is either a packet, which has a number, or only a time.
-  const beginsAtPacket = first !== null && 'number' in first;
-  return {
-    firstTime: first && isoTime(first),
-    lastTime: last && isoEndTime(first ?? last, last),
-    ...(beginsAtPacket ? packets.ref(first) : { packet: null }),
-  };
-}
-
-function textUnder(label: FindingLabel, lines: Wording['lines']): Message | null {
-  const texts = lines.filter((line) => line.label === label).map(({ text }) => text);
-  return texts.length === 0 ? null : say.joined(' ', ...texts);
-}
-
-function optionalMembers({ client, server, clusterId, clientId, principal, resourceTypeName, resourceName }: Finding): Partial<FindingRow> {
-  const members = {
-    client,
-    server: server?.address,
-    serverName: server?.name ?? undefined,
-    clusterId,
-    clientId,
-    principal,
-    resourceTypeName,
-    resourceName,
-  };
-  return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined));
 }

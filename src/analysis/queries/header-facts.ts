@@ -25,9 +25,9 @@ export function headerMembers(scope: Scope, connections: readonly CapturedConnec
 
   // A silence is a period in which the server sent no data to any client. A long poll overstates it, since it would have waited for a part
   // of that time anyway. So the waits of back-to-back connections count only for a silence in which no other connection waited.
-  const silences = waitsBySilence(scope, backToBackReplies);
-  for (const [id, waits] of waitsBySilence(scope, otherReplies)) silences.set(id, waits);
-  const [longestWait] = [...silences.values()].flat().sort((one, other) => other.millis - one.millis);
+  const waitsPerSilence = waitsBySilence(scope, backToBackReplies);
+  for (const [silenceId, preferredWaits] of waitsBySilence(scope, otherReplies)) waitsPerSilence.set(silenceId, preferredWaits);
+  const [longestWait] = [...waitsPerSilence.values()].flat().sort((one, other) => other.millis - one.millis);
 
   return {
     oldConnections: connectionCount(connections.filter((each) => !beganInCapture(each))),
@@ -35,13 +35,13 @@ export function headerMembers(scope: Scope, connections: readonly CapturedConnec
     ...(countConnections(connections).isLowerBound && { isLowerBound: true }),
     replyTime: replyTime(otherReplies),
     backToBack: replyTime(backToBackReplies),
-    silences: silences.size,
+    silences: waitsPerSilence.size,
     longestSilenceMs: longestWait ? Math.round(longestWait.millis) : null,
     longestSilenceTime: longestWait ? isoTime(longestWait.first) : null,
   };
 }
 
-/** Each `Silence` object is the wait of one connection. The waits during the same silence of the server have the same id. */
+/** The waits of single connections, by the id of the server's silence in which they occurred. */
 function waitsBySilence(scope: Scope, replies: readonly Replies[]): Map<number, Silence[]> {
   const isInWindow = ({ first, millis }: Silence) => scope.overlapsWindow(first, instantAt(secondsOf(first) + millis / 1000));
   const waits = replies.flatMap(({ silences }) => silences).filter((wait) => notableSilences(scope.model).has(wait) && isInWindow(wait));

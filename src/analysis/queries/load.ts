@@ -19,12 +19,11 @@ const MEASURES: readonly LoadMeasure[] = ['requests', 'requestBytes', 'responseB
 const SHARES_PER_MEASURE = 10;
 const LISTED_CLIENTS = 20;
 /** An instance is dominant, and is named in the row, if its amount is over this many times that of all other instances together. */
-const TIMES_THE_REST = 3;
+const DOMINANCE_FACTOR = 3;
 
 /** The load of one service with one API. */
 interface Share {
-  /** The loads of the service's instances. */
-  readonly service: readonly ClientLoad[];
+  readonly clientLoads: readonly ClientLoad[];
   /** Null for the measure `newConnections`, which belongs to no API. */
   readonly apiKey: number | null;
   readonly amount: number;
@@ -42,15 +41,15 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
   const allLoads = [...filteredCounts.requests.requests.byClient.values()];
   const followerLoads = allLoads.filter(({ client }) => client.nodeId !== null);
   const clientLoads = allLoads.filter(({ client }) => client.nodeId === null);
-  const services = [...groupBy(clientLoads, ({ client }) => serviceKeyOfClient(model, client)).values()];
+  const loadsPerService = [...groupBy(clientLoads, ({ client }) => serviceKeyOfClient(model, client)).values()];
   const clientCount = countClients(clientLoads.map(({ client }) => client));
 
   return MEASURES.flatMap((measure) => {
     const total = totalOf(clientLoads, measure);
     const replication = totalOf(followerLoads, measure);
 
-    return largestShares(services, measure).map((share, index) => {
-      const { service, apiKey, amount } = share;
+    return largestShares(loadsPerService, measure).map((share, index) => {
+      const { apiKey, amount } = share;
       const instances = contributingInstances(share, measure);
       const name = shareName(model, share, instances);
       const subject = withHost(name, instances, amount);
@@ -67,7 +66,7 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
         share: Number((amount / total).toFixed(4)),
         total,
         replication,
-        requests: amountsByApi(service, 'requests').get(apiKey) ?? null,
+        requests: amountsByApi(share.clientLoads, 'requests').get(apiKey) ?? null,
         instances: instances.slice(0, LISTED_CLIENTS).map(instanceMembers),
         instanceCount: instances.length,
         totalClients: clientLoads.length,
@@ -81,14 +80,15 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
 }
 
 /** Inserts each share into a short sorted list instead of sorting them all, since there may be tens of thousands of services. */
-function largestShares(services: readonly (readonly ClientLoad[])[], measure: LoadMeasure): Share[] {
+function largestShares(loadsPerService: readonly (readonly ClientLoad[])[], measure: LoadMeasure): Share[] {
   const largest: Share[] = [];
-  for (const service of services) {
-    for (const [apiKey, amount] of amountsByApi(service, measure)) {
-      const rank = largest.findLastIndex((share) => share.amount >= amount) + 1;
-      if (amount === 0 || rank === SHARES_PER_MEASURE) continue;
+  for (const clientLoads of loadsPerService) {
+    for (const [apiKey, amount] of amountsByApi(clientLoads, measure)) {
+      const insertionIndex = largest.findLastIndex((share) => share.amount >= amount) + 1;
+      const isAmongLargest = insertionIndex < SHARES_PER_MEASURE;
+      if (amount === 0 || !isAmongLargest) continue;
 
-      largest.splice(rank, 0, { service, apiKey, amount });
+      largest.splice(insertionIndex, 0, { clientLoads, apiKey, amount });
       largest.length = Math.min(largest.length, SHARES_PER_MEASURE);
     }
   }
@@ -96,8 +96,8 @@ function largestShares(services: readonly (readonly ClientLoad[])[], measure: Lo
 }
 
 /** The instances that used the share's API, the busiest first. There is at least one, since no share is 0. */
-function contributingInstances({ service, apiKey }: Share, measure: LoadMeasure): NonEmpty<InstanceLoad> {
-  return service
+function contributingInstances({ clientLoads, apiKey }: Share, measure: LoadMeasure): NonEmpty<InstanceLoad> {
+  return clientLoads
     .map((load) => ({ client: load.client, amount: amountOf(load, measure, apiKey) }))
     .filter(({ amount }) => amount > 0)
     .sort((one, other) => other.amount - one.amount) as NonEmpty<InstanceLoad>;
@@ -148,5 +148,5 @@ function withHost(name: Message, instances: NonEmpty<InstanceLoad>, total: numbe
 
 function hasDominantInstance(instances: NonEmpty<InstanceLoad>, total: number): boolean {
   const [busiest] = instances;
-  return instances.length > 1 && busiest.amount > TIMES_THE_REST * (total - busiest.amount);
+  return instances.length > 1 && busiest.amount > DOMINANCE_FACTOR * (total - busiest.amount);
 }

@@ -1,6 +1,5 @@
 import { groupBy, type NonEmpty, unique } from '../../base/collections.ts';
 import type { OpenConnectionsRow } from '../../contract/open-connections-row.ts';
-import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Client } from '../../request/request-info.ts';
 import { type Message, message, messageText, withMessages } from '../../wording/message.ts';
 import { connectionCount, countConnections } from '../entities/connection-counts.ts';
@@ -54,19 +53,17 @@ function topHostMembers(model: Model, byHost: ReadonlyMap<string, NonEmpty<Captu
 
 /** The established connections that had begun, and had not ended, by the end of the selected time. */
 function openAtEnd(scope: Scope, connections: readonly CapturedConnection[]): CapturedConnection[] {
-  const isByWindowEnd = (time: PacketTime) => scope.isBeforeWindowEnd(time);
-
   // Only the latest connection between two endpoints can be open. The earlier ones have ended, even if the capture missed their close.
   const latestByEndpoints = new Map<string, CapturedConnection>();
   for (const connection of connections) {
-    const hasBegun = predatesCapture(connection) || isByWindowEnd(connection.first);
+    const hasBegun = predatesCapture(connection) || scope.isBeforeWindowEnd(connection.first);
     if (hasBegun) latestByEndpoints.set(`${connection.client} ${connection.server.address}`, connection);
   }
 
   return [...latestByEndpoints.values()].filter((connection) => {
     const { answer, clientBytes, outcome, ended } = connection;
     const isEstablished = predatesCapture(connection) || answer === 'accepted' || clientBytes > 0;
-    const endsAfterWindow = ended !== null && !isByWindowEnd(ended);
+    const endsAfterWindow = ended !== null && !scope.isBeforeWindowEnd(ended);
     return isEstablished && (outcome === 'open' || endsAfterWindow);
   });
 }
@@ -113,10 +110,10 @@ const singleServiceHosts = memoized((model) => {
  */
 function ownerKey(model: Model, connection: CapturedConnection): string {
   const client = clientOf(model, connection);
-  if (client !== undefined) return `of ${serviceKeyOfClient(model, client)}`;
+  if (client !== undefined) return `service ${serviceKeyOfClient(model, client)}`;
 
-  const neighbour = singleServiceHosts(model).get(connection.host)?.[0];
-  return neighbour === undefined ? 'unknown' : `beside ${serviceKeyOfClient(model, neighbour)}`;
+  const clientOnSameHost = singleServiceHosts(model).get(connection.host)?.[0];
+  return clientOnSameHost === undefined ? 'unknown' : `unknown on a host of ${serviceKeyOfClient(model, clientOnSameHost)}`;
 }
 
 /** Names the owner of connections with the same {@link ownerKey}: a service, or `unknown, on 3 hosts of cart-*`. */
@@ -126,7 +123,7 @@ function ownerName(model: Model, connections: NonEmpty<CapturedConnection>): Mes
   if (owner !== undefined) return owner.name;
 
   const hosts = unique(connections, ({ host }) => host);
-  const neighbour = serviceWith(hosts.flatMap((host) => singleServiceHosts(model).get(host) ?? []));
+  const serviceOnHosts = serviceWith(hosts.flatMap((host) => singleServiceHosts(model).get(host) ?? []));
   const unknown = message`unknown, on ${say.pluralize(hosts.length, 'host')}`;
-  return neighbour === undefined ? unknown : message`${unknown} of ${neighbour.id}`;
+  return serviceOnHosts === undefined ? unknown : message`${unknown} of ${serviceOnHosts.id}`;
 }

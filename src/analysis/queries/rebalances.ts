@@ -81,16 +81,19 @@ function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {
 /** The members of the new generation, and then those of the previous one that are gone. */
 function outcomesOf(model: Model, rebalance: Rebalance): MemberOutcome[] {
   const { participants, absent, retained, left } = rebalance;
-  // A retained member is a static one that did not join. It stays in the group, so it is among the participants.
-  const retainedById = new Map(retained.map((member) => [member.id, member]));
+  // A static member that did not join stays in the group, so it is among the participants.
+  const absentStaticById = new Map(retained.map((member) => [member.id, member]));
   const expiredMembers = (expiriesOf(model).get(rebalance) ?? []).map(({ member }) => member);
-  const removedMembers = [...new Set([...absent, ...expiredMembers, ...left])].filter(({ id }) => !retainedById.has(id));
+  const removedMembers = [...new Set([...absent, ...expiredMembers, ...left])].filter(({ id }) => !absentStaticById.has(id));
 
-  return [...participants.map((each) => participantOutcome(each, retainedById.get(each.memberId))), ...removedMembers.map(removalOutcome)];
+  return [
+    ...participants.map((each) => participantOutcome(each, absentStaticById.get(each.memberId))),
+    ...removedMembers.map(removalOutcome),
+  ];
 }
 
-function participantOutcome(participant: Participant, retainedMember: Member | undefined): MemberOutcome {
-  if (retainedMember !== undefined) return { ...participant, member: retainedMember, outcome: 'absent' };
+function participantOutcome(participant: Participant, absentStaticMember: Member | undefined): MemberOutcome {
+  if (absentStaticMember !== undefined) return { ...participant, member: absentStaticMember, outcome: 'absent' };
   if (participant.isNew === undefined) return { ...participant, outcome: null };
   return { ...participant, outcome: participant.isNew ? 'joined' : 'rejoined' };
 }

@@ -1,15 +1,13 @@
 import { maxOf, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { duplicatesOf, topicsWrittenBy } from '../../entities/producers.ts';
 import type { Flow } from '../../entities/topics.ts';
-import type { Sentences } from '../../findings/rule.ts';
 import { isOverdue } from '../../inference/brokers/waits.ts';
 import { lacksResponses, type UnconfirmedRecords } from '../../model/details/partitions.ts';
 import * as say from '../../wording/say.ts';
 import { flowKey } from '../flow-totals.ts';
 import { sizeCell } from '../shared/cells.ts';
-import { indexedLookup, sentByFlow } from '../shared/lookups.ts';
+import { sentByFlow } from '../shared/lookups.ts';
 import { countOrLowerBound, type Quantity, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/table.ts';
@@ -23,6 +21,7 @@ import {
   nameAndHostColumns,
   sectionWithoutFlows,
 } from './flow-rows.ts';
+import { writeFootnotes } from './write-footnotes.ts';
 
 /**
  * What each producer sent to each topic, and what became of those records. A flow is one client's traffic in one topic, and a row sums the
@@ -49,18 +48,10 @@ export function writeSection(facts: ScopeFacts, title: string, view: FlowView): 
     compressionColumn,
   ];
 
-  const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => facts.scope.isInWindow(retry.request.sentAt));
-  // A client's own page has its transactions in its profile.
-  const showsTransactions = view.about === 'topic' || view.about === 'group';
-
   return table(facts, title, rows, columns, {
     note: say.joined('; ', commonHostNote(view, rows), literal('counts of records, including retries')),
     weightOf: ({ bytes, recordsRefused }) => bytes + (recordsRefused > 0 ? ABNORMAL_WEIGHT : 0),
-    footnotes: [
-      hostsHint(view, rows),
-      ...duplicates.map(duplicateSentence),
-      ...flows.flatMap((flow) => [...deduplicationSentences(facts, flow), showsTransactions && transactionSentence(facts, flow)]),
-    ],
+    footnotes: [hostsHint(view, rows), ...writeFootnotes(facts, flows, view)],
   });
 }
 
@@ -125,43 +116,4 @@ function idempotenceCell({ model }: ScopeFacts, { instances }: FlowTableRow): Me
   const values = instances.flatMap(({ request }) => model.profiles.of(request.client)?.settings.get('enable.idempotence') ?? []);
   if (values.length === 0) return null;
   return literal(unique(values, (value) => (value === 'true' ? 'yes' : 'no')).join(' or '));
-}
-
-const duplicatesInFlows = indexedLookup(
-  ({ model }) => duplicatesOf(model),
-  ({ retry }) => [flowKey(retry)],
-);
-
-function duplicateSentence({ records, distinctRecords, isProven, original, retry }: ReturnType<typeof duplicatesOf>[number]): Message {
-  const outcome = isProven
-    ? message`the first such batch was acknowledged at offsets ${original.baseOffset} and ${retry.baseOffset}`
-    : literal('one of the copies got no acknowledgement');
-  return message`${say.client(retry.request.client)} sent ${say.pluralize(distinctRecords, 'record')} ${distinctRecords < records ? 'more than once' : 'twice'}; ${outcome}`;
-}
-
-/** A broker takes a batch with a known sequence number for a retry, and acknowledges it without appending it. */
-function deduplicationSentences(facts: ScopeFacts, flow: Flow): Sentences {
-  const deduplicatedRecords = flow.recordsDeduplicated;
-  if (deduplicatedRecords === 0) return [];
-
-  const who = say.client(flow.request.client);
-  // A real retry repeats the contents of the earlier batch. These records had the same sequence number but other contents, so the broker
-  // dropped new data. They are counted separately, and the minimum keeps "3 of those" from exceeding the total that it refers to.
-  const recordsWithUsedSequence = sumOf(sentInFlow(facts, flow), (each) => each.withUsedSequence);
-  const newRecords = Math.min(deduplicatedRecords, recordsWithUsedSequence);
-  return [
-    message`${say.pluralize(deduplicatedRecords, 'record')} of ${who} got the offset of an earlier acknowledged batch, so the broker did not append ${deduplicatedRecords > 1 ? 'them' : 'it'}`,
-    newRecords > 0 &&
-      message`${newRecords === deduplicatedRecords ? 'all' : say.number(newRecords)} of those were new records, but had the sequence number of that earlier batch`,
-  ];
-}
-
-function transactionSentence(facts: ScopeFacts, { request, topic, transactionsCommitted, transactionsAborted }: Flow): Message | null {
-  const { model } = facts;
-  const openTransactions = model.transactions.openOf(request.client).filter((each) => facts.hasHappened(each.request.sentAt));
-  const hasOpen = openTransactions.some((each) => topicsWrittenBy(model, each).includes(topic));
-  if (transactionsCommitted + transactionsAborted === 0 && !hasOpen) return null;
-
-  const outcomes = message`${transactionsCommitted} committed, ${transactionsAborted} aborted`;
-  return message`transactions of ${say.client(request.client)} in ${say.topic(topic)}: ${outcomes}${hasOpen ? '; it had one open at the end' : ''}`;
 }

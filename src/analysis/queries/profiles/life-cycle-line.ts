@@ -1,28 +1,10 @@
 import type { Trait } from '../../../contract/profile-row.ts';
-import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed, isAfter } from '../../../request/instants.ts';
-import { type Message, message } from '../../../wording/message.ts';
-import type { Broker } from '../../entities/brokers.ts';
-import { connectionsOf } from '../../entities/connections.ts';
-import { onlyCapturedBrokerFor, wouldShowAllBrokers } from '../../inference/capture-point.ts';
-import { proxyFailures } from '../../inference/connections/proxy-failures.ts';
-import { capturedUntil, wouldShowClosing, wouldShowTraffic } from '../../inference/coverage.ts';
-import type { LifeCycle } from '../../model/life-cycle.ts';
+import { message } from '../../../wording/message.ts';
 import type { Model } from '../../model/model.ts';
-import type { Profile } from '../../model/profiles.ts';
 import * as say from '../../wording/say.ts';
 import type { ClientFacts } from './client-facts.ts';
-import { line, type ProfileSentence } from './line.ts';
-
-/** A close within this time after the last fetched records is reported relative to that response. */
-const RIGHT_AFTER_MILLIS = 2000;
-/** A close is reported relative to the end of the capture if it came at least this much earlier. */
-const MIN_MILLIS_BEFORE_END = 1000;
-/** A longer silence is reported. A consumer sends a request every few seconds, but a producer need not, so the text draws no conclusion. */
-const SILENCE_MILLIS = 60_000;
-
-/** When the client's last connection was closed, and by which side. */
-type LastClose = NonNullable<LifeCycle['end']>;
+import { endingClause, endsWithoutLeaving } from './ending-clause.ts';
+import type { ProfileSentence } from './line.ts';
 
 /**
  * The sentence of a client's profile on how often it restarted or rejoined, and how it ended. Null if it just kept running. The traits of a
@@ -30,12 +12,12 @@ type LastClose = NonNullable<LifeCycle['end']>;
  */
 export function lifeCycleLine(model: Model, facts: ClientFacts): ProfileSentence | null {
   const { profile, members, departures } = facts;
-  const { starts, restarts, quickRuns, end } = profile.lifeCycle;
+  const { starts, restarts, quickRuns } = profile.lifeCycle;
   const removalCount = members.filter((member) => member.end?.how === 'removed').length;
   const joinCount = members.filter(({ isNew }) => isNew).length;
   // A departure is a disconnect without leaving the group. A departure at the client's very end is reported by `ending` instead.
   const earlierDepartureCount = endsWithoutLeaving(facts) ? departures.length - 1 : departures.length;
-  const ending = end === null ? silenceClause(model, facts) : closeClause(model, facts, end);
+  const ending = endingClause(model, facts);
 
   const text = say.joined(
     '; ',
@@ -49,10 +31,6 @@ export function lifeCycleLine(model: Model, facts: ClientFacts): ProfileSentence
   );
   if (text.length === 0) return null;
   return { text, traits: unusualTraits(facts, ending) };
-}
-
-function endsWithoutLeaving({ profile, members, departures }: ClientFacts): boolean {
-  return profile.lifeCycle.end?.by === 'client' && departures.some(({ member }) => member === members.at(-1));
 }
 
 function unusualTraits(facts: ClientFacts, ending: ProfileSentence | null): Trait[] {
@@ -74,71 +52,4 @@ function unusualTraits(facts: ClientFacts, ending: ProfileSentence | null): Trai
   // If the client ended with an unusual departure, `closed-without-leaving` takes the place of the trait `ended`.
   if (ending !== null && !endsWithUnusualDeparture) traits.push(...ending.traits);
   return traits;
-}
-
-/** For a client that is still connected, but has sent nothing for a long time. */
-function silenceClause(model: Model, facts: ClientFacts): ProfileSentence | null {
-  const { lastRequest } = facts.profile.lifeCycle;
-  const captureEnd = capturedUntil(model, lastRequest.server);
-  const silenceMillis = elapsed(lastRequest.answeredAt, captureEnd);
-  const isLongSilence = silenceMillis > SILENCE_MILLIS;
-  if (!isLongSilence) return null;
-
-  const wouldShowCloseOrRequest = wouldShowClosing(model) && wouldShowTraffic(model, lastRequest, lastRequest.answeredAt, captureEnd);
-  if (!wouldShowCloseOrRequest) return null;
-
-  const duration = say.duration(silenceMillis);
-  const broker = possiblyAbandonedBroker(model, facts);
-  if (broker) return line(message`sent nothing to ${say.broker(broker)} in the last ${duration}; it may have used other brokers`);
-
-  const destination = wouldShowAllBrokers(model) ? '' : ' to the captured brokers';
-  return line(message`sent nothing${destination} in the last ${duration} of the capture`, 'silent');
-}
-
-/**
- * If the capture shows the client at only one broker of the cluster, returns that broker. A silence or a close there doesn't prove that the
- * client stopped, since it may have gone on with other brokers. Null for a group member, which always needs its coordinator.
- */
-function possiblyAbandonedBroker(model: Model, { profile, members }: ClientFacts): Broker | null {
-  return members.length === 0 ? onlyCapturedBrokerFor(model, profile.client) : null;
-}
-
-/** Who closed the client's last connection, and when: `left its group and closed its connections 5 s before the capture ended`. */
-function closeClause(model: Model, facts: ClientFacts, close: LastClose): ProfileSentence {
-  const { profile, members } = facts;
-  const { lifeCycle } = profile;
-  const millisBeforeEnd = elapsed(close.at, capturedUntil(model, lifeCycle.lastRequest.server));
-  const when = millisBeforeEnd >= MIN_MILLIS_BEFORE_END ? message` ${say.duration(millisBeforeEnd)} before the capture ended` : [];
-
-  const closeByOthers = closeByOthersText(model, profile, close);
-  if (closeByOthers !== null) return line(message`${closeByOthers}${when}`, 'ended');
-
-  const connections = lifeCycle.connections === 1 ? 'its connection' : 'its connections';
-  if (members.at(-1)?.end?.how === 'left') return line(message`left its group and closed ${connections}${when}`, 'ended');
-
-  const broker = possiblyAbandonedBroker(model, facts);
-  if (broker) return line(message`closed ${connections} to ${say.broker(broker)}${when}`);
-
-  if (!endsWithoutLeaving(facts)) return line(message`closed ${connections}${when}`, 'ended');
-  return line(message`closed ${connections}${rightAfterRecordsText(profile, close) ?? when}, without leaving its group`, 'ended');
-}
-
-/** Null if the client itself closed its last connection. */
-function closeByOthersText(model: Model, { client, lifeCycle }: Profile, close: LastClose): Message | null {
-  const isBeforeLastClose = (time: PacketPosition) => isAfter(close.at, time);
-  const lastConnections = connectionsOf(model, client).filter(({ ended }) => ended && !isBeforeLastClose(ended));
-  const connection = lifeCycle.connections === 1 ? 'its connection' : 'its last connection';
-
-  if (lastConnections.some(({ outcome }) => outcome === 'reset-by-network')) return message`a firewall or proxy reset ${connection}`;
-  if (lastConnections.some((each) => proxyFailures(model).has(each))) return message`a local proxy closed ${connection}`;
-  if (close.by === 'server') return message`the broker closed ${connection}`;
-  return null;
-}
-
-function rightAfterRecordsText({ latestDelivery }: Profile, close: LastClose): Message | null {
-  if (latestDelivery === null) return null;
-
-  const millis = elapsed(latestDelivery.answeredAt, close.at);
-  const isRightAfter = millis >= 0 && millis < RIGHT_AFTER_MILLIS;
-  return isRightAfter ? message` ${say.duration(millis)} after it last got records` : null;
 }

@@ -6,19 +6,21 @@ import { type ProfileRow, type TopicWrites, traits } from '../../../contract/pro
 import { isoEndTime, isoTime } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isAfter, type PacketNames } from '../../../request/instants.ts';
-import { literal, type Message, messageText, typed, withMessages } from '../../../wording/message.ts';
-import { isJavaClient, profileSettings } from '../../../wording/profile-settings.ts';
+import { type Message, messageText, withMessages } from '../../../wording/message.ts';
 import { codecsText } from '../../entities/traffic.ts';
 import { sentence } from '../../findings/render.ts';
 import type { Model } from '../../model/model.ts';
-import { LISTED_VALUES, type Profile } from '../../model/profiles.ts';
+import type { Profile } from '../../model/profiles.ts';
 import type { Scope } from '../../scope/scope.ts';
 import * as say from '../../wording/say.ts';
 import { hostText } from '../host-text.ts';
-import { type ClientFacts, factsOf, LISTED_TOPICS, type TopicUse } from './client-facts.ts';
+import { configsOf } from './client-configs.ts';
+import { type ClientFacts, factsOf } from './client-facts.ts';
 import type { ProfileSentence } from './line.ts';
 import { progressLines } from './progress-lines.ts';
-import { timeLines, timingOf } from './time-lines.ts';
+import { timingOf } from './request-cycle.ts';
+import { timeLines } from './time-lines.ts';
+import { LISTED_TOPICS, type TopicUse } from './topic-uses.ts';
 import { workLines } from './work-lines.ts';
 
 /**
@@ -112,44 +114,4 @@ function volumeOf({ flow: { topic, records, batches, codecs, uncounted } }: Topi
     compression: codecsText(codecs),
     recordsPerBatch: batches === 0 ? null : Number((records / batches).toFixed(1)),
   };
-}
-
-function configsOf(facts: ClientFacts): ProfileRow['configs'] {
-  const settings: (readonly [key: string, values: readonly (string | number)[]])[] = [...facts.profile.settings];
-  const codecs = configuredCodecs(facts);
-  if (codecs.length > 0) settings.push(['compression.type', codecs]);
-  settings.sort(([oneKey], [otherKey]) => (oneKey < otherKey ? -1 : 1));
-
-  const configs: Record<string, string> = {};
-  const messages: Record<string, Message> = {};
-  for (const [key, values] of settings) {
-    messages[key] = valuesText(key, values);
-    configs[key] = messageText(messages[key]);
-  }
-  return withMessages(configs, messages);
-}
-
-/**
- * The `compression.type` setting, inferred from the client's batches. librdkafka and franz-go send a batch uncompressed if compression
- * doesn't shrink it, so an uncompressed batch implies `none` only for the Java client.
- */
-function configuredCodecs({ writes, profile }: ClientFacts): string[] {
-  const codecBits = writes.reduce((bits, { flow }) => bits | flow.codecs, 0);
-  const usedCodecs = codecsText(codecBits)?.split(',') ?? [];
-  const isJava = profile.software.length > 0 && profile.software.every(isJavaClient);
-  return isJava ? usedCodecs : usedCodecs.filter((codec) => codec !== 'none');
-}
-
-/** The values that one setting had: `500`, `gzip or lz4`, `29000 to 30000`. */
-function valuesText(key: string, values: readonly (string | number)[]): Message {
-  // A profile keeps at most LISTED_VALUES values of a setting, always including the least and the greatest number. A list of that length
-  // may have lost some values in between, so it is shown as a range.
-  const numbers = values.filter((value) => typeof value === 'number');
-  if (numbers.length === LISTED_VALUES) return literal(`${Math.min(...numbers)} to ${Math.max(...numbers)}`);
-  if (numbers.length > 0) return literal(numbers.join(' or '));
-
-  // Kafka's standard values are no secret. Any other value is typed, so that `--redact` replaces it.
-  const { standardValues, kind = 'text' } = profileSettings.get(key) ?? {};
-  const texts = values.map(String).map((value) => (standardValues?.test(value) ? literal(value) : typed(kind, value, value)));
-  return say.joined(' or ', ...texts);
 }

@@ -5,8 +5,7 @@ import { AXIS_INTERVALS } from '../../model/activity.ts';
 import type { Bucket, Counter } from '../../model/counter.ts';
 import type { CaptureState } from '../../model/model.ts';
 
-/** Rates over less than a second are noisy, so only a capture of at most this many seconds gets finer intervals. */
-const SHORT_SECONDS = 16;
+const MAX_SUBSECOND_INTERVALS = 32;
 const FINEST_SECONDS = 1 / 256;
 
 /** Whole milliseconds since 1970; null if the time is missing or outside the range of valid dates. */
@@ -60,9 +59,9 @@ export class Axis {
 
   /** The interval that contains a time, or else the nearest one. */
   indexOf(seconds: number): number {
-    // The first interval has a different width, so the steps are counted from the start of the second.
-    const secondStart = this.edges[1] ?? 0;
-    const index = 1 + Math.floor((seconds - secondStart) / this.#stepSeconds);
+    // The first interval has a different width, so the steps are counted from its end.
+    const firstInnerEdge = this.edges[1] ?? 0;
+    const index = 1 + Math.floor((seconds - firstInnerEdge) / this.#stepSeconds);
     const lastIndex = this.edges.length - 2;
     return Math.min(lastIndex, Math.max(0, index));
   }
@@ -101,11 +100,14 @@ export class Axis {
   }
 }
 
-/** The narrowest allowed width of an interval. It is rounded up to a power of two, as the widths of the model's buckets are. */
+/** The narrowest allowed width of an interval. It is a power of two, as the widths of the model's buckets are. */
 function stepSecondsFor(durationSeconds: number): number {
   const minToFitAxis = durationSeconds / AXIS_INTERVALS;
-  // After the rounding below, this gives 1 s for a capture of over 16 s (SHORT_SECONDS), 0.5 s for one of over 8 s, and so on. The division
-  // by 2 allows for that rounding: 17 / 16 / 2 = 0.53 becomes 1.
-  const minToAvoidNoise = Math.min(1, durationSeconds / SHORT_SECONDS / 2);
-  return 2 ** Math.ceil(Math.log2(Math.max(FINEST_SECONDS, minToFitAxis, minToAvoidNoise)));
+  // Rates over less than a second are noisy, so only a short capture gets finer intervals.
+  const minToAvoidNoise = Math.min(1, durationSeconds / MAX_SUBSECOND_INTERVALS);
+  return roundUpToPowerOfTwo(Math.max(FINEST_SECONDS, minToFitAxis, minToAvoidNoise));
+}
+
+function roundUpToPowerOfTwo(value: number): number {
+  return 2 ** Math.ceil(Math.log2(value));
 }

@@ -43,7 +43,7 @@ export function brokerLanes(context: ReportContext, activity: ChartActivity): La
   return context.takeAndCountOmitted(identicalLanes, BROKER_LANES, 'broker lane').map(sharedLane);
 }
 
-/** `back` is the time at which the broker returned. Without one, the band lasts to the end of the axis. */
+/** If the broker did not recover, its band lasts to the end of the axis. */
 function outageBands(context: ReportContext, { start, end }: TimeSpan): BrokerBands[] {
   return outages(context.model).map((outage) => ({
     ...context.broker(outage.observedServer, outage.nodeId),

@@ -1,15 +1,11 @@
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
-import type { ConfigValue } from '../../../configs/values.ts';
-import { valueMessage } from '../../../configs/wording.ts';
-import { isAccepted, isCreation } from '../../../configs/writes.ts';
 import type { FindingCode } from '../../../contract/findings.ts';
-import { isDefaultConfig, isSameValue } from '../../../protocol/schema/config-verdicts.ts';
-import { DEFAULT_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
-import { elapsed, isAfter } from '../../../request/instants.ts';
-import { NO_OVERRIDE, sourceText } from '../../../wording/config-source.ts';
+import type { PacketTime } from '../../../pipeline/capture/packet.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { elapsed } from '../../../request/instants.ts';
 import { literal } from '../../../wording/message.ts';
-import type { Band, Lane } from '../../../wording/report.ts';
+import type { Lane } from '../../../wording/report.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
 import type { Finding } from '../../findings/rule.ts';
@@ -18,18 +14,13 @@ import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts'
 import { isHarmful } from '../../inference/configs/config-harm.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
 import type { RenderedFinding } from '../findings.ts';
-import { millisOf } from './axis.ts';
+import { bandsOf, MAX_CHANGES_PER_LANE, startMillisOf } from './config-bands.ts';
 import type { ReportContext } from './context.ts';
 
 // A lane is a row of the report's timeline. A config's lane has a coloured band for each value that the config had.
-//
-// A history is all changes of one key on one resource, in order. In a change, `by` is the request that wrote the key (null if none was
-// captured), and `inherited` has the requests that changed a default which the key follows. In a value, `isSet` says whether the resource
-// overrides the default (null if that is unknown).
+// A history is all changes of one key on one resource, in order.
 
-const CONFIG_LANES = 8;
-/** With more bands in a lane, they would be narrower than a pixel. */
-const LANE_BANDS = 400;
+const MAX_CONFIG_LANES = 8;
 /** The findings whose time is that of a config change, and not that of its consequences. */
 const CHANGE_FINDINGS: ReadonlySet<FindingCode> = new Set(['config-changed', 'configs-reset', 'retention-cut', 'safety-lowered']);
 
@@ -50,17 +41,15 @@ interface LaneCandidate {
 /** Lanes with more weight are preferred. */
 const Weight = { topicWithProblem: 2, knownAuthor: 1, other: 0 } as const;
 
-type BandLook = Pick<Band, 'text' | 'tone'>;
-
 /** One lane for each changed config. Resources on which the config changed in the same way share a lane. */
 export function configLanes(context: ReportContext): ConfigLanes {
   if (context.axis.edges.length === 0) return { lanes: [], drawn: new Set() };
 
   const similarHistories = groupByFields(notableHistories(context), (history) => laneIdentity(context, history));
   const candidates = similarHistories.map((histories) => candidateOf(context, histories));
-  const drawnCandidates = context.takeAndCountOmitted(context.ranked(candidates), CONFIG_LANES, 'config lane');
+  const drawnCandidates = context.takeAndCountOmitted(context.ranked(candidates), MAX_CONFIG_LANES, 'config lane');
 
-  const drawnChanges = drawnCandidates.flatMap(({ histories }) => histories).flatMap((history) => history.slice(0, LANE_BANDS));
+  const drawnChanges = drawnCandidates.flatMap(({ histories }) => histories).flatMap((history) => history.slice(0, MAX_CHANGES_PER_LANE));
   return { lanes: drawnCandidates.map((candidate) => laneOf(context, candidate)), drawn: new Set(drawnChanges) };
 }
 
@@ -72,11 +61,15 @@ export function findingsInLanes(
 ): string[] {
   const changes = chosenChanges(scope).filter((change) => isShownSeparately(change) && mayHaveEffect(change));
   const isInLanes = ({ first, last, about }: Finding) => {
-    const isDuringFinding = ({ at }: ConfigChange) => elapsed(first, at) >= 0 && elapsed(at, last) >= 0;
-    const reportedChanges = changes.filter((change) => about.configKeys?.includes(change.key) && isDuringFinding(change));
+    const reportedChanges = changes.filter((change) => about.configKeys?.includes(change.key) && isBetween(change.at, first, last));
     return reportedChanges.length > 0 && reportedChanges.every((change) => drawnChanges.has(change));
   };
   return found.filter(({ row, linked }) => CHANGE_FINDINGS.has(row.code) && isInLanes(linked.finding)).flatMap(({ row }) => row.id ?? []);
+}
+
+/** Includes both ends. False if a time is unknown. */
+function isBetween(time: PacketTime, start: PacketTime | null, end: PacketTime | null): boolean {
+  return elapsed(start, time) >= 0 && elapsed(time, end) >= 0;
 }
 
 /**
@@ -118,13 +111,6 @@ function laneIdentity({ model, axis }: ReportContext, history: Changes): unknown
   return [clusterIdOf(model, server), resource.type, key, broker, steps];
 }
 
-/** When a change took effect: at its request (which may have changed an inherited default), or else when the new value was first seen. */
-function startMillisOf({ at, by, inherited }: ConfigChange): number | null {
-  const changeOfDefault = inherited.at(-1);
-  if (by === null && changeOfDefault !== undefined) return millisOf(changeOfDefault.write.sentAt);
-  return millisOf(at);
-}
-
 function candidateOf(context: ReportContext, histories: NonEmpty<Changes>): LaneCandidate {
   const [firstChange] = histories[0];
   return { histories, weight: weightOf(context, firstChange), subject: `config ${context.text(literal(firstChange.key))}` };
@@ -153,64 +139,4 @@ function laneOf(context: ReportContext, { histories, subject }: LaneCandidate): 
     subject,
     bands: bandsOf(context, history),
   };
-}
-
-/** A band for the original value, and one for each change. Each lasts until the next one starts. */
-function bandsOf(context: ReportContext, history: Changes): Band[] {
-  const { span } = context.axis;
-  if (span === null) return [];
-
-  const [firstChange] = history;
-  const config = { ...firstChange, isSecret: history.some(({ isSecret }) => isSecret) };
-  const startOf = (change: ConfigChange) => startMillisOf(change) ?? span.start;
-
-  const states = [{ ...lookOf(context, config, firstChange.from, 'original'), start: creationMillis(context, firstChange) ?? span.start }];
-  for (const change of history.slice(0, LANE_BANDS)) {
-    const look = lookOf(context, config, change.to, restores(change.to, firstChange.from) ? 'original' : 'changed');
-    // A conflicting read is a later response with another value, while no response had the new one.
-    if (change.conflictingRead) states.push({ text: `not confirmed: ${look.text}`, tone: 'unknown', start: startOf(change) });
-    else states.push({ ...look, start: startOf(change) });
-  }
-
-  const firstOmitted = history[LANE_BANDS];
-  if (firstOmitted) states.push({ text: `${history.length - LANE_BANDS} more changes`, tone: 'unknown', start: startOf(firstOmitted) });
-
-  return states.map((state, index) => ({ ...state, end: states[index + 1]?.start ?? span.end }));
-}
-
-/** When the changed resource was created; null if the capture doesn't show that. */
-function creationMillis({ model }: ReportContext, { resource, server, at }: ConfigChange): number | null {
-  const writes = model.configs.get(resource.type, resource.name, server)?.writes;
-  const creation = writes?.findLast((write) => isCreation(write) && isAccepted(write) && isAfter(at, write.sentAt));
-  return creation ? millisOf(creation.sentAt) : null;
-}
-
-/**
- * Whether a config is back in its original state. If its new value is unknown, it counts as restored if it has no override now, and was not
- * known to have one originally.
- */
-function restores(state: ConfigValue, original: ConfigValue): boolean {
-  if (state.value !== null) return isSameValue(state.value, original.value);
-  return state.isSet === false && !original.isSet;
-}
-
-/** A band's text is the value if that can be shown, or else the source of the value, or else the reason why there is no value. */
-function lookOf(
-  context: ReportContext,
-  { resource, key, isSecret }: Pick<ConfigChange, 'resource' | 'key' | 'isSecret'>,
-  state: ConfigValue,
-  tone: 'original' | 'changed',
-): BandLook {
-  const source = state.isSet === false ? fallbackSource(resource.type, key, state) : null;
-  if (state.value !== null && !isSecret) return { text: context.text(valueMessage(key, state.value, source ?? '')), tone };
-  if (source) return { text: source, tone };
-  if (state.isSet === null && tone === 'original') return { text: 'not seen', tone: 'unknown' };
-  return { text: isSecret ? 'secret' : 'value not seen', tone };
-}
-
-/** Where the value comes from while the resource has no override. */
-function fallbackSource(type: number, key: string, { value, source }: ConfigValue): string {
-  // Without the value, Kafka's default can't be told from the broker's.
-  if (!source || (value === null && source === DEFAULT_CONFIG)) return NO_OVERRIDE;
-  return sourceText({ key, source, isDefault: isDefaultConfig(type, { key, value, source }) });
 }

@@ -48,16 +48,20 @@ export class ReportContext extends Labels {
     this.unseen = unseenReasons(this, axis);
   }
 
+  #mayLackTraffic(intervalIndex: number): boolean {
+    return this.unseen[intervalIndex] !== null;
+  }
+
   /** The sum of the counters in each interval. Where the capture may lack traffic, a sum of zero is unknown. */
   counts(counters: readonly Counter[], measure: 'records' | 'bytes' = 'records'): Values {
-    return this.axis.sums(counters, measure).map((sum, index) => (sum === 0 && this.unseen[index] !== null ? null : sum));
+    return this.axis.sums(counters, measure).map((sum, index) => (sum === 0 && this.#mayLackTraffic(index) ? null : sum));
   }
 
   /**
    * Takes a gauge, such as a lag, for each interval. Where the capture may lack traffic, an unchanged value may be stale and becomes null.
    */
   levels(values: Values): Values {
-    return values.map((value, index) => (value === values[index - 1] && this.unseen[index] !== null ? null : value));
+    return values.map((value, index) => (value === values[index - 1] && this.#mayLackTraffic(index) ? null : value));
   }
 
   /** Records the featured subjects. Call this before {@link isFeatured}, {@link ranked} and {@link chart}, which depend on them. */

@@ -2,35 +2,19 @@
 // overlap. A path is all traffic between one client host and one server.
 
 import { groupByFields, maxOf, sumOf, unique } from '../../../base/collections.ts';
-import { durationText, pluralize } from '../../../base/text/quantities.ts';
-import type { PacketTime } from '../../../pipeline/capture/packet.ts';
-import { faultNames } from '../../../wording/path-faults.ts';
+import { durationText } from '../../../base/text/quantities.ts';
 import type { Band, Chart, Lane, TimeSpan } from '../../../wording/report.ts';
 import type { LinkSubject } from '../../findings/rule.ts';
-import { serverSilences } from '../../inference/brokers/silent-servers.ts';
-import { hasSlowNetwork, type SlowFollower, slowFollowers } from '../../inference/brokers/slow-followers.ts';
-import { faultKinds, type PathFault, pathFaults } from '../../inference/network/path-faults.ts';
-import { bothWays, type NetworkPath, pathKey, paths } from '../../inference/network/paths.ts';
-import type { Model } from '../../model/model.ts';
+import { bothWays, type NetworkPath } from '../../inference/network/paths.ts';
 import { chosenPaths } from '../paths.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened, MIN_BAND_SHARE } from './bands.ts';
 import type { ReportContext } from './context.ts';
+import { type Incident, networkIncidents } from './network-incidents.ts';
 
 const NETWORK_LANES = 5;
 /** A round trip of this length is mentioned even without a fault, since it is longer than those within one geographic region. */
 const LONG_ROUND_TRIP_MILLIS = 100;
-
-/** A time of trouble on the path between one client host and one server. */
-interface Incident {
-  readonly path: NetworkPath | undefined;
-  /** Null for the start of the time axis. */
-  readonly first: PacketTime | null;
-  /** NaN if the duration is unknown. */
-  readonly millis: number;
-  readonly text: string;
-  readonly isHarmful: boolean;
-}
 
 /**
  * A row of the timeline for each client host with a network fault and each follower with a slow network, the most severe first. Without
@@ -42,12 +26,8 @@ export function networkLanes(context: ReportContext, harmfulSubjects: ReadonlySe
   if (span === null) return [];
 
   const matchingPaths = new Set(chosenPaths(scope));
-  const incidents = [
-    ...faultIncidents(model, harmfulSubjects),
-    ...silenceIncidents(model),
-    ...followerIncidents(model, harmfulSubjects, span),
-  ];
-  const layers = incidents.flatMap((incident) => {
+  const incidentsMostSevereFirst = networkIncidents(model, harmfulSubjects, span);
+  const layers = incidentsMostSevereFirst.flatMap((incident) => {
     const { path } = incident;
     const layer = visibleBand(incident, span);
     return layer && path && matchingPaths.has(path) ? { path, layer } : [];
@@ -69,40 +49,12 @@ export function networkLanes(context: ReportContext, harmfulSubjects: ReadonlySe
   });
 }
 
-/** The most severe kind of fault comes first. */
-function faultIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubject>): Incident[] {
-  return pathFaults(model)
-    .toSorted((one, other) => faultKinds.indexOf(one.kind) - faultKinds.indexOf(other.kind))
-    .flatMap((fault) => occurrencesOf(fault).map((each) => ({ ...each, text: faultText(fault), isHarmful: harmfulSubjects.has(fault) })));
-}
-
-function silenceIncidents(model: Model): Incident[] {
-  const stalls = serverSilences(model).flat();
-  return stalls.map((stall) => ({ ...stall, path: paths(model).get(pathKey(stall)), text: 'server silent', isHarmful: true }));
-}
-
-/**
- * The incident of a follower with a slow network spans the whole axis. The round trip that is recorded for a path is its shortest one, so a
- * long one means that the path was slow all the time.
- */
-function followerIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubject>, { start, end }: TimeSpan): Incident[] {
-  return slowFollowers(model)
-    .filter(hasSlowNetwork)
-    .map((follower) => ({
-      path: follower.path,
-      first: null,
-      millis: end - start,
-      text: followerText(follower),
-      isHarmful: harmfulSubjects.has(follower.broker),
-    }));
-}
-
 /** Null if the incident lies outside the axis. */
 function visibleBand({ first, millis, text, isHarmful }: Incident, axisSpan: TimeSpan): Band | null {
   const minWidthMillis = MIN_BAND_SHARE * (axisSpan.end - axisSpan.start);
   const start = millisOf(first) ?? axisSpan.start;
-  // Unlike `Math.max`, this comparison gives an unknown duration (NaN) the minimum width.
-  const end = start + (millis > minWidthMillis ? millis : minWidthMillis);
+  const widthMillis = Number.isNaN(millis) ? minWidthMillis : Math.max(millis, minWidthMillis);
+  const end = start + widthMillis;
   if (start >= axisSpan.end || end <= axisSpan.start) return null;
   return band(isHarmful ? 'down' : 'notice', text, start, end);
 }
@@ -115,34 +67,6 @@ function faultlessLanes(matchingPaths: readonly NetworkPath[], background: Band)
   const text =
     maxRttMillis < LONG_ROUND_TRIP_MILLIS ? background.text : `no loss or stall seen; round trip up to ${durationText(maxRttMillis)}`;
   return [{ name: 'network', subject: 'others', detail: '', bands: [{ ...background, text }] }];
-}
-
-/** Describes the slow follower, and one other follower for comparison. */
-function followerText(slow: SlowFollower): string {
-  const paces = [slow, ...slow.others.slice(0, 1)].map(({ broker, delayMillis, path }) => {
-    const roundTrip = typeof path?.rttMillis === 'number' ? `round trip ${durationText(path.rttMillis)}, ` : '';
-    return `follower ${broker.nodeId}: ${roundTrip}confirms after ${durationText(delayMillis)}`;
-  });
-  return paces.join('; ');
-}
-
-function faultText({ kind, episodes, paths }: PathFault): string {
-  if (kind !== 'loss') return faultNames[kind];
-
-  const segmentCount = sumOf(episodes, ({ amount }) => amount);
-  const extent = paths.length > 1 ? ` on ${paths.length} paths` : '';
-  return `${faultNames[kind]}: ${pluralize(segmentCount, 'segment')} retransmitted${extent}`;
-}
-
-/**
- * Where and when to draw a fault. If it consists of `stalls`, which are events on single connections, each is drawn separately, since hours
- * may lie between them. Any other fault is drawn for its whole duration on each of its paths.
- */
-function occurrencesOf({ paths, stalls, first, millis }: PathFault) {
-  if (stalls.length === 0) return paths.map((path) => ({ path, first, millis }));
-
-  const byKey = new Map(paths.map((path) => [pathKey({ client: path.host, server: path.server }), path]));
-  return stalls.map((stall) => ({ ...stall, path: byKey.get(pathKey(stall)) }));
 }
 
 /** TCP payload bytes by client host. This chart needs no TLS keys. */

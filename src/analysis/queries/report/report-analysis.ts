@@ -2,21 +2,17 @@
 // series and the pages of `describe`. The exchanges that are the evidence for the findings are collected in a second pass over the
 // captures (`library/report.ts`).
 
-import { groupBy, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, unique } from '../../../base/collections.ts';
 import { hostOf } from '../../../contract/address.ts';
 import type { ProfileRow } from '../../../contract/profile-row.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
-import { codeName } from '../../../protocol/schema/enums.ts';
-import { errorNames } from '../../../protocol/schema/error-codes.ts';
 import { PacketNames } from '../../../request/instants.ts';
 import { SECTION_ROWS } from '../../../wording/description.ts';
 import { withoutNormalEnd } from '../../../wording/normal-end.ts';
 import { sharedTraitTexts, unusualFirst } from '../../../wording/profiles.ts';
-import type { Chart, ClientTraits, ReportAnalysis, ReportFailure } from '../../../wording/report.ts';
+import type { ClientTraits, ReportAnalysis, ReportFailure } from '../../../wording/report.ts';
 import { capturePoint } from '../../inference/capture-point.ts';
-import { pathFaults } from '../../inference/network/path-faults.ts';
-import { type ChartActivity, OTHERS } from '../../model/activity.ts';
-import type { Counter } from '../../model/counter.ts';
+import type { ChartActivity } from '../../model/activity.ts';
 import type { Model } from '../../model/model.ts';
 import { findingsIn, foldedFindings } from '../findings.ts';
 import { failureText, type OtherFailure, otherFailures } from '../other-failures.ts';
@@ -26,16 +22,16 @@ import { headerSection } from '../shared/header-section.ts';
 import { openConnectionsSection } from '../shared/open-connections-section.ts';
 import { loadShareSection } from '../shared/share-section.ts';
 import { Axis, millisOf } from './axis.ts';
-import { brokerLanes, latencyChart } from './brokers.ts';
+import { brokerLanes } from './brokers.ts';
 import { configLanes, findingsInLanes } from './config-lanes.ts';
-import { OTHERS_LABEL, ReportContext, type ReportOptions } from './context.ts';
+import { ReportContext, type ReportOptions } from './context.ts';
 import { findingsOf } from './findings.ts';
 import { groupLanes } from './groups.ts';
-import type { SubjectLabel } from './labels.ts';
 import { linkedSection } from './linked-section.ts';
 import { marksOf } from './marks.ts';
-import { bytesChart, networkLanes } from './network.ts';
-import { lagChart, throughputChart, topicNames, topicTraffic } from './traffic.ts';
+import { networkLanes } from './network.ts';
+import { overviewCharts } from './overview-charts.ts';
+import { topicNames, topicTraffic } from './traffic.ts';
 import { measuredAt, unseenBands } from './unseen.ts';
 
 /** What the HTML report shows. */
@@ -61,11 +57,6 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
   const listedFindings = mergedFindings.filter(({ row }) => listedIds.has(row.id));
   const idsInLanes = findingsInLanes(context, listedFindings, configs.drawn);
 
-  const throughputCharts = throughputChart(context);
-  const describeCharts = countChart(context, 'describes', activity.describesByClientId, (id) => context.label('client', id));
-  // The chart of TCP bytes is drawn if the network had a fault, or if the capture has TLS connections, since it needs no decryption.
-  const showsBytes = pathFaults(model).length > 0 || Boolean(model.capture.record?.connections.tls);
-
   return {
     capturedAt: capturePoint(model),
     edges: context.axis.millis,
@@ -81,15 +72,7 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
     network: networkLanes(context, harmfulSubjects),
     measuredAt: measuredAt(context),
     unseen: unseenBands(context.unseen, context.axis),
-    charts: [
-      ...(showsBytes ? bytesChart(context) : []),
-      ...throughputCharts,
-      ...countChart(context, 'errors', activity.errorsByCode, errorLabel),
-      ...latencyChart(context, activity),
-      ...lagChart(context),
-      // If there is Produce or Fetch traffic, a chart of occasional DescribeConfigs requests would only distract.
-      ...describeCharts.filter((chart) => throughputCharts.length === 0 || isBusy(chart)),
-    ],
+    charts: overviewCharts(context, activity),
     load: linkedSection(loadShareSection(scope), context),
     openConnections: linkedSection(openConnectionsSection(scope), context),
     connections: [
@@ -132,29 +115,4 @@ function clientTraits(context: ReportContext, { scope, captures }: ReportOptions
     const hostCount = first.clientId ? unique(clientsById.get(first.clientId) ?? [], ({ host }) => host).length : 1;
     return { ...labelOf(first), traits: sharedTraitTexts(profiles, hostCount) };
   });
-}
-
-/** Whether any series has a mean of at least one event for each interval. */
-function isBusy({ series }: Chart): boolean {
-  return series.some(({ values }) => sumOf(values, (value) => value ?? 0) >= values.length);
-}
-
-function errorLabel(code: number): SubjectLabel {
-  const name = codeName(errorNames, code);
-  return { name, subject: `error ${name}` };
-}
-
-function countChart<Key>(
-  context: ReportContext,
-  kind: Chart['kind'],
-  counters: Map<Key | typeof OTHERS, Counter>,
-  labelOf: (key: Key) => SubjectLabel,
-): Chart[] {
-  const candidates = Array.from(counters, ([key, counter]) => ({
-    ...(key === OTHERS ? OTHERS_LABEL : labelOf(key)),
-    // In these counters, `records` is the number of errors or requests.
-    weight: sumOf(counter.buckets(), ({ records }) => records),
-    values: () => context.counts([counter]),
-  }));
-  return context.chart(kind, candidates);
 }

@@ -7,7 +7,8 @@ import type { Subjects } from '../shared/subjects.ts';
 import { latencyChart } from './brokers.ts';
 import type { ReportContext } from './context.ts';
 import type { SubjectLabel } from './labels.ts';
-import { lagChart, perTopic, perUser, recordsChart } from './traffic.ts';
+import { lagChart, recordsChart } from './traffic.ts';
+import { perTopic, perUser } from './traffic-lines.ts';
 
 /**
  * The charts of one subject. A topic has a line for each of its writers and readers. A group, a client and a host have a line for each of

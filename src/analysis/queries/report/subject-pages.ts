@@ -1,4 +1,4 @@
-import { groupBy, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy } from '../../../base/collections.ts';
 import { scaledToHeap } from '../../../base/platform/heap.ts';
 import { filterWords, withOptions } from '../../../base/text/filter-words.ts';
 import { MAX_REPORT_SUBJECT_TEXT, MAX_REPORT_SUBJECTS } from '../../../limits.ts';
@@ -13,7 +13,7 @@ import { NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
 import type { ReportContext } from './context.ts';
 import type { Labels, SubjectLabel } from './labels.ts';
 import { linkedSection } from './linked-section.ts';
-import { candidatesByKind, type PageCandidate } from './page-candidates.ts';
+import { rankCandidates } from './page-ranks.ts';
 import { subjectCharts } from './subject-charts.ts';
 
 /**
@@ -24,14 +24,6 @@ const MAX_VISITED_ITEMS = 1_000_000;
 /** This many pages are built however many items they visit. */
 const MIN_PAGES = 20;
 const MAX_RELATED = 12;
-
-interface RankedCandidate {
-  readonly candidate: PageCandidate;
-  /** Its own key, and then its aliases. */
-  readonly keys: NonEmpty<SubjectKey>;
-  /** The lowest comes first. */
-  readonly rank: number;
-}
 
 /**
  * The pages of `describe` that the report includes. They are built in order of rank until the report has no more room, and the remaining
@@ -57,9 +49,9 @@ export function subjectPages(
   const filterOptions = filterWords(facts.scope.filter?.options ?? {});
   let remainingChars = scaledToHeap(MAX_REPORT_SUBJECT_TEXT);
   return candidates.map(({ candidate: { label, options, subjects, service }, keys }, index) => {
-    const hasTimeLeft = index < MIN_PAGES || facts.visitedItems < MAX_VISITED_ITEMS;
+    const isWithinWorkLimit = index < MIN_PAGES || facts.visitedItems < MAX_VISITED_ITEMS;
     let content: string | null = null;
-    if (remainingChars > 0 && hasTimeLeft) {
+    if (remainingChars > 0 && isWithinWorkLimit) {
       const json = JSON.stringify(contentOf(label, { ...NO_SUBJECTS, ...subjects }));
       if (json.length <= remainingChars) content = json;
       // A page that doesn't fit makes this negative, so that no further page is built.
@@ -69,43 +61,6 @@ export function subjectPages(
     const see = withSubjectWords(withOptions(['describe', ...options], filterOptions));
     return { name: label.name, subjects: keys, ...(service && { service }), see, content };
   });
-}
-
-/**
- * The featured subjects come first: those that findings name, and then the unusual clients. The kinds of subjects then take turns: the
- * busiest broker, topic, group and so on, then the second busiest of each. Minor pages come last.
- */
-function rankCandidates(facts: ScopeFacts, labels: Labels, analysis: ReportAnalysis, isFiltered: boolean): RankedCandidate[] {
-  const unusualClients = analysis.clients.filter(({ traits }) => traits.length > 0);
-  const featuredKeys = new Set([...analysis.findings.flatMap(({ subjects }) => subjects), ...keysOf(unusualClients)]);
-  const featuredRanks = new Map(Array.from(featuredKeys, (key, rank) => [key, rank]));
-  const namedKeys = new Set([...featuredKeys, ...keysInTables(analysis)]);
-
-  const rankedCandidates: RankedCandidate[] = [];
-  for (const candidates of candidatesByKind(facts, labels, featuredKeys)) {
-    candidates.sort((one, other) => other.weight - one.weight);
-
-    for (const [rankInKind, candidate] of candidates.entries()) {
-      const keys = [...new Set([candidate.label.subject, ...candidate.aliases])] as NonEmpty<SubjectKey>;
-      if (isFiltered && !keys.some((key) => namedKeys.has(key))) continue;
-
-      // With 3 featured keys, those have the ranks 0 to 2, the busiest subject of each kind has 3, the second busiest 4, and so on. Adding
-      // MAX_REPORT_SUBJECTS puts a minor page (one that only repeats other pages) behind every other page that can be listed.
-      const ordinaryRank = featuredKeys.size + rankInKind + (candidate.isMinor ? MAX_REPORT_SUBJECTS : 0);
-      const rank = Math.min(...keys.map((key) => featuredRanks.get(key) ?? ordinaryRank));
-      rankedCandidates.push({ candidate, keys, rank });
-    }
-  }
-  return rankedCandidates.sort((one, other) => one.rank - other.rank);
-}
-
-function keysInTables({ topics, clients, brokers }: ReportAnalysis): SubjectKey[] {
-  const topicsAndUsers = topics.flatMap((topic) => [topic, ...topic.producers, ...topic.consumers]);
-  return keysOf([...topicsAndUsers, ...clients, ...brokers]);
-}
-
-function keysOf(labels: readonly SubjectLabel[]): SubjectKey[] {
-  return labels.map(({ subject }) => subject);
 }
 
 function linkedPage(

@@ -1,34 +1,22 @@
 // A flow is what one client wrote to one topic, or read from it. The users of a topic are the groups and services that write or read it,
-// and a service is all the clients of one application.
+// and a service is all the clients of one application. An item is a flow or a group's offset in one partition, and each line of a chart or
+// table sums up some items.
 
-import { groupBy, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
+import { maxOf } from '../../../base/collections.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { typed } from '../../../wording/message.ts';
 import type { Chart, Series, TopicTraffic, Values } from '../../../wording/report.ts';
-import { isGenericId } from '../../../wording/service-name.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/offsets.ts';
 import type { Flow } from '../../entities/topics.ts';
 import { knownLagSums } from '../../inference/consumers/lag-coverage.ts';
-import { byServiceInTopic, type ClientService, serviceCell } from '../../wording/services.ts';
-import type { Candidate, ReportContext } from './context.ts';
-import type { SubjectLabel } from './labels.ts';
+import type { ReportContext } from './context.ts';
+import { isFlow, perTopic, perUser, type Split, type TrafficItem, type TrafficLine } from './traffic-lines.ts';
 
 /** The number of table lines for the producers and consumers of all topics together. */
 const CLIENT_LINES = 4 * MAX_REPORT_ROWS;
 const MAX_LINES_PER_CELL = 20;
 /** A topic's row has one cell for its producers, and one for its consumers. */
 const CELLS_PER_TOPIC = 2;
-
-/** What one client wrote to a topic or read from it, or a group's offset in one partition. */
-type TrafficItem = Flow | CommittedOffset;
-
-/** One line of a chart or a table, with the items that it sums up. Its weight is their number of records. */
-interface TrafficLine extends Candidate {
-  readonly items: Readonly<NonEmpty<TrafficItem>>;
-}
-
-/** Divides items among lines: {@link perTopic} or {@link perUser}. */
-type Split = (context: ReportContext, items: readonly TrafficItem[]) => TrafficLine[];
 
 /**
  * A chart of the records produced to each topic. A chart of the records consumed is added if nothing was produced, or if a problem names a
@@ -101,43 +89,6 @@ export function topicNames(context: ReportContext): Record<string, string> {
   return Object.fromEntries(topics.map(({ id, name }) => [id, context.text(typed('topic', name, name))]));
 }
 
-/** A line for each topic. */
-export function perTopic(context: ReportContext, items: readonly TrafficItem[]): TrafficLine[] {
-  const itemsByTopic = groupBy(items, ({ topic }) => topic);
-  return Array.from(itemsByTopic, ([topic, topicItems]) => lineOf(context.topicLabel(topic), topicItems));
-}
-
-/** A line for each group, and for each service whose group isn't known. */
-export function perUser(context: ReportContext, items: readonly TrafficItem[]): TrafficLine[] {
-  const lines: TrafficLine[] = [];
-  for (const [group, groupItems] of groupBy(items, (item) => item.group)) {
-    if (group !== null) lines.push(lineOf(context.groupLabel(group), groupItems));
-  }
-
-  const flowsWithoutGroup = items.filter(isFlow).filter(({ group }) => group === null);
-  const services = byServiceInTopic(context.model, flowsWithoutGroup, ({ request }) => request.client);
-  for (const service of services) lines.push(lineOf(serviceLabel(context, service, services), service.items));
-  return lines;
-}
-
-/** Avoids a spread: there is one line for each topic, and V8 is slow to create and to sort objects that begin with a spread. */
-function lineOf({ name, subject }: SubjectLabel, items: TrafficLine['items']): TrafficLine {
-  return { name, subject, weight: sumOf(items, (item) => (isFlow(item) ? item.records : 0)), items };
-}
-
-/**
- * A service links to the page of its largest client. A service with a single client is also named by that client's id, unless the id is a
- * generic one, such as a library's default, that another service has too.
- */
-function serviceLabel(context: ReportContext, service: ClientService<Flow>, services: readonly ClientService<Flow>[]): SubjectLabel {
-  const { id } = service.clients[0];
-  const label = context.label('client', id);
-  const isIdAmbiguous = isGenericId(id) && services.some((other) => other !== service && other.clients[0].id === id);
-  if (service.clients.length === 1 && !isIdAmbiguous) return label;
-
-  return { ...label, name: context.text(serviceCell(context.model, service)) };
-}
-
 function recordSeries(context: ReportContext, { name, subject, items }: TrafficLine, role: Flow['role']): Series {
   return { name, subject, values: context.counts(volumesOf(items, role)) };
 }
@@ -159,8 +110,4 @@ function flowsIn(items: readonly TrafficItem[], role: Flow['role']): Flow[] {
 
 function offsetsWithLag(items: readonly TrafficItem[]): CommittedOffset[] {
   return items.filter((item): item is CommittedOffset => !isFlow(item) && knownSince(item) !== null);
-}
-
-function isFlow(item: TrafficItem): item is Flow {
-  return 'role' in item;
 }

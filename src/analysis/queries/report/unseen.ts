@@ -71,7 +71,7 @@ function uncapturedServerPeriods(labels: Labels): UnseenPeriod[] {
   });
 }
 
-/** While a captured broker is down, from `first` until it is `back`, its clients go on with brokers outside the capture. */
+/** While a captured broker is down, its clients go on with brokers outside the capture. */
 function failoverPeriods({ model }: Labels): UnseenPeriod[] {
   const capturedBrokers = capturedPartOfCluster(model);
   return outages(model)

@@ -1,0 +1,61 @@
+import { sumOf } from '../../../base/collections.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import { duplicatesOf, topicsWrittenBy } from '../../entities/producers.ts';
+import type { Flow } from '../../entities/topics.ts';
+import type { Sentences } from '../../findings/rule.ts';
+import * as say from '../../wording/say.ts';
+import { flowKey } from '../flow-totals.ts';
+import { indexedLookup, sentByFlow } from '../shared/lookups.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import type { FlowView } from './flow-rows.ts';
+
+/** The notes on duplicates and transactions below a table of producers. A flow is one client's traffic in one topic. */
+export function writeFootnotes(facts: ScopeFacts, flows: readonly Flow[], view: FlowView): Sentences {
+  const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => facts.scope.isInWindow(retry.request.sentAt));
+  // A client's own page has its transactions in its profile.
+  const showsTransactions = view.about === 'topic' || view.about === 'group';
+
+  return [
+    ...duplicates.map(duplicateSentence),
+    ...flows.flatMap((flow) => [...deduplicationSentences(facts, flow), showsTransactions && transactionSentence(facts, flow)]),
+  ];
+}
+
+const duplicatesInFlows = indexedLookup(
+  ({ model }) => duplicatesOf(model),
+  ({ retry }) => [flowKey(retry)],
+);
+
+function duplicateSentence({ records, distinctRecords, isProven, original, retry }: ReturnType<typeof duplicatesOf>[number]): Message {
+  const outcome = isProven
+    ? message`the first such batch was acknowledged at offsets ${original.baseOffset} and ${retry.baseOffset}`
+    : literal('one of the copies got no acknowledgement');
+  return message`${say.client(retry.request.client)} sent ${say.pluralize(distinctRecords, 'record')} ${distinctRecords < records ? 'more than once' : 'twice'}; ${outcome}`;
+}
+
+/** A broker takes a batch with a known sequence number for a retry, and acknowledges it without appending it. */
+function deduplicationSentences(facts: ScopeFacts, flow: Flow): Sentences {
+  const deduplicatedRecords = flow.recordsDeduplicated;
+  if (deduplicatedRecords === 0) return [];
+
+  const who = say.client(flow.request.client);
+  // A real retry repeats the contents of the earlier batch. These records had the same sequence number but other contents, so the broker
+  // dropped new data. They are counted separately, and the minimum keeps "3 of those" from exceeding the total that it refers to.
+  const recordsWithUsedSequence = sumOf(sentByFlow(facts).get(flowKey(flow)) ?? [], (each) => each.withUsedSequence);
+  const newRecords = Math.min(deduplicatedRecords, recordsWithUsedSequence);
+  return [
+    message`${say.pluralize(deduplicatedRecords, 'record')} of ${who} got the offset of an earlier acknowledged batch, so the broker did not append ${deduplicatedRecords > 1 ? 'them' : 'it'}`,
+    newRecords > 0 &&
+      message`${newRecords === deduplicatedRecords ? 'all' : say.number(newRecords)} of those were new records, but had the sequence number of that earlier batch`,
+  ];
+}
+
+function transactionSentence(facts: ScopeFacts, { request, topic, transactionsCommitted, transactionsAborted }: Flow): Message | null {
+  const { model } = facts;
+  const openTransactions = model.transactions.openOf(request.client).filter((each) => facts.hasHappened(each.request.sentAt));
+  const hasOpen = openTransactions.some((each) => topicsWrittenBy(model, each).includes(topic));
+  if (transactionsCommitted + transactionsAborted === 0 && !hasOpen) return null;
+
+  const outcomes = message`${transactionsCommitted} committed, ${transactionsAborted} aborted`;
+  return message`transactions of ${say.client(request.client)} in ${say.topic(topic)}: ${outcomes}${hasOpen ? '; it had one open at the end' : ''}`;
+}

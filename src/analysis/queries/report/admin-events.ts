@@ -1,0 +1,107 @@
+import { groupByFields } from '../../../base/collections.ts';
+import type { ConfigChange } from '../../../configs/facts.ts';
+import { actionMessage, valuesMessage } from '../../../configs/wording.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import type { ReportFinding } from '../../../wording/report.ts';
+import { packetKey } from '../../../wording/report.ts';
+import { configsMessage, conflictSuffix, keysMessage, repeatsAction, resourcesMessage } from '../../findings/wording/config-changes.ts';
+import { operationMessage } from '../../findings/wording/operations.ts';
+import { groupIncreasesByCounts, increaseMessage } from '../../findings/wording/partition-increases.ts';
+import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
+import { isHarmful } from '../../inference/configs/config-harm.ts';
+import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
+import { adminOperations } from '../../inference/requests/operations.ts';
+import { unrequestedIncreases } from '../../inference/requests/partition-increases.ts';
+import { chosenChanges } from '../../scope/chosen-changes.ts';
+import * as say from '../../wording/say.ts';
+import { isShownSeparately } from './config-lanes.ts';
+import type { ReportContext } from './context.ts';
+
+/** An event that may become a mark on the report's timeline. Its texts are built only if it does. */
+export interface AdminEvent {
+  readonly at: PacketPosition;
+  /** The request that caused the event; null if it is not in the capture. */
+  readonly request: RequestInfo | null;
+  readonly isHarmful: boolean;
+  /** The timeline already shows it in the lane of its config. */
+  readonly isInLane?: boolean;
+  text(): Message;
+  /** A shorter text for the timeline. */
+  label?(): Message;
+}
+
+/** The changes of configs, and the writes that only repeated a value. `drawnChanges` are those that the config lanes show. */
+export function configEvents({ scope, model }: ReportContext, drawnChanges: ReadonlySet<ConfigChange>): AdminEvent[] {
+  const shownChanges = chosenChanges(scope).filter(isShownSeparately);
+  // The effect `none` means that the config already had the value, and `not-applied` that brokers kept reporting the old value.
+  const realChanges = shownChanges.filter(({ effect }) => effect !== 'none');
+  const harmfulChanges = new Set(realChanges.filter((change) => change.effect === 'not-applied' || isHarmful(change, model)));
+  const changesPerEvent = groupByFields(realChanges, (change) => eventIdentity(change, harmfulChanges.has(change)));
+
+  const eventOf = (changes: Changes, describe: (changes: Changes) => Message): AdminEvent => ({
+    at: changes[0].at,
+    request: changes[0].by,
+    isHarmful: harmfulChanges.has(changes[0]),
+    isInLane: changes.every((change) => drawnChanges.has(change)),
+    text: () => describe(changes),
+    // For example: `min.insync.replicas from 2 to 1, with no effect, topic "orders"`.
+    label: () => message`${keysMessage(changes)}${resultText(changes)}${effectSuffix(changes)}, ${resourcesMessage(changes)}`,
+  });
+  return [
+    ...changesPerEvent.map((changes) => eventOf(changes, changeText)),
+    ...repeatsAmong(shownChanges, model).map((repeats) => eventOf(repeats, repeatsAction)),
+  ];
+}
+
+/**
+ * The key by which changes are merged into events. The same change to several resources in one packet is one event. A packet's harmless
+ * blind deletes, which remove keys that may never have been set, are one event even if their keys differ.
+ */
+function eventIdentity(change: ConfigChange, doesHarm: boolean): unknown {
+  const { at, resource, key, from, to } = change;
+  if (isBlindDelete(change) && !doesHarm) return [at.capture, at.number, resource.type];
+  return [at.capture, at.number, resource.type, key, from.value, to.value, doesHarm];
+}
+
+function changeText(changes: Changes): Message {
+  return message`${actionMessage(changes[0], configsMessage(changes))}${effectSuffix(changes)}`;
+}
+
+/** ` from 2 to 1`, with the leading space; empty for the blind deletes of different keys. */
+function resultText(changes: Changes): Message {
+  const [first] = changes;
+  if (first.effect === 'none') return literal(' unchanged');
+  return changes.every(({ key }) => key === first.key) ? valuesMessage(first) : [];
+}
+
+function effectSuffix(changes: Changes): Message {
+  return changes[0].effect === 'not-applied' ? literal(', with no effect') : conflictSuffix(changes);
+}
+
+/** One event for each request and kind of operation. It is harmful if a problem cites its packet. */
+export function operationEvents({ scope, model }: ReportContext, findings: readonly ReportFinding[]): AdminEvent[] {
+  const problemPackets = new Set(findings.filter(({ severity }) => severity === 'problem').map(({ at }) => at && packetKey(at)));
+  const operations = adminOperations(model).filter(({ request }) => scope.selectsRequest(request));
+  const operationsPerEvent = groupByFields(operations, ({ request, kind }) => [request.sentAt.capture, request.sentAt.number, kind]);
+
+  return operationsPerEvent.map(([first, ...others]) => ({
+    at: first.request.sentAt,
+    request: first.request,
+    isHarmful: problemPackets.has(packetKey(first.request.sentAt)),
+    text: () => say.joined(', ', operationMessage(first), others.length > 0 && message`and ${others.length} more like it`),
+  }));
+}
+
+/** The topics that gained partitions without a request for that in the capture. */
+export function partitionIncreaseEvents({ scope, model }: ReportContext): AdminEvent[] {
+  // `to.request` is the exchange that showed the new number of partitions.
+  const matchingIncreases = unrequestedIncreases(model).filter(({ to }) => scope.selectsPacket(to.request.sentAt));
+  return groupIncreasesByCounts(matchingIncreases).map((increases) => ({
+    at: increases[0].to.request.answeredAt,
+    request: null,
+    isHarmful: false,
+    text: () => increaseMessage(increases),
+  }));
+}

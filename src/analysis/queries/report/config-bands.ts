@@ -1,0 +1,92 @@
+// A config's lane in the report's timeline has a band, which is a coloured period, for each value that the config had.
+
+import type { ConfigChange } from '../../../configs/facts.ts';
+import type { ConfigValue } from '../../../configs/values.ts';
+import { valueMessage } from '../../../configs/wording.ts';
+import { isAccepted, isCreation } from '../../../configs/writes.ts';
+import { isDefaultConfig, isSameValue } from '../../../protocol/schema/config-verdicts.ts';
+import { DEFAULT_CONFIG } from '../../../protocol/schema/enums.ts';
+import { isBefore } from '../../../request/instants.ts';
+import { NO_OVERRIDE, sourceText } from '../../../wording/config-source.ts';
+import type { Band } from '../../../wording/report.ts';
+import type { Changes } from '../../inference/configs/batches.ts';
+import { millisOf } from './axis.ts';
+import type { ReportContext } from './context.ts';
+
+/** With more bands in a lane, they would be narrower than a pixel. */
+export const MAX_CHANGES_PER_LANE = 400;
+
+type BandLook = Pick<Band, 'text' | 'tone'>;
+
+/** A band for the original value, and one for each change. Each lasts until the next one starts. */
+export function bandsOf(context: ReportContext, history: Changes): Band[] {
+  const { span } = context.axis;
+  if (span === null) return [];
+
+  const [firstChange] = history;
+  const config = { resource: firstChange.resource, key: firstChange.key, isSecret: history.some(({ isSecret }) => isSecret) };
+  const startOf = (change: ConfigChange) => startMillisOf(change) ?? span.start;
+
+  const bandStarts = [
+    { ...lookOf(context, config, firstChange.from, 'original'), start: creationMillis(context, firstChange) ?? span.start },
+  ];
+  for (const change of history.slice(0, MAX_CHANGES_PER_LANE)) {
+    const tone = isBackToOriginal(change.to, firstChange.from) ? 'original' : 'changed';
+    const look = lookOf(context, config, change.to, tone);
+    // A conflicting read is a later response with another value, while no response had the new one.
+    if (change.conflictingRead) bandStarts.push({ text: `not confirmed: ${look.text}`, tone: 'unknown', start: startOf(change) });
+    else bandStarts.push({ ...look, start: startOf(change) });
+  }
+
+  const firstOmitted = history[MAX_CHANGES_PER_LANE];
+  if (firstOmitted)
+    bandStarts.push({ text: `${history.length - MAX_CHANGES_PER_LANE} more changes`, tone: 'unknown', start: startOf(firstOmitted) });
+
+  return bandStarts.map((band, index) => ({ ...band, end: bandStarts[index + 1]?.start ?? span.end }));
+}
+
+/** When a change took effect: at its request (which may have changed an inherited default), or else when the new value was first seen. */
+export function startMillisOf({ at, by, inherited }: ConfigChange): number | null {
+  const changeOfDefault = inherited.at(-1);
+  if (by === null && changeOfDefault !== undefined) return millisOf(changeOfDefault.write.sentAt);
+  return millisOf(at);
+}
+
+/** When the changed resource was created; null if the capture doesn't show that. */
+function creationMillis({ model }: ReportContext, { resource, server, at }: ConfigChange): number | null {
+  const writes = model.configs.get(resource.type, resource.name, server)?.writes;
+  const creation = writes?.findLast((write) => isCreation(write) && isAccepted(write) && isBefore(write.sentAt, at));
+  return creation ? millisOf(creation.sentAt) : null;
+}
+
+/** Compares the values if the new one is known, and otherwise whether the resource overrides the default. */
+function isBackToOriginal(current: ConfigValue, original: ConfigValue): boolean {
+  if (current.value !== null) return isSameValue(current.value, original.value);
+  return overrideOf(current) === 'absent' && overrideOf(original) !== 'present';
+}
+
+function overrideOf({ isSet }: ConfigValue): 'present' | 'absent' | 'unknown' {
+  if (isSet === null) return 'unknown';
+  return isSet ? 'present' : 'absent';
+}
+
+/** A band's text is the value if that can be shown, or else the source of the value, or else the reason why there is no value. */
+function lookOf(
+  context: ReportContext,
+  { resource, key, isSecret }: Pick<ConfigChange, 'resource' | 'key' | 'isSecret'>,
+  state: ConfigValue,
+  tone: 'original' | 'changed',
+): BandLook {
+  const source = overrideOf(state) === 'absent' ? inheritedSourceText(resource.type, key, state) : null;
+  if (state.value !== null && !isSecret) return { text: context.text(valueMessage(key, state.value, source ?? '')), tone };
+  if (source) return { text: source, tone };
+  if (overrideOf(state) === 'unknown' && tone === 'original') return { text: 'not seen', tone: 'unknown' };
+  return { text: isSecret ? 'secret' : 'value not seen', tone };
+}
+
+/** Where the value comes from while the resource has no override. */
+function inheritedSourceText(type: number, key: string, { value, source }: ConfigValue): string {
+  // Without the value, Kafka's default can't be told from the broker's.
+  if (!source || (value === null && source === DEFAULT_CONFIG)) return NO_OVERRIDE;
+  return sourceText({ key, source, isDefault: isDefaultConfig(type, { key, value, source }) });
+}

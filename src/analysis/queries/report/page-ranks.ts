@@ -1,0 +1,56 @@
+// The order in which subjects (brokers, topics, groups, clients and hosts) get a page in the report. A key is a text like `topic orders`.
+
+import type { NonEmpty } from '../../../base/collections.ts';
+import { MAX_REPORT_SUBJECTS } from '../../../limits.ts';
+import type { ReportAnalysis, SubjectKey } from '../../../wording/report.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import type { Labels, SubjectLabel } from './labels.ts';
+import { candidatesByKind, type PageCandidate } from './page-candidates.ts';
+
+/** Puts a minor page, which only repeats other pages, behind every other page that can be listed. */
+const MINOR_PAGE_PENALTY = MAX_REPORT_SUBJECTS;
+
+interface RankedCandidate {
+  readonly candidate: PageCandidate;
+  /** Its own key, and then its aliases. */
+  readonly keys: NonEmpty<SubjectKey>;
+  /** The lowest comes first. */
+  readonly rank: number;
+}
+
+/**
+ * The featured subjects come first: those that findings name, and then the unusual clients. The kinds of subjects then take turns: the
+ * busiest broker, topic, group and so on, then the second busiest of each. Minor pages come last. With `isFiltered`, only the subjects
+ * that the report names elsewhere are kept.
+ */
+export function rankCandidates(facts: ScopeFacts, labels: Labels, analysis: ReportAnalysis, isFiltered: boolean): RankedCandidate[] {
+  const unusualClients = analysis.clients.filter(({ traits }) => traits.length > 0);
+  const featuredKeys = new Set([...analysis.findings.flatMap(({ subjects }) => subjects), ...keysOf(unusualClients)]);
+  const featuredRanks = new Map(Array.from(featuredKeys, (key, rank) => [key, rank]));
+  const firstOrdinaryRank = featuredKeys.size;
+  const keysInReport = new Set([...featuredKeys, ...keysInTables(analysis)]);
+
+  const rankedCandidates: RankedCandidate[] = [];
+  for (const candidates of candidatesByKind(facts, labels, featuredKeys)) {
+    candidates.sort((one, other) => other.weight - one.weight);
+
+    for (const [rankInKind, candidate] of candidates.entries()) {
+      const keys = [...new Set([candidate.label.subject, ...candidate.aliases])] as NonEmpty<SubjectKey>;
+      if (isFiltered && !keys.some((key) => keysInReport.has(key))) continue;
+
+      const ordinaryRank = firstOrdinaryRank + rankInKind + (candidate.isMinor ? MINOR_PAGE_PENALTY : 0);
+      const rank = Math.min(...keys.map((key) => featuredRanks.get(key) ?? ordinaryRank));
+      rankedCandidates.push({ candidate, keys, rank });
+    }
+  }
+  return rankedCandidates.sort((one, other) => one.rank - other.rank);
+}
+
+function keysInTables({ topics, clients, brokers }: ReportAnalysis): SubjectKey[] {
+  const topicsAndUsers = topics.flatMap((topic) => [topic, ...topic.producers, ...topic.consumers]);
+  return keysOf([...topicsAndUsers, ...clients, ...brokers]);
+}
+
+function keysOf(labels: readonly SubjectLabel[]): SubjectKey[] {
+  return labels.map(({ subject }) => subject);
+}
