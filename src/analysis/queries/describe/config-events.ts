@@ -1,5 +1,5 @@
 // The events about configs on a page of `describe`. A write is what one request asked for one resource. A change is what happened to one
-// key. A change's `by` is the write that made it, or null if no captured request altered that key directly.
+// key. A change has no `request` if no captured request altered that key directly.
 
 import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';
@@ -44,13 +44,13 @@ export function configChangeEvents({ model }: ScopeFacts, changes: readonly Conf
 function identityOfChange({ by, resource, key, from, to, effect, op, edit, conflictingRead }: ConfigChange): unknown[] {
   const action = [by?.client.serial, resource.type, effect, op, conflictingRead?.state];
 
-  // A request that deletes keys which may never have been set often names dozens of them, so the key is ignored.
+  // A request that deletes keys which may never have been set often names dozens of them, so all its keys share one event.
   const mayDeleteNothing = op === 'DELETE' && (effect === 'none' || effect === 'unknown');
   if (mayDeleteNothing) return action;
 
   // Changing a logger's level also changes its descendants, without a request for them. They share one event, so the key is ignored.
-  const isFollowingLogger = resource.type === BROKER_LOGGER && by === null;
-  return [...action, isFollowingLogger ? null : key, from.value, to, edit?.value];
+  const isDescendantLogger = resource.type === BROKER_LOGGER && by === null;
+  return [...action, isDescendantLogger ? null : key, from.value, to, edit?.value];
 }
 
 function weightOfChange({ effect, by }: ConfigChange): number {
@@ -85,7 +85,7 @@ function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: A
   ];
 }
 
-/** `, 3 times` for 3 writes to one target (a config or a resource), `, 3 times in all` for two targets, and nothing for three. */
+/** `, 3 times`, or `, 3 times in all` if the writes had several targets (configs or resources). Empty if no target was written twice. */
 export function repeatsText(writes: number, targets: number): Message {
   if (writes <= targets) return [];
   return message`, ${say.times(writes)}${targets > 1 ? ' in all' : ''}`;

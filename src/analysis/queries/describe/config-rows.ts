@@ -18,7 +18,7 @@ import { type Column, prefixedWith } from '../shared/table.ts';
 
 export interface PageConfigRow {
   /** The last value that the capture shows of one key. */
-  readonly last: NotedValue;
+  readonly config: NotedValue;
 }
 
 export function valuesOf({ model, options }: ScopeFacts, configured: Configured): NotedValue[] {
@@ -34,47 +34,48 @@ export function listedValues(
 ): NotedValue[] {
   if (hasKey) return values.filter(({ key }) => hasKey(key));
 
-  return values.filter((last) => {
-    if (isListedAnyway(last)) return true;
-    if (!isOverride(resource.type, last) || isSetElsewhere(resource, last)) return false;
-    return isFull || !restatesBrokerIdentity(resource, last);
+  return values.filter((config) => {
+    if (isListedAnyway(config)) return true;
+    if (!isOverride(resource.type, config) || mayBeMisplacedStaticValue(resource, config)) return false;
+    return isFull || !restatesBrokerIdentity(resource, config);
   });
 }
 
-/**
- * Whether a static value only appears under this resource and key because a dynamic config was deleted there. There are two cases:
- * - The resource is the default for all brokers. It has no static values, so the value is from one broker's properties file.
- * - No response has confirmed the value, and the file may set it in another unit, as `log.retention.hours` for `log.retention.ms`.
- */
-function isSetElsewhere(resource: Resource, { key, source, isDescribed }: LastValue): boolean {
+/** Deleting a dynamic broker config uncovers a static value, which is then stored under the deleted config's resource and key. */
+function mayBeMisplacedStaticValue(resource: Resource, { key, source, isDescribed }: LastValue): boolean {
   if (resource.type !== BROKER || source !== STATIC_BROKER_CONFIG) return false;
-  return isClusterDefault(resource) || (!isDescribed && hasUnits(key));
+
+  // The cluster-wide default has no properties file, so the value belongs to a single broker.
+  const hasWrongResource = isClusterDefault(resource);
+  // The properties file may use another unit, such as `log.retention.hours` instead of `log.retention.ms`.
+  const mayHaveWrongKey = !isDescribed && hasUnits(key);
+  return hasWrongResource || mayHaveWrongKey;
 }
 
 /** `timeOf` gives the time of a value, if the section's note doesn't. */
 export function valueColumns<Item extends PageConfigRow>(
   facts: ScopeFacts,
-  timeOf: (last: LastValue) => Message | null = () => null,
+  timeOf: (config: LastValue) => Message | null = () => null,
 ): Column<Item>[] {
   return [
-    { heading: 'key', of: ({ last }) => literal(visibleText(last.key)) },
-    { heading: 'value', of: ({ last }) => valueText(facts, last) },
+    { heading: 'key', of: ({ config }) => literal(visibleText(config.key)) },
+    { heading: 'value', of: ({ config }) => valueText(facts, config) },
     {
       heading: 'source',
-      of: ({ last }) => say.joined(', ', literal(nonBreaking(sourceOf(last))), timeOf(last)),
+      of: ({ config }) => say.joined(', ', literal(nonBreaking(sourceOf(config))), timeOf(config)),
       noteIfSame: prefixedWith('source:'),
     },
   ];
 }
 
 /** `set on the topic`, `set on the topic, not read back` */
-export function sourceOf(last: LastValue): string {
-  const { key, source, origin, isDescribed, isDeleted } = last;
+export function sourceOf(config: LastValue): string {
+  const { key, source, origin, isDescribed, isDeleted } = config;
   // The source 0 is Kafka's UNKNOWN, which is treated like a missing source.
   const text = sourceText({ key, source: source || null, origin });
   if (isDeleted) return `${text}, until the topic was deleted`;
 
-  const doubt = doubtOf(last);
+  const doubt = doubtOf(config);
   if (doubt !== null) return `${text}, ${doubt}`;
   return isDescribed ? text : `${text}, not read back`;
 }

@@ -1,19 +1,11 @@
-// The entry points of `describe`: pages for people, and rows for programs. The choice is what the command line asks for. Its subjects are
-// the matching topics, groups, clients, hosts and brokers. Its resources are the matching config resources.
+// The output of `describe` for people. The choice is what the command line asks for. Its subjects are the matching topics, groups, clients,
+// hosts and brokers. Its resources are the matching config resources.
 
-import type { Configured } from '../../../configs/last-values.ts';
-import type { DescribeRow } from '../../../contract/describe-rows.ts';
-import type { TrafficRow } from '../../../contract/traffic-rows.ts';
-import { BROKER, BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
 import type { DescribePage } from '../../../wording/description.ts';
 import { literal, message } from '../../../wording/message.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import * as say from '../../wording/say.ts';
-import { hostText } from '../host-text.ts';
-import { profileRow } from '../profiles/profiles.ts';
-import { involves } from '../replicas.ts';
-import { configuredResources, lastValueRow, lastValuesOf } from '../shared/last-values.ts';
-import { type DescribeOptions, NO_STYLE, ScopeFacts, type SectionStyle } from '../shared/scope-facts.ts';
+import { type DescribeOptions, ScopeFacts, type SectionStyle } from '../shared/scope-facts.ts';
 import {
   brokerOption,
   chosenSubjects,
@@ -23,12 +15,12 @@ import {
   subjectsOfPages,
   unidentifiedBrokers,
 } from '../shared/subjects.ts';
-import { historyRows } from '../timeline.ts';
-import { TrafficQuery } from '../traffic.ts';
-import { findingsAbout } from './finding-section.ts';
+import { chosenResources } from './chosen-resources.ts';
 import { matchesPage, overviewPage } from './overview.ts';
 import { pageOf } from './pages.ts';
 import { firstOfEachKind, pagesWithTrouble } from './related-pages.ts';
+
+export { describeRows } from './describe-rows.ts';
 
 /** The pages for a choice: one for each cluster that has its subject, or an overview. None if nothing matches. */
 export function describePages(options: DescribeOptions, choice: SubjectChoice, style: SectionStyle): DescribePage[] {
@@ -39,24 +31,15 @@ function chosenPages(facts: ScopeFacts, choice: SubjectChoice): DescribePage[] {
   const subjects = chosenSubjects(facts, choice);
   if (choice.filter === null) return [overviewPage(facts, subjects, chosenResources(facts, choice))];
 
-  // Null unless the choice matches exactly one name. Several matches are listed together on one page.
   const subjectsByPage = subjectsOfPages(subjects, choice);
-  if (subjectsByPage !== null) return subjectsByPage.map((each) => subjectPage(facts, each));
+  const matchesOneName = subjectsByPage !== null;
+  if (matchesOneName) return subjectsByPage.map((each) => subjectPage(facts, each));
 
   const resources = chosenResources(facts, choice);
   if (resources.length > 0 || hasAnySubject(subjects)) return [matchesPage(facts, subjects, resources)];
 
   const isByNodeId = /^broker:\d+$/i.test(choice.filter.options.resource ?? '');
   return isByNodeId ? unidentifiedBrokerPages(facts) : [];
-}
-
-function chosenResources({ model }: ScopeFacts, choice: SubjectChoice): Configured[] {
-  return configuredResources(model).filter(({ resource: { type, name } }) => isChosenResource(choice, type, name));
-}
-
-/** Choosing a broker also chooses its loggers. */
-function isChosenResource(choice: SubjectChoice, type: number, name: string): boolean {
-  return choice.filter === null || choice.hasResource(type, name) || (type === BROKER_LOGGER && choice.hasResource(BROKER, name));
 }
 
 function subjectPage(facts: ScopeFacts, subjects: Subjects): DescribePage {
@@ -81,84 +64,4 @@ function unidentifiedBrokerPages(facts: ScopeFacts): DescribePage[] {
   const page = subjectPage(facts, { ...NO_SUBJECTS, brokers });
   const doubt = literal('This is the only broker in the capture. Its id was not seen, so it may not be the one that you asked for.');
   return [{ ...page, caveats: [doubt, ...(page.caveats ?? [])] }];
-}
-
-/** The rows that other commands have for the chosen subjects, and the last values of their configs. */
-export function* describeRows(options: DescribeOptions, choice: SubjectChoice): Generator<DescribeRow> {
-  const facts = new ScopeFacts(options, NO_STYLE);
-  const subjects = chosenSubjects(facts, choice);
-  const isUnfiltered = choice.filter === null;
-
-  // With --key, the question is about configs alone.
-  if (options.hasKey) {
-    yield* configRows(facts, choice, subjects);
-    return;
-  }
-
-  if (isUnfiltered) yield* facts.findings.map(({ row }) => row);
-  else if (hasAnySubject(subjects)) yield* findingsAbout(facts, subjects).map(({ row }) => row);
-
-  yield* configRows(facts, choice, subjects);
-  yield* profileRows(facts, subjects);
-  yield* isUnfiltered ? new TrafficQuery(facts.scope).rows() : trafficRows(facts, subjects);
-  yield* facts.brokers.rows(subjects.brokers);
-  if (!isUnfiltered) yield* replicaRows(facts, subjects);
-}
-
-/** The last values and the history of the chosen resources, and the changes that the chosen clients made. */
-function* configRows(facts: ScopeFacts, choice: SubjectChoice, { clients }: Subjects): Generator<DescribeRow> {
-  const { model, options } = facts;
-  const isChosenKey = options.hasKey ?? (() => true);
-
-  for (const configured of chosenResources(facts, choice)) {
-    for (const last of lastValuesOf(configured, options)) {
-      if (isChosenKey(last.key)) yield lastValueRow(configured, last, options);
-    }
-  }
-
-  const clientIds = new Set(clients.map(({ id }) => id));
-  for (const row of historyRows(model, options)) {
-    const isChosen =
-      isChosenResource(choice, Number(row.resourceType), row.resourceName) || row.by.some(({ clientId }) => clientIds.has(clientId));
-    if (isChosen && isChosenKey(row.key)) yield row;
-  }
-}
-
-/** The profiles of the chosen clients, and of the members of the chosen groups. */
-function* profileRows(facts: ScopeFacts, subjects: Subjects): Generator<DescribeRow> {
-  const { model, options } = facts;
-  const members = subjects.groups.flatMap((group) => facts.membersOf(group));
-  for (const client of new Set([...subjects.clients, ...members.map((member) => facts.requestOf(member).client)])) {
-    const profile = model.profiles.of(client);
-    if (profile) yield profileRow(model, profile, options.packets);
-  }
-}
-
-/** The rows of `traffic` about the subjects, with the lag of the clients' groups. These rows have only names, so names are compared. */
-function* trafficRows(facts: ScopeFacts, { topics, groups, clients }: Subjects): Generator<TrafficRow> {
-  const topicNames = new Set(topics.map(({ name }) => name));
-  const groupIds = new Set(groups.map(({ id }) => id));
-  const senders = new Set(clients.map(({ id, host }) => `${hostText(host)} ${id}`));
-
-  const chosenClients = new Set(clients);
-  const clientFlows = facts.flows.filter(({ request }) => chosenClients.has(request.client));
-  const clientGroupIds = new Set(clientFlows.flatMap((flow) => facts.groupsOf(flow)).map(({ id }) => id));
-
-  const isChosen = (row: TrafficRow) => {
-    if (row.topic !== null && topicNames.has(row.topic)) return true;
-    if (row.type === 'flow') return (row.group !== null && groupIds.has(row.group)) || senders.has(`${row.client} ${row.clientId}`);
-    if (row.type === 'group' || row.type === 'lag') return groupIds.has(row.group) || clientGroupIds.has(row.group);
-    return false;
-  };
-  for (const row of new TrafficQuery(facts.scope).rows()) if (isChosen(row)) yield row;
-}
-
-/** The replicas of the chosen topics, and those whose follower or leader is a chosen broker. */
-function* replicaRows({ replicas }: ScopeFacts, { topics, brokers }: Subjects): Generator<DescribeRow> {
-  const chosenTopics = new Set(topics);
-  // A chosen broker may have a replica of any topic, so all partitions are then searched.
-  const partitions = replicas.partitions(({ topic }) => chosenTopics.has(topic) || brokers.length > 0);
-  for (const partition of partitions)
-    for (const replica of replicas.followersOf(partition))
-      if (chosenTopics.has(partition.topic) || brokers.some((broker) => involves(replica, broker))) yield replica.row;
 }

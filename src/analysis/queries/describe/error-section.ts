@@ -53,7 +53,6 @@ export function errorSection(facts: ScopeFacts, subjects: Subjects, findings: Se
   if (events.length > 0) return eventSection(facts, TITLE, events);
 
   // The page will say that no "unusual errors" were seen, because the model doesn't keep errors that are a normal step of the protocol.
-  // Below a list of findings, the page words that sentence so that it doesn't read as if nothing were wrong.
   return { title: TITLE, absent: 'unusual errors', followsFindings: Boolean(findings.rows?.length) };
 }
 
@@ -74,10 +73,8 @@ function failuresOf(facts: ScopeFacts, subjects: Subjects): FailurePart[] {
   return subjects.brokers.length > 0 ? serverFailuresAbout(facts, keys) : failuresAbout(facts, keys);
 }
 
-/** Has an entry for each episode that a finding reports. The value says whether the episode did harm. */
-const isHarmfulByReportedEpisode = oncePerCapture(
-  ({ model }) => new Map(reportedErrors(model).map(({ failure, isHarmful }) => [failure, isHarmful])),
-);
+/** The episodes that a finding reports. */
+const reportsByEpisode = oncePerCapture(({ model }) => new Map(reportedErrors(model).map((report) => [report.failure, report])));
 
 /**
  * Returns a test of whether a failure gets a line. A failure that a finding reports always does. Any other failure is only counted in a
@@ -86,7 +83,7 @@ const isHarmfulByReportedEpisode = oncePerCapture(
 function listingTest(facts: ScopeFacts, subjects: Subjects): (failure: FailurePart) => boolean {
   const isOfLeaderChange = leaderChangeCoverage(facts.model, findingsAbout(facts, subjects));
   return ({ episode }) => {
-    const isReported = isHarmfulByReportedEpisode(facts).has(episode);
+    const isReported = reportsByEpisode(facts).has(episode);
     if (isReported) return true;
     return !routineFailures(facts.model).has(episode) && !isOfLeaderChange(episode);
   };
@@ -103,7 +100,7 @@ function groupByError(failures: readonly FailurePart[], splitsByMessage: boolean
 }
 
 function errorEvent(facts: ScopeFacts, subjects: Subjects, failures: NonEmpty<FailurePart>): PageEvent {
-  const isHarmful = failures.some(({ episode }) => isHarmfulByReportedEpisode(facts).get(episode));
+  const isHarmful = failures.some(({ episode }) => reportsByEpisode(facts).get(episode)?.isHarmful);
   return {
     ...spanOf(failures),
     weight: countResponses(failures) + (isHarmful ? HARMFUL_WEIGHT : 0),

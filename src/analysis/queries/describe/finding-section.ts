@@ -91,8 +91,7 @@ export function findingsAbout(facts: ScopeFacts, subjects: Subjects, dependencie
   for (const { linked } of directFindings) {
     for (let link: LinkedFinding | null = linked; link !== null; link = link.cause) withCauses.add(link);
   }
-  // A cause is only a `LinkedFinding`, without text. This finds the rendered form of each, in the order of `facts.findings`.
-  return findingsByLink(facts, [...withCauses]);
+  return renderedFindingsOf(facts, [...withCauses]);
 }
 
 /** The lookup key for a client id on any host. Some findings have only the id, because a quota names no host. */
@@ -116,7 +115,8 @@ const findingsAffecting = indexedLookup(
   ({ linked }) => lookupKeysOf(affectedIn(linked)),
 );
 
-const findingsByLink = indexedLookup(
+/** Looks up the rendered form of linked findings. The result is in the order of `facts.findings`. */
+const renderedFindingsOf = indexedLookup(
   ({ findings }) => findings,
   ({ linked }) => [linked],
 );

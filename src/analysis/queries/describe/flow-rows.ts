@@ -20,8 +20,9 @@ import { emptySection } from './empty-sections.ts';
 export interface FlowView {
   readonly flows: readonly Flow[];
   /**
-   * What the page is about, which its tables needn't name. `clients` is a page of several clients that are listed one by one. `services` is
-   * a page of many clients that have the same client id, but belong to different applications.
+   * What the page is about, which its tables needn't name. Two kinds of page have several clients:
+   * - `clients` lists them one by one.
+   * - `services` sums them by application, because many applications share the page's client id.
    */
   readonly about: 'topic' | 'group' | 'client' | 'clients' | 'services';
   /** The page's topics or group. A section without flows uses them to say whether the capture may hide their traffic. */
@@ -43,8 +44,8 @@ export function flowRows(facts: ScopeFacts, flows: readonly Flow[], view: FlowVi
 
   return [...groupBy(flows, ({ topic }) => topic).values()].flatMap((topicFlows) => {
     const services = flowsByService(facts.model, topicFlows, MAX_INSTANCE_ROWS);
-    // Null means that there are too few clients to be worth grouping.
-    if (services === null) return topicFlows.map(singleFlowRow);
+    const hasTooFewClients = services === null;
+    if (hasTooFewClients) return topicFlows.map(singleFlowRow);
     return services.map((service) => serviceRow(facts, view, service));
   });
 }
@@ -145,7 +146,8 @@ export function sectionWithoutFlows(
   { about, subject = {} }: FlowView,
 ): Section {
   const blindSpot = blindSpotOf(facts.model, noun, subject);
-  const mayBeUsedById = blindSpot === 'topic-id' && about === 'topic' && subject.topics?.[0]?.id === null;
+  const isTopicIdUnknown = about === 'topic' && subject.topics?.[0]?.id === null;
+  const mayBeUsedById = isTopicIdUnknown && blindSpot === 'topic-id';
   if (!mayBeUsedById) return emptySection(title, noun, blindSpot);
 
   const role = noun === 'reads' ? 'consumer' : 'producer';

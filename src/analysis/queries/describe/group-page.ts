@@ -102,8 +102,8 @@ function onlyConfigsNote(facts: ScopeFacts, { id }: Group): Message {
     ...Array.from(model.configs.resources(GROUP), (resource) => resource.name),
     ...Array.from(model.groups.members(), ({ groupId }) => groupId),
   ];
-  // `countAsVisited` returns the list unchanged, and charges its length to the report's limit on work.
-  const otherIds = facts.countAsVisited(groupIds).filter((other) => other !== id);
+  facts.countAsVisited(groupIds);
+  const otherIds = groupIds.filter((other) => other !== id);
   const similarId = nearest(id, otherIds);
 
   const note = literal('No member or offset was seen. Brokers describe the configs of any group id, even if there is no such group.');
@@ -116,8 +116,8 @@ function settingsText({ model, end }: ScopeFacts, group: Group, members: readonl
   const isOnlyClassic = protocols.length === 1 && protocols[0] === 'classic';
   const assignor = latestAssignor(model, group, end);
 
-  // A join request has a rebalance timeout, which the model stores as the client's `max.poll.interval.ms`. Only some libraries really send
-  // their poll interval in that field. For the other clients, the same stored value is labelled "rebalance timeout".
+  // Only some libraries send their poll interval as the rebalance timeout of a join, but a profile always stores it under this key.
+  const rebalanceTimeoutKey = 'max.poll.interval.ms';
   const pollingClients = clientsWithPollInterval(model, group, clients);
   const otherClients = clients.filter((client) => !pollingClients.has(client));
 
@@ -127,8 +127,8 @@ function settingsText({ model, end }: ScopeFacts, group: Group, members: readonl
     assignor !== null && message`assignor ${name('text', assignor)}`,
     // In the newer protocols, the broker decides the session timeout.
     isOnlyClassic && timeoutText(model, 'session timeout', 'session.timeout.ms', clients),
-    timeoutText(model, 'poll interval', 'max.poll.interval.ms', [...pollingClients]),
-    timeoutText(model, 'rebalance timeout', 'max.poll.interval.ms', otherClients),
+    timeoutText(model, 'poll interval', rebalanceTimeoutKey, [...pollingClients]),
+    timeoutText(model, 'rebalance timeout', rebalanceTimeoutKey, otherClients),
   );
 }
 

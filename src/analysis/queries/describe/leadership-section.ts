@@ -1,19 +1,17 @@
 import { sumOf } from '../../../base/collections.ts';
 import type { BrokerRow } from '../../../contract/broker-rows.ts';
-import { BROKER } from '../../../protocol/schema/enums.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import type { Partition, PartitionLog } from '../../entities/topics.ts';
-import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
 import { name, sizeCell } from '../shared/cells.ts';
-import { configsOf, lastValuesOf } from '../shared/last-values.ts';
 import { countOrLowerBound, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/table.ts';
 import { omittedSection } from './empty-sections.ts';
 import { volumeColumn } from './load-sections.ts';
+import { preferredLeaderSentences } from './preferred-leader-sentences.ts';
 
 const TITLE = 'Leaders and load';
 
@@ -35,10 +33,9 @@ export function leadershipSection(facts: ScopeFacts, brokers: readonly Broker[],
   const hasAnythingToCompare = rows.some(({ state }) => state.leads !== null || state.rack !== null || state.isListed === false);
   if (rows.length < 2 || !hasAnythingToCompare) return omittedSection(TITLE);
 
-  // Traffic shows a partition's leader, but only Metadata shows its preferred leader. If the leader is known for 10 partitions and the
-  // preferred leader for only 6, any broker may be preferred for some of the other 4, so those counts are lower bounds.
+  // Traffic shows a partition's leader, but only Metadata shows its replicas, and so its preferred leader.
   const knownLeaderCount = countInClusters(facts.brokers.ledPartitions, brokers);
-  const lacksPreferredLeaders = countInClusters(facts.brokers.preferredPartitions, brokers) < knownLeaderCount;
+  const lacksPreferredLeaders = countPartitionsWithKnownReplicas(facts, brokers) < knownLeaderCount;
 
   const logsOf = ({ logs }: Row) => logs;
   const columns: (Column<Row> | false)[] = [
@@ -71,6 +68,11 @@ export function leadershipSection(facts: ScopeFacts, brokers: readonly Broker[],
   });
 }
 
+/** Each partition with known replicas has exactly one preferred leader, so it occurs once in `preferredPartitions`. */
+function countPartitionsWithKnownReplicas(facts: ScopeFacts, brokers: readonly Broker[]): number {
+  return countInClusters(facts.brokers.preferredPartitions, brokers);
+}
+
 /** Counts the partitions that are in the same cluster as any of `brokers`. */
 function countInClusters(
   partitionsByBroker: ReadonlyMap<Broker | null | undefined, readonly Partition[]>,
@@ -97,10 +99,10 @@ function weightOf({ broker, state }: Row, pageBroker: Broker | undefined): numbe
 }
 
 /** `broker 1 holds a replica of 4 of the 6 known partitions`. Null if the capture lists no replicas in the broker's cluster. */
-function replicaSentence({ brokers, leaders }: ScopeFacts, broker: Broker): Message | null {
+function replicaSentence(facts: ScopeFacts, broker: Broker): Message | null {
+  const { brokers, leaders } = facts;
   const { nodeId } = broker;
-  // Each partition with known replicas has exactly one preferred leader, so this counts the partitions whose replicas are known.
-  const knownCount = countInClusters(brokers.preferredPartitions, [broker]);
+  const knownCount = countPartitionsWithKnownReplicas(facts, [broker]);
   if (nodeId === null || knownCount === 0) return null;
 
   const partitions = brokers.hostedPartitions.get(broker) ?? [];
@@ -117,45 +119,4 @@ function heldReplicasText(heldCount: number, knownCount: number): Message {
   if (heldCount === 0) return message`no replica of the ${partitions}`;
   if (heldCount === knownCount && knownCount > 1) return message`a replica of all ${partitions}`;
   return message`a replica of ${say.number(heldCount)} of the ${partitions}`;
-}
-
-/** The partitions that a broker should lead but doesn't, and the reverse. A partition's preferred leader is its first replica. */
-function preferredLeaderSentences(facts: ScopeFacts, broker: Broker, clusterBrokers: readonly Broker[]): Sentences {
-  const { brokers, leaders } = facts;
-  const ledByOthers = (brokers.preferredPartitions.get(broker) ?? []).filter((partition) => {
-    const leader = leaders.leadingBroker(partition);
-    return leader && leader !== broker;
-  });
-  const ledForOthers = (brokers.ledPartitions.get(broker) ?? []).filter((partition) => {
-    const preferredId = leaders.stateOf(partition)?.replicas[0];
-    return preferredId !== undefined && preferredId !== broker.nodeId;
-  });
-  if (ledByOthers.length + ledForOthers.length === 0) return [];
-
-  const otherLeaders = ledByOthers.flatMap((partition) => leaders.leadingBroker(partition) ?? []);
-  const withoutBalancing = clusterBrokers.filter((each) => disablesLeaderRebalance(facts, each));
-  return [
-    ledByOthers.length > 0 &&
-      message`${say.broker(broker)} is the preferred leader of ${say.partitions(ledByOthers)}, led by ${say.brokers(otherLeaders)} instead`,
-    ledByOthers.length > 0 && message`${say.broker(broker)} is ${inSyncText(facts, broker, ledByOthers)}`,
-    ledForOthers.length > 0 && message`${say.broker(broker)} leads ${say.partitions(ledForOthers)} without being the preferred leader`,
-    withoutBalancing.length > 0 &&
-      message`the config auto.leader.rebalance.enable is false on ${say.brokers(withoutBalancing)}; if the controller has the same value, only a preferred leader election moves the leaders back`,
-  ];
-}
-
-function disablesLeaderRebalance(facts: ScopeFacts, { nodeId, clusterId }: Broker): boolean {
-  const configured = configsOf(facts, BROKER, `${nodeId}`, clusterId);
-  if (configured === undefined) return false;
-  return lastValuesOf(configured, facts.options).some(({ key, value }) => key === 'auto.leader.rebalance.enable' && value === 'false');
-}
-
-/** Completes "broker 1 is …", as in "broker 1 is in sync for only 2 of those partitions". */
-function inSyncText({ leaders }: ScopeFacts, broker: Broker, partitions: readonly Partition[]): Message {
-  const inSyncCount = partitions.filter((partition) => leaders.stateOf(partition)?.isr.includes(Number(broker.nodeId))).length;
-  const them = partitions.length === 1 ? 'that partition' : 'those partitions';
-
-  if (inSyncCount === 0) return message`not in sync for ${them}`;
-  if (inSyncCount === partitions.length) return message`in sync for ${them}`;
-  return message`in sync for only ${say.number(inSyncCount)} of ${them}`;
 }

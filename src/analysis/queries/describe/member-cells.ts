@@ -27,13 +27,13 @@ export function memberNames(facts: ScopeFacts, members: readonly Member[]): (mem
 
 /** When a member joined. `isNew` means that its first request in the capture was its join. */
 export function joinedText(facts: ScopeFacts, { isNew, generation, firstRequest, assumedSessionTimeoutMillis }: Member): Message {
-  // Generations count from 1, so a member without a positive one never completed its join.
-  if (isNew) return message`${generation > 0 ? '' : 'tried at '}${facts.timeText(firstRequest.sentAt)}`;
+  const hasCompletedJoin = generation > 0;
+  if (isNew) return message`${hasCompletedJoin ? '' : 'tried at '}${facts.timeText(firstRequest.sentAt)}`;
 
   // The join is not in the capture. A member sends a heartbeat at least once per session timeout, so one that joined before the capture
   // appears within that time. A member that appears later may have joined meanwhile, at a coordinator outside the capture.
-  const isEarly = elapsed(facts.model.capture.start, firstRequest.sentAt) <= assumedSessionTimeoutMillis;
-  return isEarly ? literal('before the capture') : message`before ${facts.timeText(firstRequest.sentAt)}`;
+  const appearedInFirstSession = elapsed(facts.model.capture.start, firstRequest.sentAt) <= assumedSessionTimeoutMillis;
+  return appearedInFirstSession ? literal('before the capture') : message`before ${facts.timeText(firstRequest.sentAt)}`;
 }
 
 /**

@@ -8,14 +8,14 @@ import { isMemberOf } from '../../entities/memberships.ts';
 import { hasDroppedAtLimit } from '../../inference/blind-spots.ts';
 import { commitsWithoutJoining } from '../../inference/consumers/consumer-groups.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
-import type { GroupDescription } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
 import * as say from '../../wording/say.ts';
-import { type CellValue, clientIdCell, name } from '../shared/cells.ts';
+import { type CellValue, name } from '../shared/cells.ts';
 import { indexedLookup, usagesAbout } from '../shared/lookups.ts';
-import { absenceOf, describedMembersOf } from '../shared/member-states.ts';
+import { absenceOf } from '../shared/member-states.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { type Column, prefixedWith, table } from '../shared/table.ts';
+import { describedMemberSection } from './described-member-section.ts';
 import { emptySection } from './empty-sections.ts';
 import { assignmentOf, joinedText, memberNames, readsAllItsTopics, subscriptionOf } from './member-cells.ts';
 
@@ -57,10 +57,9 @@ const outsideCommitsToGroups = indexedLookup(
 
 /** The clients that committed offsets to the groups without being members. */
 function committersOutside(facts: ScopeFacts, groups: readonly Group[]): Client[] {
-  // `outsideCommitsToGroups` covers the whole capture. The request counters ("usages") show whether a client committed in the time window.
-  const hasCommitted = (client: Client) => usagesAbout(facts, [client]).some(({ request }) => request.apiKey === OFFSET_COMMIT);
+  const committedInWindow = (client: Client) => usagesAbout(facts, [client]).some(({ request }) => request.apiKey === OFFSET_COMMIT);
   return outsideCommitsToGroups(facts, groups)
-    .filter(({ request }) => facts.hasHappened(request.sentAt) && hasCommitted(request.client))
+    .filter(({ request }) => facts.hasHappened(request.sentAt) && committedInWindow(request.client))
     .filter(({ request, group }) => !isMemberOf(facts.model, request.client, group))
     .map(({ request }) => request.client);
 }
@@ -130,42 +129,4 @@ function streamsStatusSentences(facts: ScopeFacts, member: Member): Message[] {
     (status) =>
       message`the heartbeats of ${say.client(member.lastRequest.client)} returned the status ${literal(status.name)}: ${say.quoted(status.detail)}`,
   );
-}
-
-/**
- * A "description" is the coordinator's response to DescribeGroups or a similar API. This section has the described members whose own
- * requests are not in the capture, or says that the group was described as empty. Null if there is neither to report.
- */
-function describedMemberSection(facts: ScopeFacts, title: string, group: Group): Section | null {
-  const description = facts.descriptionOf(group);
-  if (description === undefined) return null;
-
-  const members = describedMembersOf(facts, group);
-  const areAllCaptured = members.length === 0 && description.members.length > 0;
-  if (areAllCaptured) return null;
-
-  const source = descriptionText(facts, description);
-  return table(
-    facts,
-    title,
-    members,
-    [
-      { heading: 'client', of: ({ clientId }) => clientIdCell(clientId) },
-      { heading: 'host', of: ({ host }) => say.host(host), noteIfSame: prefixedWith('all on') },
-      { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
-      { heading: 'subscribed to', of: (member) => subscriptionOf(facts, member), noteIfSame: prefixedWith('each subscribed to') },
-      { heading: 'assigned', of: (member) => assignmentOf(facts, member) },
-    ],
-    {
-      note: members.length > 0 ? message`from ${source}; their own requests are not in the capture` : message`none, according to ${source}`,
-    },
-  );
-}
-
-function descriptionText(facts: ScopeFacts, { request, confirmedAt, state }: GroupDescription): Message {
-  // `confirmedAt` is the latest response that repeated the description. If that is after the time window, the original response is cited.
-  const at = facts.timeText(facts.hasHappened(confirmedAt) ? confirmedAt : request.answeredAt);
-  // Kafka's states are single words, which are safe to print. Anything else is marked as captured text, so that `--redact` can replace it.
-  const stateName = /^[A-Za-z]+$/.test(state) ? literal(state) : name('text', state);
-  return message`${say.api(request.apiKey)} at ${at}, when the group's state was ${stateName}`;
 }

@@ -16,13 +16,14 @@ import { topicPage } from './topic-page.ts';
 /** `subjects` are one topic, group or broker, or some clients with their hosts. */
 export function pageOf(facts: ScopeFacts, subjects: Subjects): DescribePage {
   const page = pageOfKind(facts, subjects);
+  const isClientPage = subjects.hosts.length > 0;
   const clusterId = [...subjects.topics, ...subjects.groups, ...subjects.brokers][0]?.clusterId;
 
   return {
     ...page,
     title: clusterId ? message`${page.title} of cluster ${typed('cluster', clusterId)}` : page.title,
-    // The note says that all clients are on one host. A client's page, the only kind with `hosts`, already has the host in its title.
-    captureNote: subjects.hosts.length === 0 ? soleClientHostNote(facts) : undefined,
+    // The note says that all clients are on one host. A client's page already has the host in its title.
+    captureNote: isClientPage ? undefined : soleClientHostNote(facts),
     caveats: [...captureCaveats(facts), ...(page.caveats ?? [])],
     related: [...abnormalSubjects(page.title, page.sections), ...page.related],
   };

@@ -1,5 +1,5 @@
 import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
-import { compareTimes, isAfter } from '../../../request/instants.ts';
+import { compareTimes, isBefore } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import type { ShareDelivery } from '../../entities/shares.ts';
@@ -62,8 +62,11 @@ function fetchRead(facts: ScopeFacts, partition: Partition, entries: readonly Se
 
 /** An offset that a broker `told` the client explains the start if the first Fetch came afterwards, and asked for exactly that offset. */
 function reasonForStart({ model }: ScopeFacts, start: SeenOffset, entries: readonly SeenOffsets[]): ReadStart['reason'] {
-  const explainsStart = (answer: SeenOffset | undefined) =>
-    answer?.offset === start.offset && !isAfter(answer.request.answeredAt, start.request.sentAt);
+  const explainsStart = (lookup: SeenOffset | undefined) => {
+    if (lookup?.offset !== start.offset) return false;
+    const fetchedBeforeAnswer = isBefore(start.request.sentAt, lookup.request.answeredAt);
+    return !fetchedBeforeAnswer;
+  };
   for (const kind of OFFSET_KINDS) {
     if (entries.some(({ told }) => explainsStart(told[kind]))) return kind;
   }

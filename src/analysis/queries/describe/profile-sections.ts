@@ -14,7 +14,7 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
 
 /**
- * A client with its profile: the settings that its requests reveal (`row.configs`), and sentences on what it did (`row.lines`). A page of
+ * A client with its profile: the settings that its requests reveal (`configs`), and sentences on what it did (`lines`). A page of
  * many clients has the profiles of only a sample of them.
  */
 export interface Profiled {
@@ -52,7 +52,7 @@ interface ActivityRow {
   readonly lines: readonly ProfileSentence[];
   readonly isUnusual: boolean;
   /** The same clients may have several consecutive rows. Only the first of those rows prints their names. */
-  readonly isFirst: boolean;
+  readonly showsNames: boolean;
 }
 
 /** The sentences of the clients' profiles. `summary` has these too, but only for unusual clients. */
@@ -63,11 +63,11 @@ export function activitySection(
   isOnlyUnusual: boolean,
 ): Section {
   const sample = sampleNote(profiles, clients);
-  // In a sample, the names matter less, so clients with the same sentences are listed together. Otherwise the key is the client's unique
-  // serial number, which keeps every client apart.
-  const profileGroups = groupByFields(profiles, ({ client, row }) =>
-    sample ? row.lines.map((line) => textOf(facts, line)) : client.serial,
-  );
+  const isSample = sample !== null;
+  const bySentences = ({ row }: Profiled) => row.lines.map((line) => textOf(facts, line));
+  const byClient = ({ client }: Profiled) => client.serial;
+  // In a sample, the names matter less, so clients with the same sentences are listed together.
+  const profileGroups = groupByFields(profiles, isSample ? bySentences : byClient);
   const rows = profileGroups.flatMap((equalProfiles) => rowsOf(facts, equalProfiles, isOnlyUnusual));
 
   const nameOf = namesOnOwnPage(clients);
@@ -79,7 +79,7 @@ export function activitySection(
     isOnlyUnusual ? 'Unusual activity' : 'Activity',
     rows,
     [
-      profiles.length > 1 && { heading: '', of: (row) => (row.isFirst ? namesOf(row) : []) },
+      profiles.length > 1 && { heading: '', of: (row) => (row.showsNames ? namesOf(row) : []) },
       { heading: '', of: ({ lines }) => say.joined(' ', ...lines.map((line) => textOf(facts, line))) },
     ],
     {
@@ -107,12 +107,12 @@ function rowsOf(facts: ScopeFacts, profiles: NonEmpty<Profiled>, isOnlyUnusual: 
 
   // Each unusual sentence has a row, and the others share one.
   const linesByRow = groupBy(listedLines, (line) => (line.isUnusual ? line : 'ordinary'));
-  return Array.from(linesByRow.values(), (lines, index) => ({ profiles, lines, isUnusual: lines[0].isUnusual, isFirst: index === 0 }));
+  return Array.from(linesByRow.values(), (lines, index) => ({ profiles, lines, isUnusual: lines[0].isUnusual, showsNames: index === 0 }));
 }
 
 /** A table that is too long keeps the rows with the clients' names first, and then the unusual ones. */
-function weightOf({ isFirst, isUnusual }: ActivityRow): number {
-  return (isFirst ? 2 : 0) + (isUnusual ? 1 : 0);
+function weightOf({ showsNames, isUnusual }: ActivityRow): number {
+  return (showsNames ? 2 : 0) + (isUnusual ? 1 : 0);
 }
 
 function describedConfigsSentence(facts: ScopeFacts, clients: readonly Client[]): Message | null {
@@ -123,7 +123,6 @@ function describedConfigsSentence(facts: ScopeFacts, clients: readonly Client[])
   // The model has only the ids of the clients that described a resource, not their hosts.
   const isByPageClient = ({ clientId, otherClients }: ResourceDescription) =>
     clients.some(({ id }) => id === clientId || otherClients?.has(id));
-  // `countAsVisited` returns the list unchanged, and charges its length to the report's limit on work.
   const resources = facts.countAsVisited([...model.configs.resources()]).filter(({ descriptions }) => descriptions.some(isByPageClient));
   if (resources.length === 0) return null;
   return message`described the configs of ${resourcesMessage(resources.map((resource) => ({ resource })))}`;

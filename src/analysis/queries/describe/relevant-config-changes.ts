@@ -12,17 +12,15 @@ import { groupAt } from '../../entities/groups.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
 import { ANY_SUBJECT, indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { concerning, lookupKeysOf, type Mentioned, NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
+import { concerning, lookupKeysOf, type Mentioned, type Subjects } from '../shared/subjects.ts';
 
-// A "write" is a request that sets configs. A "change" is a new value of one key, and its `by` is the write that caused it, if captured.
+// A "write" is a request that sets configs. A "change" is a new value of one key. Its `request` is the write that made it, if captured.
 // The "subjects" are the topics, groups, clients or brokers that the page is about.
 
 /** The config changes that concern the subjects, or that they made. */
 export function configChangesAbout(facts: ScopeFacts, subjects: Subjects): ConfigChange[] {
-  const isConcerned = concerning(subjects);
-  return candidateChanges(facts, lookupKeysOf(subjects)).filter((change) =>
-    isConcerned(mentionedIn(facts, targetOfChange(change), subjects)),
-  );
+  const isRelevant = relevanceTest(facts, subjects);
+  return candidateChanges(facts, lookupKeysOf(subjects)).filter((change) => isRelevant(targetOfChange(change)));
 }
 
 /**
@@ -30,8 +28,8 @@ export function configChangesAbout(facts: ScopeFacts, subjects: Subjects): Confi
  * were refused, only validated, or unanswered without a visible effect.
  */
 export function otherWritesAbout(facts: ScopeFacts, subjects: Subjects): ConfigWrite[] {
-  const isConcerned = concerning(subjects);
-  return candidateWrites(facts, lookupKeysOf(subjects)).filter((write) => isConcerned(mentionedIn(facts, targetOfWrite(write), subjects)));
+  const isRelevant = relevanceTest(facts, subjects);
+  return candidateWrites(facts, lookupKeysOf(subjects)).filter((write) => isRelevant(targetOfWrite(write)));
 }
 
 /** What a change or a write applies to, and who sent it. */
@@ -70,23 +68,31 @@ function otherWrites({ model: { configs }, scope }: ScopeFacts): ConfigWrite[] {
 
 /** A broker's config may concern all topics and brokers of its cluster, so it is a candidate for every page. */
 function indexKeysOf(facts: ScopeFacts, target: Target): unknown[] {
-  return isOfBroker(target.resource) ? [ANY_SUBJECT] : lookupKeysOf(mentionedIn(facts, target, NO_SUBJECTS));
+  return isOfBroker(target.resource) ? [ANY_SUBJECT] : lookupKeysOf(directSubjectsOf(facts, target));
 }
 
 function isOfBroker({ type }: Resource): boolean {
   return type === BROKER || type === BROKER_LOGGER;
 }
 
-/**
- * The sender of a change or write, and the resources that it affects. A broker config may affect every topic or broker of its cluster.
- * Instead of listing them all, this picks those among `subjects`. For other configs, `subjects` is not used.
- */
-function mentionedIn({ model }: ScopeFacts, { resource, configKeys, server, clients }: Target, subjects: Subjects): Mentioned {
-  const { type, name } = resource;
+function relevanceTest(facts: ScopeFacts, subjects: Subjects): (target: Target) => boolean {
+  const includesPageSubject = concerning(subjects);
+  return (target) => {
+    const affected = isOfBroker(target.resource) ? subjectsOfBrokerConfig(facts, target, subjects) : directSubjectsOf(facts, target);
+    return includesPageSubject(affected);
+  };
+}
+
+/** The sender, and the topic or group whose config it is. */
+function directSubjectsOf({ model }: ScopeFacts, { resource: { type, name }, server, clients }: Target): Mentioned {
   if (type === TOPIC) return { clients, topics: [topicAt(model, name, server)] };
   if (type === GROUP) return { clients, groups: [groupAt(model, name, server)] };
-  if (!isOfBroker(resource)) return { clients };
+  return { clients };
+}
 
+/** The sender of a broker config, its broker, and those of the page's brokers and topics that inherit it. */
+function subjectsOfBrokerConfig({ model }: ScopeFacts, { resource, configKeys, server, clients }: Target, subjects: Subjects): Mentioned {
+  const { type, name } = resource;
   const isInCluster = ({ clusterId }: Topic | Broker) => clusterId === clusterIdOf(model, server);
   const isForAllBrokers = name === '';
   const isForTopics = type === BROKER && configKeys.some(concernsTopics);

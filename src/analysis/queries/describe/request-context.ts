@@ -36,23 +36,29 @@ export function unusualRequestSentences(model: Model, requests: NonEmpty<SentReq
 
 /** For example, "that request had 2 MiB; the other 40 Produce requests averaged 3 KiB". Null unless a request was unusually large. */
 function sizeSentence(requests: NonEmpty<SentRequest>, consequence: Consequence): Message | null {
-  const usages = unique(requests, ({ usage }) => usage);
-  const affected = affectedTotals(requests, usages, consequence);
-  const otherCount = sumOf(usages, (usage) => usage.requests) - affected.count;
-  const otherMeanBytes = (sumOf(usages, ({ requestBytes }) => requestBytes) - affected.bytes) / otherCount;
-
+  const { affectedCount, otherCount, otherMeanBytes } = compareWithOthers(requests, consequence);
   const largestBytes = maxOf(requests, ({ bytes }) => bytes);
-  // Without other requests the mean is NaN (0 / 0), so this is false, and only the minimum size applies.
-  const isUsualSize = largestBytes < otherMeanBytes * UNUSUAL_FACTOR;
+  const hasBaseline = !Number.isNaN(otherMeanBytes);
+  const isUsualSize = hasBaseline && largestBytes < otherMeanBytes * UNUSUAL_FACTOR;
   if (largestBytes < MIN_LARGE_BYTES || isUsualSize) return null;
 
   const sizes = requests.map(({ bytes }) => bytes);
-  const sizeText = message`${whichRequests(requests.length, affected.count)} had ${rangeMessage(sizes, messageSize)}`;
+  const sizeText = message`${whichRequests(requests.length, affectedCount)} had ${rangeMessage(sizes, messageSize)}`;
   if (otherCount <= 0) return sizeText;
 
   const otherRequests = message`${say.number(otherCount)} ${say.api(requests[0].call.apiKey)} ${say.plural(otherCount, 'request')}`;
   const baseline = consequence === 'errors' ? message`the ${otherRequests} without an error` : message`the other ${otherRequests}`;
   return message`${sizeText}; ${baseline} averaged ${messageSize(otherMeanBytes)}`;
+}
+
+/** The affected requests are those that had the consequence. The others have the same client, server and API. */
+function compareWithOthers(requests: readonly SentRequest[], consequence: Consequence) {
+  const usages = unique(requests, ({ usage }) => usage);
+  const affected = affectedTotals(requests, usages, consequence);
+
+  const otherCount = sumOf(usages, (usage) => usage.requests) - affected.count;
+  const otherBytes = sumOf(usages, ({ requestBytes }) => requestBytes) - affected.bytes;
+  return { affectedCount: affected.count, otherCount, otherMeanBytes: otherBytes / otherCount };
 }
 
 /** The number and the total size of all requests that had the consequence. */

@@ -10,7 +10,7 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
 import { type Profiled, sampleNote } from './profile-sections.ts';
 
-/** One setting of one client. The inherited `row` is the client's profile, which has its library and all its settings. */
+/** One setting of one client. */
 interface Setting extends Profiled {
   readonly key: string;
   readonly value: string;
@@ -29,11 +29,7 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
   const settings = profiles.flatMap(settingsOf);
   if (settings.length === 0) return { title: 'Settings', note: literal('not seen') };
 
-  // Each key has a list of settings, one for each client. If all clients leave a key at the same default value, the key gets no row and is
-  // only counted in the note. With `--full`, every key is listed.
-  const settingsPerKey = [...groupBy(settings, ({ key }) => key).values()];
-  const relevantKeys = facts.isFull ? settingsPerKey : settingsPerKey.filter(([{ key }]) => !isShownElsewhere(key));
-  const listedKeys = facts.isFull ? relevantKeys : relevantKeys.filter((keySettings) => !areAllAtSameDefault(keySettings));
+  const { listedKeys, omittedDefaults } = selectKeys(facts, settings);
   const rows = listedKeys.toSorted((one, other) => rankOf(other) - rankOf(one)).flatMap(groupByValue);
 
   const libraries = unique(settings, ({ row }) => libraryOf(row)?.name);
@@ -61,7 +57,7 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
         '; ',
         sampleNote(profiles, clients),
         libraries.every((library) => library === undefined) && literal('the library and its defaults are not known'),
-        omittedKeysNote(relevantKeys.length - listedKeys.length, listedKeys.length, libraries),
+        omittedKeysNote(omittedDefaults, listedKeys.length, libraries),
       ),
       weightOf: rankOf,
       toneOf: ([setting]) => toneOf(setting),
@@ -71,6 +67,19 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
 
 function settingsOf({ client, row }: Profiled): Setting[] {
   return Object.entries(row.configs).map(([key, value]) => ({ client, row, key, value, defaultValue: defaultOf(row, key) }));
+}
+
+/** The settings of one key, one for each client. */
+type KeySettings = NonEmpty<Setting>;
+
+/** Without `--full`, a key that all clients leave at the same default is only counted. */
+function selectKeys({ isFull }: ScopeFacts, settings: readonly Setting[]): { listedKeys: KeySettings[]; omittedDefaults: number } {
+  const allKeys = [...groupBy(settings, ({ key }) => key).values()];
+  if (isFull) return { listedKeys: allKeys, omittedDefaults: 0 };
+
+  const relevantKeys = allKeys.filter(([{ key }]) => !isShownElsewhere(key));
+  const listedKeys = relevantKeys.filter((keySettings) => !areAllAtSameDefault(keySettings));
+  return { listedKeys, omittedDefaults: relevantKeys.length - listedKeys.length };
 }
 
 function areAllAtSameDefault(settings: NonEmpty<Setting>): boolean {

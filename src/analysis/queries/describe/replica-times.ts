@@ -1,0 +1,60 @@
+// The times in the tables of followers.
+
+import type { NonEmpty } from '../../../base/collections.ts';
+import type { ReplicaRow } from '../../../contract/broker-rows.ts';
+import { literal, type Message } from '../../../wording/message.ts';
+import { pathKey, paths } from '../../inference/network/paths.ts';
+import * as say from '../../wording/say.ts';
+import type { Replica } from '../replicas.ts';
+import { millisCell } from '../shared/cells.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { type Column, prefixedWith } from '../shared/table.ts';
+
+const DELAY_NOTE = literal(`"delay" runs from a Fetch response to the follower's next Fetch`);
+
+const REPLICATION_TIME_NOTE = literal('"replicated in" runs from a Produce to that Fetch, and acks=all waits for it');
+
+/** The replicas that share one line of a table. They have the same follower and the same leader. */
+export type ReplicaGroup = NonEmpty<Replica>;
+
+type ReplicationTime = ReplicaRow['delayMs'];
+
+/** The time from the Produce of a batch to the follower's first Fetch beyond that batch. */
+export function replicationTimeOf({ row }: Replica): ReplicationTime {
+  return row.delayMs;
+}
+
+/** The time from a Fetch response to the follower's next Fetch. It is known only for the whole capture, not for a time window. */
+export function followerDelayOf({ model, scope }: ScopeFacts, replicas: readonly Replica[]): number | null {
+  if (scope.filter?.window) return null;
+
+  const replica = replicas.find(({ fetch }) => fetch !== null);
+  return replica?.fetch ? model.confirmations.delayMillisOf(replica.row.broker, replica.fetch) : null;
+}
+
+export function timeColumns(facts: ScopeFacts, replicationTime: (replicas: ReplicaGroup) => ReplicationTime): Column<ReplicaGroup>[] {
+  const roundTripOf = (replicas: readonly Replica[]) => {
+    const [fetch] = replicas.flatMap((replica) => replica.fetch ?? []);
+    return fetch && paths(facts.model).get(pathKey({ client: fetch.endpoint, server: fetch.server }))?.rttMillis;
+  };
+
+  return [
+    { heading: 'delay', of: (replicas) => millisCell(followerDelayOf(facts, replicas)), isNumber: true },
+    {
+      heading: 'TCP round trip',
+      of: (replicas) => millisCell(roundTripOf(replicas)),
+      isNumber: true,
+      isExtra: true,
+      noteIfSame: prefixedWith('TCP round trip'),
+    },
+    { heading: 'replicated in', of: (replicas) => millisCell(replicationTime(replicas)?.p50), isNumber: true },
+    { heading: 'slowest', of: (replicas) => millisCell(replicationTime(replicas)?.max), isNumber: true, isExtra: true },
+  ];
+}
+
+export function timesNote(facts: ScopeFacts, rows: readonly ReplicaGroup[]): Message | undefined {
+  const hasDelay = rows.some((replicas) => followerDelayOf(facts, replicas) !== null);
+  const hasReplicationTime = rows.flat().some(replicationTimeOf);
+  if (!hasDelay && !hasReplicationTime) return undefined;
+  return say.joined('; ', literal('times are medians'), hasDelay && DELAY_NOTE, hasReplicationTime && REPLICATION_TIME_NOTE);
+}
