@@ -1,43 +1,53 @@
 import type { ConfigChange } from '../../configs/facts.ts';
-import { isAfter } from '../../request/instants.ts';
+import { isBefore, type Span } from '../../request/instants.ts';
 import type { Scope } from './scope.ts';
 
-/** The changes of configs that match the filter, if a matching request made them or matching responses show them. */
+/** The changes of the configs that the filter selects, if it also selects an exchange that made or shows the change. */
 export function chosenChanges(scope: Scope): ConfigChange[] {
   return scope.model.configs
     .changes()
-    .filter((change) => scope.selectsConfig(change) && (hasMatchingCause(change, scope) || isInMatchingResponses(change, scope)));
+    .filter((change) => scope.selectsConfig(change) && (selectsSource(scope, change) || selectsOldAndNewValue(scope, change)));
 }
 
-/** Whether the filter matches the request that made a change or, if that wasn't captured, another message that announces the change. */
-function hasMatchingCause({ by: request, inherited: changesOfDefault, at, server, evidence }: ConfigChange, scope: Scope): boolean {
-  if (request !== null) return scope.selectsRequest(request);
-  if (scope.selectsPacket(at) || changesOfDefault.some(({ write }) => scope.selectsRequest(write))) return true;
-  if (!evidence.includes('metadata-log')) return false;
-
-  // A record of the metadata log has its own timestamp, which may be before the start of the capture. So it is matched by that time and
-  // by the server that sent it, instead of by its packet.
-  const matchesServer = scope.exchangeFilter?.isTimeOnly || scope.matches.servers.has(server);
-  return matchesServer && scope.isInWindow(at);
+/** The source of a change is the request that made it or, if that wasn't captured, another message that reveals it. */
+function selectsSource(scope: Scope, change: ConfigChange): boolean {
+  if (change.by !== null) return scope.selectsRequest(change.by);
+  if (scope.selectsPacket(change.at)) return true;
+  if (change.inherited.some(({ write }) => scope.selectsRequest(write))) return true;
+  return change.evidence.includes('metadata-log') && selectsLogRecord(scope, change);
 }
 
-/** Whether matching responses show the config both before the change, and after it but before the next change. */
-function isInMatchingResponses({ resource, key, shownAt, next }: ConfigChange, scope: Scope): boolean {
-  if (shownAt === null) return false;
+/** A record of the metadata log has a timestamp of its own, which belongs to no packet. So only its server and that time are tested. */
+function selectsLogRecord(scope: Scope, { server, at }: ConfigChange): boolean {
+  const selectsServer = scope.exchangeFilter?.isTimeOnly || scope.matches.servers.has(server);
+  return selectsServer && scope.isInWindow(at);
+}
 
-  // A description stands for consecutive identical responses about the resource, from `first` to `last`. A complete description lists all
-  // configs, so it is informative even if it lacks the key.
+/** Whether the filter selects both a response with the old value and one with the new value. */
+function selectsOldAndNewValue(scope: Scope, change: ConfigChange): boolean {
+  const newValueShownAt = change.shownAt;
+  if (newValueShownAt === null) return false;
+
+  const responseRuns = selectedResponseRuns(scope, change);
+  const hasOldValue = responseRuns.some((run) => isBefore(run.first, newValueShownAt));
+  const hasNewValue = responseRuns.some((run) => {
+    const endsBeforeChange = isBefore(run.last, newValueShownAt);
+    return !endsBeforeChange && mayPrecedeNextChange(run, change);
+  });
+  return hasOldValue && hasNewValue;
+}
+
+/** The selected runs of identical responses that list either the changed config or all configs of its resource. */
+function selectedResponseRuns(scope: Scope, { resource, key }: ConfigChange): Span[] {
   const descriptions = scope.model.configs.get(resource.type, resource.name)?.descriptions ?? [];
-  const matchingDescriptions = descriptions
+  return descriptions
     .filter(({ last }) => scope.selectsPacket(last))
     .filter(({ configs, isComplete }) => isComplete || configs.get(key) !== undefined);
+}
 
-  // `shownAt` is the first response with the new value. `next.notAfter` is the latest time at which the next change can have happened.
-  const showsOldValue = matchingDescriptions.some(({ first }) => isAfter(shownAt, first));
-  const showsNewValue = matchingDescriptions.some(({ first, last }) => {
-    const endsBeforeChange = isAfter(shownAt, last);
-    const beginsBeforeNextChange = next === null || isAfter(next.notAfter, first);
-    return !endsBeforeChange && beginsBeforeNextChange;
-  });
-  return showsOldValue && showsNewValue;
+function mayPrecedeNextChange(run: Span, { next }: ConfigChange): boolean {
+  if (next === null) return true;
+
+  const latestPossibleTime = next.notAfter;
+  return isBefore(run.first, latestPossibleTime);
 }

@@ -11,13 +11,11 @@ import type { PrioritizedEntry } from '../model/store-limits.ts';
 /** The names that a finding or a set of exchanges refers to, in the kinds that filters can select. */
 export class Names {
   readonly clientIds = new Set<string | null>();
-  /** Addresses, with or without a port. */
-  readonly clients = new Set<string>();
+  /** With or without a port. */
+  readonly clientAddresses = new Set<string>();
   readonly servers = new Set<Server>();
-  /** Config keys. */
-  readonly keys = new Set<string>();
-  /** Error codes. */
-  readonly errors = new Set<number>();
+  readonly configKeys = new Set<string>();
+  readonly errorCodes = new Set<number>();
   /** Names by resource type. */
   readonly resources = new Map<number, Set<string>>();
 
@@ -66,10 +64,10 @@ export function statedNames({ about, clientId, resourceTypeName, resourceName }:
   for (const { id } of about.groups ?? []) names.ofType(GROUP).add(id);
   for (const { id } of about.clients ?? []) names.clientIds.add(id);
   for (const id of about.clientIds ?? []) names.clientIds.add(id);
-  for (const host of about.hosts ?? []) names.clients.add(host);
+  for (const host of about.hosts ?? []) names.clientAddresses.add(host);
   for (const resource of about.resources ?? []) names.addResource(resource);
-  for (const code of about.errors ?? []) names.errors.add(code);
-  for (const key of about.configKeys ?? []) names.keys.add(key);
+  for (const code of about.errors ?? []) names.errorCodes.add(code);
+  for (const key of about.configKeys ?? []) names.configKeys.add(key);
 
   if (clientId !== undefined) names.clientIds.add(clientId);
   if (resourceTypeName && typeof resourceName === 'string') names.addResource({ typeName: resourceTypeName, name: resourceName });
@@ -82,9 +80,9 @@ export function statedNames({ about, clientId, resourceTypeName, resourceName }:
  */
 export function relatedNames(finding: Finding): Names {
   const names = statedNames(finding);
-  if (finding.client) names.clients.add(finding.client);
+  if (finding.client) names.clientAddresses.add(finding.client);
   if (finding.server) names.servers.add(finding.server);
-  for (const { host } of finding.about.clients ?? []) names.clients.add(host);
+  for (const { host } of finding.about.clients ?? []) names.clientAddresses.add(host);
   for (const subject of finding.subjects ?? []) addSubject(names, subject);
   return names;
 }
@@ -101,10 +99,10 @@ function addSubject(names: Names, subject: LinkSubject): void {
   if (subject instanceof Topic) names.ofType(TOPIC).add(subject.name);
   if (subject instanceof Group) names.ofType(GROUP).add(subject.id);
   if (resource) names.addResource(resource);
-  if (resource && typeof key === 'string') names.keys.add(key);
+  if (resource && typeof key === 'string') names.configKeys.add(key);
   if (!request) return;
 
   names.clientIds.add(request.client.id);
-  names.clients.add(request.endpoint);
+  names.clientAddresses.add(request.endpoint);
   names.servers.add(request.server);
 }

@@ -14,6 +14,7 @@ import { epochMillis, rangeOfRequests } from './suggested-times.ts';
 
 /** A longer list of client ids, APIs or addresses would make a command hard to read. */
 export const MAX_OPTION_VALUES = 6;
+const ALL_APIS: readonly number[] = [];
 
 export interface NarrowedSelection {
   /** The keys of the APIs to list; empty for all. */
@@ -32,31 +33,43 @@ export function narrowSelection(evidence: Evidence & { readonly view: 'lines' },
   let uncounted = uncountedRequests(model, outcome, counted);
   if (server !== undefined) uncounted = uncounted.filter((request) => request.server.address === server.address);
 
-  /** Returns the values for an option, and removes from `uncounted` what they exclude. Empty if the option is too long or of no use. */
-  const narrowBy = <Value>(pick: (request: RequestInfo) => Value): Value[] => {
-    const values = unique(counted, pick);
-    if (values.length > MAX_OPTION_VALUES) return [];
-
-    const remaining = uncounted.filter((request) => values.includes(pick(request)));
-    if (remaining.length === uncounted.length) return [];
-
-    uncounted = remaining;
-    return values;
-  };
-
+  const narrower = new Narrower(counted, uncounted);
   const canSelectIds = clientIdPattern(unique(counted, (request) => request.client.id)) !== undefined;
-  const servers = narrowBy((request) => request.server.address);
+  const servers = narrower.narrowBy((request) => request.server.address);
   // Whether a request is overdue depends on the request before it on its connection, which may be of any API. So the command must read all
-  // APIs, which the empty list stands for.
-  const apis = outcome === 'overdue' ? [] : [...givenApis, ...narrowBy((request) => request.apiKey)];
-  const clientIds = canSelectIds ? narrowBy((request) => request.client.id) : [];
-  const hosts = narrowBy((request) => request.client.host);
+  // APIs.
+  const apis = outcome === 'overdue' ? ALL_APIS : [...givenApis, ...narrower.narrowBy((request) => request.apiKey)];
+  const clientIds = canSelectIds ? narrower.narrowBy((request) => request.client.id) : [];
+  const hosts = narrower.narrowBy((request) => request.client.host);
 
   return {
     apis: [...new Set(apis)],
     options: filterWords({ server: commaList(servers), clientId: clientIdPattern(clientIds), client: commaList(hosts) }),
-    isExact: uncounted.length === 0,
+    isExact: narrower.remainingUncounted.length === 0,
   };
+}
+
+/** Excludes uncounted requests with one option after another, while keeping all counted ones. */
+class Narrower {
+  readonly #counted: readonly RequestInfo[];
+  remainingUncounted: readonly RequestInfo[];
+
+  constructor(counted: readonly RequestInfo[], uncounted: readonly RequestInfo[]) {
+    this.#counted = counted;
+    this.remainingUncounted = uncounted;
+  }
+
+  /** Applies an option and returns its values. Returns none if the option would be too long or exclude nothing. */
+  narrowBy<Value>(optionValueOf: (request: RequestInfo) => Value): Value[] {
+    const values = unique(this.#counted, optionValueOf);
+    if (values.length > MAX_OPTION_VALUES) return [];
+
+    const stillListed = this.remainingUncounted.filter((request) => values.includes(optionValueOf(request)));
+    if (stillListed.length === this.remainingUncounted.length) return [];
+
+    this.remainingUncounted = stillListed;
+    return values;
+  }
 }
 
 /** The other requests with this outcome that were sent between the first and the last counted one. */

@@ -6,17 +6,16 @@
 import type { Filter } from '../../filters/filter.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
-import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { elapsed, isKnownBefore } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Message } from '../../wording/message.ts';
 import { type CountingStores, emptyCounts } from '../model/counts.ts';
 import type { Coordinator } from '../model/details/details.ts';
 import { type CaptureState, Model, maxShiftMillis } from '../model/model.ts';
-import type { PrioritizedEntry, Priority } from '../model/store-limits.ts';
+import { priorityOf } from './entry-priority.ts';
 import { Matches } from './matches.ts';
 import { missingGroupHints } from './missing-group.ts';
-import { resourceOf } from './names.ts';
 
 /** A network event that is not an exchange, such as a connection. A missing member matches any filter. */
 interface NetworkEvent {
@@ -74,11 +73,19 @@ export class Scope {
       volumes: this.exchangeFilter === null ? this.model : emptyCounts(this.model),
       offsets: filter?.options.until === undefined ? this.model : emptyCounts(this.model),
     };
-    if (builtModel) return;
+    if (builtModel === undefined) this.#tellModelWhatToKeep();
+  }
 
-    if (filter !== null) this.model.limits.priorityOf = (item) => this.#priorityOf(item);
+  #tellModelWhatToKeep(): void {
+    const { filter } = this;
+    if (filter !== null) this.model.limits.priorityOf = (entry) => priorityOf(entry, this);
     this.model.clients.isSelected = (id) => selectsClientId(filter, id);
     this.model.topics.isInWindow = (at) => this.isBeforeWindowEnd(at);
+  }
+
+  /** Whether `--topic`, `--group` or `--resource` was given. */
+  get hasResourceOptions(): boolean {
+    return Boolean(this.filter?.topics);
   }
 
   /** How many entries of each kind were dropped at a limit, by the model or else by a filtered count. */
@@ -92,12 +99,13 @@ export class Scope {
     const { since = null, until = null } = this.filter?.window?.bounds(this.start) ?? {};
     const start = isKnownBefore(capture.start, since) ? since : capture.start;
     const end = isKnownBefore(until, capture.end) ? until : capture.end;
-    if (elapsed(start, end) >= 0) return { start, end };
+    const overlapsCapture = elapsed(start, end) >= 0;
+    if (overlapsCapture) return { start, end };
 
-    // The window begins after the capture's end, but it may still select packets. If one file's clock is 2 s ahead of the others, its last
-    // packet at 62 s is aligned to 60 s. `--since` tests the time in the file, so a window from 61 s on includes that packet.
-    const startsWithinClockShift = end === capture.end && elapsed(end, start) <= maxShiftMillis(capture);
-    return startsWithinClockShift ? { start: end, end } : { start: null, end: null };
+    // `--since` tests the times in the files. If a file's clock runs ahead, its last packets are in a window just after the capture's end.
+    const reachesCaptureEnd = end === capture.end;
+    const startsJustAfterCapture = reachesCaptureEnd && elapsed(capture.end, start) <= maxShiftMillis(capture);
+    return startsJustAfterCapture ? { start: capture.end, end: capture.end } : { start: null, end: null };
   }
 
   /**
@@ -107,7 +115,9 @@ export class Scope {
   get matchesNothing(): boolean {
     const { filter, exchangeFilter, matches, model } = this;
     if (filter === null) return false;
-    if (filter.window !== null && this.span.start === null) return true;
+
+    const isWindowOutsideCapture = filter.window !== null && this.span.start === null;
+    if (isWindowOutsideCapture) return true;
     if (filter.isNetworkOnly && model.connections.watched.facts().some((each) => this.selectsNetworkEvent(each))) return false;
 
     // Each matching exchange adds its server to `matches`.
@@ -152,6 +162,13 @@ export class Scope {
     return this.overlapsWindow(at, at);
   }
 
+  /** Whether a time span lies wholly within the selected time window. */
+  isSpanInWindow(first: PacketTime | null, last: PacketTime | null): boolean {
+    const openStart = null;
+    const beginsAtOrAfterSince = this.overlapsWindow(openStart, first);
+    return beginsAtOrAfterSince && this.isBeforeWindowEnd(last);
+  }
+
   /** Whether a time is before `--until`, regardless of `--since`. */
   isBeforeWindowEnd(at: PacketTime | null): boolean {
     const openEnd = null;
@@ -178,42 +195,4 @@ export class Scope {
   selectsConfig({ resource, key }: { readonly resource: Resource; readonly key: string }): boolean {
     return this.selectsKey(key) && this.selectsResource(resource);
   }
-
-  /**
-   * How much an entry is worth keeping when its store in the model is full.
-   *
-   * - `chosen`: it matches the filter, and is dropped last.
-   * - `context`: it may matter to the result, so the user is told if it is dropped.
-   * - `unrelated`: it is about other resources, and is dropped silently.
-   */
-  #priorityOf(entry: PrioritizedEntry): Priority {
-    const { request, topic } = entry;
-    const matchesExchange = request ? this.selectsPacket(request.sentAt) : this.exchangeFilter === null;
-    // `filter.topics` is null unless the filter selects resources of some type.
-    if (!this.filter?.topics) return request && matchesExchange ? 'chosen' : 'context';
-
-    const resources = resourcesOf(entry);
-    if (resources.length === 0) return 'context';
-    if (resources.some((resource) => this.#needsResource(resource))) return matchesExchange ? 'chosen' : 'context';
-    if (typeof topic !== 'string') return 'unrelated';
-
-    // The selected group may yet read this topic, or a topic id may yet turn out to have a selected name.
-    const mayMatchLater = this.filter.asksFor(GROUP) || this.filter.topics.mayBeId(this.model.topics.name(topic));
-    return mayMatchLater ? 'context' : 'unrelated';
-  }
-
-  #needsResource(resource: Resource): boolean {
-    // Broker configs are the defaults of the selected resources.
-    if (this.selectsResource(resource) || resource.type === BROKER) return true;
-    // A group's lag needs the topics that the group reads.
-    return this.filter?.asksFor(GROUP) === true && this.matches.topics.has(resource.name);
-  }
-}
-
-function resourcesOf({ topic, group, resource }: PrioritizedEntry): Resource[] {
-  const resources: Resource[] = [];
-  if (typeof topic === 'string') resources.push({ type: TOPIC, name: topic });
-  if (typeof group === 'string') resources.push({ type: GROUP, name: group });
-  if (resource) resources.push(resourceOf(resource));
-  return resources;
 }

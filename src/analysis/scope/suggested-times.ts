@@ -49,10 +49,8 @@ export function rangeOfRequests(requests: readonly RequestInfo[]): TimeRange {
  * finding from 5.27 s to 8.4 s gets 5.1 s (100 ms earlier, rounded down) to 19 s (10 s later, rounded up).
  */
 function contextRange(finding: Finding, evidence: Evidence, provenAt: PacketTime, model: Model): TimeRange {
-  // `--since` selects exchanges by their requests, so a response is included only if the range begins before its request. The model has
-  // the request of each slow response, and any other request was sent at most `QUICK_MILLIS` before its response.
-  const start = contextStart(finding, evidence, provenAt);
-  const sinceMillis = epochMillis(model.connections.requestOfSlowResponse.get(start) ?? start) - QUICK_MILLIS;
+  // `--since` selects exchanges by their requests, so a response is included only if the range begins before its request.
+  const sinceMillis = millisBeforeRequestOf(contextStart(finding, evidence, provenAt), model);
 
   // If one file's clock is ahead of the others, its times were shifted back in the model. `--until` tests the time in the file, so the
   // largest shift is added again.
@@ -60,6 +58,12 @@ function contextRange(finding: Finding, evidence: Evidence, provenAt: PacketTime
   const untilMillis = Math.max(epochMillis(end), epochMillis(provenAt)) + maxShiftMillis(model.capture) + RECOVERY_MILLIS;
 
   return { since: Math.floor(sinceMillis / QUICK_MILLIS) * QUICK_MILLIS, until: Math.ceil(untilMillis / 1000) * 1000 };
+}
+
+/** The model has the request of each slow response. Any other request was sent at most `QUICK_MILLIS` before its response. */
+function millisBeforeRequestOf(packet: PacketTime, { connections }: Model): number {
+  const slowRequestAt = connections.requestOfSlowResponse.get(packet);
+  return epochMillis(slowRequestAt ?? packet) - QUICK_MILLIS;
 }
 
 function contextStart({ first }: Finding, evidence: Evidence, provenAt: PacketTime): PacketTime {

@@ -7,6 +7,9 @@ import { isUnconfirmed } from '../inference/network/path-faults.ts';
 
 // The words of `trace` for a stall: a time in which a TCP connection made no progress. Stalls with the same key share a step (one line).
 
+/** A FIN takes one sequence number, so a later segment of this size may have had no data. */
+const FIN_BYTES = 1;
+
 /** Stalls are merged into one step if they lasted the same number of whole seconds, and have the same evidence. */
 export function stallMergeKey({ kind, sender, outcome, millis, retransmissions, ttls, evidence }: TcpStall): unknown[] {
   const seconds = kind === 'foreign-reset' ? 0 : Math.floor(millis / 1000);
@@ -45,8 +48,7 @@ function evidenceTexts({ lostBytes, sackedBytes, recoveryBytes, delivered, repea
   const isFullSize = lostBytes >= FULL_SIZE_BYTES;
   return [
     isFullSize && `segments of ${lostBytes} bytes were lost`,
-    // A `sackedBytes` of 1 means only that something later arrived, perhaps just a FIN, so it is not shown as a size.
-    isFullSize && sackedBytes > 1 && `a later one of ${sackedBytes} bytes arrived`,
+    isFullSize && sackedBytes > FIN_BYTES && `a later one of ${sackedBytes} bytes arrived`,
     isFullSize && recoveryBytes > 0 && recoveryBytes < lostBytes && `a retransmission of ${recoveryBytes} bytes arrived`,
     delivered === 'smaller-segments' && 'smaller segments passed',
     repeatedSynAcks > 0 && 'the server repeated its SYN-ACK',

@@ -11,6 +11,7 @@ import type { Member } from '../model/members.ts';
 import { abortsText } from './aborts.ts';
 import { PAUSE_FACTOR, PAUSE_MILLIS } from './pause-detector.ts';
 import type { TraceStep } from './step.ts';
+import { isSuccessfulTransfer } from './step.ts';
 
 const UNKNOWN_API_KEY = -1;
 const SHOWN_REQUESTS = 2;
@@ -113,7 +114,7 @@ function requestsText({ descriptions, hasVaried }: TraceStep, lacksOffsetAgain: 
 /** The text for a step of Produce, Fetch or commit requests, whose records and offsets are summed up in `transfer`. */
 function transferText(step: TraceStep, transfer: Transfer): string {
   const hasSeveralRequests = step.count > 1;
-  const noRecordsMillis = elapsed(step.lastRecords, step.last);
+  const noRecordsMillis = elapsed(step.lastRecordsAt, step.last);
   const endsWithoutRecords = transfer.kind === 'fetch' && noRecordsMillis > NO_RECORDS_MILLIS;
 
   const result = clauses(
@@ -127,9 +128,7 @@ function transferText(step: TraceStep, transfer: Transfer): string {
 
 /** Whether a routine run of successful requests has a gap that is much longer than their mean interval. */
 function hasNotableGap({ entry, count, first, last, longestGapMillis, isRecurring }: TraceStep): boolean {
-  // A transfer has a description only if it failed or is incomplete.
-  const isSuccessful = entry.description === null;
-  if (isRecurring || entry.mergeRule.kind !== 'routine' || !isSuccessful) return false;
+  if (isRecurring || entry.mergeRule.kind !== 'routine' || !isSuccessfulTransfer(entry)) return false;
 
   // For example, 20 requests in 100 s are about 5 s apart, so a gap of more than 15 s is notable.
   return longestGapMillis > Math.max(PAUSE_MILLIS, (PAUSE_FACTOR * elapsed(first, last)) / count);

@@ -1,7 +1,7 @@
 import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
 import { addTransfer } from '../../phrases/transfer.ts';
 import { hasRecords } from '../../phrases/transfer-text.ts';
-import { isAfter } from '../../request/instants.ts';
+import { isAfter, isBefore } from '../../request/instants.ts';
 import { addAborts } from './aborts.ts';
 import type { ConnectionEvent, TraceEntry, TraceStep } from './step.ts';
 import { StepTiming } from './step-timing.ts';
@@ -26,7 +26,7 @@ export function emptyStep(entry: TraceEntry, pauseMillis: number | null): TraceS
     isRecurring: false,
     pauseMillis,
     longestGapMillis: 0,
-    lastRecords: null,
+    lastRecordsAt: null,
     aborts: null,
     timing: null,
     memberStreams: null,
@@ -44,7 +44,7 @@ export function addToStep(step: TraceStep, entry: TraceEntry): number {
 
   step.count++;
   step.servers.add(entry.server);
-  if (isAfter(step.first, first)) step.first = first;
+  if (isBefore(first, step.first)) step.first = first;
   if (isAfter(last, step.last)) step.last = last;
   if (latencyMillis !== null) step.maxLatencyMillis = Math.max(step.maxLatencyMillis ?? latencyMillis, latencyMillis);
   if (entry.aborts) step.aborts = addAborts(step.aborts, entry.aborts);
@@ -59,7 +59,7 @@ export function addToStep(step: TraceStep, entry: TraceEntry): number {
   // The transfer of the first entry accumulates the records and offsets of the others.
   if (transfer !== null && step.entry.transfer !== null) {
     if (!isFirstEntry) addTransfer(step.entry.transfer, transfer);
-    if (transfer.partitions.all.some(hasRecords)) step.lastRecords = last;
+    if (transfer.partitions.all.some(hasRecords)) step.lastRecordsAt = last;
   }
 
   let bytes = (countItems(step) - itemsBefore) * ITEM_BYTES;

@@ -9,49 +9,49 @@ import type { StepTiming } from './step-timing.ts';
 // entry ends it. For example, 500 Fetches are one step, but after a JoinGroup the next Fetch begins a new one.
 
 /**
- * How disruptive an entry is. An entry ends each step of its client whose `endedBy` level is at most the entry's `ends` level. A level is
- * named after what it ends, in addition to what the lower levels end:
+ * How disruptive an entry is to the other steps of its client:
  *
- * - `lookups`: steps of queries. An error has this level, so a ListOffsets after an error gets a new line.
- * - `runs`: steps of steady work, such as fetches. A JoinGroup has this level.
- * - `session`: all steps, even those of the setup. A reconnect has this level.
+ * - `minor`, such as an error, ends steps of queries. So a ListOffsets after an error gets a new line.
+ * - `major`, such as a JoinGroup, also ends steps of steady work, such as fetches.
+ * - `total`, such as a reconnect, ends all steps, even those of the setup.
  */
-export const BreakLevel = { none: 0, lookups: 1, runs: 2, session: 3 } as const;
-export type BreakLevel = (typeof BreakLevel)[keyof typeof BreakLevel];
+export const Disruption = { none: 0, minor: 1, major: 2, total: 3 } as const;
+export type Disruption = (typeof Disruption)[keyof typeof Disruption];
 
 /** How entries of one class are merged into steps: which steps such an entry ends, and which events end its own step. */
 export interface MergeRule {
   readonly kind: StepRow['kind'];
-  /** Any value but `none` also ends the routine steps of the entry's own API. */
-  readonly ends: BreakLevel;
-  readonly endedBy: BreakLevel;
+  /** The disruption that such an entry causes. Any but `none` also ends the routine steps of the entry's own API. */
+  readonly disruption: Disruption;
+  /** The weakest disruption that ends a step of such entries. */
+  readonly endedBy: Disruption;
   /** Repetitions are routine: they are merged from the first on, and also after a long gap. */
   readonly repeatsRoutinely?: boolean;
 }
 
 export const mergeRules = {
   /** Preparation, such as ApiVersions or FindCoordinator. */
-  setup: { kind: 'setup', ends: BreakLevel.none, endedBy: BreakLevel.session },
+  setup: { kind: 'setup', disruption: Disruption.none, endedBy: Disruption.total },
   /** Housekeeping, such as a refresh of metadata. */
-  background: { kind: 'routine', ends: BreakLevel.none, endedBy: BreakLevel.session },
+  background: { kind: 'routine', disruption: Disruption.none, endedBy: Disruption.total },
   /** Steady work: writes, fetches, commits and heartbeats. */
-  run: { kind: 'routine', ends: BreakLevel.none, endedBy: BreakLevel.runs },
+  run: { kind: 'routine', disruption: Disruption.none, endedBy: Disruption.major },
   /** A query, such as ListOffsets or DescribeConfigs. */
-  lookup: { kind: 'routine', ends: BreakLevel.none, endedBy: BreakLevel.lookups },
+  lookup: { kind: 'routine', disruption: Disruption.none, endedBy: Disruption.minor },
   /** An exchange that was slow, throttled or otherwise unusual. */
-  anomaly: { kind: 'change', ends: BreakLevel.lookups, endedBy: BreakLevel.runs },
+  anomaly: { kind: 'change', disruption: Disruption.minor, endedBy: Disruption.major },
   /** A Fetch that got the previous response's records again. */
-  refetch: { kind: 'change', ends: BreakLevel.lookups, endedBy: BreakLevel.runs, repeatsRoutinely: true },
-  error: { kind: 'error', ends: BreakLevel.lookups, endedBy: BreakLevel.runs },
+  refetch: { kind: 'change', disruption: Disruption.minor, endedBy: Disruption.major, repeatsRoutinely: true },
+  error: { kind: 'error', disruption: Disruption.minor, endedBy: Disruption.major },
   /** A request that changes state, such as JoinGroup. */
-  change: { kind: 'change', ends: BreakLevel.runs, endedBy: BreakLevel.lookups },
-  connect: { kind: 'connection', ends: BreakLevel.none, endedBy: BreakLevel.session },
-  close: { kind: 'connection', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
+  change: { kind: 'change', disruption: Disruption.major, endedBy: Disruption.minor },
+  connect: { kind: 'connection', disruption: Disruption.none, endedBy: Disruption.total },
+  close: { kind: 'connection', disruption: Disruption.total, endedBy: Disruption.minor },
   /** The routine close of a connection that had only admin requests. */
-  adminClose: { kind: 'setup', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
-  reconnect: { kind: 'change', ends: BreakLevel.session, endedBy: BreakLevel.lookups },
+  adminClose: { kind: 'setup', disruption: Disruption.total, endedBy: Disruption.minor },
+  reconnect: { kind: 'change', disruption: Disruption.total, endedBy: Disruption.minor },
   /** A fault of TCP or TLS. */
-  fault: { kind: 'error', ends: BreakLevel.none, endedBy: BreakLevel.session },
+  fault: { kind: 'error', disruption: Disruption.none, endedBy: Disruption.total },
 } as const satisfies Record<string, MergeRule>;
 
 /** An event that is not a decoded exchange, such as a TCP connect, a close, a stall or a TLS alert. */
@@ -112,7 +112,7 @@ export interface TraceStep {
   /** The longest gap between two entries of this step. */
   longestGapMillis: number;
   /** The end of the latest exchange that carried records. */
-  lastRecords: PacketPosition | null;
+  lastRecordsAt: PacketPosition | null;
   aborts: Aborts | null;
   /** Null until the step has a second exchange. */
   timing: StepTiming | null;
@@ -122,6 +122,10 @@ export interface TraceStep {
   restarts: number;
   /** The connection was closed after a request of this step had waited long for its response. */
   wasAbandoned: boolean;
+}
+
+export function isSuccessfulTransfer({ transfer, description }: TraceEntry): boolean {
+  return transfer !== null && description === null;
 }
 
 export function connectionEventEntry(

@@ -51,7 +51,7 @@ export function unstatedNames({ linked, wording }: RenderedFinding) {
     if (part.kind === 'group') return !names.ofType(GROUP).has(part.value);
     if ('isPattern' in part) return ![...names.clientIds].some((id) => id !== null && parseTexts('--client-id', part.value)(id));
     if (part.kind === 'client') return !part.isPeer && !names.clientIds.has(part.value);
-    if (part.kind === 'error') return !names.errors.has(codeNamed(errorNames, part.name));
-    return part.kind === 'config' && !names.keys.has(part.name);
+    if (part.kind === 'error') return !names.errorCodes.has(codeNamed(errorNames, part.name));
+    return part.kind === 'config' && !names.configKeys.has(part.name);
   });
 }

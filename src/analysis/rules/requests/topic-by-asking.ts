@@ -2,7 +2,7 @@ import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections
 import { recordApis } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { errorCodesOf, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
-import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
+import { elapsed, isBefore, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { message } from '../../../wording/message.ts';
@@ -36,7 +36,7 @@ export const topicByAsking: Rule = {
       "an automatically created topic gets the brokers' defaults.",
   },
   causedBy: ['topic-replaced'],
-  find: (model) => groupByFields(appearedTopics(model), identityOf).map((appearances) => describe(model, appearances)),
+  find: (model) => groupByFields(appearedTopics(model), findingKeyOf).map((appearances) => describe(model, appearances)),
 };
 
 /** A topic that existed soon after a Metadata request had found it missing. */
@@ -59,7 +59,7 @@ interface AppearedTopic {
 type TopicHistory = 'replaced' | 'in-use' | 'unknown' | 'new';
 
 /** The topics of one client share a finding, but each replaced topic gets its own, as a symptom of its replacement. */
-function identityOf({ request, topic, replacement, history }: AppearedTopic): unknown {
+function findingKeyOf({ request, topic, replacement, history }: AppearedTopic): unknown {
   return [request.client.serial, topic.clusterId, replacement ? topic : null, history];
 }
 
@@ -97,27 +97,36 @@ const produceAndFetchFailures = memoized((model) =>
   ),
 );
 
-/**
- * Whether a missing topic had existed before, which the capture can show even if it begins after the deletion. Clients send Produce or
- * Fetch only to partitions whose leader they know, and a consumer of a new topic has no offset that could be out of range.
- */
-function historyOf(model: Model, { request, topic, first: firstMissingAt, last: lastMissingAt }: Failure): TopicHistory {
+/** Whether a topic had existed before it was reported missing. Traffic can show that even if the capture begins after the deletion. */
+function historyOf(model: Model, missing: Failure): TopicHistory {
+  if (hadConsumerWithOldOffset(model, missing)) return 'in-use';
+
+  // Some brokers learn of a new topic a little later than others, so only a use well before a report proves a deletion in between.
+  const uses = writesAndReadsOf(model, missing.topic);
+  const wasMissingWellAfterUse = uses.some((use) => elapsed(use.first, missing.last) > EARLY_MILLIS);
+  if (wasMissingWellAfterUse) return 'in-use';
+
+  const wasUsedJustBefore = uses.some((use) => isBefore(use.first, missing.first));
+  return wasUsedJustBefore || mayHaveMissedUse(model, missing) ? 'unknown' : 'new';
+}
+
+/** A consumer of a new topic has no offset that could be out of range. */
+function hadConsumerWithOldOffset(model: Model, missing: Failure): boolean {
+  const failures = produceAndFetchFailures(model).get(missing.topic) ?? [];
+  const beganBeforeOrSoonAfterCreation = (failure: Failure) => elapsed(missing.last, failure.first) < CREATION_MILLIS;
+  return failures.some((failure) => outOfRange.has(failure.code) && beganBeforeOrSoonAfterCreation(failure));
+}
+
+/** Failed requests count too, because clients send Produce or Fetch only to partitions whose leader they have learned. */
+function writesAndReadsOf(model: Model, topic: Topic | null) {
   const failures = produceAndFetchFailures(model).get(topic) ?? [];
-  // A flow is one client's writes to the topic, or its reads from the topic.
-  const uses = [...(topic?.flows ?? []), ...failures];
-  const hadOffsets = failures.some((each) => outOfRange.has(each.code) && elapsed(lastMissingAt, each.first) < CREATION_MILLIS);
-  // A topic that was used at 10 s and reported missing at 15 s was deleted in between. A report at 10.5 s would prove nothing, because some
-  // brokers learn of a new topic a little later than others.
-  const wasUsedWellBefore = uses.some((use) => elapsed(use.first, lastMissingAt) > EARLY_MILLIS);
-  if (hadOffsets || wasUsedWellBefore) return 'in-use';
+  return [...(topic?.flows ?? []), ...failures];
+}
 
-  const wasUsedJustBefore = uses.some((use) => isAfter(firstMissingAt, use.first));
-  if (wasUsedJustBefore) return 'unknown';
-
-  // A connection without a captured SYN is older than the capture. If the capture had only just begun, it may have missed the client's use
-  // of the topic.
-  const wasAlreadyConnected = connectionOf(model, request)?.synCount === 0;
-  return wasAlreadyConnected && millisCapturedBefore(model, request.server, firstMissingAt) < EARLY_MILLIS ? 'unknown' : 'new';
+/** Whether the capture had only just begun, and the client's connection is older. */
+function mayHaveMissedUse(model: Model, { request, first }: Failure): boolean {
+  const wasConnectedBeforeCapture = connectionOf(model, request)?.synCount === 0;
+  return wasConnectedBeforeCapture && millisCapturedBefore(model, request.server, first) < EARLY_MILLIS;
 }
 
 /** The value of auto.create.topics.enable at the broker that got a request, if the capture has it. */

@@ -15,7 +15,7 @@ import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
 /** At most this many changed configs get a sentence of their own. */
-const MAX_DESCRIBED = 3;
+const MAX_DESCRIBED_CONFIGS = 3;
 /** In a capture taken at a controller, these requests appear only inside Envelopes. */
 const replacingApis = apiKeysOf('DeleteTopics', 'CreateTopics', 'Envelope');
 
@@ -32,7 +32,7 @@ export function changedConfigs(model: Model, { topic, creation }: Replacement): 
 
   const changes = changesAtCreationByTopic(model).get(topic.name) ?? [];
   // A topic may have been created several times. The time of the request identifies the changes of this creation.
-  return changes.filter(({ by: request }) => request !== null && compareTimes(request.sentAt, creation.request.sentAt) === 0);
+  return changes.filter((change) => change.by !== null && compareTimes(change.by.sentAt, creation.request.sentAt) === 0);
 }
 
 const unknownTopicFailures = memoized((model) =>
@@ -42,15 +42,13 @@ const unknownTopicFailures = memoized((model) =>
   ),
 );
 
-/**
- * The requests that failed because the topic was gone. The deletion and the creation both lie between `first` and `last`, but brokers may
- * take up to `PROPAGATION_MILLIS` longer to learn of the new topic.
- */
-export function failuresDuring(model: Model, { topic, first, last }: Replacement): Failure[] {
-  const failures = unknownTopicFailures(model).get(topic) ?? [];
+/** The requests that failed because the topic was gone. */
+export function failuresDuring(model: Model, replacement: Replacement): Failure[] {
+  const failures = unknownTopicFailures(model).get(replacement.topic) ?? [];
   return failures.filter((failure) => {
-    const beganMuchLater = elapsed(last, failure.first) > PROPAGATION_MILLIS;
-    return isAfter(failure.last, first) && !beganMuchLater;
+    const lastedIntoReplacement = isAfter(failure.last, replacement.first);
+    const beganAfterBrokersKnewNewTopic = elapsed(replacement.last, failure.first) > PROPAGATION_MILLIS;
+    return lastedIntoReplacement && !beganAfterBrokersKnewNewTopic;
   });
 }
 
@@ -90,13 +88,13 @@ function uncapturedDeletionFields({ topic, idChange, first, last }: Replacement,
 
 /** `in the new topic, min.insync.replicas went from 2 to 1`. The values come from `valuesMessage`, with a leading space. */
 function configSentences(changes: readonly ConfigChange[]): Sentences {
-  const sentences = changes.slice(0, MAX_DESCRIBED).map((change) => {
+  const sentences = changes.slice(0, MAX_DESCRIBED_CONFIGS).map((change) => {
     const verb = change.effect === 'changed' ? 'went' : 'was set';
     return message`in the new topic, ${say.configKey(change.key)} ${verb}${valuesMessage(change)}`;
   });
 
   const otherKeys = changes
-    .slice(MAX_DESCRIBED)
+    .slice(MAX_DESCRIBED_CONFIGS)
     .filter(({ effect }) => effect === 'changed')
     .map(({ key }) => say.configKey(key));
   return [...sentences, otherKeys.length > 0 && message`the new topic also differs in ${say.list(otherKeys)}`];

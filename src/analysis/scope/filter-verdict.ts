@@ -1,0 +1,65 @@
+import type { Filter } from '../../filters/filter.ts';
+import type { Finding } from '../findings/rule.ts';
+import { type ComparedNames, intersects, some } from './compared-names.ts';
+import type { Scope } from './scope.ts';
+
+/**
+ * Whether a finding matches the filter, or one of its options. It is `undecided` if the finding names nothing of that kind: for example, a
+ * finding about a stopped broker names no client id.
+ */
+type Verdict = 'match' | 'mismatch' | 'undecided';
+
+export function filterVerdict(finding: Finding, names: ComparedNames, scope: Scope, filter: Filter): Verdict {
+  const verdicts = [...resourceVerdicts(names, scope, filter), ...exchangeVerdicts(finding, names, scope, filter)];
+  if (verdicts.includes('mismatch')) return 'mismatch';
+  return verdicts.includes('undecided') ? 'undecided' : 'match';
+}
+
+/** Any name that is `related` to a finding can match an option. Only a `stated` name, which the finding is about, can mismatch. */
+function verdict(hasMatch: boolean, statesNameOfThisKind: boolean): Verdict {
+  if (hasMatch) return 'match';
+  return statesNameOfThisKind ? 'mismatch' : 'undecided';
+}
+
+/** The verdicts for `--topic`, `--group` and `--resource` together, and for `--key`. */
+function resourceVerdicts({ stated, related }: ComparedNames, scope: Scope, filter: Filter): Verdict[] {
+  const verdicts: Verdict[] = [];
+  if (scope.hasResourceOptions) {
+    const hasMatch = related.allResources().some((resource) => scope.selectsResource(resource));
+    const statesNameOfThisKind = stated.allResources().some(({ type }) => filter.asksFor(type));
+    verdicts.push(verdict(hasMatch, statesNameOfThisKind));
+  }
+  if (filter.options.key !== undefined) {
+    const hasMatch = some(related.configKeys, (key) => filter.key(key));
+    verdicts.push(verdict(hasMatch, stated.configKeys.size > 0));
+  }
+  return verdicts;
+}
+
+/** The verdicts for the options that select exchanges. `filter.head` has a test for each option on a request's sender or server. */
+function exchangeVerdicts(
+  { first, proof, principal }: Finding,
+  { stated, related, inExchanges }: ComparedNames,
+  scope: Scope,
+  filter: Filter,
+): Verdict[] {
+  // If the finding's first packet, or the packet that proves it, is in an exchange that passed all options, names need no comparison.
+  const isInMatchingExchange = [first, proof].some((packet) => packet && scope.selectsPacket(packet));
+  if (isInMatchingExchange) return ['match'];
+
+  const { head, error, options } = filter;
+  const verdicts: Verdict[] = [];
+  if (head.clientId) verdicts.push(verdict(some(related.clientIds, head.clientId), stated.clientIds.size > 0));
+  if (head.principal) {
+    // A finding without a principal matches if one of its clients logged in as that user.
+    const hasMatch = principal ? head.principal(principal) : intersects(related.clientIds, inExchanges.clientIds);
+    verdicts.push(verdict(hasMatch, Boolean(principal) || stated.clientIds.size > 0));
+  }
+  if (head.client) verdicts.push(verdict(some(related.clientAddresses, head.client), stated.clientAddresses.size > 0));
+  if (head.server) verdicts.push(verdict([...related.servers].map(({ address }) => address).some(head.server), stated.servers.size > 0));
+  if (error) verdicts.push(verdict(some(related.errorCodes, error), stated.errorCodes.size > 0));
+
+  // A finding names nothing that these options could test.
+  if (options.stream || options.status || options.delayedBy || head.choosesRequests) verdicts.push('undecided');
+  return verdicts;
+}

@@ -1,0 +1,125 @@
+import { durationText } from '../../base/text/quantities.ts';
+import { LATE_MILLIS } from '../../contract/exchange-timing.ts';
+import { joined, shortList } from '../../phrases/words.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
+import { apiNames } from '../../protocol/schema/api-keys.ts';
+import { codeName } from '../../protocol/schema/enums.ts';
+import { elapsed, isAfter, isBefore } from '../../request/instants.ts';
+import { type LifeCycle, preparingApis } from '../model/life-cycle.ts';
+import type { ConnectionHistory, SentRequest } from './connection-history.ts';
+import { connectionsText } from './connection-steps.ts';
+import { type ConnectionEvent, connectionEventEntry, mergeRules, type TraceEntry } from './step.ts';
+
+// Builds the entry of `trace` for a closed connection. Similar closes are later merged into one line, so the text is a function of their
+// count and of their notes. The note of a close says when it happened, such as `after Metadata`.
+
+/** A request whose response was not complete when its connection was closed. */
+interface InFlight {
+  readonly request: SentRequest;
+  /** From the request to the close; negative if the request was sent after the close, and NaN if the packets have no timestamps. */
+  readonly waitedMillis: number;
+  readonly hasPartialResponse: boolean;
+}
+
+const rulesByCloseKind = {
+  ordinary: mergeRules.close,
+  /** The client closed the connection after successful admin requests. */
+  afterAdminWork: mergeRules.adminClose,
+  /** The client closed a bootstrap connection, which is a normal part of its setup. */
+  afterBootstrap: mergeRules.setup,
+  /** The client went away while still preparing its work. Like a connect, this is shown as a connection event that ends no step. */
+  exitBeforeWork: mergeRules.connect,
+};
+type CloseKind = keyof typeof rulesByCloseKind;
+
+/** `server closed a connection 30 s into Fetch v12` */
+export function closeEntry(
+  { stream, client, server }: KafkaConnection,
+  closing: Closing,
+  history: ConnectionHistory,
+  lifeCycle: LifeCycle | null,
+): TraceEntry {
+  const { by, at } = closing;
+  const inFlight = inFlightAt(history, at);
+  const isAbandoned = inFlight !== null && (inFlight.waitedMillis > LATE_MILLIS || inFlight.hasPartialResponse);
+  const closeKind = by === 'client' && !isAbandoned ? plannedCloseKind(history, lifeCycle) : 'ordinary';
+  const mergeRule = rulesByCloseKind[closeKind];
+
+  const moment = inFlight === null ? idleMoment(history) : inFlightMoment(inFlight, by);
+  const text = closeText(closing, moment, closeKind);
+
+  // Closes share a line only if they have the same key. `kind` and `disruption` together identify the merge rule.
+  const mergeKey = `${mergeRule.kind} ${mergeRule.disruption} ${by} ${closeVerb(closing)} ${isAbandoned}`;
+  return connectionEventEntry(
+    mergeKey,
+    mergeRule,
+    { client, server, first: at, last: at },
+    { text, notes: [moment.rounded], ...(history.hasMemberRequest && { memberStream: stream }) },
+  );
+}
+
+function inFlightAt({ oldestUnanswered, lastFinished }: ConnectionHistory, closedAt: PacketPosition): InFlight | null {
+  if (oldestUnanswered !== null) {
+    const hasPartialResponse = oldestUnanswered.responseStart !== null && isBefore(oldestUnanswered.responseStart, closedAt);
+    return { request: oldestUnanswered, waitedMillis: elapsed(oldestUnanswered.sentAt, closedAt), hasPartialResponse };
+  }
+  // A response can still arrive after one side has closed. Its exchange is then complete, but was in flight at the close.
+  if (lastFinished?.responseEnd && isAfter(lastFinished.responseEnd, closedAt)) {
+    return { request: lastFinished, waitedMillis: elapsed(lastFinished.sentAt, closedAt), hasPartialResponse: false };
+  }
+  return null;
+}
+
+/** Classifies a close by the client that abandons no request. */
+function plannedCloseKind(history: ConnectionHistory, lifeCycle: LifeCycle | null): CloseKind {
+  if (history.isPastBootstrap) return history.hasOnlyAdminSuccesses ? 'afterAdminWork' : 'ordinary';
+
+  // The life cycle covers all connections of the client. It has an `end` if the client has gone away.
+  const endedBeforeWork = lifeCycle?.end && preparingApis.has(lifeCycle.lastRequest.apiKey);
+  return endedBeforeWork ? 'exitBeforeWork' : 'afterBootstrap';
+}
+
+/** When a connection was closed, such as `after Metadata` or `30 s into Fetch`. */
+interface CloseMoment {
+  /** In whole seconds, so that the closes after one timeout have the same words. */
+  readonly rounded: string;
+  /** For a single close, if its wait is known. */
+  readonly exact?: string;
+}
+
+function idleMoment({ lastFinished, followsGap }: ConnectionHistory): CloseMoment {
+  if (lastFinished === null || followsGap) return { rounded: 'after unread data' };
+  return { rounded: `after ${codeName(apiNames, lastFinished.apiKey)}` };
+}
+
+function inFlightMoment({ request, waitedMillis, hasPartialResponse }: InFlight, closedBy: Closing['by']): CloseMoment {
+  // Show the version, because a broker closes the connection when it gets a request version that it doesn't support.
+  const api = joined(' ', codeName(apiNames, request.apiKey), closedBy === 'server' && `v${request.apiVersion}`);
+
+  const wasClosedBeforeRequest = waitedMillis < 0;
+  if (hasPartialResponse) return { rounded: `${wasClosedBeforeRequest ? 'before' : 'during'} the response to ${api}` };
+  if (wasClosedBeforeRequest) return { rounded: `before ${api}` };
+  if (Number.isNaN(waitedMillis)) return { rounded: `during ${api}` };
+
+  const exact = `${durationText(waitedMillis)} into ${api}`;
+  if (waitedMillis <= LATE_MILLIS) return { rounded: `during ${api}`, exact };
+  return { rounded: `${durationText(Math.round(waitedMillis / 1000) * 1000)} into ${api}`, exact };
+}
+
+function closeText(closing: Closing, moment: CloseMoment, closeKind: CloseKind): ConnectionEvent['text'] {
+  const { by, beganWithReset } = closing;
+  const verb = closeVerb(closing);
+  return (count, { notes, hasForeignResets }) => {
+    // Where a firewall or proxy is known to send resets, this one may not be from the endpoint itself.
+    const who = beganWithReset && hasForeignResets ? `the ${by}'s side` : by;
+    if (count !== 1) return `${who} ${verb} ${connectionsText(count)} ${shortList(notes)}`;
+
+    const connection = closeKind === 'exitBeforeWork' ? 'its last connection' : 'a connection';
+    return `${who} ${verb} ${connection} ${moment.exact ?? shortList(notes)}`;
+  };
+}
+
+function closeVerb({ beganWithReset }: Closing): string {
+  return beganWithReset ? 'reset' : 'closed';
+}

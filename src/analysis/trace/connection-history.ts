@@ -1,0 +1,90 @@
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Exchange } from '../../pipeline/kafka/exchange.ts';
+import { isClosed } from '../../pipeline/kafka/exchange.ts';
+import { API_VERSIONS, apiKeysOf, FIND_COORDINATOR } from '../../protocol/schema/api-keys.ts';
+import { heartbeatApis } from './api-classes.ts';
+import { mergeRules, type TraceEntry } from './step.ts';
+
+const joinApis = apiKeysOf('JoinGroup', 'SyncGroup');
+
+export interface SentRequest extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationId'> {
+  readonly sentAt: PacketPosition;
+  /** The position of the request in the client's TCP byte stream, which gives the order in which requests were sent. */
+  readonly streamOffset: number;
+  /** The first and the last packet of its response. */
+  readonly responseStart: PacketPosition | null;
+  readonly responseEnd: PacketPosition | null;
+}
+
+/** What a connection was used for, which decides how its close is shown. */
+export class ConnectionHistory {
+  /** The client's library and version, from its ApiVersions request; empty if unknown. */
+  software = '';
+  /** The request of the exchange that ended last, with or without a response. */
+  lastFinished: SentRequest | null = null;
+  /** The oldest request that the close left without a response. */
+  oldestUnanswered: SentRequest | null = null;
+  /** Whether the connection was used for more than bootstrapping. */
+  isPastBootstrap = false;
+  /** Whether the connection had only successful admin requests, so that its close is routine. */
+  hasOnlyAdminSuccesses = true;
+  /** Whether the connection had a request that members of groups send to their coordinator. */
+  hasMemberRequest = false;
+  /** Whether bytes of the connection have been missing since the last complete exchange. */
+  followsGap = false;
+
+  recordExchange(entry: TraceEntry, { apiKey, apiVersion, correlationId, request, response, reason }: Exchange): void {
+    this.lastFinished = {
+      apiKey,
+      apiVersion,
+      correlationId,
+      sentAt: entry.first,
+      streamOffset: request.streamOffset,
+      responseStart: response?.first ?? null,
+      responseEnd: response?.last ?? null,
+    };
+    if (isClosed(reason)) this.oldestUnanswered ??= this.lastFinished;
+    this.followsGap = reason === 'gap' || reason === 'snaplen';
+
+    this.isPastBootstrap ||= isWork(entry, apiKey);
+    this.hasMemberRequest ||= isMemberRequest(entry, apiKey);
+    this.hasOnlyAdminSuccesses &&= isSuccessfulAdminRequest(entry, apiKey);
+    if (apiKey === API_VERSIONS && reason === null) this.software ||= entry.description?.request.text ?? '';
+  }
+
+  /** Whether the exchange that was just recorded is the oldest that the close left without a response. */
+  get isLastOldestUnanswered(): boolean {
+    return this.lastFinished === this.oldestUnanswered;
+  }
+
+  /**
+   * The correlation id of a request that was sent after the given one but answered before it; null if there is none. Kafka brokers respond
+   * in order, so this reveals a faulty server or proxy. Call this before passing the exchange to {@link recordExchange}.
+   */
+  overtakerOf({ request, reason }: Exchange): number | null {
+    const previous = this.lastFinished;
+    // `reason` says why an exchange is incomplete. With data missing, the order of the responses is uncertain.
+    const isDataComplete = reason === null && !this.followsGap;
+    if (!isDataComplete || !previous?.responseEnd) return null;
+
+    const wasPreviousSentLater = previous.streamOffset > request.streamOffset;
+    return wasPreviousSentLater ? previous.correlationId : null;
+  }
+}
+
+/** Whether an exchange goes beyond bootstrapping. FindCoordinator never does, even if it failed and so has the rule `error`. */
+function isWork({ mergeRule }: TraceEntry, apiKey: number): boolean {
+  return apiKey !== FIND_COORDINATOR && mergeRule !== mergeRules.setup && mergeRule !== mergeRules.background;
+}
+
+/** Commits, joins and heartbeats. `transfer` is set for the APIs that carry records or offsets, such as Produce, Fetch and OffsetCommit. */
+function isMemberRequest({ transfer }: TraceEntry, apiKey: number): boolean {
+  if (transfer !== null) return transfer.kind === 'commit';
+  return joinApis.has(apiKey) || heartbeatApis.has(apiKey);
+}
+
+/** Any request counts as an admin request unless it is typical of a producer or a consumer. */
+function isSuccessfulAdminRequest({ transfer, mergeRule }: TraceEntry, apiKey: number): boolean {
+  const isOfProducerOrConsumer = transfer !== null || joinApis.has(apiKey) || mergeRule === mergeRules.run;
+  return !isOfProducerOrConsumer && mergeRule.kind !== 'error';
+}

@@ -1,0 +1,81 @@
+import type { ExchangePhrases } from '../../phrases/description.ts';
+import { isMarked, type Transfer } from '../../phrases/transfer.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { isClosed, wasLeftWaiting } from '../../pipeline/kafka/exchange.ts';
+import { firstError } from '../../protocol/decode/first-error.ts';
+import { NO_ENTRY } from '../../protocol/decode/walk.ts';
+import { METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
+import { isProtocolStep } from '../../protocol/schema/error-table.ts';
+import { heartbeatApis, lookupApis, negotiatedApis, setupApis, steadyWorkApis } from './api-classes.ts';
+import { type MergeRule, mergeRules } from './step.ts';
+
+// Chooses the merge rule of an exchange, which says how prominently `trace` shows it, and which of its client's steps (lines of output) it
+// ends. From least to most prominent: `setup`; `background`, `lookup` and `run` (steady work); `anomaly`, `refetch` and `change`; `error`.
+// A transfer is the summary of a Produce, Fetch, commit or acknowledgement, and a description is the wording of an exchange.
+
+export function mergeRuleOf(
+  decoded: DecodedExchange,
+  errorCode: number,
+  transfer: Transfer | null,
+  description: ExchangePhrases | null,
+): MergeRule {
+  const { exchange, reason, forwarded } = decoded;
+  const { apiKey } = forwarded ?? exchange;
+  if (isInterrupted(decoded) && isUsuallyInFlight(apiKey, transfer)) return mergeRules.setup;
+
+  if (exchange.responseState === 'unanswered' || exchange.responseState === 'cut-short' || reason === 'malformed') return mergeRules.error;
+  if (errorCode !== 0 && hasRealError(decoded, apiKey)) return mergeRules.error;
+
+  if (transfer !== null) return mergeRuleOfTransfer(transfer);
+  if (errorCode !== 0 && negotiatedApis.has(apiKey)) return mergeRules.setup;
+  return description === null ? mergeRules.run : mergeRuleOfApi(apiKey, exchange.apiVersion, description);
+}
+
+/** Whether the end of the connection or of the capture interrupted an exchange. */
+function isInterrupted({ exchange, reason }: DecodedExchange): boolean {
+  return isClosed(reason) || reason === 'capture-ended' || (wasLeftWaiting(exchange.responseState) && reason !== 'not-answered-in-order');
+}
+
+/** Whether the response has an error other than those that are a normal step of the protocol. */
+function hasRealError({ forwarded, response }: DecodedExchange, apiKey: number): boolean {
+  const body = forwarded?.response ?? response;
+  return body !== null && firstError(body, (code) => !isProtocolStep(apiKey, code)) !== NO_ENTRY;
+}
+
+/**
+ * Clients nearly always have a Fetch, Metadata or heartbeat request in flight, so it is no error if a close interrupts one. Such a request
+ * gets the least prominent rule, `setup`. The line for the close mentions the request anyway.
+ */
+function isUsuallyInFlight(apiKey: number, transfer: Transfer | null): boolean {
+  const isOrdinaryFetch = transfer?.kind === 'fetch' && !isMarked(transfer);
+  return isOrdinaryFetch || apiKey === METADATA || heartbeatApis.has(apiKey);
+}
+
+function mergeRuleOfTransfer(transfer: Transfer): MergeRule {
+  if (transfer.isRefetch) return mergeRules.refetch;
+
+  return isMarked(transfer) || transfer.throttleMillis > 0 ? mergeRules.anomaly : mergeRules.run;
+}
+
+function mergeRuleOfApi(apiKey: number, apiVersion: number, { request, response, isBad }: ExchangePhrases): MergeRule {
+  // A change in a heartbeat, such as a new assignment, ends the client's steps of steady work. Other changes, such as a new leader in a
+  // Metadata response, get the weaker rule `anomaly`, which lets the steady work of other APIs continue.
+  if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? mergeRules.change : mergeRules.anomaly;
+  if (steadyWorkApis.has(apiKey)) return mergeRules.run;
+
+  const setupIfSuccessful = isBad ? mergeRules.background : mergeRules.setup;
+  if (setupApis.has(apiKey)) return setupIfSuccessful;
+  if (lookupApis.has(apiKey)) return mergeRules.lookup;
+
+  switch (apiKey) {
+    case METADATA:
+      return request.isSetup ? setupIfSuccessful : mergeRules.background;
+    case SASL_HANDSHAKE:
+      // After SaslHandshake v0, the SASL tokens have no Kafka header, so the handshake is the only visible part of the login.
+      return apiVersion > 0 ? setupIfSuccessful : mergeRules.background;
+    case SASL_AUTHENTICATE:
+      return response.isSetup ? setupIfSuccessful : mergeRules.background;
+    default:
+      return request.isSetup ? mergeRules.setup : mergeRules.change;
+  }
+}

@@ -1,0 +1,60 @@
+import { getOrCreate } from '../../base/collections.ts';
+import { hostOf } from '../../contract/address.ts';
+import { isAfter, type PacketNames } from '../../request/instants.ts';
+import type { Client } from '../../request/request-info.ts';
+import { withServerAndHost } from '../entities/connections.ts';
+import type { Model } from '../model/model.ts';
+import type { TracedClient } from './client-registry.ts';
+import type { NetworkEntry } from './network-entry.ts';
+import { networkEntries } from './network-steps.ts';
+import { StepMerger } from './step-merger.ts';
+import type { Tracer } from './tracer.ts';
+
+/** The steps of a client, or of a host's connections without a client id. */
+export interface ClientSteps {
+  readonly client: Pick<Client, 'id' | 'host'>;
+  readonly merger: StepMerger;
+}
+
+/** The steps (lines of `trace`) for TCP and TLS events, by client, or by host if no request identifies the client. */
+export function networkStepsByClient(tracer: Tracer, model: Model, packets: PacketNames): Iterable<ClientSteps> {
+  const { registry, stoppedAt } = tracer;
+  const hostsWithSteps = new Set(tracer.clients.filter(hasSteps).map(({ client }) => client.host));
+  const alerts = tracer.alerts.map((each) => withServerAndHost(model, each));
+  // On a `forwarded` stream, a proxy passes on requests that were already read on another stream.
+  const hasReadableRequest = (stream: number) => registry.ownerOf(stream) !== undefined || model.network.forwarded.has(stream);
+
+  const stepsByOwner = new Map<TracedClient | string, ClientSteps>();
+  for (const entry of networkEntries(model, packets, alerts, hasReadableRequest)) {
+    if (stoppedAt !== null && isAfter(entry.first, stoppedAt)) break;
+
+    const owner = registry.ownerOf(entry.stream);
+    if (owner === 'filtered-out' || !isShown(entry, owner, hostsWithSteps, tracer)) continue;
+
+    const client = { id: owner?.client.id ?? null, host: hostOf(entry.client) };
+    const { merger } = getOrCreate(stepsByOwner, owner ?? client.host, () => ({ client, merger: new StepMerger() }));
+    merger.add(entry);
+  }
+  return stepsByOwner.values();
+}
+
+function isShown(
+  entry: NetworkEntry,
+  owner: TracedClient | undefined,
+  hostsWithSteps: ReadonlySet<string>,
+  { scope, filter }: Tracer,
+): boolean {
+  const { stream, client, server, first, last, mergeRule } = entry;
+  // The type of a connection requires `fromStart`, but the filter doesn't test it.
+  const connection = { stream, client, server, fromStart: false };
+  if (scope.filter?.admitsConnection(connection) === false || !scope.overlapsWindow(first, last)) return false;
+
+  // A network event can't match an option like `--topic`, so it is also shown if it concerns a client that has other steps.
+  const isFaultOfShownHost = mergeRule.kind === 'error' && hostsWithSteps.has(hostOf(client));
+  const concernsShownClient = owner ? hasSteps(owner) : isFaultOfShownHost;
+  return concernsShownClient || filter.selectsWholeConnection(connection, owner?.client.id ?? null);
+}
+
+function hasSteps({ merger }: TracedClient): boolean {
+  return merger.steps.length > 0;
+}
