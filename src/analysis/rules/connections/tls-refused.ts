@@ -33,10 +33,12 @@ export const tlsRefused: Rule = {
 
 /**
  * Whether the client sent no server name (SNI) to what may be a proxy that routes by that name. Such a proxy may then present its own
- * default certificate instead of the broker's. A proxy is suspected if several servers share the address, or other clients did send a name.
+ * default certificate instead of the broker's.
  */
 function mayGetDefaultCertificate({ network }: Model, { stream, server }: Pick<CapturedConnection, 'stream' | 'server'>): boolean {
-  return network.withoutServerName.has(stream) && (server.isShared || server.name !== null);
+  const didOthersSendName = server.name !== null;
+  const mayBeProxy = server.isShared || didOthersSendName;
+  return mayBeProxy && network.withoutServerName.has(stream);
 }
 
 function* readableAlerts(model: Model): Generator<Finding> {

@@ -8,12 +8,13 @@ import type { Model } from '../../model/model.ts';
 import { versionKey } from '../../model/requests.ts';
 import type { ServerState } from '../../model/servers.ts';
 import * as say from '../../wording/say.ts';
-import { type CloseReason, closings, type UnansweredClose } from './shared/closings.ts';
+import type { CloseReason } from './shared/close-reasons.ts';
+import { closings, type UnansweredClose } from './shared/closings.ts';
 import { comparedUnanswered } from './shared/connection-peers.ts';
 import { clientsAndHosts } from './shared/per-server.ts';
 
 /** The broker doesn't offer the version, Kafka 4 removed it, or the client went on after its ApiVersions request was refused. */
-const REASONS: readonly CloseReason[] = ['version', 'old-version', 'unnegotiated'];
+const VERSION_REASONS: readonly CloseReason[] = ['version', 'old-version', 'unnegotiated'];
 
 /** A broker's ApiVersions response; null if the capture lacks it. */
 type Offer = ServerState['offer'];
@@ -34,7 +35,7 @@ export const versionRefused: Rule = {
       'accept your oldest clients.',
   },
   find(model) {
-    const refusals = closings(model).filter(({ why }) => REASONS.includes(why));
+    const refusals = closings(model).filter(({ why }) => VERSION_REASONS.includes(why));
     const groups = groupByFields(refusals, ({ request, apiVersion, why }) => [versionKey(request, apiVersion), request.server, why]);
     return groups.map((group) => describe(model, group));
   },

@@ -41,15 +41,14 @@ export const commitTooLow: Rule = {
   },
 };
 
-/** `offsets` are those of one group in one topic. */
-function lowCommitsAmong(model: Model, offsets: readonly CommittedOffset[]): Finding | null {
-  const oneShortOffsets = offsets.filter(endsOneShort);
+/** `topicOffsets` are those of one group in one topic. */
+function lowCommitsAmong(model: Model, topicOffsets: readonly CommittedOffset[]): Finding | null {
+  const oneShortOffsets = topicOffsets.filter(endsOneShort);
   if (oneShortOffsets.length === 0) return null;
 
-  // In a topic with transactions the last offset is a marker, so a commit that is one short is normal. `skipped` is set if the log has
-  // offsets that applications never receive, such as these markers.
-  const hasTransactions = offsets.some(({ log }) => log?.skipped);
-  if (hasTransactions || offsets.some(everCaughtUp)) return null;
+  // In a topic with transactions the last offset is a marker, which consumers skip. There, a commit that is one short is normal.
+  const hasTransactions = topicOffsets.some(({ log }) => log?.skipped);
+  if (hasTransactions || topicOffsets.some(everCaughtUp)) return null;
 
   const lowOffsets = oneShortOffsets.filter((each) => hasFetchedLastRecord(model, each) && wouldShowAllCommits(model, each));
   const rereads = sumOf(lowOffsets, (each) => countRereads(model, each));
@@ -58,11 +57,11 @@ function lowCommitsAmong(model: Model, offsets: readonly CommittedOffset[]): Fin
   if (!example?.lastCommit || occurrences < MIN_OCCURRENCES) return null;
 
   const { group, topic, partition, committed, lastCommit } = example;
-  const offset = committed.value ?? 0;
+  const lastReadOffset = committed.value ?? 0;
   return findingFromRequests([lastCommit], {
     title: message`${say.group(group)} commits the last read offset of ${say.topic(topic)}, not the next`,
     text: [
-      message`${fullNames([{ request: lastCommit, group }])} read ${say.partitions([partition])} up to offset ${offset} and committed ${offset}, not ${offset + 1}`,
+      message`${fullNames([{ request: lastCommit, group }])} read ${say.partitions([partition])} up to offset ${lastReadOffset} and committed ${lastReadOffset}, not ${lastReadOffset + 1}`,
       others.length > 0 && message`the same happened in ${say.partitions(others.map((each) => each.partition))}`,
       rereads > 0 && message`the client fetched the last record again at the start of ${say.pluralize(rereads, 'connection')}`,
     ],
@@ -78,12 +77,12 @@ function lowCommitsAmong(model: Model, offsets: readonly CommittedOffset[]): Fin
 }
 
 /** Whether a commit ever reached the high watermark, which a consumer with this bug never does. */
-function everCaughtUp(offset: CommittedOffset): boolean {
-  const { committed, log } = offset;
+function everCaughtUp(groupOffset: CommittedOffset): boolean {
+  const { committed, log } = groupOffset;
   if (committed.value === log?.highWatermark.value) return true;
 
-  return commitsAfterFirst(offset).some(({ time, value }) => {
-    const logEnd = exactLogEnd(offset, time);
+  return commitsAfterFirst(groupOffset).some(({ time, value }) => {
+    const logEnd = exactLogEnd(groupOffset, time);
     return logEnd !== null && value >= logEnd;
   });
 }
@@ -99,14 +98,15 @@ function exactLogEnd({ log }: CommittedOffset, time: number): number | null {
 }
 
 /** Whether the latest commit is the offset of the log's last record at that time, rather than the next offset. */
-function endsOneShort(offset: CommittedOffset): boolean {
-  return exactLogEnd(offset, secondsAt(offset.lastCommit?.answeredAt)) === (offset.committed.value ?? 0) + 1;
+function endsOneShort(groupOffset: CommittedOffset): boolean {
+  const logEndAtCommit = exactLogEnd(groupOffset, secondsAt(groupOffset.lastCommit?.answeredAt));
+  return logEndAtCommit === (groupOffset.committed.value ?? 0) + 1;
 }
 
 /** Whether the consumer fetched the record at the committed offset, and did not seek back to it. */
-function hasFetchedLastRecord(model: Model, offset: CommittedOffset): boolean {
-  const nextOffset = (offset.committed.value ?? 0) + 1;
-  const positions = positionsOfGroup(model, offset);
+function hasFetchedLastRecord(model: Model, groupOffset: CommittedOffset): boolean {
+  const nextOffset = (groupOffset.committed.value ?? 0) + 1;
+  const positions = positionsOfGroup(model, groupOffset);
   return positions.some(({ deliveredTo }) => deliveredTo >= nextOffset) && positions.every(({ reread }) => reread === null);
 }
 
@@ -114,28 +114,29 @@ function wouldShowAllCommits(model: Model, { committed, lastCommit }: CommittedO
   return lastCommit !== null && wouldShowTraffic(model, lastCommit, instantAt(committed.first?.time ?? 0), model.capture.end);
 }
 
-/**
- * Counts the commits that were one short and stayed so. Suppose that 9 was committed while the log end was 10. That counts if the log end
- * stayed at 10 for more than COMMIT_SECONDS, which left time for a correction. It also counts if the next commit was 10: the caller has
- * ruled out that any commit reached the log end, so the consumer committed 10 only after another record had arrived.
- */
-function countUncorrectedCommits(model: Model, offset: CommittedOffset): number {
-  const commits = commitsAfterFirst(offset);
-  const uncorrectedCommits = commits.filter(({ time, value }, index) => {
-    const nextOffset = value + 1;
-    if (exactLogEnd(offset, time) !== nextOffset) return false;
-    if (commits[index + 1]?.value === nextOffset) return true;
+/** Counts the commits that were one short, and that the consumer did not correct while the log stood still. */
+function countUncorrectedCommits(model: Model, groupOffset: CommittedOffset): number {
+  const commits = commitsAfterFirst(groupOffset);
+  const uncorrectedCommits = commits.filter((commit, index) => {
+    const correctOffset = commit.value + 1;
+    const isOneShort = exactLogEnd(groupOffset, commit.time) === correctOffset;
+    if (!isOneShort) return false;
 
-    const logIdleUntil = offset.log?.highWatermark.roseAboveAt(nextOffset) ?? secondsAt(model.capture.end);
-    return logIdleUntil - time > COMMIT_SECONDS;
+    // This consumer never caught up. So if it went from 9 to 10, the log end had already moved on to 11 or more.
+    const advancedOnlyWithNextRecord = commits[index + 1]?.value === correctOffset;
+    if (advancedOnlyWithNextRecord) return true;
+
+    const logIdleUntil = groupOffset.log?.highWatermark.roseAboveAt(correctOffset) ?? secondsAt(model.capture.end);
+    const hadTimeToCorrect = logIdleUntil - commit.time > COMMIT_SECONDS;
+    return hadTimeToCorrect;
   });
   return uncorrectedCommits.length;
 }
 
 /** Counts the connections that began fetching at the committed offset, after which the same offset was committed again. */
-function countRereads(model: Model, offset: CommittedOffset): number {
-  const { committed, lastCommit } = offset;
-  return positionsOfGroup(model, offset).filter(
+function countRereads(model: Model, groupOffset: CommittedOffset): number {
+  const { committed, lastCommit } = groupOffset;
+  return positionsOfGroup(model, groupOffset).filter(
     ({ firstOffset, request }) => firstOffset === committed.value && secondsAt(request.answeredAt) < secondsAt(lastCommit?.sentAt),
   ).length;
 }

@@ -53,9 +53,9 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
   const clients = requests.map(({ client }) => client);
   const hotPartition = dominantPartition(growth);
 
-  const delayMillis = isRecovering(growth) ? null : delayMillisExplaining(model, requests, growth);
-  const isBrokerSlow = delayMillis !== null;
-  const isHarmless = isRecovering(growth) || isBrokerSlow;
+  const responseDelayMillis = isGrowthMostlyGone(growth) ? null : delayMillisExplaining(model, requests, growth);
+  const isBrokerSlow = responseDelayMillis !== null;
+  const isHarmless = isGrowthMostlyGone(growth) || isBrokerSlow;
 
   const title = message`${shortName({ request: requests[0], group })} fell ${say.pluralize(peak.value, 'record')} behind on ${say.topic(topic)}`;
   return {
@@ -63,7 +63,7 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
     seen: [
       growthSentences(topicLag, growth),
       isBrokerSlow &&
-        message`responses to the consumer were delayed by up to ${say.duration(delayMillis)}, which can account for this much lag`,
+        message`responses to the consumer were delayed by up to ${say.duration(responseDelayMillis)}, which can account for this much lag`,
     ],
     outcome: joinSentences(...outcomeSentences(topicLag, growth)),
     action: isBrokerSlow
@@ -81,7 +81,7 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
 }
 
 /** Whether more than half of the growth is gone again. After a rise from 100 to 500 records, the latest lag must be below 300. */
-function isRecovering({ from, peak, latest }: LagGrowth): boolean {
+function isGrowthMostlyGone({ from, peak, latest }: LagGrowth): boolean {
   return latest.value < (from.value + peak.value) / 2;
 }
 
@@ -105,7 +105,7 @@ function growthSentences({ group, topic }: TopicLag, growth: LagGrowth): Message
 
 function outcomeSentences({ group }: TopicLag, growth: LagGrowth): Message[] {
   const { peak, end, latest } = growth;
-  if (!end) return isRecovering(growth) ? [message`the lag has since fallen to ${say.number(latest.value)}`] : [];
+  if (!end) return isGrowthMostlyGone(growth) ? [message`the lag has since fallen to ${say.number(latest.value)}`] : [];
 
   const reader = group === null ? 'client' : 'group';
   const duration = say.duration((end.time - peak.time) * 1000);
@@ -114,26 +114,25 @@ function outcomeSentences({ group }: TopicLag, growth: LagGrowth): Message[] {
     ? message`the ${reader} caught up ${duration} later`
     : message`the lag was back at ${say.number(end.value)} ${duration} later`;
 
-  if (isRecovering(growth)) return [recovery];
+  if (isGrowthMostlyGone(growth)) return [recovery];
   return [recovery, message`the lag has since risen to ${say.number(latest.value)}`];
 }
 
 /** Another consumer helps only if it can take over a partition that lags. */
 function capacityAdvice({ requests, group, topic, partitions }: TopicLag, growth: LagGrowth, hotPartition: Partition | undefined): Message {
   const speedUp = message`speed up the processing in ${say.clientsInBrief(requests.map(({ client }) => client))}`;
-  if (isRecovering(growth)) return message`only if such a temporary lag is too much, ${speedUp}`;
+  if (isGrowthMostlyGone(growth)) return message`only if such a temporary lag is too much, ${speedUp}`;
   if (hotPartition && partitions.length > 1)
     return message`${speedUp}, or spread the records more evenly. Most of the growth is in partition ${hotPartition.index}, which only one consumer can read`;
 
   const { partitionCount } = topic;
-  const addConsumers = message`${speedUp}, or add consumers up to one for each`;
   const unlessMorePartitions = message`unless you add partitions, which moves keys and cannot be undone`;
   if (!partitionCount)
-    return message`${addConsumers} partition. Any further ones are idle ${unlessMorePartitions}. Act before retention deletes unread records`;
+    return message`${speedUp}, or add consumers up to one for each partition. Any further ones are idle ${unlessMorePartitions}. Act before retention deletes unread records`;
 
   const consumerCount = group === null ? 1 : unique(requests, ({ endpoint }) => endpoint).length;
   if (consumerCount >= partitionCount) return message`${speedUp}. Further consumers would be idle ${unlessMorePartitions}`;
-  return message`${addConsumers} of the topic's ${partitionCount} partitions. Do so before retention deletes unread records`;
+  return message`${speedUp}, or add consumers up to one for each of the topic's ${partitionCount} partitions. Do so before retention deletes unread records`;
 }
 
 function resourceAndEvidence({ requests, group, topic }: TopicLag, growth: LagGrowth) {
@@ -143,7 +142,7 @@ function resourceAndEvidence({ requests, group, topic }: TopicLag, growth: LagGr
   }
 
   // The table normally shows the lag at the end of the capture. If the lag has fallen by then, show it at its peak instead.
-  const asOf = isRecovering(growth) ? instantAt(growth.peak.time) : null;
+  const asOf = isGrowthMostlyGone(growth) ? instantAt(growth.peak.time) : null;
   const evidence: Evidence = { view: 'traffic', rows: 'lag', resource: group, asOf };
   return { ...resourceFields(group), evidence };
 }

@@ -1,24 +1,18 @@
 import { isNonEmpty } from '../../../base/collections.ts';
-import { elapsed, isAfter, type Span, spanOf } from '../../../request/instants.ts';
-import type { RequestInfo } from '../../../request/request-info.ts';
+import { spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Group } from '../../entities/groups.ts';
-import { type CountedSpan, effectiveRebalances, isGone, type Membership } from '../../entities/memberships.ts';
+import { type CountedSpan, effectiveRebalances, type Membership } from '../../entities/memberships.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { burstsOf } from '../../inference/episodes.ts';
-import { finalRequestOf } from '../../inference/groups/rejoin-chains.ts';
 import { rejoinLoops } from '../../inference/groups/rejoins.ts';
-import { type Member, NO_GENERATION, POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { groupFields, rebalanced } from './shared/group-findings.ts';
+import { changesDuring, hasLeftCleanly, isRollingDeployment, type MemberChanges } from './shared/member-changes.ts';
 
 /** A few members that start one by one cause fewer rebalances than this. */
 const MANY_REBALANCES = 6;
-/** A rolling deployment replaces at least this many members. */
-const MIN_REPLACED = 2;
-/** With a cooperative assignor, one rebalance revokes partitions and a second assigns them (KIP-429). */
-const REBALANCES_PER_CHANGE = 2;
 
 export const groupStartedOver: Rule = {
   code: 'group-started-over',
@@ -63,66 +57,13 @@ function describe(model: Model, membership: Membership, rebalances: CountedSpan)
   };
 }
 
-interface MemberChanges {
-  readonly joined: readonly Member[];
-  /** The members that left or dropped out. */
-  readonly gone: readonly Member[];
-  /** The members that joined and stayed. */
-  readonly added: readonly Member[];
-}
-
-/**
- * The joins and departures that can have caused a rebalance in this span. A rebalance follows its cause with a delay, so a request shortly
- * before the span counts too.
- */
-function changesDuring(model: Model, members: readonly Member[], { first, last }: Span): MemberChanges {
-  const mayBeCause = ({ sentAt }: RequestInfo, maxDelayMillis: number) => {
-    const isTooEarly = elapsed(sentAt, first) > maxDelayMillis;
-    return !isTooEarly && !isAfter(sentAt, last);
-  };
-
-  // A JoinGroup waits for the other members for at most the rebalance timeout, which is their `max.poll.interval.ms`.
-  const joined = members.filter(
-    ({ isNew, generation, firstRequest }) => isNew && generation > NO_GENERATION && mayBeCause(firstRequest, POLL_INTERVAL_MILLIS),
-  );
-  // The coordinator notices that a member is gone at the latest one session timeout after the member's final request.
-  const gone = members.filter((member) => isGone(model, member) && mayBeCause(finalRequestOf(member), member.assumedSessionTimeoutMillis));
-
-  const goneSet = new Set(gone);
-  return { joined, gone, added: joined.filter((member) => !goneSet.has(member)) };
-}
-
-/** Whether the old members left in an orderly way, new processes took their places in turn, and that accounts for the rebalances. */
-function isRollingDeployment({ joined, gone, added }: MemberChanges, rebalances: CountedSpan): boolean {
-  if (gone.length < MIN_REPLACED || added.length < MIN_REPLACED || !gone.every(hasLeft)) return false;
-
-  // The counts may differ by one, because the capture may begin or end between a join and a leave.
-  if (Math.abs(gone.length - added.length) > 1) return false;
-  if (rebalances.count > REBALANCES_PER_CHANGE * (joined.length + gone.length)) return false;
-
-  const joins = spanOf(added.map(({ firstRequest }) => firstRequest.sentAt));
-  const leaves = spanOf(gone.map((member) => finalRequestOf(member).sentAt));
-  const areInterleaved = isAfter(leaves.last, joins.first) && isAfter(joins.last, leaves.first);
-  // A member that joined after the first leave is a replacement. In a deployment, the replacements stay.
-  const hasReplacementLeft = gone.some(({ isNew, firstRequest }) => isNew && isAfter(firstRequest.sentAt, leaves.first));
-  if (!areInterleaved || hasReplacementLeft) return false;
-
-  // A new process has a new connection. A consumer that polls too late leaves and joins again on the one that it already has.
-  const oldEndpoints = new Set(gone.map((member) => finalRequestOf(member).endpoint));
-  return added.every(({ firstRequest }) => !oldEndpoints.has(firstRequest.endpoint));
-}
-
-function hasLeft({ end }: Member): boolean {
-  return end?.how === 'left';
-}
-
 interface Wording extends Pick<Finding, 'probableCause' | 'routine' | 'action'> {
   /** Clauses that say what happened during the rebalances. */
   readonly events: readonly Message[];
 }
 
-function deploymentWording(group: Group, { added, gone }: MemberChanges): Wording {
-  const replacement = message`${say.number(added.length)} new members replaced ${say.number(gone.length)} old ones`;
+function deploymentWording(group: Group, { joinedAndStayed, gone }: MemberChanges): Wording {
+  const replacement = message`${say.number(joinedAndStayed.length)} new members replaced ${say.number(gone.length)} old ones`;
   return {
     events: [replacement],
     probableCause: message`this was a rolling deployment or restart`,
@@ -134,7 +75,7 @@ function deploymentWording(group: Group, { added, gone }: MemberChanges): Wordin
 
 /** `members joined 3 times`, `left once`. This counts events, because one consumer can be several members in a row. */
 function otherWording({ joined, gone }: MemberChanges): Wording {
-  const leaveCount = gone.filter(hasLeft).length;
+  const leaveCount = gone.filter(hasLeftCleanly).length;
   const dropOutCount = gone.length - leaveCount;
 
   const events: Message[] = [];

@@ -30,9 +30,9 @@ export function diagnoseAlert(model: Model, handshakes: AlertedHandshakes): Diag
   const owner = otherSide(alert.from);
   const certificate = owner === 'server' ? handshakes.certificate : handshakes.clientCertificate;
 
-  const isUnspecific = UNSPECIFIC_ALERTS.includes(alert.name);
-  const mayCertificateTellMore = isUnspecific || alert.name === 'certificate_expired';
-  if (!certificate || !mayCertificateTellMore) return { action: alertAdvice(alert) };
+  const claimsExpiry = alert.name === 'certificate_expired';
+  const isCertificateWorthChecking = claimsExpiry || UNSPECIFIC_ALERTS.includes(alert.name);
+  if (!certificate || !isCertificateWorthChecking) return { action: generalAdvice(alert) };
 
   if (hasExpired(certificate, first))
     return {
@@ -40,7 +40,7 @@ export function diagnoseAlert(model: Model, handshakes: AlertedHandshakes): Diag
       action: message`renew the ${owner}'s certificate`,
     };
   // The alert says "expired", but the certificate had not expired by the capture's clock. The general advice also covers a wrong clock.
-  if (alert.name === 'certificate_expired') return { action: alertAdvice(alert) };
+  if (claimsExpiry) return { action: generalAdvice(alert) };
 
   if (owner === 'server') return diagnoseNames(model, handshakes, certificate);
   return {
@@ -81,7 +81,7 @@ function trustAdvice(owner: TlsAlert['from']): Message {
 }
 
 /** The advice that follows from the alert alone. */
-function alertAdvice({ from, name, words: description }: TlsAlert): Message {
+function generalAdvice({ from, name, words }: TlsAlert): Message {
   const owner = otherSide(from);
   switch (name) {
     case 'unknown_ca':
@@ -96,9 +96,9 @@ function alertAdvice({ from, name, words: description }: TlsAlert): Message {
       return message`correct the host name that the client connects to, or add that name to the server or its proxy`;
   }
 
-  // The description is our own wording of the alert. It is tested instead of the name, because TLS 1.2 also reports a missing client
-  // certificate under the name handshake_failure.
-  if (description.includes('certificate')) return from === 'client' ? CHECK_SERVER_CERTIFICATE : CHECK_CLIENT_CERTIFICATE;
+  // The name alone is not enough, because TLS 1.2 reports a missing client certificate as handshake_failure.
+  const isAboutCertificate = words.includes('certificate');
+  if (isAboutCertificate) return from === 'client' ? CHECK_SERVER_CERTIFICATE : CHECK_CLIENT_CERTIFICATE;
   if (name === 'handshake_failure' || name === 'insufficient_security')
     return message`enable a cipher suite that both sides support (ssl.cipher.suites in the broker), and check that the broker's key store has its private key`;
   return message`read the ${from}'s log at that time, since that side ended the handshake`;

@@ -9,7 +9,8 @@ import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../../inference/coverage.t
 import { isFrequent } from '../../../inference/episodes.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
-import { type CloseReason, closings, NOT_CAUSED_BY_REQUEST, type UnansweredClose } from './closings.ts';
+import { type CloseReason, NOT_CAUSED_BY_REQUEST } from './close-reasons.ts';
+import { closings, type UnansweredClose } from './closings.ts';
 import { comparedUnanswered } from './connection-peers.ts';
 
 /** The time from the request to the close is mentioned only if it is at least this long. */
@@ -43,7 +44,7 @@ export function closedFor(model: Model, why: CloseReason, explain: Explain): Fin
 }
 
 function describe(model: Model, group: NonEmpty<UnansweredClose>, explain: Explain): Finding {
-  const [{ why, request, answeredAt: lastResponseAt, afterMillis }] = group;
+  const [{ why, request, answeredAt, afterMillis }] = group;
   const { server } = request;
   const requests = group.map((each) => each.request);
   const clients = unique(requests, ({ client }) => client);
@@ -53,7 +54,7 @@ function describe(model: Model, group: NonEmpty<UnansweredClose>, explain: Expla
     about: aboutServers(model, [server]),
     variant: why,
     count: connectionCount,
-    evidence: { view: 'trace', server, clients, since: why === 'idle' ? lastResponseAt : null },
+    evidence: { view: 'trace', server, clients, since: why === 'idle' ? answeredAt : null },
     harm: isHarmless(group) ? null : blockedDuring(requests),
   };
 
@@ -88,7 +89,7 @@ function isHarmless(group: NonEmpty<UnansweredClose>): boolean {
   if (why !== 'unknown') return false;
 
   // A consumer or follower nearly always has a Fetch pending, so any broker shutdown cuts one off. That may be all that the capture shows
-  // of the shutdown. `answeredAt` is the time of the previous response on the connection.
+  // of the shutdown.
   const areFetchesOnWorkingConnections = group.every(({ request, answeredAt }) => request.apiKey === FETCH && answeredAt !== null);
   const requests = group.map(({ request }) => request);
   const isRepeated = isFrequent(requests, MIN_REPEATED_CLOSES);

@@ -1,9 +1,8 @@
 import { groupBy, lastWhere } from '../../../../base/collections.ts';
 import { STALL_MILLIS } from '../../../../pipeline/tcp/connection-facts.ts';
-import { API_VERSIONS } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed, inOrder } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
-import { EARLY_MILLIS, IDLE_MILLIS } from '../../../../request/timings.ts';
+import { EARLY_MILLIS } from '../../../../request/timings.ts';
 import { type CapturedConnection, connectionOf, peerHost, serverClosedAfter } from '../../../entities/connections.ts';
 import { isProxyHeader, isTls } from '../../../entities/first-bytes.ts';
 import { outageConnections } from '../../../inference/brokers/outages.ts';
@@ -15,30 +14,7 @@ import { faultBehind } from '../../../inference/network/path-faults.ts';
 import { pathKey } from '../../../inference/network/paths.ts';
 import type { Unanswered } from '../../../model/connections.ts';
 import { type Model, memoized } from '../../../model/model.ts';
-import { versionKey } from '../../../model/requests.ts';
-
-/** The default of `socket.request.max.bytes`. */
-const MAX_REQUEST_BYTES = 100 * 1024 * 1024;
-/** The default of `sasl.server.max.receive.size`. A request up to this size is assumed to be within any broker's size limits. */
-const LARGE_REQUEST_BYTES = 512 * 1024;
-
-/** Why a server closed a connection. It is inferred; only the server's log is certain. */
-export type CloseReason =
-  // The server doesn't offer the version of the request.
-  | 'version'
-  // Kafka 4 removed the version, and no such request got a response.
-  | 'old-version'
-  // The server had refused ApiVersions, and the client went on regardless.
-  | 'unnegotiated'
-  | 'login-missing'
-  | 'login-expired'
-  | 'too-large'
-  // The server never responded to any Kafka request.
-  | 'not-kafka'
-  | 'idle'
-  // The connection began before the capture, which has no response on it.
-  | 'stale'
-  | 'unknown';
+import { type CloseReason, isVersionUnsupported, NOT_CAUSED_BY_REQUEST, requestsEndedByClose, whyClosed } from './close-reasons.ts';
 
 /** A request after which the server closed the connection instead of responding. */
 export interface UnansweredClose extends Unanswered {
@@ -47,12 +23,9 @@ export interface UnansweredClose extends Unanswered {
   readonly afterMillis: number;
 }
 
-/** The reasons in which nothing about the request itself made the server close. */
-export const NOT_CAUSED_BY_REQUEST: readonly CloseReason[] = ['unknown', 'idle', 'stale'];
-
 /** The closings that are not explained by an outage, a local proxy, a network fault, a connection limit or a protocol mismatch. */
 export const closings = memoized((model): UnansweredClose[] =>
-  closedRequests(model).flatMap((unanswered) => {
+  requestsEndedByClose(model).flatMap((unanswered) => {
     const connection = connectionOf(model, unanswered.request);
     const why = reportableReason(model, unanswered, connection);
     if (why === null) return [];
@@ -60,13 +33,11 @@ export const closings = memoized((model): UnansweredClose[] =>
   }),
 );
 
-const closedRequests = memoized(({ connections }) => connections.unanswered.all().filter(({ isEndedByClose }) => isEndedByClose));
-
 /** Null if the close belongs to another finding, or if the capture doesn't prove that the server withheld its response. */
 function reportableReason(model: Model, unanswered: Unanswered, connection: CapturedConnection | undefined): CloseReason | null {
-  const { request, apiVersion, isUnsupported } = unanswered;
+  const { request } = unanswered;
   if (connection && (outageConnections(model).has(connection) || proxyFailures(model).has(connection))) return null;
-  if (isUnsupported && !answeredVersions(model).has(serverVersionKey(request, apiVersion))) return 'version';
+  if (isVersionUnsupported(model, unanswered)) return 'version';
   if (connection?.outcome !== 'closed-by-server' || hasOtherExplanation(model, request, connection)) return null;
 
   const why = whyClosed(model, unanswered, connection);
@@ -86,23 +57,6 @@ function isQueuedBehindCause(model: Model, { behind }: Unanswered, connection: C
   return earlierReason !== null && earlierReason !== 'unknown';
 }
 
-function serverVersionKey({ server, apiKey }: Pick<RequestInfo, 'server' | 'apiKey'>, apiVersion: number): string {
-  return `${server} ${apiKey} ${apiVersion}`;
-}
-
-/**
- * The API versions to which each server responded, if only with UNSUPPORTED_VERSION (error 35, KIP-511). If a server responds to a version
- * elsewhere, that version doesn't explain why it closed a connection.
- */
-const answeredVersions = memoized(({ requests, profiles }) => {
-  const refused = [...requests.unsupported.values()].filter(({ outcome }) => outcome === 'error-35');
-  const keys = new Set(refused.map(({ request, apiVersion }) => serverVersionKey(request, apiVersion)));
-  for (const { served } of profiles.all())
-    for (const [server, versions] of served ?? [])
-      for (const [apiKey, version] of versions) keys.add(serverVersionKey({ server, apiKey }, version));
-  return keys;
-});
-
 function hasOtherExplanation(model: Model, request: RequestInfo, connection: CapturedConnection): boolean {
   if (isPassedOnByProxy(model, request, connection)) return true;
 
@@ -117,55 +71,23 @@ const pathsAtConnectionLimit = memoized((model) => new Set(shortConnections(mode
 
 /** The requests that ended in a close, by the TCP peer that sent them, sorted by time. */
 const closedRequestsByHost = memoized((model) =>
-  groupBy(inOrder(closedRequests(model).map(({ request }) => request)), ({ endpoint }) => peerHost({ client: endpoint })),
+  groupBy(inOrder(requestsEndedByClose(model).map(({ request }) => request)), ({ endpoint }) => peerHost({ client: endpoint })),
 );
 
 /**
- * Whether the server is a proxy that closed the client's connection because a broker had closed the proxy's own connection. That is assumed
- * if the server's host itself sent a request that ended in a close, between the client's request and the end of the client's connection
- * (give or take EARLY_MILLIS). Then only the proxy's request is reported.
+ * Whether the server is a proxy that only passed on a broker's close. The sign is that, while the client waited, the server's host sent a
+ * request of its own that also ended in a close. The times may be off by EARLY_MILLIS.
  */
-function isPassedOnByProxy(model: Model, { sentAt }: RequestInfo, connection: CapturedConnection): boolean {
+function isPassedOnByProxy(model: Model, clientRequest: RequestInfo, connection: CapturedConnection): boolean {
   const { server, ended } = connection;
   // If the client runs on the server's host, its own request would be mistaken for the proxy's.
   if (peerHost(connection) === server.host) return false;
 
-  const isLongAfterClose = (request: RequestInfo) => elapsed(ended, request.sentAt) > EARLY_MILLIS;
-  const isLongBeforeRequest = (request: RequestInfo) => elapsed(request.sentAt, sentAt) > EARLY_MILLIS;
-
   const proxyRequests = closedRequestsByHost(model).get(server.host) ?? [];
-  const proxyRequest = lastWhere(proxyRequests, (request) => !isLongAfterClose(request));
-  return proxyRequest !== undefined && !isLongBeforeRequest(proxyRequest);
+  const isTooLate = (proxyRequest: RequestInfo) => elapsed(ended, proxyRequest.sentAt) > EARLY_MILLIS;
+  const latestCandidate = lastWhere(proxyRequests, (proxyRequest) => !isTooLate(proxyRequest));
+  if (latestCandidate === undefined) return false;
+
+  const isTooEarly = elapsed(latestCandidate.sentAt, clientRequest.sentAt) > EARLY_MILLIS;
+  return !isTooEarly;
 }
-
-/** The first reason that fits. Those with stronger evidence are tried first. */
-function whyClosed(model: Model, unanswered: Unanswered, connection: CapturedConnection): CloseReason {
-  const { request, apiVersion, bytes, isSentWhole, answeredAt: lastResponseAt } = unanswered;
-  const server = model.servers.of(request.server);
-  const isLarge = bytes > LARGE_REQUEST_BYTES;
-
-  // When a SASL session has expired, a broker also drops the pending responses to earlier requests (KIP-368).
-  if (endpointsWithExpiredLogin(model).has(request.endpoint)) return 'login-expired';
-  if (model.requests.belowKafka4.get(versionKey(request, apiVersion))?.answered === 0) return 'old-version';
-
-  // A broker closes the connection as soon as it has read an excessive size (`NetworkReceive`).
-  if (bytes > MAX_REQUEST_BYTES || (isLarge && !isSentWhole)) return 'too-large';
-
-  const areServerVersionsUnknown = server.offer === null;
-  if (unanswered.isUnnegotiated && areServerVersionsUnknown && request.apiKey !== API_VERSIONS) return 'unnegotiated';
-  if (unanswered.login === 'missing' && !server.servesWithoutLogin) return 'login-missing';
-
-  const isOldestPendingRequest = unanswered.behind === null;
-  const workedUntilThisRequest = lastResponseAt !== null && isOldestPendingRequest;
-  if (isLarge && workedUntilThisRequest) return 'too-large';
-
-  const beganBeforeCapture = connection.synCount === 0;
-  if (beganBeforeCapture && lastResponseAt === null) return 'stale';
-  if (connection.serverBytes === 0 && server.apis.size === 0) return 'not-kafka';
-  return elapsed(lastResponseAt, request.sentAt) >= IDLE_MILLIS ? 'idle' : 'unknown';
-}
-
-const endpointsWithExpiredLogin = memoized((model) => {
-  const lateRequests = closedRequests(model).filter(({ login }) => login === 'expired');
-  return new Set(lateRequests.map(({ request }) => request.endpoint));
-});

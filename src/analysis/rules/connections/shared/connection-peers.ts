@@ -16,34 +16,40 @@ import * as say from '../../../wording/say.ts';
 // Sentences that compare a failing client with a peer: a similar client or connection that worked.
 
 /** The members of a failed connection that the comparison needs. */
-type Failed = Pick<CapturedConnection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
+type FailedConnection = Pick<CapturedConnection, 'host' | 'server' | 'first' | 'last' | 'stream'>;
 
 /**
  * Compares failed connections with one that worked at the same time or later: from another host to the same server, or else to the same
  * port in the other address family. A connection that ended earlier says nothing about the server's state at the time.
  */
-export function comparedConnections(model: Model, group: NonEmpty<Failed>): Sentences {
+export function comparedConnections(model: Model, group: NonEmpty<FailedConnection>): Sentences {
   const [{ server }] = group;
   const failures = group.map((each) => connectionAttempt(model, each)) as NonEmpty<ClientAttempt>;
   const failedHosts = new Set(group.map(({ host }) => host));
   const firstFailureAt = spanOf(group).first;
 
   const isComparable = (peer: CapturedConnection) => {
-    if (!isAfter(peer.last, firstFailureAt)) return false;
+    const outlastedFirstFailure = isAfter(peer.last, firstFailureAt);
+    if (!outlastedFirstFailure) return false;
     if (peer.server === server) return !failedHosts.has(peer.host);
     return !hasSeveralClusters(model) || isOneCluster(model, server, peer.server);
   };
-  const toPeer = (peer: CapturedConnection) => (isComparable(peer) ? connectionAttempt(model, peer) : null);
+  const attemptIfComparable = (peer: CapturedConnection) => (isComparable(peer) ? connectionAttempt(model, peer) : null);
 
   const { byServer, byPortAndFamily } = workingConnections(model);
-  const comparison = comparedWithPeer(failures, byServer.get(server), toPeer, () => message`had a working connection to the same address`);
-  if (comparison.length > 0) return comparison;
+  const sameServerComparison = comparedWithPeer(
+    failures,
+    byServer.get(server),
+    attemptIfComparable,
+    () => message`had a working connection to the same address`,
+  );
+  if (sameServerComparison.length > 0) return sameServerComparison;
 
   const peersInOtherFamily = byPortAndFamily.get(portAndFamily({ port: server.port, isIpv6: !server.isIpv6 }));
   return comparedWithPeer(
     failures,
     peersInOtherFamily,
-    toPeer,
+    attemptIfComparable,
     (peer) => message`had a working connection to the same port (${say.server(peer.server)})`,
   );
 }
@@ -58,7 +64,7 @@ export function comparedUnanswered(model: Model, group: NonEmpty<Unanswered>): S
   return comparedWithSuccessfulClient(model, failed as NonEmpty<ClientAttempt>, apiKey, clients);
 }
 
-function connectionAttempt(model: Model, { stream, host, server, first, last }: Failed): ClientAttempt {
+function connectionAttempt(model: Model, { stream, host, server, first, last }: FailedConnection): ClientAttempt {
   const client = model.network.byStream.get(stream)?.client;
   const sender = client === undefined ? { client: null, host, server } : attemptOf(model, { client, server, principal: null });
   return { ...sender, span: { first, last } };

@@ -1,6 +1,6 @@
 import type { NonEmpty } from '../../../../base/collections.ts';
 import { decidingConfigs } from '../../../../protocol/schema/deciding-configs.ts';
-import { elapsed, spanOf } from '../../../../request/instants.ts';
+import { elapsed, isKnownBefore, spanOf } from '../../../../request/instants.ts';
 import { EARLY_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { isAdvertised } from '../../../entities/brokers.ts';
@@ -31,28 +31,28 @@ interface Refusals {
 /** Describes refusals that no outage explains. The server accepted no connection after the last refusal, but may have between refusals. */
 export function describeLastingRefusals(model: Model, words: ConnectionWords, connections: NonEmpty<CapturedConnection>): Partial<Finding> {
   const [{ server, broker }] = connections;
-  const { first, last } = spanOf(connections);
-  const hasAcceptedOthers = elapsed(first, successesAt(model, server).lastAccepted) > 0;
+  const refusalSpan = spanOf(connections);
+  const hasAcceptedOthers = isKnownBefore(refusalSpan.first, successesAt(model, server).lastAccepted);
   // A broker that is shutting down may still respond briefly after the first refusal, so responses within EARLY_MILLIS don't count.
-  const isResponding = elapsed(first, model.servers.of(server).lastResponse) > EARLY_MILLIS;
+  const isResponding = elapsed(refusalSpan.first, model.servers.of(server).lastResponse) > EARLY_MILLIS;
   const refusals: Refusals = { connections, words, hasAcceptedOthers, isListening: hasAcceptedOthers || isResponding };
 
   // No known broker has this address, and every refused host produces or fetches anyway, as with an old entry in bootstrap.servers.
   const isAddressUnneeded = broker.nodeId === null && connections.every(({ host }) => hostsWithTraffic(model).has(host));
   if (isAddressUnneeded) {
     return {
-      ...usualDiagnosis(model, refusals),
+      ...defaultDiagnosis(model, refusals),
       seen: [acceptedSentence(refusals), message`other brokers serve ${words.briefHosts}`],
       harm: null,
     };
   }
 
-  const exits = isrExits(model, server, first, last);
+  const exits = isrExits(model, server, refusalSpan.first, refusalSpan.last);
   if (exits.length > 0) return describeWithIsrExits(model, refusals, exits);
 
   if (isAdvertised(model, server) && !hasAcceptedOthers) return describeAtAdvertisedAddress(model, refusals);
   return {
-    ...usualDiagnosis(model, refusals),
+    ...defaultDiagnosis(model, refusals),
     seen: [acceptedSentence(refusals), joinSentences(...comparedConnections(model, connections))],
   };
 }
@@ -64,7 +64,7 @@ const hostsWithTraffic = memoized((model) => new Set(flowsOf(model).map(({ reque
  * The default cause and advice. Through `explainedBy`, the refusals become a symptom of any other finding that lists the same connections
  * among its `subjects`, such as a finding about a wrong advertised address.
  */
-function usualDiagnosis(model: Model, refusals: Refusals): Partial<Finding> {
+function defaultDiagnosis(model: Model, refusals: Refusals): Partial<Finding> {
   const { connections, isListening } = refusals;
   if (isListening) return { action: firewallAdvice(refusals), explainedBy: connections };
   return {
@@ -97,7 +97,7 @@ function describeAtAdvertisedAddress(model: Model, refusals: Refusals): Partial<
   const advertisement = message`${say.broker(broker)} advertises the address (advertised.listeners)`;
   const comparison = joinSentences(...comparedConnections(model, connections));
   const fields: Partial<Finding> = {
-    ...usualDiagnosis(model, refusals),
+    ...defaultDiagnosis(model, refusals),
     seen: [advertisement, comparison],
     showValuesOf: decidingConfigs.addressUnreachable,
   };

@@ -17,39 +17,42 @@ import { type Model, memoized } from '../../../model/model.ts';
  */
 const MIN_REQUESTS = 5;
 const RETRY_MILLIS = 5000;
-/**
- * The key under which attempts to reach a loopback address are grouped, in place of the client's host. A client on 10.0.0.9 connects to
- * 127.0.0.1 from 127.0.0.1, so its attempt would not be found under 10.0.0.9.
- */
-const LOOPBACK = 'loopback';
 
 export function isStuckAtBootstrap(model: Model, bootstrap: Bootstrap): boolean {
-  const { request, advertised, isRemote, namesTopics } = bootstrap;
+  const { advertised } = bootstrap;
   if (advertised.length === 0) return false;
-  const usedServers = serversUsedBy(model, request.client.host, request.server);
-
-  if (advertisesOnlyOtherPortsOfItsHost(bootstrap)) {
-    const isAdvertisedPortOpen = advertised.some(({ address }) => acceptingAddresses(model).has(address));
-    return keepsAskingForMetadata(bootstrap) && usedServers.length === 0 && !isAdvertisedPortOpen;
-  }
-
-  if (advertised.every(({ isLoopback }) => isLoopback)) {
-    // An advertised `localhost` sends a remote client to the client's own machine. That can work through a forwarded port, but then the
-    // server would have got more than bootstrap requests from some remote client, which `reached` records.
-    return isRemote && !model.bootstraps.reached.has(request.server);
-  }
-
-  if (advertised.every(({ isName }) => isName)) {
-    // If the client's host produces or fetches at an advertised port, the advertised host names do resolve there. Then this client only
-    // wanted metadata, as a health check does. The same is assumed if it never asked about a particular topic (`namesTopics`).
-    const isReachable = usedServers.some((server) => advertised.some(({ port }) => port === server.port));
-    return keepsAskingForMetadata(bootstrap) && namesTopics && !isReachable;
-  }
+  if (advertisesOnlyOtherPortsOfItsHost(bootstrap)) return isStuckOnOtherPorts(model, bootstrap);
+  if (advertised.every(({ isLoopback }) => isLoopback)) return isStuckOnLoopback(model, bootstrap);
+  if (advertised.every(({ isName }) => isName)) return isStuckOnHostNames(model, bootstrap);
   return false;
 }
 
-function keepsAskingForMetadata({ request, requests: requestCount, last }: Bootstrap): boolean {
-  return requestCount >= MIN_REQUESTS && elapsed(request.answeredAt, last) < requestCount * RETRY_MILLIS;
+function isStuckOnOtherPorts(model: Model, bootstrap: Bootstrap): boolean {
+  const { request, advertised } = bootstrap;
+  const usesSomeBroker = serversUsedBy(model, request.client.host, request.server).length > 0;
+  const isAdvertisedPortOpen = advertised.some(({ address }) => acceptingAddresses(model).has(address));
+  return keepsAskingForMetadata(bootstrap) && !usesSomeBroker && !isAdvertisedPortOpen;
+}
+
+/** An advertised `localhost` sends a remote client to the client's own machine. That works only through a forwarded port. */
+function isStuckOnLoopback(model: Model, { request, isRemote }: Bootstrap): boolean {
+  const worksForSomeRemoteClient = model.bootstraps.reached.has(request.server);
+  return isRemote && !worksForSomeRemoteClient;
+}
+
+function isStuckOnHostNames(model: Model, bootstrap: Bootstrap): boolean {
+  const { request, advertised, namesTopics } = bootstrap;
+  // A client that asks about no particular topic may only want metadata, as a health check does.
+  if (!namesTopics) return false;
+
+  // If the client's host produces or fetches at an advertised port, the names do resolve there.
+  const usedServers = serversUsedBy(model, request.client.host, request.server);
+  const doNamesResolve = usedServers.some((server) => advertised.some(({ port }) => port === server.port));
+  return keepsAskingForMetadata(bootstrap) && !doNamesResolve;
+}
+
+function keepsAskingForMetadata({ request, requests, last }: Bootstrap): boolean {
+  return requests >= MIN_REQUESTS && elapsed(request.answeredAt, last) < requests * RETRY_MILLIS;
 }
 
 /**
@@ -86,19 +89,22 @@ const usedServersByHost = memoized((model) => {
   return new Map(Array.from(byHost, ([host, flows]) => [host, unique(flows, ({ request }) => request.server)]));
 });
 
+/** The source of all attempts to reach a loopback address. They come from 127.0.0.1, whatever the client's usual address is. */
+const LOOPBACK = 'loopback';
+
 /** The failed attempts of some hosts to reach the advertised brokers. */
 export function attemptsToReach(model: Model, { advertised }: Bootstrap, hosts: readonly string[]): CapturedConnection[] {
   const mayLeadToLoopback = advertised.some(({ isLoopback, isName }) => isLoopback || isName);
   const sources = mayLeadToLoopback ? [...hosts, LOOPBACK] : hosts;
-  const attempts = sources.flatMap((source) => failedAttemptsByHost(model).get(source) ?? []);
+  const attempts = sources.flatMap((source) => failedAttemptsBySource(model).get(source) ?? []);
 
   // The IP address of an advertised name is unknown, so only its port can be compared.
   const portsOfNames = advertised.filter(({ isName }) => isName).map(({ port }) => port);
   return attempts.filter(({ server }) => isAdvertised(model, server) || portsOfNames.includes(server.port));
 }
 
-/** The connection attempts that failed at addresses which never worked, by the client's host. */
-const failedAttemptsByHost = memoized((model) => {
+/** The connection attempts that failed at addresses which never worked, by the client's host or LOOPBACK. */
+const failedAttemptsBySource = memoized((model) => {
   const hasEverWorked = (server: Server) => acceptingAddresses(model).has(server.address) || model.servers.of(server).lastResponse !== null;
   const attempts = tcpConnections(model).filter((each) => isNotAccepted(each) && !hasEverWorked(each.server));
   return groupBy(attempts, ({ host, server }) => (server.isLoopback ? LOOPBACK : host));

@@ -1,12 +1,9 @@
-// A "closing" is a request after which the server closed the connection instead of responding. Its `answeredAt` is the last response to an
-// earlier request on that connection, and `afterMillis` is the time from the request to the close. Where a single closing shows no reason,
-// what several have in common may suggest one.
-
 import { maxOf } from '../../../../base/collections.ts';
 import { API_VERSIONS } from '../../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../../protocol/schema/deciding-configs.ts';
-import { elapsed, spanOf } from '../../../../request/instants.ts';
+import { elapsed, isKnownBefore, spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
+import type { Server } from '../../../../request/server.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { connectionOf } from '../../../entities/connections.ts';
 import type { Finding } from '../../../findings/rule.ts';
@@ -16,11 +13,14 @@ import * as say from '../../../wording/say.ts';
 import { closedFor, type Explanation } from './closing-findings.ts';
 import type { UnansweredClose } from './closings.ts';
 
+// A "closing" is a request after which the server closed the connection instead of responding. Where a single closing shows no reason,
+// what several have in common may suggest one.
+
 /** A request is worth calling large from this size on, which is more than a default batch (`batch.size`). */
 const NOTABLE_BYTES = 32 * 1024;
 /** Nobody configures a shorter SASL session than this. */
 const MIN_SESSION_MILLIS = 1000;
-/** How much the time from connecting to the end of the login may vary. */
+/** How much the time from connecting to the end of the login, when the session begins, may vary. */
 const LOGIN_VARIATION_MILLIS = 500;
 /** A close this soon after a request is the server's reaction to it. */
 export const PROMPT_MILLIS = 1000;
@@ -32,7 +32,7 @@ const NO_DIAGNOSIS: Diagnosis = { cause: [] };
 /** One finding for each server with closings that show no reason by themselves. */
 export function closedForUnknownReason(model: Model): Finding[] {
   return closedFor(model, 'unknown', (group, clients) => {
-    // Only the oldest unanswered request of a connection can have caused the close. Later requests were queued `behind` that one.
+    // Only the oldest unanswered request of a connection can have caused the close.
     const oldestRequests = group.filter(({ behind }) => behind === null);
     const diagnosis =
       diagnoseLargeRequests(model, oldestRequests, clients) ??
@@ -63,13 +63,10 @@ function diagnoseExpiredSessions(model: Model, closings: readonly UnansweredClos
   if (closings.length === 0 || closings.some(({ login }) => login !== 'lifetime-unknown')) return null;
   if (!recursAfterReconnect(model, closings)) return null;
 
-  // All sessions have the same lifetime. If one connection still got a response 60 s after it opened, expiry can't explain why another was
-  // closed after 20 s. It can explain a close after 59.5 s, because a session begins only when the login ends, and the time until then
-  // varies by LOGIN_VARIATION_MILLIS.
   const closedAgesMillis = closings.map((each) => elapsed(openedAt(model, each), each.request.sentAt));
-  const oldestServedAgeMillis = maxOf(closings, (each) => elapsed(openedAt(model, each), each.answeredAt));
-  const minLifetimeMillis = Math.max(MIN_SESSION_MILLIS, oldestServedAgeMillis - LOGIN_VARIATION_MILLIS);
-  if (!closedAgesMillis.every((age) => age >= minLifetimeMillis)) return null;
+  const minLifetimeMillis = minSessionLifetimeMillis(model, closings);
+  const mayAllHaveExpired = closedAgesMillis.every((age) => age >= minLifetimeMillis);
+  if (!mayAllHaveExpired) return null;
 
   return {
     cause: [
@@ -79,6 +76,12 @@ function diagnoseExpiredSessions(model: Model, closings: readonly UnansweredClos
     probableCause: message`the SASL sessions had expired (connections.max.reauth.ms)`,
     action: reauthenticationAdvice(clients),
   };
+}
+
+/** All sessions have the same lifetime. If one connection still got a response at an age of 60 s, that lifetime is about 60 s or more. */
+function minSessionLifetimeMillis(model: Model, closings: readonly UnansweredClose[]): number {
+  const oldestServedAgeMillis = maxOf(closings, (each) => elapsed(openedAt(model, each), each.answeredAt));
+  return Math.max(MIN_SESSION_MILLIS, oldestServedAgeMillis - LOGIN_VARIATION_MILLIS);
 }
 
 /**
@@ -91,22 +94,18 @@ function diagnoseVersion(model: Model, closings: readonly UnansweredClose[]): Di
 
   const { apiKey, server } = first.request;
   const isOneVersion = closings.every(({ request, apiVersion }) => request.apiKey === apiKey && apiVersion === first.apiVersion);
-  const { offer, apis: answeredApis } = model.servers.of(server);
-  // `offer` is the list of versions in the server's ApiVersions response. It is also null if the capture truncated that response.
-  const hasAnsweredApiVersions = offer !== null || answeredApis.has(API_VERSIONS);
-  if (!isOneVersion || hasAnsweredApiVersions) return NO_DIAGNOSIS;
+  if (!isOneVersion || hasAnsweredApiVersions(model, server)) return NO_DIAGNOSIS;
 
   // A server that served this version or a newer one to any client is not too old for the request.
-  const servedVersions = [...model.profiles.all()].flatMap((profile) => profile.served?.get(server)?.get(apiKey) ?? []);
-  if (servedVersions.some((version) => version >= first.apiVersion)) return NO_DIAGNOSIS;
+  const successfulVersions = [...model.profiles.all()].flatMap((profile) => profile.served?.get(server)?.get(apiKey) ?? []);
+  if (successfulVersions.some((version) => version >= first.apiVersion)) return NO_DIAGNOSIS;
 
-  // `servedVersions` has only the versions with a successful response. If the server responded to this API only with errors, the versions
-  // of those requests are unknown, and may include this one.
-  const mayHaveAnsweredVersion = answeredApis.has(apiKey) && servedVersions.length === 0;
+  // The versions of requests that got an error are not recorded, so they may include this one.
+  const hasAnsweredOnlyWithErrors = model.servers.of(server).apis.has(apiKey) && successfulVersions.length === 0;
   const closedWorkingConnectionsAtOnce = closings.every(
     ({ answeredAt, afterMillis }) => answeredAt !== null && afterMillis < PROMPT_MILLIS,
   );
-  const isVersionSuspect = recursAfterReconnect(model, closings) && closedWorkingConnectionsAtOnce && !mayHaveAnsweredVersion;
+  const isVersionSuspect = recursAfterReconnect(model, closings) && closedWorkingConnectionsAtOnce && !hasAnsweredOnlyWithErrors;
 
   const versionName = message`${say.api(apiKey)} version ${first.apiVersion}`;
   const observation = message`${closings.length === 1 ? 'the' : 'each'} request was ${versionName}`;
@@ -121,6 +120,12 @@ function diagnoseVersion(model: Model, closings: readonly UnansweredClose[]): Di
   };
 }
 
+/** Also true if the capture truncated the response, so that the offered versions are unknown. */
+function hasAnsweredApiVersions(model: Model, server: Server): boolean {
+  const { offer, apis } = model.servers.of(server);
+  return offer !== null || apis.has(API_VERSIONS);
+}
+
 export function smallerRequestsAdvice(clients: readonly Client[], requests: readonly Pick<UnansweredClose, 'bytes'>[]): Message {
   const largestBytes = maxOf(requests, ({ bytes }) => bytes);
   return message`make ${theClient(clients)} send smaller requests. Or raise socket.request.max.bytes to at least ${largestBytes}, which takes more of the heap, and ${ROLLING_RESTART}`;
@@ -133,13 +138,10 @@ export function requestSizeMessage(group: readonly UnansweredClose[]): Message {
   );
 }
 
-/**
- * Whether one of the closed connections was opened after the first of these requests, so that the failure recurred on a new connection.
- * Otherwise a single event may have closed all the connections.
- */
+/** Whether the failure recurred on a new connection. Otherwise a single event may have closed all the connections. */
 function recursAfterReconnect(model: Model, closings: readonly UnansweredClose[]): boolean {
-  const firstSentAt = spanOf(closings.map(({ request }) => request)).first;
-  return closings.some((each) => elapsed(firstSentAt, openedAt(model, each)) > 0);
+  const firstFailureAt = spanOf(closings.map(({ request }) => request)).first;
+  return closings.some((each) => isKnownBefore(firstFailureAt, openedAt(model, each)));
 }
 
 function openedAt(model: Model, { request }: UnansweredClose) {

@@ -10,7 +10,8 @@ import type { Member } from '../../../model/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/series.ts';
 import * as say from '../../../wording/say.ts';
-import { type AbandonedFetch, fixedDelaySecondsOf } from './stall-doubts.ts';
+import type { AbandonedFetch } from './abandoned-fetches.ts';
+import { fixedDelaySecondsOf } from './stall-doubts.ts';
 import { countedPartitions } from './wording.ts';
 
 // The sentences of `consumer-stopped`. A stall is a period in which a committed offset did not advance although records were waiting. Its
@@ -79,12 +80,13 @@ export function whatConsumerDid(model: Model, stall: CommitStall, members: reado
   return message`the capture shows ${memberNames(model, members)} in the group, but no successful commit in these partitions`;
 }
 
-function resumptionSentence({ pause, from, to }: CommitStall): Message {
-  // A stall is counted only while the capture would have shown a commit. If the capture has a gap from second 40, and the next captured
-  // commit is at second 100, the stall ends at 40, and the group resumed at some time in the following 60 s.
-  const nextCommitAt = secondsAt(pause?.endedBy.answeredAt);
-  if (isMuchShorter({ from, to }, { from, to: nextCommitAt }))
-    return message`the group resumed at an unknown time within the next ${say.duration((nextCommitAt - to) * 1000)}`;
+function resumptionSentence(stall: CommitStall): Message {
+  // A stall also ends where the capture has a gap, so the next captured commit may be much later.
+  const nextCommitAt = secondsAt(stall.pause?.endedBy.answeredAt);
+  const spanUntilNextCommit = { from: stall.from, to: nextCommitAt };
+  const isCutShortByGap = isMuchShorter(stall, spanUntilNextCommit);
+  if (isCutShortByGap)
+    return message`the group resumed at an unknown time within the next ${say.duration((nextCommitAt - stall.to) * 1000)}`;
   return message`then the group resumed`;
 }
 

@@ -1,0 +1,94 @@
+import { groupBy } from '../../../../base/collections.ts';
+import { elapsed } from '../../../../request/instants.ts';
+import { type FetchPosition, positionsOf } from '../../../entities/positions.ts';
+import { type PartitionWriter, writersOf } from '../../../entities/producers.ts';
+import { guessByTopic } from '../../../entities/topics.ts';
+import { STALL_FACTOR } from '../../../inference/consumers/commit-rhythm.ts';
+import { wouldShowTraffic } from '../../../inference/coverage.ts';
+import { type StableOffsetWait, waitMillis } from '../../../model/fetch-position.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+
+// In a wait, a read_committed consumer stands at the last stable offset of a partition that has further records. That offset is where the
+// oldest open transaction began, which identifies the transaction's producer: its owner.
+
+/**
+ * From this length on, a wait or a client's silence counts as long. It is the `transaction.timeout.ms` of Kafka Streams, and ordinary
+ * transactions are far shorter.
+ */
+export const LONG_MILLIS = 10_000;
+
+/** A read_committed consumer that waited at the last stable offset of one partition. */
+export interface BlockedConsumer {
+  readonly position: FetchPosition;
+  readonly wait: StableOffsetWait;
+  /** The producer that began a transaction at the last stable offset. */
+  readonly owner: PartitionWriter | undefined;
+  readonly ownerActivity: WriterActivity;
+}
+
+type WriterActivity = 'writing' | 'stopped' | 'unknown';
+
+const writersByIndexAndServer = memoized((model) =>
+  groupBy(writersOf(model), ({ partition, request }) => `${partition.index} ${request.server}`),
+);
+
+const writersByPartition = memoized((model) => groupBy(writersOf(model), ({ partition }) => partition));
+
+const writersByTransactionalId = memoized((model) => groupBy(writersOf(model), ({ transactionalId }) => transactionalId));
+
+export function* blockedConsumers(model: Model): Generator<BlockedConsumer> {
+  for (const position of positionsOf(model)) {
+    for (const wait of longWaitsOf(position)) {
+      const owner = writerAt(model, position, wait.offset);
+      const possibleOwners = owner
+        ? writersByTransactionalId(model).get(owner.transactionalId)
+        : writersByPartition(model).get(position.partition);
+      const ownerActivity = activityOf(model, possibleOwners ?? [], wait);
+
+      // The end of the transaction may be visible only on another connection.
+      const lastStableOffset = position.partition.log?.lastStableOffset ?? 0;
+      const isOver = wait.isOver || lastStableOffset > wait.offset;
+      yield { position, wait: { ...wait, isOver }, owner, ownerActivity };
+    }
+  }
+}
+
+function longWaitsOf({ wait, longestWait }: FetchPosition): StableOffsetWait[] {
+  const isLong = (each: StableOffsetWait | null): each is StableOffsetWait => waitMillis(each) >= LONG_MILLIS;
+  if (!isLong(wait)) return isLong(longestWait) ? [longestWait] : [];
+
+  // Beside a long current wait, a past one is worth reporting only if it was much longer.
+  const wasPastWaitMuchLonger = longestWait !== null && waitMillis(longestWait) > STALL_FACTOR * waitMillis(wait);
+  return wasPastWaitMuchLonger ? [wait, longestWait] : [wait];
+}
+
+/** The producer that began a transaction at an offset of a consumer's partition. */
+function writerAt(model: Model, { partition, request }: FetchPosition, offset: number): PartitionWriter | undefined {
+  // The list of start offsets is limited, so the start of the longest transaction is kept separately.
+  const beganThere = ({ starts, longestStart }: PartitionWriter) => longestStart === offset || starts.includes(offset);
+  const writer = writersByPartition(model).get(partition)?.find(beganThere);
+  if (writer !== undefined) return writer;
+
+  // Produce may give the topic by name and Fetch by id, or the reverse, so that one topic appears as two. So guess among the writers of
+  // this partition number at this broker.
+  const candidates = writersByIndexAndServer(model).get(`${partition.index} ${request.server}`) ?? [];
+  return guessByTopic(partition.topic, candidates.filter(beganThere));
+}
+
+/** Null if the owner is unknown, or if {@link writerAt} only guessed it. */
+export function certainOwnerOf({ owner, position }: BlockedConsumer): PartitionWriter | null {
+  if (owner === undefined) return null;
+
+  const isGuessed = owner.topic !== position.topic;
+  return isGuessed ? null : owner;
+}
+
+function activityOf(model: Model, writers: readonly PartitionWriter[], { until }: StableOffsetWait): WriterActivity {
+  if (writers.length === 0) return 'unknown';
+
+  const areAllSilent = writers.every(({ request }) => elapsed(request.answeredAt, until.last) >= LONG_MILLIS);
+  if (!areAllSilent) return 'writing';
+
+  const wouldShowWrites = writers.every(({ request }) => wouldShowTraffic(model, request, request.answeredAt, until.last));
+  return wouldShowWrites ? 'stopped' : 'unknown';
+}

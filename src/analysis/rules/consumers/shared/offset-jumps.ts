@@ -1,0 +1,72 @@
+import { UNKNOWN_OFFSET } from '../../../../protocol/schema/special-values.ts';
+import { elapsed, isAfter } from '../../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';
+import type { ConsumerRead, FetchPosition } from '../../../entities/positions.ts';
+import { positionsOfConsumer } from '../../../inference/consumers/partition-consumers.ts';
+import type { OffsetReset } from '../../../model/fetch-position.ts';
+import type { Model } from '../../../model/model.ts';
+import { secondsOf } from '../../../model/series.ts';
+
+/** A consumer got OFFSET_OUT_OF_RANGE at the offset `from`, and went on at the offset `to`. Any of the offsets may be unknown. */
+export interface Jump extends OffsetReset, ConsumerRead {
+  readonly kind:
+    | 'forward'
+    | 'back'
+    // In these two cases, the capture doesn't show both ends of the jump.
+    | 'beyond-log-end'
+    | 'unknown';
+  readonly logEnd: number;
+}
+
+export function jumpOf(model: Model, position: FetchPosition): Jump | null {
+  const { reset, topic, partition, group } = position;
+  if (reset === null) return null;
+
+  const { log } = partition;
+  const to = isKnownOffset(reset.to) ? reset.to : firstOffsetOnNextConnection(model, position, reset);
+  const logStart = isKnownOffset(reset.logStart) ? reset.logStart : (log?.logStartOffset ?? UNKNOWN_OFFSET);
+  const logEndAtError = log?.highWatermark.at(secondsOf(reset.request.answeredAt)) ?? null;
+  const logEnd = logEndAtError ?? log?.highWatermark.first?.value ?? UNKNOWN_OFFSET;
+
+  const jump = { ...reset, topic, partition, group, to, logStart, logEnd };
+  return wasOffsetValid(jump, logEndAtError) ? null : { ...jump, kind: kindOf(jump) };
+}
+
+export function isKnownOffset(offset: number): boolean {
+  return offset >= 0;
+}
+
+function firstOffsetOnNextConnection(model: Model, position: FetchPosition, { request }: OffsetReset): number {
+  const isLaterAndValid = (other: FetchPosition) => other.reset === null && isAfter(other.request.sentAt, request.answeredAt);
+  return positionsOfConsumer(model, position).find(isLaterAndValid)?.firstOffset ?? UNKNOWN_OFFSET;
+}
+
+/** A follower or a new leader that is slightly behind also rejects valid offsets (KIP-392). */
+function wasOffsetValid({ from, to, logStart }: OffsetReset, logEnd: number | null): boolean {
+  const continuedAtSameOffset = to === from;
+  if (isKnownOffset(to)) return continuedAtSameOffset;
+  if (!isKnownOffset(logStart) || logEnd === null) return false;
+  return from >= logStart && from <= logEnd;
+}
+
+function kindOf({ request, partition, from, to, logStart, logEnd }: Omit<Jump, 'kind'>): Jump['kind'] {
+  if (isKnownOffset(from) && isKnownOffset(to)) return to > from ? 'forward' : 'back';
+
+  // A high watermark from long before proves nothing, because the log may have grown since.
+  const isLogEndCurrent = elapsed(partition.log?.highWatermark.lastSeenAt ?? null, request.sentAt) < PROPAGATION_MILLIS;
+  return isLogEndCurrent && from > Math.max(logEnd, logStart) ? 'beyond-log-end' : 'unknown';
+}
+
+export function isJumpToLogEnd({ kind, to, logStart, logEnd }: Jump): boolean {
+  return kind === 'forward' && isKnownOffset(logStart) && to > logStart && to >= logEnd;
+}
+
+export function wasOffsetDeleted({ from, logStart }: Jump): boolean {
+  return isKnownOffset(from) && from < logStart;
+}
+
+/** The skipped offsets below the log start: 30 for a jump from 10 to 100 in a log that starts at 40. */
+export function countDeletedOffsets({ from, to, logStart }: Jump): number {
+  const endOfDeleted = Math.min(logStart, to);
+  return Math.max(0, endOfDeleted - from);
+}

@@ -1,0 +1,77 @@
+import { groupBy, maxOf } from '../../../../base/collections.ts';
+import { type SharePartition, shareDeliveriesIn } from '../../../entities/shares.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import { secondsAt, secondsOf } from '../../../model/series.ts';
+import { type Acquisition, hasExpired, MIN_DELIVERY_LIMIT } from '../../../model/share-partitions.ts';
+import { groupConfigAt } from './share-groups.ts';
+
+// An acquisition is one delivery of a range of records to a member of a share group. The broker archives records that it will not deliver
+// again, either because a member rejected them or because they reached the delivery limit.
+
+export const LIMIT_KEY = 'share.delivery.count.limit';
+
+/** `ShareGroupConfig.SHARE_GROUP_DELIVERY_COUNT_LIMIT_DEFAULT` */
+const DEFAULT_LIMIT = 5;
+
+/** A member that keeps fetching would have got a released record again within this time. */
+const REDELIVERY_SECONDS = 2;
+
+/** Records that the broker will not deliver to the group again. */
+export interface Discard {
+  readonly share: SharePartition;
+  readonly acquisition: Acquisition;
+  /** How the last delivery ended. */
+  readonly outcome: Exclude<Acquisition['state'], 'acquired'> | 'session-closed' | 'unknown';
+  /** What shows the limit: the group's config, the broker's request that archives the records, or only the broker's default. */
+  readonly limitKnownFrom: 'config' | 'archived' | 'default';
+}
+
+/** Null unless the acquired records reached the delivery limit. */
+export function discardOf(model: Model, share: SharePartition, acquisition: Acquisition): Discard | null {
+  const { deliveryCount, isArchived, lastRequest } = acquisition;
+  const outcome = outcomeOf(acquisition);
+  const mayStillBeAccepted = outcome === 'unknown' && !isArchived;
+  if (deliveryCount < MIN_DELIVERY_LIMIT || mayStillBeAccepted) return null;
+
+  const delivery = { share, acquisition, outcome };
+  const configuredLimit = groupConfigAt(model, share, LIMIT_KEY, lastRequest.sentAt);
+  if (configuredLimit !== null) return deliveryCount >= Number(configuredLimit) ? { ...delivery, limitKnownFrom: 'config' } : null;
+
+  const isAtDefaultLimit = deliveryCount === defaultLimit(model, acquisition);
+  if (isArchived) {
+    // Records that were archived without an acknowledgement may have been rejected in a request that the capture lacks.
+    const mayBeRejected = outcome === 'unknown' && !isAtDefaultLimit;
+    return mayBeRejected ? null : { ...delivery, limitKnownFrom: 'archived' };
+  }
+
+  // The capture shows neither the group's limit nor the archiving. The remaining evidence is that deliveries ceased at the default limit.
+  if (!isAtDefaultLimit || !wouldHaveBeenRedelivered(delivery)) return null;
+
+  // A record that was delivered more often shows that the group has a higher limit.
+  const highestCount = maxOf(deliveriesByGroup(model).get(share.group) ?? [], (each) => each.highestDeliveryCount);
+  return highestCount === deliveryCount ? { ...delivery, limitKnownFrom: 'default' } : null;
+}
+
+/** The broker releases the records of a session that ends (`SharePartition.releaseAcquiredRecords`). */
+function outcomeOf(acquisition: Acquisition): Discard['outcome'] {
+  const { state, session } = acquisition;
+  if (state !== 'acquired') return state;
+  if (hasExpired(acquisition, session.lastRequest)) return 'expired';
+  return session.isClosed ? 'session-closed' : 'unknown';
+}
+
+function defaultLimit({ configs }: Model, { request: { server, sentAt } }: Acquisition): number {
+  const broker = configs.ofBrokerAt(server);
+  const brokerConfig = broker ? configs.undisputedValueAt(broker, `group.${LIMIT_KEY}`, sentAt, server) : null;
+  return Number(brokerConfig?.value ?? DEFAULT_LIMIT);
+}
+
+/** Whether a member went on fetching for long enough after the records were released. */
+function wouldHaveBeenRedelivered({ share, acquisition, outcome }: Omit<Discard, 'limitKnownFrom'>): boolean {
+  const { session, lastRequest } = acquisition;
+  const releasedAtSeconds = outcome === 'session-closed' ? session.knownUntil : secondsOf(lastRequest.answeredAt);
+  const lastFetchAtSeconds = maxOf([session, share.latestSession], (each) => secondsAt(each?.lastRequest.sentAt));
+  return lastFetchAtSeconds - releasedAtSeconds >= REDELIVERY_SECONDS;
+}
+
+const deliveriesByGroup = memoized((model) => groupBy(shareDeliveriesIn(model), ({ group }) => group));

@@ -1,0 +1,34 @@
+import { STALL_FACTOR } from '../../../inference/consumers/commit-rhythm.ts';
+import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
+import { RARE_SHARE } from '../../../inference/consumers/usual-wait.ts';
+import { type StableOffsetWait, waitMillis } from '../../../model/fetch-position.ts';
+import type { BlockedConsumer } from './blocked-consumers.ts';
+
+// Judges how long a read_committed consumer waited for an open transaction. The owner is the producer of that transaction.
+
+/** A producer that keeps writing may hold a transaction for a whole checkpoint interval: 60 s in Connect. */
+export const CHECKPOINT_MILLIS = 120_000;
+
+export function isHarmfulWait(consumer: BlockedConsumer): boolean {
+  const { wait, ownerActivity } = consumer;
+  if (isUsualWait(consumer)) return false;
+  if (waitMillis(wait) > CHECKPOINT_MILLIS) return true;
+  if (ownerActivity !== 'unknown') return ownerActivity === 'stopped';
+
+  const hasOtherWaitToJudgeBy = wait.longestOtherMillis > 0;
+  const outlastsProducerRestart = waitMillis(wait) >= RESTART_SECONDS * 1000;
+  return !wait.isOver && hasOtherWaitToJudgeBy && outlastsProducerRestart;
+}
+
+/** Whether waits of this length are normal for the consumer. If they repeat but dwarf its mean wait, they are a recurring fault instead. */
+export function isUsualWait({ wait, position: { waitedMillis, pastWaits, catchUps } }: BlockedConsumer): boolean {
+  // Each time that the consumer caught up with the log end counts as a wait of 0 ms.
+  const meanWaitMillis = waitedMillis / (pastWaits + catchUps);
+  const isMeanSignificant = meanWaitMillis >= RARE_SHARE * waitMillis(wait);
+  return hasComparableWait(wait) && isMeanSignificant;
+}
+
+/** Whether the consumer had another wait of comparable length in the partition: at least a third as long, as STALL_FACTOR is 3. */
+export function hasComparableWait(wait: StableOffsetWait): boolean {
+  return waitMillis(wait) <= STALL_FACTOR * wait.longestOtherMillis;
+}
