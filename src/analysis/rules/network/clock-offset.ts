@@ -39,20 +39,17 @@ export const clockOffset: Rule = {
       if (isSignificant && !isReportedAsChanging(model, offset)) yield { ...commonFields, ...describeOffset(model, offset) };
     }
 
-    // `shiftsNanos` has the correction of each capture's clock. Pipes and archives get no correction, so their clocks count as unaligned.
-    // But if their shared packets gave an offset, it would be wrong to report that the clocks could not be compared.
-    const isComparedWithoutShifting = capture.shiftsNanos.length === 0 && offsets.length > 0;
-    if (capture.hasUnalignedClocks && !isComparedWithoutShifting) yield { ...commonFields, ...CLOCKS_NOT_COMPARED };
+    // The clocks of pipes and archives are never shifted into alignment, even if their offset could be measured.
+    const areClocksShifted = capture.shiftsNanos.length > 0;
+    const isOffsetOnlyMeasured = offsets.length > 0 && !areClocksShifted;
+    if (capture.hasUnalignedClocks && !isOffsetOnlyMeasured) yield { ...commonFields, ...CLOCKS_NOT_COMPARED };
   },
 };
 
-/**
- * Whether the offset between the same two clocks changed, which has a finding of its own. `ahead` and `behind` are indexes of capture
- * files. A change has two lists of such indexes, one for each capture point (a place where packets were recorded, with its own clock).
- */
+/** Whether the offset between the same two clocks changed, which has a finding of its own. */
 function isReportedAsChanging({ capture }: Model, { ahead, behind }: ClockOffset): boolean {
-  const hasEitherCapture = (indexes: readonly number[]) => indexes.includes(ahead) || indexes.includes(behind);
-  return capture.offsetChanges.some(({ captures }) => captures.every(hasEitherCapture));
+  const isOneOfTheseClocks = (captureIndexes: readonly number[]) => captureIndexes.includes(ahead) || captureIndexes.includes(behind);
+  return capture.offsetChanges.some(({ captures }) => captures.every(isOneOfTheseClocks));
 }
 
 function describeOffset({ capture }: Model, { ahead, behind, millis, errorMillis }: ClockOffset): PartialFinding {
@@ -84,7 +81,7 @@ function describeOffset({ capture }: Model, { ahead, behind, millis, errorMillis
 }
 
 function describeChange({ captures, lowMillis, highMillis }: OffsetChange): PartialFinding {
-  // A capture point is named by its first capture.
+  // Several captures may share a clock. The text names the first.
   const referenceIndex = captures[0][0] ?? 0;
   const otherIndex = captures[1][0] ?? 0;
   const change = say.duration(highMillis - lowMillis);

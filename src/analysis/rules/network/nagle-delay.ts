@@ -6,7 +6,8 @@ import { commonLibrary } from '../../findings/wording/client-settings.ts';
 import { theClient } from '../../findings/wording/connection-advice.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { fromAndTo, perFault } from './shared/fault-finding.ts';
+import { perFault } from './shared/fault-finding.ts';
+import { fromAndTo } from './shared/fault-parties.ts';
 
 export const nagleDelay: Rule = {
   code: 'nagle-delay',
@@ -18,9 +19,9 @@ export const nagleDelay: Rule = {
   },
   find: (model) =>
     perFault(model, ['nagle'], ({ episodes }, parties, { count }) => {
-      // An episode is a series of waits for a delayed ACK, and its `millis` is their total. `count` is the number of waits in the fault.
       const [sender, receiver] = fromAndTo(parties, episodes[0]?.sender);
-      const average = say.duration(sumOf(episodes, ({ millis }) => millis) / count);
+      const totalWaitMillis = sumOf(episodes, ({ millis }) => millis);
+      const average = say.duration(totalWaitMillis / count);
       return {
         title: message`${sender.short} waited ${say.times(count)} for a delayed ACK, ${average} on average`,
         text: [

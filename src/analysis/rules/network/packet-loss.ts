@@ -1,4 +1,4 @@
-import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, unique } from '../../../base/collections.ts';
 import { MIN_RTO_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { PartialFinding, Rule } from '../../findings/rule.ts';
@@ -7,10 +7,13 @@ import type { PathFault } from '../../inference/network/path-faults.ts';
 import { bothWays, type NetworkPath } from '../../inference/network/paths.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { otherHosts, type Parties, perFault, servedMeanwhile, slowestProduce } from './shared/fault-finding.ts';
+import { packetLossTotals } from './shared/episode-totals.ts';
+import { perFault } from './shared/fault-finding.ts';
+import type { Parties } from './shared/fault-parties.ts';
+import { otherHosts, servedMeanwhile, slowestProduce } from './shared/fault-sentences.ts';
 
 /** From this loss rate on, loss affects the 99th percentile of request latency. */
-const HARMFUL_LOSS = 0.01;
+const HEAVY_LOSS_RATE = 0.01;
 
 export const packetLoss: Rule = {
   code: 'packet-loss',
@@ -29,16 +32,11 @@ export const packetLoss: Rule = {
 
 function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const { names, clientCount } = parties;
-  // An episode is a series of losses on one path, that is, between one client host and one server. Its `amount` counts the lost segments,
-  // and its `chances` the segments that the capture shows being sent meanwhile.
-  const lostSegments = sumOf(fault.episodes, ({ amount }) => amount);
-  const capturedSegments = sumOf(fault.episodes, ({ chances }) => chances);
+  const { lostSegments, capturedSegments, totalDelayMillis, longestDelayMillis } = packetLossTotals(fault);
   // A segment that was lost before the capture point is not captured. The lower bound keeps the loss rate from exceeding 100 %.
   const sentSegments = Math.max(lostSegments, capturedSegments);
-  const totalDelayMillis = sumOf(fault.episodes, ({ millis }) => millis);
-  const longestDelayMillis = maxOf(fault.episodes, ({ longestMillis }) => longestMillis);
 
-  const isHeavy = lostSegments / sentSegments >= HARMFUL_LOSS;
+  const isHeavy = lostSegments / sentSegments >= HEAVY_LOSS_RATE;
   // A loss that is repaired without a retransmission timeout hardly delays a client.
   const isHarmful = isHeavy && longestDelayMillis >= MIN_RTO_MILLIS;
   const losslessPaths = pathsOfHostsWithoutLoss(model, fault);

@@ -5,7 +5,9 @@ import { idleTimeoutAdvice } from '../../findings/wording/connection-advice.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { idleBefore, type Parties, perFault } from './shared/fault-finding.ts';
+import { perFault } from './shared/fault-finding.ts';
+import type { Parties } from './shared/fault-parties.ts';
+import { idleBefore } from './shared/fault-sentences.ts';
 
 export const resetInTransit: Rule = {
   code: 'reset-in-transit',
@@ -22,19 +24,17 @@ export const resetInTransit: Rule = {
   find: (model) => perFault(model, ['reset', 'idle-reset'], (fault, parties) => describe(model, fault, parties)),
 };
 
-/**
- * A fault lists its resets in `stalls`. The `sender` of such an entry is the side that was sending data and received the reset, so the
- * reset claims to come from the other side. `millis` is how long that data had been unacknowledged, or 0 if no data was in flight.
- */
-function describe(model: Model, { stalls: resets, kind }: PathFault, { names, clients, clientCount }: Parties): PartialFinding {
-  const [resetTtl, usualTtl] = resets[0]?.ttls ?? [0, 0];
-  const allegedSender = otherSide(resets[0]?.sender ?? 'client');
-  const interruptedCount = resets.filter(({ millis }) => millis > 0).length;
+function describe(model: Model, { stalls, kind }: PathFault, { names, clients, clientCount }: Parties): PartialFinding {
+  // Each reset is recorded as a stall of the side that received it. The stall has a duration only if data was in flight.
+  const resetReceiver = stalls[0]?.sender ?? 'client';
+  const interruptedCount = stalls.filter(({ millis }) => millis > 0).length;
+  const allegedSender = otherSide(resetReceiver);
+  const [resetTtl, usualTtl] = stalls[0]?.ttls ?? [0, 0];
   // A reset ends a connection at once, so the harm has no duration.
   const harm = { kind: 'blocked', clients: clientCount, millis: 0 } as const;
 
   const { client, server } = names;
-  const connections = say.pluralize(resets.length, 'connection');
+  const connections = say.pluralize(stalls.length, 'connection');
   const title = message`a device on the path reset ${connections} of ${client.short} to ${server.short}`;
   const observations = [
     message`a device on the path reset ${connections} of ${client.full} to ${server.full}`,
@@ -45,7 +45,7 @@ function describe(model: Model, { stalls: resets, kind }: PathFault, { names, cl
   if (kind === 'idle-reset') {
     return {
       title,
-      text: [...observations, say.joined(', and ', idleBefore(model, resets), interruption)],
+      text: [...observations, say.joined(', and ', idleBefore(model, stalls), interruption)],
       probableCause: message`a firewall's idle timeout had expired`,
       action: idleTimeoutAdvice(model, clients),
       harm: interruptedCount > 0 ? harm : null,

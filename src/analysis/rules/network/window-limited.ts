@@ -1,4 +1,4 @@
-import { maxOf, sumOf } from '../../../base/collections.ts';
+import { maxOf } from '../../../base/collections.ts';
 import { bytesText } from '../../../base/text/quantities.ts';
 import type { TcpSide } from '../../../pipeline/tcp/connection-facts.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -10,7 +10,10 @@ import { joinSentences } from '../../findings/wording/sentences.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { fromAndTo, type Parties, perFault, slowestProduce } from './shared/fault-finding.ts';
+import { windowLimitTotals } from './shared/episode-totals.ts';
+import { perFault } from './shared/fault-finding.ts';
+import { fromAndTo, type Parties } from './shared/fault-parties.ts';
+import { slowestProduce } from './shared/fault-sentences.ts';
 
 /** A sender that is limited for less than this share of the time has spare throughput, so the limit explains no other finding. */
 const MIN_LIMITED_SHARE = 0.25;
@@ -45,12 +48,9 @@ export const windowLimited: Rule = {
 };
 
 function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
-  // An episode is a series of round trips in each of which the sender stopped and waited for ACKs.
   const sender = fault.episodes[0]?.sender ?? 'client';
   const bottleneck = bottleneckOf(fault);
-  const sentBytes = sumOf(fault.episodes, ({ amount }) => amount);
-  const roundTrips = sumOf(fault.episodes, ({ events }) => events);
-  const limitedMillis = sumOf(fault.episodes, ({ millis }) => millis);
+  const { sentBytes, roundTrips, limitedMillis } = windowLimitTotals(fault);
   const rttMillis = maxOf(fault.paths, (path) => path.rttMillis ?? 0);
   const isOftenLimited = limitedMillis >= MIN_LIMITED_SHARE * fault.millis;
 
@@ -72,15 +72,17 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
   };
 }
 
-function bottleneckOf({ episodes, causes }: PathFault): Bottleneck {
-  // `confirmed` counts the round trips that filled the receive window, and `contradicted` those that left much of it unused. Both stay 0 if
-  // the window scale is unknown.
-  const isScaleKnown = episodes.some(({ confirmed, contradicted }) => confirmed + contradicted > 0);
+function bottleneckOf(fault: PathFault): Bottleneck {
+  const { roundTripsWithFullWindow, roundTripsWithSpareWindow } = windowLimitTotals(fault);
+  // Neither is counted without the window scale.
+  const isScaleKnown = roundTripsWithFullWindow + roundTripsWithSpareWindow > 0;
   if (!isScaleKnown) return 'unknown-scale';
 
-  // `causes` are the explanations that the evidence leaves possible.
-  if (!causes.includes('receive-buffer')) return 'sender';
-  return causes.length === 1 ? 'receiver' : 'either';
+  const mayBeReceiveBuffer = fault.causes.includes('receive-buffer');
+  if (!mayBeReceiveBuffer) return 'sender';
+
+  const isOnlyPossibleCause = fault.causes.length === 1;
+  return isOnlyPossibleCause ? 'receiver' : 'either';
 }
 
 function bottleneckSentence(bottleneck: Bottleneck, sender: TcpSide): Message | null {

@@ -7,13 +7,15 @@ import type { PathFault } from '../../inference/network/path-faults.ts';
 import { longestOf } from '../../inference/network/stall-cases.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { fromAndTo, othersServed, type Parties, perFault } from './shared/fault-finding.ts';
+import { perFault } from './shared/fault-finding.ts';
+import { fromAndTo, type Parties } from './shared/fault-parties.ts';
+import { othersServed } from './shared/fault-sentences.ts';
 
 // A stall is a period in which the receive window of one connection was closed. A pause is a period in which the receiving process did not
 // read, which can stall several of its connections at once.
 
 /** From this many pauses on, they are probably by design: a consumer that reads only while it polls, or a throttled producer. */
-const REGULAR_PAUSES = 3;
+const MIN_INTENDED_PAUSES = 3;
 /** Stalls that overlap by at least this count as one pause of the reading process. */
 const OVERLAP_MILLIS = 1000;
 
@@ -54,9 +56,9 @@ export const zeroWindow: Rule = {
 function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const longestStall = longestOf(fault.stalls);
   const pauseCount = countPauses(fault.stalls);
-  // Regular pauses are harmful only from the default request timeout on, and other pauses from the shortest timeout in common use.
-  const harmfulMillis = pauseCount >= REGULAR_PAUSES ? REQUEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
-  // `presumedMillis` is the longest that the stall can have lasted, and `millis` is the duration that packets prove.
+  const seemsIntended = pauseCount >= MIN_INTENDED_PAUSES;
+  // Intended pauses may last up to the default request timeout. Others are harmful from the shortest timeout in common use on.
+  const harmfulMillis = seemsIntended ? REQUEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
   const isHarmful = longestStall.presumedMillis >= harmfulMillis;
 
   const [writer, reader] = fromAndTo(parties, longestStall.sender);

@@ -3,7 +3,8 @@ import { message } from '../../../wording/message.ts';
 import { possibleLossesOf, type RecordLoss } from '../../entities/losses.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
-import { factsOf, lossEvents, lossFinding, recordsAtOffsets, sentencesByPartition } from './shared/loss-events.ts';
+import { lossEvents } from './shared/loss-events.ts';
+import { factsOf, lossFinding, recordsAtOffsets, sentencesByPartition } from './shared/loss-finding.ts';
 
 export const offsetsWentBack: Rule = {
   code: 'offsets-went-back',

@@ -29,8 +29,8 @@ export const recordsDuplicated: Rule = {
 
 /**
  * Batches that a producer sent again. `original` and `retry` are the two copies of the first batch. `isProven` means that both copies were
- * acknowledged, and no leader change can have removed one. A record that was written three times counts twice in `records`, and once in
- * `distinctRecords`.
+ * acknowledged, and no leader change can have removed one. A record that was written three times counts as two extra copies of one
+ * distinct record.
  */
 type Duplicate = ReturnType<typeof duplicatesOf>[number];
 
@@ -39,7 +39,7 @@ function describe(model: Model, duplicates: NonEmpty<Duplicate>): Finding {
   const topics = unique(duplicates, (duplicate) => duplicate.retry.topic);
   const requests = duplicates.flatMap((duplicate) => [duplicate.original.request, duplicate.lastRequest]);
   const clients = requests.map(({ client }) => client);
-  const extraCopies = sumOf(duplicates, ({ records }) => records);
+  const extraCopies = sumOf(duplicates, (duplicate) => duplicate.records);
   const distinctRecords = sumOf(duplicates, (duplicate) => duplicate.distinctRecords);
   const batchCount = sumOf(duplicates, ({ batches }) => batches);
 

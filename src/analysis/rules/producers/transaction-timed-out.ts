@@ -25,10 +25,7 @@ export const transactionTimedOut: Rule = {
   find: (model) => timeoutsOf(model).map((timeouts) => describe(model, timeouts)),
 };
 
-/**
- * `timeouts` has the transactions of one client that timed out. The `request` of a transaction is its first request, and its `refusals` are
- * the requests that failed after the timeout, if there were any.
- */
+/** The finding about the transactions of one client that timed out. */
 function describe(model: Model, timeouts: Timeouts): Finding {
   const { client, transactions } = timeouts;
   const count = transactions.length;
@@ -54,7 +51,7 @@ function describe(model: Model, timeouts: Timeouts): Finding {
     ...spanOf(transactions.map(spanOfTransaction)),
     ...(request.client === client && senderFields(request)),
     evidence: { view: 'trace', clients: [client] },
-    // Without a refused request, the producer may just have been stopped, which is only a notice. The finding is about a single client.
+    // Without a refused request, the producer may just have been stopped, which is only a notice.
     harm: refusals && { kind: records > 0 ? 'records-refused' : 'blocked', clients: 1, millis: timesOf(example).openMillis },
     // A finding can become the cause of other findings about its subjects. The client is left out, because this timeout would not explain
     // why the client is fenced later.
@@ -62,10 +59,7 @@ function describe(model: Model, timeouts: Timeouts): Finding {
   };
 }
 
-/**
- * `writes` has a list for each partition. The first entry counts all of the transaction's records in that partition. Further entries count
- * the same records again for filtered output, so they must not be added.
- */
+/** Only the first entry of each partition counts. Further entries have the same records again, for filtered output. */
 function recordsIn({ writes }: Transaction): number {
   return sumOf([...writes.values()], ([unfilteredWrite]) => unfilteredWrite?.records ?? 0);
 }

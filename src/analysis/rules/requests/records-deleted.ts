@@ -47,8 +47,8 @@ const replacingDeletions = memoized((model) => new Set(replacements(model).map((
 function isReportedHere(model: Model, operation: AdminOperation): boolean {
   if (operation.kind !== 'topic-deleted') return operation.kind === 'records-deleted' || operation.kind === 'unclean-election';
 
-  // `adjacentOperations` links each creation or deletion of a topic to the `previous` and the `next` one of that topic.
-  const isReplaced = adjacentOperations(model).get(operation)?.next !== undefined || replacingDeletions(model).has(operation);
+  const hasLaterCreationOrDeletion = adjacentOperations(model).get(operation)?.next !== undefined;
+  const isReplaced = hasLaterCreationOrDeletion || replacingDeletions(model).has(operation);
   const isReportedElsewhere = blamedChanges(model).has(operation) || isReplaced;
   return !isReportedElsewhere && !isTemporaryTopic(model, operation);
 }
@@ -59,7 +59,10 @@ function isReportedHere(model: Model, operation: AdminOperation): boolean {
  */
 function mayBeTemporaryTopic(model: Model, operation: AdminOperation): boolean {
   const { request } = operation;
-  if (operation.kind !== 'topic-deleted' || adjacentOperations(model).get(operation)?.previous !== undefined) return false;
+  if (operation.kind !== 'topic-deleted') return false;
+
+  const hasEarlierCreationOrDeletion = adjacentOperations(model).get(operation)?.previous !== undefined;
+  if (hasEarlierCreationOrDeletion) return false;
 
   const isEarly = elapsed(model.capture.start, request.sentAt) < TEMPORARY_TOPIC_MILLIS;
   // A connection without a captured SYN was opened before the capture began.

@@ -24,25 +24,25 @@ const SAME_DURATION_FACTOR = 1.05;
  * A capture doesn't show polls. A gap is the time from the last event that suggests a poll until the member left its group. These words
  * name that event, and complete the sentence `the consumer left 15 s after ...`.
  */
-const GAP_STARTS: Record<PollGap['since'], string> = {
+const LAST_POLL_SIGNS: Record<PollGap['since'], string> = {
   fetch: 'its last Fetch that returned records',
   commit: 'its last commit that advanced an offset',
   assignment: 'it got its partitions',
 };
 
 /**
- * The finding is a problem, unless there was only one timeout and the capture doesn't prove it. `loop` has the rebalances of the consumers
+ * The finding is a problem, unless there was only one timeout and the capture doesn't prove it. `loopRebalances` are those of the consumers
  * that timed out and rejoined repeatedly, if there were any.
  */
 export function describePollTimeouts(
   model: Model,
   membership: Membership,
   timeouts: NonEmpty<PollTimeout>,
-  loop: LoopRebalances | null,
+  loopRebalances: LoopRebalances | null,
 ): Finding {
   // The time of a member's last poll is unknown, so the span starts at `steadySince`: the member's latest rebalance or reconnection.
   const span = spanOf(timeouts.map(({ member, request }) => ({ first: member.steadySince, last: request.answeredAt })));
-  const fields = timeoutFields(model, membership, timeouts, span, loop);
+  const fields = timeoutFields(model, membership, timeouts, span, loopRebalances);
   const { clients } = fields.about;
 
   const isCertain = timeouts.some((timeout) => timeout.isCertain);
@@ -89,7 +89,7 @@ function gapSentence(timeouts: readonly PollTimeout[]): Message | null {
 
   // The sentence must say so if it covers only some timeouts: the others have a gap of another kind, or no known gap.
   const count = typicalGaps.length;
-  const clause = message`the consumer left ${durationRange(typicalGaps)} after ${literal(GAP_STARTS[typicalGaps[0].since])}`;
+  const clause = message`the consumer left ${durationRange(typicalGaps)} after ${literal(LAST_POLL_SIGNS[typicalGaps[0].since])}`;
   if (count < knownGaps.length) return message`on ${say.number(count)} of those occasions, ${clause}`;
   if (count < timeouts.length) return message`in the ${say.pluralize(count, 'case')} that the capture shows in full, ${clause}`;
   return count > 1 ? message`each time ${clause}` : clause;

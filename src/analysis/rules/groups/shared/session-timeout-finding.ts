@@ -5,13 +5,13 @@ import { type Message, message } from '../../../../wording/message.ts';
 import type { Group } from '../../../entities/groups.ts';
 import type { Membership } from '../../../entities/memberships.ts';
 import type { Finding, PartialFinding } from '../../../findings/rule.ts';
-import { clientSetting, commonLibrary } from '../../../findings/wording/client-settings.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { pollIntervalCausingRemoval } from '../../../inference/groups/poll-intervals.ts';
 import type { Removal } from '../../../inference/groups/removals.ts';
-import { successorOf, timeoutSourceOf } from '../../../inference/groups/timeouts.ts';
+import { successorOf } from '../../../inference/groups/timeouts.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
+import { sessionAdvice } from './session-advice.ts';
 import { howOften, type LoopRebalances, latePollAdvice, timeoutFields } from './timeout-findings.ts';
 
 // The finding of `group-unsettled` about members that the coordinator removed, because they sent no heartbeat within the session timeout.
@@ -32,15 +32,14 @@ interface HeartbeatGaps {
  */
 export function describeRemovals(model: Model, membership: Membership, removals: NonEmpty<Removal>, loop: LoopRebalances | null): Finding {
   const longest = removals.reduce((one, other) => (other.millis > one.millis ? other : one));
-  // A removal spans the member's silence. Its `request` is the one with which the consumer came back.
   const span = spanOf(removals.flatMap((each) => [each, each.request]));
   const fields = timeoutFields(model, membership, removals, span, loop);
   const { clients, errors } = fields.about;
 
-  const explanation = explain(model, removals, { group: membership.group, clients, errors, count: removals.length, longest });
-  // If there are no errors, `removalSentences` already says that the consumer joined again.
-  const hasRejoined = errors.length > 0 && successorOf(model, longest.member) !== undefined;
-  const rejoinSentence = hasRejoined && message`the same process then joined again as a new member`;
+  const explanation = explainRemovals(model, removals, { group: membership.group, clients, errors, count: removals.length, longest });
+  // For a member that got no error, the explanation already says that the consumer joined again.
+  const hasRejoinedAfterError = errors.length > 0 && successorOf(model, longest.member) !== undefined;
+  const rejoinSentence = hasRejoinedAfterError && message`the same process then joined again as a new member`;
 
   const harmfulRemovals = removals.filter(({ member }) => member.assignment?.partitions !== 0);
   const millisPerClient = sumOf(harmfulRemovals, ({ millis }) => millis) / clients.length;
@@ -54,66 +53,35 @@ export function describeRemovals(model: Model, membership: Membership, removals:
 }
 
 /** The title, the cause and the advice. */
-function explain(model: Model, removals: readonly Removal[], gaps: HeartbeatGaps): PartialFinding {
+function explainRemovals(model: Model, removals: readonly Removal[], gaps: HeartbeatGaps): PartialFinding {
   for (const removal of removals) {
     const pollMillis = pollIntervalCausingRemoval(model, removal);
     if (pollMillis !== null) return { ...describeLatePoll(gaps, pollMillis), action: latePollAdvice(model, gaps.clients) };
   }
 
-  const action = sessionAdvice(model, gaps);
+  const action = sessionAdvice(model, gaps.clients, gaps.longest);
   if (removals.every(({ wasAlreadyRemoved }) => wasAlreadyRemoved)) return { ...describeGapAfterRemoval(gaps), action };
   return { ...describeExpiry(gaps), action };
-}
-
-/** KafkaJS sends no heartbeats while a handler runs, and aiokafka sends them from the event loop. Others send them in the background. */
-function sessionAdvice(model: Model, gaps: HeartbeatGaps): Message {
-  const { clients } = gaps;
-  const who = say.clientsInBrief(clients);
-  const raiseTimeout = longerSessionAdvice(model, gaps);
-
-  switch (commonLibrary(model, clients)) {
-    case 'KafkaJS':
-      return message`call heartbeat() during slow work in the handler of ${who}, since KafkaJS sends none meanwhile. Otherwise ${raiseTimeout}`;
-    case 'aiokafka':
-      return message`look for a call that blocks the event loop of ${who}, and move it to a thread. Otherwise ${raiseTimeout}`;
-    case null:
-      return message`look in ${who} for a slow handler or a pause that keeps it from sending heartbeats. If that is unavoidable, ${raiseTimeout}`;
-    default:
-      return message`look for a pause of ${who} at that time, such as a garbage collection or a frozen container. If that is unavoidable, ${raiseTimeout}`;
-  }
-}
-
-/**
- * Only members of the classic protocol choose their own session timeout. With newer protocols it is a group config, and a client with
- * group.protocol=consumer refuses to start if session.timeout.ms is set (`ConsumerConfig`).
- */
-function longerSessionAdvice(model: Model, { clients, longest: { member, millis } }: HeartbeatGaps): Message {
-  // If the member's own protocol is unknown, assume that of another member of its group whose join was captured.
-  const protocol = member.protocol ?? timeoutSourceOf(model, member)?.protocol ?? 'classic';
-  const gap = message`the longest gap (${say.duration(millis)})`;
-  if (protocol === 'classic') return message`raise ${clientSetting(model, clients, 'session.timeout.ms')} above ${gap}`;
-
-  return message`raise the group config ${protocol}.session.timeout.ms above ${gap} with kafka-configs. Brokers limit it to group.${protocol}.max.session.timeout.ms (60 s by default)`;
 }
 
 function describeExpiry(gaps: HeartbeatGaps): PartialFinding {
   const { group, clients, count, longest } = gaps;
   const { timeout } = longest;
   const gap = say.duration(longest.millis);
-  const silence = message`${say.clients(clients)} ${silencePhrase(gaps)}`;
+  const gapSentence = message`${say.clients(clients)} ${gapPhrase(gaps)}`;
 
   if (timeout === null) {
     const sessions = count === 1 ? 'a session' : say.pluralize(count, 'session');
     return {
       title: message`the coordinator ended ${sessions} of ${say.group(group)} after ${gap} without a heartbeat`,
-      seen: [joinSentences(silence, sessionTimeoutSentence(longest)), removalSentences(gaps)],
+      seen: [joinSentences(gapSentence, sessionTimeoutSentence(longest)), removalSentences(gaps)],
       probableCause: message`the silence exceeded the session timeout`,
     };
   }
 
   return {
     title: message`session timeout (${say.duration(timeout.millis)}) expired${howOften(count)} in ${say.group(group)}: no heartbeat for ${gap}`,
-    cause: silence,
+    cause: gapSentence,
     // The title has the timeout. It needs a remark only if it was taken from the join of another member.
     seen: [timeout.isOwn ? null : sessionTimeoutSentence(longest), removalSentences(gaps)],
   };
@@ -129,7 +97,7 @@ function describeGapAfterRemoval(gaps: HeartbeatGaps): PartialFinding {
     title: message`a member of ${say.group(group)} was removed, and its later heartbeats were ${say.duration(longest.millis)} apart`,
     seen: [
       joinSentences(
-        message`${say.clients(clients)} had already been removed, and then ${silencePhrase(gaps)}`,
+        message`${say.clients(clients)} had already been removed, and then ${gapPhrase(gaps)}`,
         sessionTimeoutSentence(longest),
       ),
       message`the coordinator responded with ${say.list(errors.map(say.error))} before and after this gap`,
@@ -143,7 +111,7 @@ function describeLatePoll(gaps: HeartbeatGaps, pollMillis: number): PartialFindi
   return {
     title: message`heartbeats in ${say.group(gaps.group)} stopped at max.poll.interval.ms (${interval}), and the session expired${howOften(gaps.count)}`,
     seen: [
-      joinSentences(message`${say.clients(gaps.clients)} ${silencePhrase(gaps)}`, sessionTimeoutSentence(gaps.longest)),
+      joinSentences(message`${say.clients(gaps.clients)} ${gapPhrase(gaps)}`, sessionTimeoutSentence(gaps.longest)),
       message`the heartbeats stopped about ${interval} after the consumer got records or partitions`,
     ],
     more: [removalSentences(gaps)],
@@ -161,7 +129,7 @@ function removalSentences({ clients, errors, longest: { member } }: HeartbeatGap
   );
 }
 
-function silencePhrase({ count, longest }: HeartbeatGaps): Message {
+function gapPhrase({ count, longest }: HeartbeatGaps): Message {
   return message`sent neither a heartbeat nor a commit for ${count > 1 ? 'up to ' : ''}${say.duration(longest.millis)}`;
 }
 

@@ -8,13 +8,12 @@ import { aclEffect } from '../../../inference/requests/acl-decisions.ts';
 import { type CausingChange, isConfigChange } from '../../../inference/requests/suspects.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
-import type { ErrorSummary } from './error-findings.ts';
+import type { ErrorSummary } from './error-summary.ts';
 
 /** What to do about a change that made requests fail, and that is still in effect. */
 export function changeAdvice(model: Model, { change }: CausingChange, { clients, failure }: ErrorSummary): Message {
   const who = say.clientsInBrief(clients);
-  // `next` is a later change of the same config.
-  if (isConfigChange(change)) return change.next ? CHANGED_AGAIN : configAdvice(change, who);
+  if (isConfigChange(change)) return configAdvice(change, who);
 
   const ifAllowed = message`ask why the change was made, since it may protect data. If ${who} should still have access`;
   switch (change.kind) {
@@ -38,6 +37,8 @@ export function changeAdvice(model: Model, { change }: CausingChange, { clients,
 }
 
 function configAdvice(change: ConfigChange, who: Message): Message {
+  if (change.next) return CHANGED_AGAIN;
+
   const undo = undoMessage([change]);
   // A broker's default, such as log.cleanup.policy, gets the same advice as its topic config.
   switch (topicKeyOf(change.key) ?? change.key) {
@@ -50,11 +51,11 @@ function configAdvice(change: ConfigChange, who: Message): Message {
   }
 }
 
-export function adviceAfterUndo({ clients, codes, records, hasRecovered }: ErrorSummary): Message {
+export function adviceAfterUndo({ clients, isOnlyThrottled, records, hasRecovered }: ErrorSummary): Message {
   const who = say.clientsInBrief(clients);
   return joinSentences(
     message`the change no longer applies; ask why it was made, so that it is not repeated`,
-    codes.length > 0 && !hasRecovered && message`check that ${who} recovered, since some libraries need a restart after an error`,
+    !isOnlyThrottled && !hasRecovered && message`check that ${who} recovered, since some libraries need a restart after an error`,
     records > 0 && message`the refused records are lost unless they are sent again`,
   );
 }

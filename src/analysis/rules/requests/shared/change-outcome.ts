@@ -1,4 +1,4 @@
-import { elapsed, isAfter } from '../../../../request/instants.ts';
+import { elapsed, isBefore } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
@@ -13,7 +13,7 @@ import { type CausingChange, isConfigChange } from '../../../inference/requests/
 import { EPISODE_GAP_MILLIS } from '../../../model/errors.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
-import type { ErrorSummary } from './error-findings.ts';
+import type { ErrorSummary } from './error-summary.ts';
 
 /** What became of a change that made requests fail, and of those failures. */
 export interface ChangeOutcome {
@@ -26,7 +26,7 @@ export interface ChangeOutcome {
 }
 
 export function changeOutcome(model: Model, cause: CausingChange, summary: ErrorSummary): ChangeOutcome {
-  const fix = endingChange(cause, summary);
+  const fix = effectiveFix(cause, summary);
   const endOfFailures = fix ? fixSentence(fix, cause) : successSentence(model, summary.failures);
   const laterHistory = historySentences(model, cause, fix);
 
@@ -40,17 +40,14 @@ export function changeOutcome(model: Model, cause: CausingChange, summary: Error
   };
 }
 
-/**
- * The fix: the next change to the same config, ACL, quota or topic, if that change ended the failures. It gets no credit if the clients had
- * already succeeded again before it, or if the last failure came so long before it that the clients had stopped retrying.
- */
-function endingChange(cause: CausingChange, { failures, last }: ErrorSummary): CausingChange | undefined {
+/** The next change to the same config, ACL, quota or topic, if it is what ended the failures. */
+function effectiveFix(cause: CausingChange, { failures, last }: ErrorSummary): CausingChange | undefined {
   const fix = fixOf(cause, failures);
   if (fix === undefined) return undefined;
 
-  const hadRecovered = failures.every(({ recovered }) => recovered !== null && isAfter(fix.at, recovered));
-  const hadStopped = elapsed(last, fix.at) > EPISODE_GAP_MILLIS;
-  return hadRecovered || hadStopped ? undefined : fix;
+  const recoveredBeforeFix = failures.every(({ recovered }) => recovered !== null && isBefore(recovered, fix.at));
+  const gaveUpBeforeFix = elapsed(last, fix.at) > EPISODE_GAP_MILLIS;
+  return recoveredBeforeFix || gaveUpBeforeFix ? undefined : fix;
 }
 
 function fixSentence(fix: CausingChange, cause: CausingChange): Message {

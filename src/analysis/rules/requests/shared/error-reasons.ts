@@ -8,8 +8,8 @@ import { successSentence } from '../../../findings/wording/recoveries.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
-import type { ErrorSummary } from './error-findings.ts';
 import { peerSentences } from './error-peers.ts';
+import type { ErrorSummary } from './error-summary.ts';
 
 /** The start of the message that a broker sends when it has no specific reason (`Errors.INVALID_REQUEST`). */
 const GENERIC_MESSAGE = 'This most likely occurs because of a request being malformed by the client library';
@@ -28,15 +28,15 @@ export function refusalFields(model: Model, summary: ErrorSummary, hint: Hint | 
   const cause = hint?.isBackground ? null : bestExplanation;
   const [mainFact, ...otherFacts] = [detail, hint?.sentence, brokerMessage, requestFields].filter((fact) => fact && fact !== cause);
 
-  // The resources are listed only if the title doesn't name them all. A title names one resource. But if the producer split its refused
-  // batches and sent them again (`isResent`), the title is "client X had to split 3 batches …", which names none.
+  // The title names one resource, or none if it is about batches that a producer split and resent.
   const resourcesInTitle = isResent ? 0 : 1;
+  const hasUnnamedResources = resources.count > resourcesInTitle;
   return {
     cause,
     probableCause: hint?.probableCause,
     seen: [mainFact, joinSentences(...peerSentences(model, summary))],
     outcome: successSentence(model, summary.failures),
-    more: [resources.count > resourcesInTitle && message`the requests were for ${resources.listed}`, ...otherFacts],
+    more: [hasUnnamedResources && message`the requests were for ${resources.listed}`, ...otherFacts],
     showValuesOf: [...configsOfError(failure.request.apiKey, failure.effectiveCode), ...(hint?.configKeys ?? [])],
   } satisfies Partial<Finding>;
 }

@@ -9,7 +9,7 @@ import { clientSetting, commonLibrary } from '../../../findings/wording/client-s
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
-import type { ErrorSummary } from './error-findings.ts';
+import type { ErrorSummary } from './error-summary.ts';
 
 /**
  * The advice for a SCRAM login that failed because of its nonce. Before 2.6.1, librdkafka sent its own nonce twice (librdkafka pull request

@@ -1,0 +1,92 @@
+import { type NonEmpty, unique } from '../../../../base/collections.ts';
+import { elapsed, spanOf } from '../../../../request/instants.ts';
+import type { Client } from '../../../../request/request-info.ts';
+import { literal, type Message, message } from '../../../../wording/message.ts';
+import type { Membership } from '../../../entities/memberships.ts';
+import type { Finding } from '../../../findings/rule.ts';
+import { finalRequestOf, type Rejoin } from '../../../inference/groups/rejoin-chains.ts';
+import { mostly, type RejoinLoop } from '../../../inference/groups/rejoins.ts';
+import * as say from '../../../wording/say.ts';
+import { groupFields, rebalanced } from './group-findings.ts';
+import type { LoopRebalances } from './timeout-findings.ts';
+
+// A loop is one consumer that rejoined its group repeatedly, each time as a new member.
+
+/** The finding about loops that no timeout explains. The longest loop is first. */
+export function describeLoops(membership: Membership, loops: NonEmpty<RejoinLoop>, { span: rebalances, outcome }: LoopRebalances): Finding {
+  const { group } = membership;
+  const rejoins = loops.flatMap((loop) => loop.rejoins);
+  const clients = rejoins.map(({ after }) => after.firstRequest.client);
+  const kind = kindOf(loops[0]);
+  const millis = elapsed(rebalances.first, rebalances.last);
+  const effect = rebalanced(group, rebalances);
+
+  const firstEventAt = spanOf([rebalances.first, ...rejoins.map(({ before }) => finalRequestOf(before).sentAt)]).first;
+  const beganWithDeparture = firstEventAt !== rebalances.first;
+  const evidenceStart = beganWithDeparture ? firstEventAt : null;
+
+  return {
+    title: message`${effect} as ${loops.length === 1 ? 'a consumer' : 'consumers'} kept rejoining`,
+    seen: [
+      message`${whoRejoins(loops)} ${departureVerb(rejoins, loops.length)} and rejoined ${say.times(rejoins.length)}`,
+      kind !== 'removed-or-fenced' && leaveReasonSentence(loops[0]),
+    ],
+    outcome,
+    ...causeAndAdvice(kind, clients),
+    about: { groups: [group], clients },
+    ...rebalances,
+    ...groupFields(membership, evidenceStart),
+    harm: loops.every(isHarmless) ? null : { kind: 'blocked', clients: loops.length, millis, effect },
+    subjects: [group, ...clients],
+  };
+}
+
+type LoopKind = 'same-process' | 'removed-or-fenced' | 'restarts';
+
+function kindOf({ rejoins }: RejoinLoop): LoopKind {
+  if (mostly(rejoins, ({ isSameProcess }) => isSameProcess)) return 'same-process';
+  if (mostly(rejoins, ({ before }) => before.end !== null && before.end.how !== 'left')) return 'removed-or-fenced';
+  return 'restarts';
+}
+
+function whoRejoins(loops: NonEmpty<RejoinLoop>): Message {
+  const latestClientOf = ({ rejoins }: RejoinLoop) => (rejoins.at(-1) as Rejoin).after.firstRequest.client;
+  if (loops.length > 1) return message`${say.pluralize(loops.length, 'consumer')} (${say.clients(loops.map(latestClientOf))})`;
+
+  const [loop] = loops;
+  const { id, host } = latestClientOf(loop);
+  const hasIdChanged = loop.rejoins.some(({ before }) => before.firstRequest.client.id !== id);
+  if (hasIdChanged) return message`a consumer on ${say.host(host)}, last seen as client ${say.clientId(id)},`;
+  return say.clientOnHost({ id, host });
+}
+
+/** `left`, `was removed` or `was fenced` if all the old members ended in that way, and otherwise `dropped out`. */
+function departureVerb(rejoins: readonly Rejoin[], consumerCount: number): Message {
+  const [ending, ...otherEndings] = unique(rejoins, ({ before }) => before.end?.how);
+  if (otherEndings.length > 0 || ending === undefined) return literal('dropped out');
+  if (ending === 'left') return literal('left');
+  return message`${say.be(consumerCount, 'past')} ${literal(ending)}`;
+}
+
+function leaveReasonSentence({ rejoins }: RejoinLoop): Message | null {
+  const reason = rejoins.map(({ before }) => before.end?.reason).find(Boolean);
+  return reason ? message`the consumer left with the reason ${say.quoted(reason)}` : null;
+}
+
+function causeAndAdvice(kind: LoopKind, clients: readonly Client[]): Pick<Finding, 'probableCause' | 'action'> {
+  const who = say.clientsInBrief(clients);
+  if (kind === 'restarts') {
+    return {
+      probableCause: message`the consumer keeps restarting`,
+      action: message`find the reason for the restarts in the log and the exit status of ${who}. If the application creates a consumer for each task, keep one open instead`,
+    };
+  }
+  return {
+    action: message`find the reason for the rejoins in the log of ${who}, and look for code that unsubscribes or blocks between polls`,
+  };
+}
+
+/** The consumer is a new process each time, and commits all available records before it ends. */
+function isHarmless({ commitsAllRecords, rejoins }: RejoinLoop): boolean {
+  return commitsAllRecords === true && !rejoins.some(({ isSameProcess }) => isSameProcess);
+}

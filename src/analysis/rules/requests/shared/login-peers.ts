@@ -1,0 +1,38 @@
+import { groupBy } from '../../../../base/collections.ts';
+import { message } from '../../../../wording/message.ts';
+import { isOneCluster } from '../../../entities/brokers.ts';
+import type { Failure } from '../../../entities/failures.ts';
+import { attemptOf, type ClientAttempt, comparedWithPeer } from '../../../findings/peers.ts';
+import type { Sentences } from '../../../findings/rule.ts';
+import type { AcceptedLogin } from '../../../model/logins.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import type { ErrorSummary } from './error-summary.ts';
+import { attemptsLikeFirst } from './failed-attempts.ts';
+
+// Compares clients whose login failed with a peer: a client that logged in as the same user or, without a user, at the same listener.
+
+const loginsByUser = memoized(({ logins }) => groupBy(logins.all(), ({ user }) => user));
+
+const loginsByServer = memoized(({ logins }) => groupBy(logins.all(), ({ request }) => request.server));
+
+export function comparedLogins(model: Model, summary: ErrorSummary): Sentences {
+  const userOf = ({ details }: Failure) => details.login?.user ?? null;
+  const { server } = summary.failure.request;
+  const user = userOf(summary.failure);
+  const failedAttempts = attemptsLikeFirst(model, summary, (other) => userOf(other) === user);
+
+  const failingProcesses = new Set(failedAttempts.map(processKey));
+  const toPeer = ({ request, software, mechanism, last }: AcceptedLogin) => {
+    const peer = { ...attemptOf(model, request), span: { first: request.sentAt, last }, software, mechanism };
+    return isOneCluster(model, request.server, server) && !failingProcesses.has(processKey(peer)) ? peer : null;
+  };
+
+  if (user === null)
+    return comparedWithPeer(failedAttempts, loginsByServer(model).get(server), toPeer, () => message`logged in at the same listener`);
+  return comparedWithPeer(failedAttempts, loginsByUser(model).get(user), toPeer, () => message`logged in as the same user`);
+}
+
+/** Processes on one host may share a client id, so their software and mechanism help to tell them apart. */
+function processKey({ client, software, mechanism }: ClientAttempt): string {
+  return JSON.stringify([client?.serial, software, mechanism]);
+}
