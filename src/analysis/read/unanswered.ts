@@ -97,19 +97,22 @@ function isSupportedVersion({ apiKey, apiVersion }: Call, offer: ServerState['of
 function loginProblem({ apiKey, first }: Call, connectionState: ConnectionState): Unanswered['login'] {
   const { login, hasNoLogin, isServed, usesSasl, knowsLifetime, hasGap } = connectionState;
   if (login !== null && elapsed(login.at, first) >= login.lifetimeMillis) return 'expired';
-  // `isServed` means that the broker has answered a request outside `preLoginApis`, which shows that no login is missing.
-  if (hasNoLogin && !isServed && !preLoginApis.has(apiKey)) return 'missing';
-  // Before SaslAuthenticate version 1, a broker can't tell the client when its session expires (KIP-368), so the session may have expired
-  // unnoticed. If the capture has a gap, the response with the lifetime may merely be missing.
-  if (usesSasl && isServed && !knowsLifetime && !hasGap) return 'lifetime-unknown';
+
+  const mayListenerRequireLogin = hasNoLogin && !isServed;
+  if (mayListenerRequireLogin && !preLoginApis.has(apiKey)) return 'missing';
+
+  // Before SaslAuthenticate version 1, a broker can't tell the client its session's lifetime (KIP-368), so it may expire unnoticed.
+  const hadWorkingSession = usesSasl && isServed;
+  const mayHaveBeenToldLifetime = knowsLifetime || hasGap;
+  if (hadWorkingSession && !mayHaveBeenToldLifetime) return 'lifetime-unknown';
   return null;
 }
 
 /** What the broker may wait for before it responds. Without the exchange, this is judged by the API alone. */
 export function allowedWaitOf(apiKey: number, exchange: ReadExchange | null): AllowedWait {
   const request = exchange?.decoded.request ?? null;
-  const isWholeProduce = apiKey === PRODUCE && request?.error === null;
-  const produce = isWholeProduce ? exchange?.requestOutline : null;
+  const isDecodedProduce = apiKey === PRODUCE && request?.error === null;
+  const produce = isDecodedProduce ? exchange?.requestOutline : null;
   const needsIsr = produce ? produce.acks === ACKS_ALL : replicatedApis.has(apiKey);
   return { allowedMillis: allowedWaitMillis(apiKey, request), needsIsr };
 }

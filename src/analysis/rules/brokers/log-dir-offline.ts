@@ -1,7 +1,7 @@
 import { type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { KAFKA_STORAGE_ERROR } from '../../../protocol/schema/error-codes.ts';
-import { isAfter, spanOf } from '../../../request/instants.ts';
+import { isBefore, spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { type Broker, offlineLogDirsOf } from '../../entities/brokers.ts';
 import { failuresOf } from '../../entities/failures.ts';
@@ -34,11 +34,10 @@ export const logDirOffline: Rule = {
 
 function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): Finding {
   const [{ request }] = dirs;
-  // `back` is the first later response that listed the directory without the error.
   const isRepaired = dirs.every((dir) => dir.back !== null);
   const repairedAt = isRepaired ? spanOf(dirs.flatMap((dir) => dir.back ?? [])).last : null;
 
-  const states = statesWithOfflineReplica(model, broker).filter(({ state }) => repairedAt === null || isAfter(repairedAt, state.since));
+  const states = statesWithOfflineReplica(model, broker).filter(({ state }) => repairedAt === null || isBefore(state.since, repairedAt));
   const partitions = new Set(states.map(({ partition }) => partition));
   const outOfSync = outOfSyncPeriods(model).filter((period) => period.broker === broker && partitions.has(period.partition));
   const errors = failuresOf(model).filter((failure) => failure.code === KAFKA_STORAGE_ERROR && failure.broker === broker);

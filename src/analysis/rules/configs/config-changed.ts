@@ -16,7 +16,7 @@ import { conflictingWrites } from '../../inference/configs/conflicting-writes.ts
 import { staticChanges } from '../../inference/configs/static-changes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { findingWithOutcome } from './shared/change-finding.ts';
+import { findingWithOutcome } from './shared/outcome-finding.ts';
 import { replicasAfter } from './shared/read-back.ts';
 import { staticFinding } from './shared/static-finding.ts';
 
@@ -77,10 +77,10 @@ function whatHappenedToKey({ changes, changesOfOneRequest }: Batch): Message {
   const hasVaryingValues = changesOfOneRequest === null;
   if (hasVaryingValues) return verb;
 
-  // `isSet` says whether there is an override, and is null if that is unknown.
   const [{ resource, key, from, to, isSecret }] = changes;
-  const mayRemoveOverride = from.isSet !== false && to.isSet === false;
-  if (mayRemoveOverride) return message`set ${from.isSet ? 'back ' : ''}to ${fallbackMessage(resource, to)}`;
+  const mayHaveHadOverride = from.isSet !== false;
+  const endsWithoutOverride = to.isSet === false;
+  if (mayHaveHadOverride && endsWithoutOverride) return message`set ${from.isSet ? 'back ' : ''}to ${fallbackMessage(resource, to)}`;
 
   if (isSecret || to.value === null) return verb;
   const belongsInTitle = isShortValue(to.value) && !isSameValue(from.value, to.value);

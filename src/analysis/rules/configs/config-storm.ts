@@ -69,11 +69,13 @@ function highAverageRate({ capture }: Model, requestCount: number): Message | nu
   return minutes >= 1 && perMinute >= HIGH_REQUESTS_PER_MINUTE ? message`${say.number(perMinute)} times a minute` : null;
 }
 
-/** The members are counts: `decoded` of the `requests` could be decoded, and asked for all keys of `allKeys` of their `resources`. */
-function allKeysSentence({ allKeys, resources, decoded, requests }: ConfigClient): Message {
-  if (allKeys < resources) {
-    const percent = Math.floor((100 * allKeys) / resources);
+function allKeysSentence(counts: ConfigClient): Message {
+  const wereSomeKeysNamed = counts.allKeys < counts.resources;
+  if (wereSomeKeysNamed) {
+    const percent = Math.floor((100 * counts.allKeys) / counts.resources);
     return message`for ${percent} % of the resources, the requests asked for all configs instead of naming keys`;
   }
-  return message`every request ${decoded < requests ? 'that could be decoded ' : ''}asked for all configs instead of naming keys`;
+
+  const wereSomeUndecodable = counts.decoded < counts.requests;
+  return message`every request ${wereSomeUndecodable ? 'that could be decoded ' : ''}asked for all configs instead of naming keys`;
 }

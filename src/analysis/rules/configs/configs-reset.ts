@@ -17,7 +17,7 @@ import { type Batch, batches, type Changes } from '../../inference/configs/batch
 import { cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { findingWithOutcome } from './shared/change-finding.ts';
+import { findingWithOutcome } from './shared/outcome-finding.ts';
 
 export const configsReset: Rule = {
   code: 'configs-reset',
@@ -53,19 +53,21 @@ function describe(model: Model, { changes, changesOfOneRequest }: Batch): Findin
     impact: isRetentionCut ? literal('records are then deleted sooner') : risk?.consequence,
     action: undoAdvice(changes, { endangersRecords: isRetentionCut || Boolean(risk) }),
     keys: edits.map(({ key }) => key),
-    afterUndo: 'The lost values are back. Move the client to IncrementalAlterConfigs (KIP-339), so that it does not reset them again.',
+    harmful: {
+      adviceAfterUndo:
+        'The lost values are back. Move the client to IncrementalAlterConfigs (KIP-339), so that it does not reset them again.',
+    },
   });
 
   if (isDeliberate) return { ...finding, harm: null };
   return { ...finding, harm: { kind: isRetentionCut ? 'records-lost' : 'data-at-risk', count: changes.length } };
 }
 
-/**
- * The configs that the requests did name. A request (`by`) appears in `changes` once for each key that it reset, and all requests of a
- * batch reset the same keys. So the changes of the first key contain each request once.
- */
+/** The configs that the requests did name. */
 function requestedEdits(changes: Changes): ConfigWrite['edits'] {
-  return changes.filter(({ key }) => key === changes[0].key).flatMap(({ by }) => by?.edits ?? []);
+  // All requests of a batch reset the same keys.
+  const oneChangePerRequest = changes.filter(({ key }) => key === changes[0].key);
+  return oneChangePerRequest.flatMap(({ by }) => by?.edits ?? []);
 }
 
 function undoAdvice(changes: Changes, reset: { readonly endangersRecords: boolean }): Message {
@@ -75,14 +77,11 @@ function undoAdvice(changes: Changes, reset: { readonly endangersRecords: boolea
   return message`unless the reset was intended, ${undoMessage(changes)}${warning}. Move the client to IncrementalAlterConfigs, which leaves other configs alone`;
 }
 
-/**
- * Whether a reset was an intentional undo. With AlterConfigs, leaving a key out is the only way to remove an override. An undo counts as
- * intentional if the same client had set the override through the same API, or if the requests name no config, so that removing overrides
- * is all they do.
- */
+/** With AlterConfigs, leaving a key out is the only way to remove an override, so a reset may be intended. */
 function isDeliberateUndo({ isUndo, by, previous }: ConfigChange, edits: ConfigWrite['edits']): boolean {
-  const isOwnOverride = by?.apiKey === previous?.by?.apiKey && by?.client === previous?.by?.client;
-  return isUndo && (isOwnOverride || edits.length === 0);
+  const wasSetBySameClientAndApi = by?.apiKey === previous?.by?.apiKey && by?.client === previous?.by?.client;
+  const onlyRemovesOverrides = edits.length === 0;
+  return isUndo && (wasSetBySameClientAndApi || onlyRemovesOverrides);
 }
 
 function lostMessage({ key, from, isSecret }: ConfigChange) {

@@ -13,9 +13,13 @@ import { cutsRetention, DELETION_MILLIS } from '../../inference/configs/config-h
 import { staticChanges } from '../../inference/configs/static-changes.ts';
 import type { Model } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
-import { findingWithOutcome } from './shared/change-finding.ts';
+import { findingWithOutcome } from './shared/outcome-finding.ts';
 import { stopDeletionAdvice } from './shared/static-advice.ts';
 import { staticFinding } from './shared/static-finding.ts';
+
+const AFTER_UNDO =
+  'The old value is back. To see whether records were deleted in the meantime, look at the earliest offsets of the ' +
+  "partitions, or at the brokers' logs.";
 
 export const retentionCut: Rule = {
   code: 'retention-cut',
@@ -47,7 +51,7 @@ function* dynamicCuts(model: Model): Generator<Finding> {
         cause: joinSentences(...batchSentences(batch, 'cut')),
         impact: consequenceOf(changes),
         action: adviceTo(undoMessage(changes)),
-        afterUndo: AFTER_UNDO,
+        harmful: { adviceAfterUndo: AFTER_UNDO },
       }),
       ...harmOf(changes),
     };
@@ -65,15 +69,11 @@ function* staticCuts(model: Model): Generator<Finding> {
       titleOf: (brokers) => message`default retention of ${brokers} was cut${limitsMessage(first)}`,
       consequence: consequenceOf([first]),
       action: stopDeletionAdvice(staticChange),
-      afterUndo: AFTER_UNDO,
+      harmful: { adviceAfterUndo: AFTER_UNDO },
     });
     yield { ...finding, ...harmOf(changes) };
   }
 }
-
-const AFTER_UNDO =
-  'The old value is back. To see whether records were deleted in the meantime, look at the earliest offsets of the ' +
-  "partitions, or at the brokers' logs.";
 
 function adviceTo(undo: Message): Message {
   return message`if this was a mistake, ${undo}. Do it at once: the check runs every 5 minutes by default, and deleted records cannot be restored`;

@@ -12,7 +12,7 @@ import { riskOf } from '../../inference/configs/config-harm.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
 import { blamedChanges, remedies } from '../../inference/requests/blame.ts';
 import type { Model } from '../../model/model.ts';
-import { findingWithOutcome } from './shared/change-finding.ts';
+import { findingWithOutcome } from './shared/outcome-finding.ts';
 import { staticUndoMessage, stopDeletionAdvice } from './shared/static-advice.ts';
 import { staticFinding } from './shared/static-finding.ts';
 
@@ -53,7 +53,7 @@ function* dynamicFindings(model: Model): Generator<Finding> {
           cause: joinSentences(...batchSentences(batch)),
           impact: risk.consequence,
           action: adviceTo(undoMessage(changes), changes[0]),
-          afterUndo: AFTER_UNDO,
+          harmful: { adviceAfterUndo: AFTER_UNDO },
         }),
         explainedBy: changes.every((change) => changesLinkedToFailures.has(change)) ? changes : [],
         harm: { kind: 'data-at-risk', count: changes.length },
@@ -73,7 +73,7 @@ function* staticFindings(model: Model): Generator<Finding> {
       titleOf: (brokers) => message`${risk.title} for ${brokers}`,
       consequence: risk.consequence,
       action: mayDeleteRecords(first.key) ? stopDeletionAdvice(staticChange) : adviceTo(staticUndoMessage(staticChange), first),
-      afterUndo: AFTER_UNDO,
+      harmful: { adviceAfterUndo: AFTER_UNDO },
     });
     yield { ...finding, harm: { kind: 'data-at-risk', count: staticChange.changes.length } };
   }

@@ -15,7 +15,8 @@ import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { writeFinding } from './shared/change-finding.ts';
 import { controllerDefaultFindings } from './shared/controller-defaults.ts';
-import { type TopicDifference, topicDifferences } from './shared/topic-differences.ts';
+import { layoutDifferences } from './shared/layout-differences.ts';
+import { configDifferences, type TopicDifference } from './shared/topic-differences.ts';
 
 const [TOPIC_ALREADY_EXISTS] = errorCodesOf('TOPIC_ALREADY_EXISTS');
 /** This many differences get a sentence each. Further ones are only named. */
@@ -62,7 +63,7 @@ function* mismatchesOf(model: Model): Generator<Mismatch> {
 
     for (const repeats of identicalRequests) {
       // An application may repeat the same request many times. Only the first is compared.
-      const differences = topicDifferences(repeats[0], model);
+      const differences = [...configDifferences(repeats[0], model), ...layoutDifferences(repeats[0], model)];
       if (differences.length > 0) yield { repeats, differences };
     }
   }

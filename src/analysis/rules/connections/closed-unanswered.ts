@@ -1,32 +1,18 @@
-// shared/closings.ts infers a reason, such as 'idle', for each request after which a server closed the connection. `closedFor` makes one
-// finding per server from the requests with one reason. Its callback words the explanation, in which `occasion` ends the title: "broker 1
-// closed 2 connections" + "without sending any data".
+// `closedFor` makes one finding per server from the connections that it closed for one reason, such as 'idle'. The `occasion` ends the
+// finding's title: "broker 1 closed 2 connections" + "without sending any data".
 
-import { type NonEmpty, unique } from '../../../base/collections.ts';
+import { unique } from '../../../base/collections.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { elapsed } from '../../../request/instants.ts';
-import type { Client } from '../../../request/request-info.ts';
-import type { Server } from '../../../request/server.ts';
 import { message } from '../../../wording/message.ts';
-import { peerHost, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
-import { isProxyHeader } from '../../entities/first-bytes.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import { idleTimeoutAdvice, theClient, useTlsAdvice } from '../../findings/wording/connection-advice.ts';
-import { usesTls } from '../../inference/connections/unanswered-hellos.ts';
-import { type Model, memoized } from '../../model/model.ts';
+import { idleTimeoutAdvice } from '../../findings/wording/connection-advice.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { closedFor } from './shared/closing-findings.ts';
-import type { UnansweredClose } from './shared/closings.ts';
 import { closedByProxies } from './shared/proxy-closings.ts';
-import {
-  closedForUnknownReason,
-  type Diagnosis,
-  PROMPT_MILLIS,
-  requestSizeMessage,
-  smallerRequestsAdvice,
-} from './shared/unexplained-closings.ts';
-
-const ZOOKEEPER_PORT = '2181';
+import { diagnoseSilentServer } from './shared/silent-server-diagnosis.ts';
+import { closedForUnknownReason, requestSizeMessage, smallerRequestsAdvice } from './shared/unexplained-closings.ts';
 
 export const closedUnanswered: Rule = {
   code: 'closed-unanswered',
@@ -78,7 +64,7 @@ function closedBySilentServer(model: Model): Finding[] {
 
 function closedAfterIdling(model: Model): Finding[] {
   return closedFor(model, 'idle', (group, clients) => {
-    const idleMillis = group.map(({ answeredAt: lastResponseAt, request }) => elapsed(lastResponseAt, request.sentAt));
+    const idleMillis = group.map(({ answeredAt, request }) => elapsed(answeredAt, request.sentAt));
     const idleTime = say.atLeast(idleMillis, say.duration);
     return {
       occasion: message`that had been idle for ${idleTime}`,
@@ -98,46 +84,4 @@ function closedOldConnections(model: Model): Finding[] {
       routine: isOneConnection && message`one old connection that ${say.listener(model, group[0].request.server, 'short')} closed`,
     };
   });
-}
-
-function diagnoseSilentServer(model: Model, group: NonEmpty<UnansweredClose>, clients: readonly Client[]): Diagnosis {
-  const { server } = group[0].request;
-  const cause = [message`the capture has no Kafka response from that address`];
-  const checkAddress = message`check that ${say.server(server)} is a broker's listener, or a proxy that can reach one`;
-
-  if (usesTls(model, server))
-    return {
-      cause,
-      probableCause: message`the listener requires TLS, which other connections to it use`,
-      action: useTlsAdvice(model, clients),
-    };
-  if (server.port === ZOOKEEPER_PORT)
-    return {
-      cause,
-      probableCause: message`the server is ZooKeeper, which uses this port by default`,
-      action: message`give ${theClient(clients)} the address of a broker, usually with port 9092, instead of ${say.server(server)}`,
-    };
-
-  // A TLS listener closes a connection as soon as it reads plaintext. `afterMillis` is the time from the request to the close.
-  const mayRequireTls = group.every(({ afterMillis }) => afterMillis < PROMPT_MILLIS) && isUnidentified(model, server);
-  if (!mayRequireTls) return { cause, action: checkAddress };
-  return {
-    cause: [...cause, message`the client sent plaintext: the listener may require TLS, or be a proxy that cannot reach a broker`],
-    action: message`${useTlsAdvice(model, clients)}. If that fails too, ${checkAddress}`,
-  };
-}
-
-const sendingServers = memoized((model) => {
-  const servedConnections = tcpConnections(model).filter(({ serverBytes }) => serverBytes > 0);
-  return new Set(servedConnections.map(({ server }) => server));
-});
-
-const rejectedProxyHosts = memoized((model) => {
-  const rejectedConnections = tcpConnections(model).filter((each) => serverClosedAfter(isProxyHeader, each));
-  return new Set(rejectedConnections.map(peerHost));
-});
-
-/** Whether nothing shows what a server is: it never sent data, and is not a proxy whose PROXY header a broker rejects. */
-function isUnidentified(model: Model, server: Server): boolean {
-  return !sendingServers(model).has(server) && !rejectedProxyHosts(model).has(server.host);
 }

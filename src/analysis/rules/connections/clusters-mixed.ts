@@ -46,10 +46,10 @@ function describe(model: Model, client: Client, { ids, alternates }: SeenIds): F
   const writes = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'producer');
   const splitWrites = groupByFields(writes, ({ topic }) => topic.name).filter((flows) => flows.length > 1);
 
-  // At each start, a client picks one of its bootstrap servers at random, so mixed addresses lead it to clusters A, B and A again
-  // (`alternates`). Such a return takes more starts than there are clusters. A client that was moved from A to B doesn't return.
+  // At each start, a client picks one of its bootstrap servers at random, so mixed addresses lead it to clusters A, B and A again.
   const startCount = model.profiles.of(client)?.lifeCycle.starts ?? 0;
-  const choosesAtStart = alternates && startCount > ids.length;
+  const hasEnoughStartsToAlternate = startCount > ids.length;
+  const picksClusterAtStart = alternates && hasEnoughStartsToAlternate;
 
   return {
     title: message`${clientsInBrief([client])} got metadata from ${ids.length} clusters`,
@@ -57,7 +57,7 @@ function describe(model: Model, client: Client, { ids, alternates }: SeenIds): F
       message`client ${say.clientId(client.id)} on ${say.host(client.host)} got metadata from clusters ${clusters}`,
       splitWrites.length > 0 && message`it wrote to ${say.topics(splitWrites.map(([{ topic }]) => topic))} in more than one of them`,
     ],
-    probableCause: choosesAtStart && message`the client's bootstrap.servers has addresses of different clusters`,
+    probableCause: picksClusterAtStart && message`the client's bootstrap.servers has addresses of different clusters`,
     about: { servers, clients: [client], hosts: [client.host], topics: splitWrites.flat().map(({ topic }) => topic) },
     count: ids.length,
     ...spanOf(ids.map(({ request }) => request.answeredAt)),

@@ -24,6 +24,7 @@ const GREETINGS = [
 /** A Kafka request has its size, and then at least an API key, a version and a correlation id. */
 const SIZE_BYTES = 4;
 const MIN_HEADER_BYTES = 8;
+const IMPLAUSIBLE_REQUEST_BYTES = 16 * 1024 * 1024;
 
 export const notABroker: Rule = {
   code: 'not-a-broker',
@@ -70,10 +71,11 @@ function addressAdvice(model: Model, server: Server): Message {
     : message`give the client the address and port of a broker's listener instead of ${say.server(server)}`;
 }
 
-/** Whether the bytes begin like a Kafka request: a size below 16 MiB, followed by a known API key. */
+/** Whether the bytes begin like a Kafka request: a plausible size, followed by a known API key. */
 function isKafkaRequest(bytes: Uint8Array): boolean {
   if (bytes.length < SIZE_BYTES + MIN_HEADER_BYTES) return false;
-  const hasPlausibleSize = bytes[0] === 0 && int32(bytes, 0) >= MIN_HEADER_BYTES;
+  const size = int32(bytes, 0);
+  const hasPlausibleSize = size >= MIN_HEADER_BYTES && size < IMPLAUSIBLE_REQUEST_BYTES;
   return hasPlausibleSize && apiNames.has(int16(bytes, SIZE_BYTES));
 }
 
@@ -98,10 +100,7 @@ function controllers(model: Model): Finding[] {
   });
 }
 
-/**
- * Whether a client that sent nothing after its ApiVersions `request` stopped because of the response. A broker also connects to a
- * controller, and may seem to stop there because its request timed out, the controller closed the connection, or the capture ended.
- */
+/** Whether a client gave up because of the ApiVersions response. Silence after a timeout or at the capture's end doesn't show that. */
 function hasGivenUp(model: Model, request: RequestInfo): boolean {
   const wasAnsweredInTime = elapsed(request.sentAt, request.answeredAt) < TIMEOUT_MILLIS;
   const hasDisconnected = connectionOf(model, request)?.outcome === 'closed-by-client';

@@ -1,5 +1,5 @@
 import { countWhile, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
-import { isAfter, type Span, spanOf } from '../../../../request/instants.ts';
+import { isAfter, isBefore, type Span, spanOf } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
@@ -21,15 +21,16 @@ export interface CountedResponses {
   readonly simultaneous: readonly DelayedResponse[];
 }
 
-/** `candidatesAt` returns the late responses of a server that belong to no finding, in the order of their requests. */
+/** `ungroupedByServer` has the late responses that belong to no finding yet, in the order of their requests. */
 export function collectResponses(
   model: Model,
   slow: NonEmpty<ResponseWait>,
-  candidatesAt: (server: Server) => readonly DelayedResponse[],
+  ungroupedByServer: ReadonlyMap<Server, readonly DelayedResponse[]>,
 ): CountedResponses {
   const slowAndQueued = withQueued(model, slow);
   const period = spanOf(slowAndQueued.map(({ request }) => request.sentAt));
-  const candidates = unique(slow, ({ request }) => request.server).flatMap((server) => sentWithin(period, candidatesAt(server)));
+  const servers = unique(slow, ({ request }) => request.server);
+  const candidates = servers.flatMap((server) => sentWithin(period, ungroupedByServer.get(server) ?? []));
 
   // The title names the longest delay of all counted responses. A candidate that was delayed for longer than this finding's own responses
   // has another cause, such as a quota or an outage, so it is left out.
@@ -39,7 +40,7 @@ export function collectResponses(
 
 /** The responses whose requests were sent from `first` to `last`, inclusive. `responses` must be sorted by the time of the request. */
 function sentWithin({ first, last }: Span, responses: readonly DelayedResponse[]): DelayedResponse[] {
-  const start = countWhile(responses, ({ request }) => isAfter(first, request.sentAt));
+  const start = countWhile(responses, ({ request }) => isBefore(request.sentAt, first));
   const end = countWhile(responses, ({ request }) => !isAfter(request.sentAt, last));
   return responses.slice(start, end);
 }
@@ -75,10 +76,9 @@ export function breakdownOf({ slow, slowAndQueued, simultaneous }: CountedRespon
   );
 }
 
-/**
- * Whether the longest delay includes a notable wait behind earlier requests. `delayMillis` is a client's whole delay, and `millis` only the
- * server's part: a request that queued for 2 s and then took 3 s has 5000 and 3000.
- */
+/** Whether the longest delay includes a notable wait behind earlier requests. */
 function includesQueueTime(waits: readonly ResponseWait[]): boolean {
-  return maxOf(waits, ({ delayMillis }) => delayMillis) >= maxOf(waits, ({ millis }) => millis) + MIN_QUEUED_MILLIS;
+  const millisWithQueue = maxOf(waits, (wait) => wait.delayMillis);
+  const millisWithoutQueue = maxOf(waits, (wait) => wait.millis);
+  return millisWithQueue >= millisWithoutQueue + MIN_QUEUED_MILLIS;
 }

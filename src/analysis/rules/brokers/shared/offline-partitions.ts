@@ -1,9 +1,9 @@
-// An `OfflinePeriod` is a time in which one partition had no leader. It lasts from the packet `first` to the packet `back`, which shows a
-// leader again. `back` is undefined if the capture has no such packet.
+// An `OfflinePeriod` is a time in which one partition had no leader.
 
 import { groupBy, maxOf, unique } from '../../../../base/collections.ts';
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
-import { elapsed, isAfter, spanOf } from '../../../../request/instants.ts';
+import { elapsed, isBefore, spanOf } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Broker } from '../../../entities/brokers.ts';
 import { type Failure, failuresOf } from '../../../entities/failures.ts';
@@ -18,6 +18,9 @@ import * as say from '../../../wording/say.ts';
  * its leader far more often. So after this time nobody is asking, and the partition may have got a leader unseen.
  */
 const ASSUMED_OFFLINE_MILLIS = 60_000;
+
+/** The APIs whose responses list the leaders of partitions. */
+export const listingApis = apiKeysOf('Metadata', 'DescribeTopicPartitions');
 
 const [LEADER_NOT_AVAILABLE] = errorCodesOf('LEADER_NOT_AVAILABLE');
 
@@ -75,13 +78,12 @@ const leaderErrorsByTopic = memoized((model) =>
 );
 
 /** The LEADER_NOT_AVAILABLE failures of the partition's topic that overlap the period. A failure is a series of equal errors. */
-function errorsDuring(model: Model, { partition, first: offlineAt, back: onlineAt }: OfflinePeriod): Failure[] {
-  const errors = leaderErrorsByTopic(model).get(partition.topic) ?? [];
-  return errors.filter((error) => {
-    const endedBeforePeriod = isAfter(offlineAt, error.last);
-    if (endedBeforePeriod) return false;
-
-    return onlineAt === undefined || isAfter(onlineAt, error.first);
+function errorsDuring(model: Model, period: OfflinePeriod): Failure[] {
+  const failures = leaderErrorsByTopic(model).get(period.partition.topic) ?? [];
+  return failures.filter((failure) => {
+    const endedBeforePeriod = isBefore(failure.last, period.first);
+    const beganBeforeRecovery = period.back === undefined || isBefore(failure.first, period.back);
+    return !endedBeforePeriod && beganBeforeRecovery;
   });
 }
 

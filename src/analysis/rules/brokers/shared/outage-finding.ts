@@ -20,10 +20,7 @@ import { describeWaits } from './wait-finding.ts';
 
 export type OutageDescription = ReturnType<typeof describeOutage>;
 
-/**
- * Returns the phrases for an outage, its impact on clients, and the fields that all findings about outages share. The outage lasts from the
- * packet `first` to the packet `back`, which is null if the capture doesn't show the broker working again.
- */
+/** Returns the phrases for an outage, its impact on clients, and the fields that all findings about outages share. */
 export function describeOutage(model: Model, outage: Outage) {
   const { first, back } = outage;
   const broker = brokerOf(model, outage);

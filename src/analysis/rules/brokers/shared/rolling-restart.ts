@@ -19,7 +19,7 @@ export function describeRollingRestart(findings: NonEmpty<Finding>, model: Model
   // Each finding has its outage among its subjects. Only those outages are described, since the user's filter may have left out others.
   const subjects = new Set(findings.flatMap((finding) => finding.subjects ?? []));
   const stops = outages(model).filter((outage) => subjects.has(outage));
-  // `back` is the end of an outage. Even if that is unknown, a later response or registration may show that the broker runs again.
+  // Even if the time of recovery is unknown, a later response or registration may show that the broker runs again.
   const stopsWithoutReturn = stops.filter((outage) => outage.back === null && !isSeenAgain(model, outage));
   const longestWait = longestWaitDuring(model, stops);
 

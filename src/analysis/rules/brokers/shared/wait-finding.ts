@@ -1,21 +1,18 @@
-// A "wait" is a client's wait for one slow or missing response. Its `delayMillis` is the whole delay, and its `millis` counts only from the
-// time at which the response was due.
+// A "wait" is a client's wait for one slow or missing response.
 
-import { isNonEmpty, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
-import { apiKeysOf, FETCH } from '../../../../protocol/schema/api-keys.ts';
-import { isAfter, spanOf } from '../../../../request/instants.ts';
-import { Server } from '../../../../request/server.ts';
-import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../../request/timings.ts';
+import { maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { spanOf } from '../../../../request/instants.ts';
+import { TIMEOUT_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import { type LinkSubject, senderFields } from '../../../findings/rule.ts';
-import { cutOffOnlyOneFetch, outageAt, waitsByCause } from '../../../inference/brokers/outages.ts';
+import { senderFields } from '../../../findings/rule.ts';
 import { hasFollowers } from '../../../inference/brokers/replica-counts.ts';
-import { shutdownBehind } from '../../../inference/brokers/slow-episodes.ts';
-import { type DelayedResponse, type ResponseWait, waitsByFault } from '../../../inference/brokers/waits.ts';
+import type { DelayedResponse, ResponseWait } from '../../../inference/brokers/waits.ts';
 import { lacksTcpEvidence } from '../../../inference/coverage.ts';
 import type { Model } from '../../../model/model.ts';
-import { instantAt, secondsOf } from '../../../model/series.ts';
 import * as say from '../../../wording/say.ts';
+
+export { unansweredWaits } from './unanswered-waits.ts';
 
 /** Up to this many client ids are named with their hosts. With more, the hosts would make a sentence too long. */
 const MAX_CLIENT_IDS_WITH_HOSTS = 2;
@@ -33,13 +30,10 @@ const controllerApis = apiKeysOf(
   'AlterPartitionReassignments',
 );
 
-/**
- * Returns the phrases for a group of waits, and the fields of their finding. `counted` has all responses that the finding counts, which may
- * include those that queued behind the waits.
- */
-export function describeWaits(model: Model, waits: NonEmpty<ResponseWait>, counted: readonly DelayedResponse[] = waits) {
+/** Returns the phrases for a group of waits, and the fields of their finding. `allResponses` may add those that queued behind the waits. */
+export function describeWaits(model: Model, waits: NonEmpty<ResponseWait>, allResponses: readonly DelayedResponse[] = waits) {
   const about = partiesOf(waits);
-  const words = wordsFor(model, waits, counted);
+  const words = wordsFor(model, waits, allResponses);
   const millis = maxOf(waits, (wait) => wait.millis);
 
   const fields = {
@@ -47,7 +41,7 @@ export function describeWaits(model: Model, waits: NonEmpty<ResponseWait>, count
     ...spanOf(waits.map(({ request }) => request.sentAt)),
     ...senderFields(waits[0].request),
     about,
-    evidence: evidenceOf(waits, counted),
+    evidence: evidenceOf(waits, allResponses),
     harm: millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: about.clients.length, millis, effect: words.effect } as const) : null,
   };
   return { words, fields };
@@ -61,22 +55,22 @@ function partiesOf(waits: readonly ResponseWait[]) {
   };
 }
 
-function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, counted: readonly DelayedResponse[]) {
+function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, allResponses: readonly DelayedResponse[]) {
   const { brokers, servers, clients } = partiesOf(waits);
   const clientIdCount = unique(clients, ({ id }) => id).length;
   const senders = clientIdCount > MAX_CLIENT_IDS_WITH_HOSTS ? say.clientIds(clients) : say.clients(clients);
 
   const apiNames = unique(waits, ({ request }) => request.apiKey).map(say.api);
   const apis = say.list(apiNames);
-  const isOne = counted.length === 1;
-  const longestDelay = say.duration(maxOf(counted, ({ delayMillis }) => delayMillis));
+  const isOne = allResponses.length === 1;
+  const longestDelay = say.duration(maxOf(allResponses, ({ delayMillis }) => delayMillis));
   const duration = isOne ? longestDelay : message`up to ${longestDelay}`;
 
   return {
     /** `3 Produce requests of client "shop"` */
     requests: message`${isOne ? 'one' : say.number(waits.length)} ${apis} ${say.plural(waits.length, 'request')} of ${senders}`,
     /** `Produce requests of client "shop" waited up to 10 s` */
-    effect: message`${isOne ? 'one ' : ''}${apis} ${say.plural(counted.length, 'request')} of ${senders} waited ${duration}`,
+    effect: message`${isOne ? 'one ' : ''}${apis} ${say.plural(allResponses.length, 'request')} of ${senders} waited ${duration}`,
     apis: say.list(apiNames, /* maxListed: the default */ undefined, 'other APIs'),
     clients: senders,
     /** The brokers with their addresses. */
@@ -88,11 +82,11 @@ function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, counted: readonly
   };
 }
 
-function evidenceOf(waits: NonEmpty<ResponseWait>, counted: readonly DelayedResponse[]) {
+function evidenceOf(waits: NonEmpty<ResponseWait>, allResponses: readonly DelayedResponse[]) {
   const [{ outcome }] = waits;
   const { servers, clients } = partiesOf(waits);
   const server = servers.length === 1 ? servers[0] : undefined;
-  const evidence = { view: 'lines', server, outcome, counted: counted.map(({ request }) => request) } as const;
+  const evidence = { view: 'lines', server, outcome, counted: allResponses.map(({ request }) => request) } as const;
   if (outcome !== 'given-up') return evidence;
 
   // For requests that a client gave up, the suggested command filters by the status `unanswered`. Every Produce with acks=0 has that status
@@ -114,43 +108,4 @@ export function waitAdvice(model: Model, waits: NonEmpty<ResponseWait>): Message
 
   const mayBeNetwork = lacksTcpEvidence(model, waits[0].request.server);
   return message`check the disks, CPU and request queue of ${brokers}${mayBeNetwork ? ', and the network to it' : ''}`;
-}
-
-/** Describes the waits that got no response within TIMEOUT_MILLIS, grouped by cause: an outage, a network fault, or else their server. */
-export function* unansweredWaits(model: Model, outcome: 'overdue' | 'given-up') {
-  for (const [cause, waitsOfCause] of [...waitsByCause(model), ...waitsByFault(model)]) {
-    const waits = waitsOfCause.filter((wait) => wait.millis >= TIMEOUT_MILLIS && wait.outcome === outcome);
-    if (!isNonEmpty(waits)) continue;
-    // A Fetch that is still pending at the end proves nothing by itself: the capture of its server may simply have ended.
-    if (outcome === 'overdue' && waits.every(({ request }) => request.apiKey === FETCH)) continue;
-
-    const { words, fields } = describeWaits(model, waits);
-    const isOutage = 'stops' in cause;
-    const harm = isOutage && cutOffOnlyOneFetch(model, cause) ? null : fields.harm;
-    const links = cause instanceof Server ? linksAtServer(model, waits, waitsOfCause) : { explainedBy: [cause] };
-    yield { cause, server: waits[0].request.server, words, fields: { ...fields, ...links, harm, action: waitAdvice(model, waits) } };
-  }
-}
-
-/**
- * The fields through which a cause is found for waits that no outage or network fault explains directly. If the shutdown of another broker
- * explains the waits, that shutdown is the cause. Otherwise the cause may be a finding about the same server or broker (`subjects`) that
- * began before the last wait ended (`beganBy`).
- */
-function linksAtServer(model: Model, waits: NonEmpty<ResponseWait>, allWaitsAtServer: readonly ResponseWait[]) {
-  const shutdown = shutdownBehind(model, waits, allWaitsAtServer);
-  if (shutdown !== null) return { explainedBy: [shutdown] };
-
-  const endOfWaits = instantAt(maxOf(waits, ({ request, millis }) => secondsOf(request.sentAt) + millis / 1000));
-  return { subjects: subjectsOf(model, waits[0]), beganBy: endOfWaits };
-}
-
-/**
- * Usually the server and its broker. The finding about an outage also has the server as a subject, and so becomes the cause of the wait.
- * The server is left out if the request was sent after the outage had ended, since the outage can't have delayed that request.
- */
-function subjectsOf(model: Model, { request: { server, sentAt }, broker }: ResponseWait): LinkSubject[] {
-  const recentOutage = outageAt(model, server, sentAt, ({ servers }) => servers.includes(server), RECOVERY_MILLIS);
-  const recoveredAt = recentOutage?.back;
-  return recoveredAt && isAfter(sentAt, recoveredAt) ? [broker] : [server, broker];
 }

@@ -8,7 +8,7 @@ import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { StaticChange } from '../../../inference/configs/static-changes.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
-import { findingWithOutcome } from './change-finding.ts';
+import { findingWithOutcome } from './outcome-finding.ts';
 
 /** This many keys are listed with their values. */
 const MAX_KEYS_WITH_VALUES = 2;
@@ -17,7 +17,7 @@ interface Words {
   readonly titleOf: (brokers: Message) => Message;
   readonly consequence?: Message;
   readonly action?: Message;
-  readonly afterUndo?: string;
+  readonly harmful?: { readonly adviceAfterUndo: string };
 }
 
 /** A finding about new values in brokers' properties files. */

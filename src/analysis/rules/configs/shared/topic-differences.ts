@@ -1,5 +1,4 @@
-// In this file, `write` is the part of a CreateTopics request for one topic, and `write.created` has the configs that the response lists
-// for the new topic. A "description" is a DescribeConfigs result. A topic's "layout" is its partition count and replication factor.
+// In this file, `write` is the part of a CreateTopics request for one topic. A "description" is a DescribeConfigs result.
 
 import { groupBy } from '../../../../base/collections.ts';
 import type { ConfigResource, ConfigWrite, ResourceDescription } from '../../../../configs/facts.ts';
@@ -11,12 +10,8 @@ import { isSameValue, listItems } from '../../../../protocol/schema/config-verdi
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { elapsed, isAfter } from '../../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';
-import { literal, type Message, message } from '../../../../wording/message.ts';
-import type { AdminOperation } from '../../../entities/operations.ts';
-import { topicOfConfig } from '../../../entities/resources.ts';
+import { type Message, message } from '../../../../wording/message.ts';
 import { valueWithSourceMessage } from '../../../findings/wording/config-values.ts';
-import { adminOperations } from '../../../inference/requests/operations.ts';
-import { unrequestedIncreases } from '../../../inference/requests/partition-increases.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
@@ -33,48 +28,53 @@ export interface TopicDifference {
   readonly isDescribedLater?: boolean;
 }
 
-/** Compares a CreateTopics request with its topic. The request was either accepted, or refused because the topic already existed. */
-export function topicDifferences(write: ConfigWrite, model: Model): TopicDifference[] {
-  const configDifferences = write.edits.flatMap((edit) => configDifference(write, edit, model) ?? []);
-  return [...configDifferences, ...layoutDifferences(write, model)];
+/** Compares the requested configs with the topic's. The request was either accepted, or refused because the topic already existed. */
+export function configDifferences(write: ConfigWrite, model: Model): TopicDifference[] {
+  return write.edits.flatMap((edit) => configDifference(write, edit, model) ?? []);
 }
 
 function configDifference(write: ConfigWrite, { key, value: requested }: ConfigEdit, model: Model): TopicDifference | null {
   const { resource, client, sentAt, answeredAt, server } = write;
   if (requested === null || isSecretConfig(resource.type, key)) return null;
 
-  const laterDescription = firstContradiction(write, key, model);
-  const actual = laterDescription ? laterDescription.configs.get(key) : valueAtResponse(write, key, model);
+  const contradiction = isContradictedOnlyLater(write, key, model) ? firstDescriptionAfter(write, key, model) : null;
+  const actual = contradiction ? contradiction.configs.get(key) : valueAtResponse(write, key, model);
   if (!actual?.value || isSameValue(actual.value, requested)) return null;
 
-  // If the same client changed the config after its request, as a reconciler does, the difference was only temporary.
   const lastChange = model.configs.history.changesOf(resource, key, server).at(-1);
-  if (lastChange?.by?.client === client && isAfter(lastChange.at, sentAt)) return null;
+  // A reconciler first tries to create its topic and then alters it, so the difference is only temporary.
+  const wasAlteredByRequester = lastChange?.by?.client === client && isAfter(lastChange.at, sentAt);
+  if (wasAlteredByRequester) return null;
 
-  const isCorrected = lastChange !== undefined && isAfter(lastChange.at, answeredAt) && isSameValue(lastChange.to.value, requested);
-  const mayHaveChangedUnseen = !laterDescription && !lastChange && isFirstDescribedLate(write, model);
-  const actualValue = valueWithSourceMessage(resource, key, actual, remarkOn({ isCorrected, mayHaveChangedUnseen }));
-  const when = laterDescription ? message`in a description ${say.duration(elapsed(answeredAt, laterDescription.first))} later, ` : [];
+  let remark: Message | null = null;
+  if (lastChange !== undefined) {
+    const isCorrected = isAfter(lastChange.at, answeredAt) && isSameValue(lastChange.to.value, requested);
+    if (isCorrected) remark = message`corrected later`;
+  } else if (!contradiction && isFirstDescribedLate(write, model)) {
+    remark = message`seen only later`;
+  }
+
+  const actualValue = valueWithSourceMessage(resource, key, actual, remark);
+  const when = contradiction ? message`in a description ${say.duration(elapsed(answeredAt, contradiction.first))} later, ` : [];
 
   return {
     key,
     setting: say.configKey(key),
-    isDescribedLater: laterDescription !== null,
+    isDescribedLater: contradiction !== null,
     sentence: message`${when}the value of ${say.configKey(key)} was ${actualValue} instead of ${valueMessage(key, requested)}`,
     losesRecords: key === 'cleanup.policy' && deletesUnasked(write, { requested, actual: actual.value }, model),
   };
 }
 
-/**
- * The first description of a newly created topic that lists the key. It stands in for a CreateTopics response that doesn't list the key.
- * Null if that response does list the key, or unless later responses contradict the requested value.
- */
-function firstContradiction(write: ConfigWrite, key: string, model: Model): ResourceDescription | null {
-  if (!isAccepted(write) || write.created?.get(key)) return null;
+/** Whether the CreateTopics response doesn't list the key of the new topic, but later responses contradict the requested value. */
+function isContradictedOnlyLater(write: ConfigWrite, key: string, model: Model): boolean {
+  if (!isAccepted(write) || write.created?.get(key)) return false;
 
-  const contradictedChanges = contradictedChangesByWrite(model).get(write);
-  if (!contradictedChanges?.some((change) => change.key === key)) return null;
+  const contradictedChanges = contradictedChangesByWrite(model).get(write) ?? [];
+  return contradictedChanges.some((change) => change.key === key);
+}
 
+function firstDescriptionAfter(write: ConfigWrite, key: string, model: Model): ResourceDescription | null {
   const descriptions = model.configs.get(TOPIC, write.resource.name, write.server)?.descriptions;
   return descriptions?.find(({ first, configs }) => isAfter(first, write.answeredAt) && configs.get(key)) ?? null;
 }
@@ -95,11 +95,6 @@ function isFirstDescribedLate({ resource, server, answeredAt }: ConfigWrite, { c
   return description !== undefined && elapsed(answeredAt, description.first) > PROPAGATION_MILLIS;
 }
 
-function remarkOn(value: { readonly isCorrected: boolean; readonly mayHaveChangedUnseen: boolean }): Message | null {
-  if (value.isCorrected) return message`corrected later`;
-  return value.mayHaveChangedUnseen ? message`seen only later` : null;
-}
-
 /** Whether the actual `cleanup.policy` lets retention delete records, although the requested one does not. */
 function deletesUnasked(write: ConfigWrite, policy: { readonly requested: string; readonly actual: string }, { configs }: Model): boolean {
   if (!listItems(policy.actual).includes('delete') || listItems(policy.requested).includes('delete')) return false;
@@ -110,41 +105,3 @@ function deletesUnasked(write: ConfigWrite, policy: { readonly requested: string
   const hasSizeLimit = Number(limit('retention.bytes') ?? -1) >= 0;
   return hasTimeLimit || hasSizeLimit;
 }
-
-/** The differences in the numbers of partitions and replicas. */
-function* layoutDifferences(write: ConfigWrite, model: Model): Generator<TopicDifference> {
-  const { layout } = write;
-  if (layout === null) return;
-
-  const actualLayout = isAccepted(write)
-    ? { partitions: layout.givenPartitions, replicas: layout.givenReplicas }
-    : existingLayout(write, model);
-  if (actualLayout === null) return;
-
-  const counts = [
-    { setting: 'partition count', noun: 'partition', actual: actualLayout.partitions, requested: layout.partitions },
-    { setting: 'replication factor', noun: 'replica', actual: actualLayout.replicas, requested: layout.replicas },
-  ];
-  for (const { setting, noun, actual, requested } of counts) {
-    if (!actual || !requested || actual === requested) continue;
-    const sentence = message`there ${say.be(actual, 'past')} ${say.pluralize(actual, noun)} instead of ${requested}`;
-    yield { key: null, setting: literal(setting), sentence };
-  }
-}
-
-/** Only a topic's last layout is known, so this is null if the layout changed during the capture. */
-function existingLayout(write: ConfigWrite, model: Model) {
-  const topic = topicOfConfig(model, write);
-  if (topicsWithChangedLayout(model).has(topic)) return null;
-  return { partitions: topic.partitionCount, replicas: topic.stateOf(0)?.replicas.length };
-}
-
-const LAYOUT_OPERATIONS = new Set<AdminOperation['kind']>(['partitions-added', 'reassigned', 'topic-deleted']);
-
-const topicsWithChangedLayout = memoized((model) => {
-  const topics = new Set(unrequestedIncreases(model).map(({ topic }) => topic));
-  for (const operation of adminOperations(model)) {
-    if ('topic' in operation && LAYOUT_OPERATIONS.has(operation.kind)) topics.add(operation.topic);
-  }
-  return topics;
-});

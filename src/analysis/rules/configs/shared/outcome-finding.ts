@@ -1,0 +1,91 @@
+import type { ConfigChange } from '../../../../configs/facts.ts';
+import { elapsed } from '../../../../request/instants.ts';
+import { message } from '../../../../wording/message.ts';
+import type { Finding } from '../../../findings/rule.ts';
+import { CHANGED_AGAIN } from '../../../findings/wording/config-advice.ts';
+import { conflictSuffix, unconfirmedSentence } from '../../../findings/wording/config-changes.ts';
+import { laterAuthors, outcomeSentences } from '../../../findings/wording/config-outcomes.ts';
+import { joinSentences } from '../../../findings/wording/sentences.ts';
+import { areRestored } from '../../../inference/configs/outcomes.ts';
+import type { Model } from '../../../model/model.ts';
+import { changeFinding } from './change-finding.ts';
+
+/** What a rule says about its changes. */
+interface ChangeWords extends Pick<Finding, 'title' | 'cause' | 'seen' | 'impact' | 'action'> {
+  /** Keys that the text names besides the changed ones. */
+  readonly keys?: readonly string[];
+  /** Present if the changes are harmful. `adviceAfterUndo` replaces `action` if the old values are back. */
+  readonly harmful?: { readonly adviceAfterUndo: string };
+}
+
+const ORDER_UNKNOWN = message`the changes may have happened in the opposite order, since the offset between the captures' clocks changed`;
+const READ_AGAIN = 'Read the config again (kafka-configs --describe) to see which value is in effect.';
+const MAY_APPLY_LATE =
+  'Read the config again (kafka-configs --describe), since a broker may apply a change late. If it did take effect and was a mistake, undo it at once.';
+
+/**
+ * A finding about changes, with how long they held and the values at the end of the capture. For harmful changes, the finding also names
+ * the clients that changed the configs again.
+ */
+export function findingWithOutcome(model: Model, changes: readonly ConfigChange[], words: ChangeWords): Finding {
+  const isHarmful = words.harmful !== undefined;
+  const isOrderUnknown = changes.some((change) => mayBeSwapped(model, change.previous, change) || mayBeSwapped(model, change, change.next));
+
+  const finding: Finding = {
+    ...changeFinding(model, changes, { keys: words.keys ?? [], clients: isHarmful ? laterAuthors(changes) : [] }),
+    ...titleAndAdvice(model, changes, words),
+    ...causeAndObservations(changes, words),
+    impact: words.impact,
+    outcome: joinSentences(...outcomeSentences(model, changes, isHarmful), isOrderUnknown && ORDER_UNKNOWN),
+  };
+
+  if (isOrderUnknown) return { ...finding, title: message`${words.title} (order uncertain)`, action: READ_AGAIN };
+  return finding;
+}
+
+/**
+ * Whether two changes may have happened in the opposite order, because they were captured at two points whose clocks drifted apart. If the
+ * offset between the clocks varied from 100 to 400 ms, the order of changes that are less than 300 ms apart is unknown.
+ */
+function mayBeSwapped({ capture }: Model, earlier: ConfigChange | null, later: ConfigChange | null): boolean {
+  if (earlier === null || later === null) return false;
+
+  const gapMillis = elapsed(earlier.notAfter, later.notAfter);
+  const filesWithChanges = [earlier.notAfter.capture, later.notAfter.capture];
+  const sawEitherChange = (filesOfPoint: readonly number[]) => filesWithChanges.some((file) => filesOfPoint.includes(file));
+
+  return capture.offsetChanges.some((drift) => {
+    const isBetweenTheirCapturePoints = drift.captures.every(sawEitherChange);
+    const driftMillis = drift.highMillis - drift.lowMillis;
+    return isBetweenTheirCapturePoints && gapMillis < driftMillis;
+  });
+}
+
+/** Adapts the rule's title and advice to what became of the changes. */
+function titleAndAdvice(model: Model, changes: readonly ConfigChange[], words: ChangeWords): Pick<Finding, 'title' | 'action'> {
+  const { harmful } = words;
+  if (harmful && areRestored(model, changes)) return { title: message`${words.title} (later undone)`, action: harmful.adviceAfterUndo };
+
+  const lastingChanges = changes.filter(({ next }) => next === null);
+  return {
+    title: message`${words.title}${conflictSuffix(lastingChanges)}`,
+    action: harmful ? adviceOnLasting(lastingChanges, words.action) : words.action,
+  };
+}
+
+/**
+ * Undoing a change is advised only while it seems to be in effect. `lastingChanges` are those that no later change replaced. A
+ * `conflictingRead` is a later response that did not have the new value.
+ */
+function adviceOnLasting(lastingChanges: readonly ConfigChange[], undoAdvice: Finding['action']): Finding['action'] {
+  if (lastingChanges.length === 0) return CHANGED_AGAIN;
+  if (lastingChanges.every(({ conflictingRead }) => conflictingRead)) return MAY_APPLY_LATE;
+  return undoAdvice;
+}
+
+/** A request that no response confirms is not a proven cause, so its sentence moves from "Cause" to "Seen". */
+function causeAndObservations(changes: readonly ConfigChange[], { cause, seen }: ChangeWords): Pick<Finding, 'cause' | 'seen'> {
+  const isUnconfirmed = changes.some((change) => unconfirmedSentence(change) !== null);
+  if (cause && isUnconfirmed) return { cause: null, seen: [cause] };
+  return seen ? { cause, seen } : { cause };
+}
