@@ -97,13 +97,13 @@ function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
 }
 
 function historyRow(change: ConfigChange, model: Model, options: ConfigOptions): HistoryRow {
-  const { by: write, edit, inherited, isSecret, conflictingRead } = change;
+  const { edit, isSecret, conflictingRead } = change;
   const valueMembers = (state: ConfigChange['from']) =>
     Object.assign(sourcedValue(change.resource.type, { key: change.key, ...state }, isSecret && !options.showSecrets), {
       isSet: state.isSet,
     });
-  // `write` is the request that made the change, if the capture shows it, and `edit` is that request's entry for this key.
-  const causes = causeMembers({ by: write && edit ? [{ write, edit }] : [], inherited }, isSecret, options);
+  const directCauses = change.by && edit ? [{ write: change.by, edit }] : [];
+  const causes = causeMembers({ by: directCauses, inherited: change.inherited }, isSecret, options);
   const clusterId = model.configs.history.servers.clusterIdOf(change.server);
 
   return {
@@ -121,8 +121,8 @@ function historyRow(change: ConfigChange, model: Model, options: ConfigOptions):
     evidence: change.evidence,
     effect: change.effect,
     ...(conflictingRead && { conflictingRead: { ...valueMembers(conflictingRead.state), time: isoTime(conflictingRead.at) } }),
-    ...(change.op === 'CREATE' && write === null ? { isOfNewTopic: true } : {}),
-    ...deletionMembers(write, model, options),
+    ...(change.op === 'CREATE' && change.by === null ? { isOfNewTopic: true } : {}),
+    ...deletionMembers(change.by, model, options),
     ...authorOf(causes),
   };
 }

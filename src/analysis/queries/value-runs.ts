@@ -33,8 +33,8 @@ export function describedRuns(
   history: ConfigHistory,
   isWanted: (key: string) => boolean,
 ): Map<string, ResponseRun[]> {
-  // The callback ends a run even though the next response has the same value and source.
-  const runsByKey = runsOf(descriptions, isWanted, (run, response) => isSecretRewritten(resource, history, run, response));
+  const hasHiddenChange = (run: ResponseRun, response: Observation) => isSecretRewritten(resource, history, run, response);
+  const runsByKey = runsOf(descriptions, isWanted, hasHiddenChange);
   if (!isClusterDefault(resource)) return runsByKey;
 
   const [{ server }] = descriptions;
@@ -61,16 +61,20 @@ function isSecretRewritten(resource: ConfigResource, history: ConfigHistory, run
  * response.
  */
 function withUnsetPeriods(runs: readonly ResponseRun[], changes: readonly ConfigChange[]): ResponseRun[] {
-  const { first, entry } = runs[0] as ResponseRun;
-  const { last } = runs.at(-1) as ResponseRun;
-  // `notAfter` is the latest time at which a change can have happened, and `by` is the request that made the change.
-  const changeBefore = changes.findLast((change) => mayHaveEffect(change) && !isAfter(change.at, first));
-  const changeAfter = changes.find((change) => mayHaveEffect(change) && isAfter(change.notAfter, last));
+  const { first: firstResponse, entry } = runs[0] as ResponseRun;
+  const { last: lastResponse } = runs.at(-1) as ResponseRun;
+  const precedesResponses = (change: ConfigChange) => !isAfter(change.at, firstResponse);
+  const mayFollowResponses = (change: ConfigChange) => isAfter(change.notAfter, lastResponse);
+  const changeBefore = changes.findLast((change) => mayHaveEffect(change) && precedesResponses(change));
+  const changeAfter = changes.find((change) => mayHaveEffect(change) && mayFollowResponses(change));
+
+  const settingRequest = changeBefore?.from.isSet === false ? changeBefore.by : null;
+  const deletingRequest = changeAfter?.to.isSet === false ? changeAfter.by : null;
 
   const unsetRunAt = (at: PacketPosition) => runAt(at, entry.key, NO_VALUE, DEFAULT_CONFIG);
   const periods = [...runs];
-  if (changeBefore?.by && changeBefore.from.isSet === false) periods.unshift(unsetRunAt(changeBefore.by.sentAt));
-  if (changeAfter?.by && changeAfter.to.isSet === false) periods.push(unsetRunAt(changeAfter.by.answeredAt));
+  if (settingRequest) periods.unshift(unsetRunAt(settingRequest.sentAt));
+  if (deletingRequest) periods.push(unsetRunAt(deletingRequest.answeredAt));
   return periods;
 }
 
@@ -80,8 +84,8 @@ export function loggedRuns(resource: ConfigResource, records: readonly LogRecord
   const overriddenKeys = new Set<string>();
 
   for (const record of records) {
-    const { value, at, request: write, edit } = record;
-    const by = write && edit && isAccepted(write) ? [{ write, edit }] : [];
+    const { value, at, request, edit } = record;
+    const causes = request && edit && isAccepted(request) ? [{ write: request, edit }] : [];
     // A record without a key creates or deletes the topic, which ends all of its overrides.
     const keys = record.key === null ? [...overriddenKeys] : [record.key];
 
@@ -92,7 +96,7 @@ export function loggedRuns(resource: ConfigResource, records: readonly LogRecord
 
       const source = stored(resource, value).source ?? UNKNOWN_SOURCE;
       const isSecret = value !== null && secrecy.isSecret(resource.type, key);
-      runs.push({ ...runAt(at, key, value, source, isSecret), by });
+      runs.push({ ...runAt(at, key, value, source, isSecret), by: causes });
 
       if (value === null) overriddenKeys.delete(key);
       else overriddenKeys.add(key);

@@ -4,7 +4,7 @@ import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { controllerApis } from '../../protocol/schema/api-keys.ts';
 import { isProtocolStep } from '../../protocol/schema/error-table.ts';
-import { isAfter } from '../../request/instants.ts';
+import { isAfter, isBefore } from '../../request/instants.ts';
 import type { ChartActivity } from '../model/activity.ts';
 import type { Counter } from '../model/counter.ts';
 import { secondsOf } from '../model/series.ts';
@@ -17,7 +17,7 @@ export function activityHandler(activity: ChartActivity): Handler {
 
     anyApi(exchange) {
       const { request, decoded } = exchange;
-      if (activity.start === null || isAfter(activity.start, request.sentAt)) activity.start = request.sentAt;
+      if (activity.start === null || isBefore(request.sentAt, activity.start)) activity.start = request.sentAt;
       if (activity.end === null || isAfter(request.answeredAt, activity.end)) activity.end = request.answeredAt;
       if (decoded.response === null) return;
 
@@ -34,7 +34,9 @@ export function activityHandler(activity: ChartActivity): Handler {
 
 /** A Counter sums records and bytes. An event counts as one record without bytes. */
 function countEvent(counter: Counter, at: PacketTime): void {
-  counter.add(secondsOf(at), 1, 0);
+  const records = 1;
+  const bytes = 0;
+  counter.add(secondsOf(at), records, bytes);
 }
 
 /** The error codes in a response, without those that are a normal step of the protocol. */
@@ -60,7 +62,8 @@ function latencyWithoutWaitNanos(exchange: ReadExchange): number {
   const { apiKey, request, response, waited } = exchange.decoded.exchange;
   if (!request.last || !response?.last) return Number.NaN;
 
-  const queuedNanos = waited && heldApis.has(waited.behind) ? waited.nanos : 0;
+  const wasQueuedBehindHeldRequest = waited && heldApis.has(waited.behind);
+  const queuedNanos = wasQueuedBehindHeldRequest ? waited.nanos : 0;
   const latencyNanos = nanosBetween(request.last, response.last) - queuedNanos;
   if (!heldApis.has(apiKey)) return latencyNanos;
 

@@ -1,4 +1,6 @@
+import type { CountingStores } from '../model/counts.ts';
 import { type Member, NO_GENERATION } from '../model/members.ts';
+import type { Model } from '../model/model.ts';
 import type { Commit } from '../model/offsets.ts';
 import type { Committed } from '../model/traffic-events.ts';
 import type { Handler, ReadExchange } from './handler.ts';
@@ -6,7 +8,7 @@ import { ByPartition } from './partitions.ts';
 
 /**
  * Reads the committed offsets of groups. An exchange that matches the user's filter is read a second time, with the filter's own stores as
- * the third argument. Otherwise the hooks write to the model.
+ * the third argument. In the first reading, that argument is the model itself.
  */
 export const commits: Handler = {
   OffsetCommit(exchange, model, counts = model) {
@@ -17,8 +19,7 @@ export const commits: Handler = {
     const { groupId, memberId } = requestBody;
     const generation = requestBody.generationIdOrMemberEpoch ?? NO_GENERATION;
     // Groups are stored only in the model, so the second reading must not record the request again.
-    const isFirstReading = counts === model;
-    if (memberId && isFirstReading) model.groups.recordRequest(request, groupId, memberId, generation);
+    if (memberId && isFirstReading(counts, model)) model.groups.recordRequest(request, groupId, memberId, generation);
 
     const member = memberId ? model.groups.member(groupId, memberId, request.server) : undefined;
     const events = acceptedCommits(exchange, member ?? null);
@@ -61,6 +62,10 @@ export const commits: Handler = {
     for (const fetched of fetchedOffsets(exchange)) if (fetched.offset >= 0) offsets.recordFetchedOffset(fetched);
   },
 };
+
+function isFirstReading(counts: CountingStores, model: Model): boolean {
+  return counts === model;
+}
 
 /** The offsets in an OffsetFetch response. An offset is -1 where the group has committed none. */
 export function* fetchedOffsets({ request, requestBody, responseBody }: ReadExchange<'OffsetFetch'>): Generator<Committed> {

@@ -30,24 +30,28 @@ export function configSetOf(result: DescribedResult, resource: Resource, respons
   // The entries depend on which source means "set on this resource", so that is part of the cache key.
   const overrideSource = ownSource(resource) ?? UNKNOWN_SOURCE;
 
-  // Find the bytes of the list. The tape is an array of numbers with an entry for each decoded field. Two words of an entry say where the
-  // field starts and ends, relative to `origin`.
-  const { bytes, origin, tape } = response;
+  const { bytes } = response;
   const listEntry = entryOf(result, 'configs');
   const schemaNode = nodeAt(response, listEntry);
-  const start = origin + (tape[listEntry + Word.start] as number);
-  const end = origin + (tape[listEntry + Word.end] as number);
+  const start = byteOffsetOf(response, listEntry, Word.start);
+  const end = byteOffsetOf(response, listEntry, Word.end);
   const cachedSet = memo.get(schemaNode, overrideSource, bytes, start, end);
   if (cachedSet !== null) return cachedSet;
+  const isRepeatedList = memo.wasSeenBefore;
 
   // The decoder has skipped the list of configs, so it is decoded now.
   const { configs } = withDeferredConfigs(response, result);
   const entries = configs.map((config) => entryFrom(config, overrideSource));
   const set = sets.of(resource.type === BROKER ? unmasked(entries) : entries);
 
-  // Only bytes that repeat are worth caching. The call of `memo.get` above has set `wasSeenBefore` for these bytes.
-  if (set !== null && memo.wasSeenBefore) memo.keep(schemaNode, overrideSource, bytes, start, end, set, EXTRA_BYTES_PER_SET);
+  // Only bytes that repeat are worth caching.
+  if (set !== null && isRepeatedList) memo.keep(schemaNode, overrideSource, bytes, start, end, set, EXTRA_BYTES_PER_SET);
   return set;
+}
+
+/** Where a field starts or ends in a message's bytes. The decoder's `tape` has an entry of several words for each field. */
+function byteOffsetOf({ origin, tape }: Decoded, fieldEntry: number, word: number): number {
+  return origin + (tape[fieldEntry + word] as number);
 }
 
 function newMemo(): WireMemo<ConfigSet> {
@@ -73,15 +77,16 @@ function fallbacksOf({ synonyms }: DescribedResult['configs'][number], overrideS
 
 /**
  * Corrects masked values. For example, while `log.retention.ms` is set dynamically, a broker reports Kafka's default for
- * `log.retention.hours`, which masks the value in its properties file. There are three outcomes for such an entry:
- * - The response shows the file's value among the synonyms. That value replaces the reported one.
- * - The entry is certainly masked, but the file's value is unknown. The value becomes null, and `isMasked` is set.
- * - The entry may be masked. It keeps the reported value, and `isMasked` is set.
+ * `log.retention.hours`, which masks the value in its properties file. The synonyms in the response may still show that value.
  */
 function unmasked(entries: readonly ConfigEntry[]): ConfigEntry[] {
   return entries.map((entry) => {
     const masked = maskedValue(BROKER, entry, entry.fallbacks ?? [], (name) => entries.find(({ key }) => key === name));
     if (masked === null) return entry;
-    return { ...entry, value: masked.isCertain ? masked.value : entry.value, isMasked: masked.value === null };
+
+    const fileValue = masked.value;
+    const isStillMasked = fileValue === null;
+    // An entry that only may be masked keeps the reported value.
+    return { ...entry, value: masked.isCertain ? fileValue : entry.value, isMasked: isStillMasked };
   });
 }

@@ -25,7 +25,7 @@ export class ConnectionState {
   /** The client id of the latest request. */
   clientId: Uint8Array | null = null;
 
-  /** The capture lacks bytes from before the connection {@link isServed}, and those bytes may have held a SASL login. */
+  /** The capture lacks bytes from a time when the client may still have been logging in with SASL. */
   #mayHaveMissedLogin = false;
   hasRequest = false;
   /** The capture lacks some bytes of this connection. */
@@ -132,17 +132,17 @@ export class ConnectionState {
       if (client.openConnections === 0) client.connectedPeriods++;
       client.openConnections++;
     }
-    this.#releaseSender();
+    this.#decrementSenderConnections();
     this.#sender = { clientId, client };
     return client;
   }
 
   recordClose(): void {
-    this.#releaseSender();
+    this.#decrementSenderConnections();
     this.#isClosed = true;
   }
 
-  #releaseSender(): void {
+  #decrementSenderConnections(): void {
     if (this.#sender !== null && !this.#isClosed) this.#sender.client.openConnections--;
   }
 

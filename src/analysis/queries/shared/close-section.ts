@@ -49,8 +49,8 @@ export function closeSection(
   const candidates = connections.filter(
     (each) => closeMatchesFilter(scope, each) && !failedConnections(model).has(each) && !outageConnections(model).has(each),
   );
-  // A row is a set of similar closes. It is dropped only if findings report all of them.
-  const rows = recurringCloses(model, candidates).filter((closes) => closes.some(({ connection }) => !isInFinding(model, connection)));
+  // A row is a set of similar closes. It is dropped only if all of them are explained elsewhere.
+  const rows = recurringCloses(model, candidates).filter((closes) => closes.some(({ connection }) => !isCloseExplained(model, connection)));
 
   return table(
     { style: { maxRows } },
@@ -87,9 +87,9 @@ function hostsOf({ hosts = [], clients = [] }: About): string[] {
   return [...new Set([...hosts, ...clients.map(({ host }) => host)])];
 }
 
-function isInFinding(model: Model, connection: CapturedConnection): boolean {
+/** Whether a TLS alert or a finding already says why the connection was closed. */
+function isCloseExplained(model: Model, connection: CapturedConnection): boolean {
   const { host, server, stream } = connection;
-  // A readable TLS alert already says why the connection was closed, so the connection counts as reported.
   const hasTlsAlert = model.network.alerted.has(stream);
   if (hasTlsAlert) return true;
 

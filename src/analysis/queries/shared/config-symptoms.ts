@@ -53,7 +53,7 @@ function oldRecords(facts: ScopeFacts, configured: Configured): ConfigSymptom[] 
 }
 
 function oldestExpiredRecord({ model }: ScopeFacts, { resource, server }: Configured, read: SeenOffsets): ExpiredRecord | null {
-  // `began` is the client's first fetch of the partition in the time window. Measuring from it doesn't overstate a record's age.
+  // Measuring from the client's first fetch in the time window doesn't overstate a record's age.
   const readAt = (read.began?.request ?? read.request).sentAt;
   const configValue = (key: string) => model.configs.undisputedValueAt(resource, key, readAt, server)?.value;
 

@@ -12,21 +12,21 @@ import type { ScopeFacts } from './scope-facts.ts';
 
 /**
  * The total records or bytes of the flows with the given role, as `traffic` counts them. The total is a lower bound if the capture lacks
- * some records. Set `isOfGroup` if the total will be presented as what one consumer group read.
+ * some records.
  */
 export function volumeOf(
   facts: ScopeFacts,
   flows: readonly Flow[],
   role: Flow['role'],
   unit: 'records' | 'bytes',
-  isOfGroup = false,
+  isTotalOfOneGroup = false,
 ): Quantity | null {
   const flowsInRole = flows.filter((flow) => flow.role === role);
   const isUndercounted = flowsInRole.some((flow) => facts.isUndercounted(flow));
   const sum = countOrLowerBound(totalOfRole(flowsInRole, role, unit), isUndercounted);
 
   // A Fetch names no group, so the sum for a group is too high if one of its clients also reads in another group.
-  const mayBeOvercounted = isOfGroup && flowsInRole.some((flow) => facts.groupsOf(flow).length !== 1);
+  const mayBeOvercounted = isTotalOfOneGroup && flowsInRole.some((flow) => facts.groupsOf(flow).length !== 1);
   if (!mayBeOvercounted) return sum;
 
   // A sum that may be both too low and too high says nothing.

@@ -6,7 +6,7 @@ import { isoTime } from '../../../contract/time.ts';
 import type { PacketPosition, PacketTime } from '../../../pipeline/capture/packet.ts';
 import { type ConfigOrigin, originOf } from '../../../protocol/schema/config-verdicts.ts';
 import { resourceTypes } from '../../../protocol/schema/enums.ts';
-import { isAfter } from '../../../request/instants.ts';
+import { isAfter, isBefore } from '../../../request/instants.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -49,8 +49,7 @@ function lastDeletionOf(scope: Scope, { resource }: Configured): Deletion | null
   // Only a request or a record of the metadata log can show a deletion.
   if (resource.deletions.length === 0 && resource.records.length === 0) return null;
 
-  // `overlapsWindow(time, null)` tests the period from `time` onwards, so it holds for any time up to the end of the time window.
-  const updates = updatesOf(resource).filter((update) => scope.overlapsWindow(timeOf(update), null));
+  const updates = updatesOf(resource).filter((update) => scope.isBeforeWindowEnd(timeOf(update)));
   const deletion = updates.findLast(({ kind }) => kind === 'deletion');
   if (deletion === undefined) return null;
 
@@ -63,20 +62,21 @@ function lastDeletionOf(scope: Scope, { resource }: Configured): Deletion | null
 
 function lastConfigsOf(scope: Scope, configured: Configured, deletion: Deletion | null): LastConfig[] {
   const { history } = scope.model.configs;
-  const hasHappened = (at: PacketTime) => scope.isBeforeWindowEnd(at);
-  if (deletion === null) return history.lastConfigs(configured, hasHappened);
+  const isBeforeWindowEnd = (at: PacketTime) => scope.isBeforeWindowEnd(at);
+  if (deletion === null) return history.lastConfigs(configured, isBeforeWindowEnd);
 
   // A deleted topic is shown with the values from before its deletion.
-  if (!deletion.isCreatedAgain) return history.lastConfigs(configured, (at) => hasHappened(at) && !isAfter(at, deletion.at));
+  if (!deletion.isCreatedAgain) return history.lastConfigs(configured, (at) => isBeforeWindowEnd(at) && !isAfter(at, deletion.at));
 
   // A new topic doesn't inherit the overrides of a deleted one with the same name.
-  const isOverrideOfDeletedTopic = ({ isSet: isOverride, at: lastSeenAt }: LastConfig) => isOverride && isAfter(deletion.at, lastSeenAt);
-  return history.lastConfigs(configured, hasHappened).filter((last) => !isOverrideOfDeletedTopic(last));
+  const isOverrideOfDeletedTopic = (config: LastConfig) => config.isSet && isBefore(config.at, deletion.at);
+  return history.lastConfigs(configured, isBeforeWindowEnd).filter((config) => !isOverrideOfDeletedTopic(config));
 }
 
 /** A null value means "unknown", unless a broker reported it or the config is a secret. */
 function isKnown({ value, broker, isSecret }: LastConfig): boolean {
-  return value !== null || broker !== null || isSecret;
+  const isReportedByBroker = broker !== null;
+  return value !== null || isReportedByBroker || isSecret;
 }
 
 export function lastValueRow({ resource, server }: Configured, last: LastValue, { scope, showSecrets }: ConfigOptions): LastValueRow {

@@ -36,8 +36,8 @@ export function indexedLookup<Item>(
     const { items, positions } = indexOf(facts);
     const matches = new Set([ANY_SUBJECT, ...keys].flatMap((key) => positions.get(key) ?? []));
     const sortedMatches = [...matches].sort((one, other) => one - other);
-    // `countAsVisited` returns its argument, and adds the length to a statistic of the work that pages do.
-    return facts.countAsVisited(sortedMatches.map((position) => items[position] as Item));
+    facts.countAsVisited(sortedMatches);
+    return sortedMatches.map((position) => items[position] as Item);
   };
 }
 

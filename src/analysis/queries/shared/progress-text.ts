@@ -66,9 +66,10 @@ export function ratesText(facts: ScopeFacts, progress: ProgressResult): Message 
   return say.joined(' ', rates, placeText(progress, advance), timeText(facts, advance));
 }
 
-/** An `Advance` says by how many offsets the commits and the log ends moved in a period. `lengthOf` gives that period in seconds. */
+/** An `Advance` says by how many offsets the commits and the log ends moved in a period. */
 function rateText(offsets: number, advance: Advance): Message {
-  return offsets === 0 ? literal('nothing') : message`${roughly(offsets / lengthOf(advance))}/s`;
+  const seconds = lengthOf(advance);
+  return offsets === 0 ? literal('nothing') : message`${roughly(offsets / seconds)}/s`;
 }
 
 /**
@@ -78,8 +79,7 @@ function rateText(offsets: number, advance: Advance): Message {
  */
 function writesText({ state }: ProgressResult, advance: Advance): Message | null {
   const { writtenAtLeast, writtenAtMost } = advance;
-  const areBoundsClose = showsWrites(advance);
-  if (areBoundsClose) return message`${rateText((writtenAtLeast + writtenAtMost) / 2, advance)} written`;
+  if (showsWrites(advance)) return message`${rateText((writtenAtLeast + writtenAtMost) / 2, advance)} written`;
   if (state === 'falls-behind') return message`at least ${rateText(writtenAtLeast, advance)} written`;
   if (state === 'catches-up') return message`at most ${rateText(writtenAtMost, advance)} written`;
   return null;
@@ -101,10 +101,11 @@ function placeText(progress: ProgressResult, { partitions }: Advance): Message |
 function timeText(facts: ScopeFacts, { from, to }: Advance): Message | null {
   const start = secondsAt(facts.scope.span.start);
   const end = secondsAt(facts.end);
-  // Both thresholds are heuristics. The period may leave out the first third of the window without a mention, but at the end only a time
-  // that is too short to count as a stall.
-  const beginsLate = from - start > Math.max(MIN_STALL_SECONDS, (end - start) / 3);
-  const endsEarly = end - to > MIN_STALL_SECONDS;
+  // Heuristics for how much of the window the period may leave out without a mention.
+  const toleratedSecondsAtStart = Math.max(MIN_STALL_SECONDS, (end - start) / 3);
+  const toleratedSecondsAtEnd = MIN_STALL_SECONDS;
+  const beginsLate = from - start > toleratedSecondsAtStart;
+  const endsEarly = end - to > toleratedSecondsAtEnd;
 
   if (beginsLate && endsEarly) return message`from ${facts.timeText(instantAt(from), instantAt(to))}`;
   if (beginsLate) return message`since ${facts.timeText(instantAt(from))}`;

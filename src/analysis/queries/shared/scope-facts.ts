@@ -5,7 +5,7 @@ import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.t
 import { elapsed } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { literal, type Message } from '../../../wording/message.ts';
-import { completedByDescription, currentDescription, describedTopicsOf, type MemberTopics } from '../../entities/assignments.ts';
+import { currentDescription, type MemberTopics } from '../../entities/assignments.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
 import { type FailurePart, failurePartsOf } from '../../entities/failures.ts';
@@ -33,7 +33,6 @@ import type { ApiUsage } from '../../model/details/request-log.ts';
 import type { GroupDescription } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
-import type { Participant } from '../../model/participants.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { BrokerQuery } from '../brokers.ts';
 import type { ConfigOptions } from '../config-members.ts';
@@ -42,29 +41,13 @@ import { LagQuery } from '../lag.ts';
 import { LeaderQuery } from '../leaders.ts';
 import type { Offset } from '../offset-lag.ts';
 import { ReplicaQuery } from '../replicas.ts';
+import { memberTopicsAtWindowEnd } from './member-topics.ts';
 import type { Quantity } from './quantity.ts';
+import type { SectionStyle } from './section-style.ts';
+
+export { NO_STYLE, type SectionStyle } from './section-style.ts';
 
 export type SeenOffsets = InPartition<ClientOffsets>;
-
-/** What a section needs from the command that prints it. */
-export interface SectionStyle {
-  /** Formats an ISO time. */
-  clock(time: string | null): string;
-  /** The first sentence that `explain` has for a config. */
-  explain(resourceType: number, key: string): string | null;
-  /** No table gets more rows than this, so that rows which can't be shown aren't built. */
-  readonly maxRows: number;
-  /**
-   * The terminal's width, to which lists in tables are shortened. Null in a pipe, where each row must be complete for grep. Undefined in
-   * the HTML report, which uses a fixed width.
-   */
-  readonly width?: number | null;
-  /** Findings of one kind are listed separately, and so are routine events. */
-  readonly listsAllFindings?: boolean;
-}
-
-/** For callers that use the facts, but print no page. */
-export const NO_STYLE: SectionStyle = { clock: () => '', explain: () => null, maxRows: 0 };
 
 export interface DescribeOptions extends ConfigOptions {
   readonly details: Details;
@@ -114,11 +97,8 @@ export class ScopeFacts {
   readonly listedTopics: ReadonlyMap<Topic, readonly ListedTopic[]>;
   /** The items that all pages so far have gone through: a measure of their work that is the same on any machine. */
   visitedItems = 0;
-  /**
-   * A `Participant` holds the subscription and assignment of a member in one join. These are each member's joins up to `--until`. Null
-   * without that option, because only the latest join is needed then, and the model provides it.
-   */
-  readonly #participantsInWindow: ReadonlyMap<Member | undefined, readonly Participant[]> | null;
+  /** A member's latest subscription and assignment. */
+  readonly topicsOf: (member: Member) => MemberTopics | undefined;
   readonly #damagedUsagesByClient: ReadonlyMap<Client, readonly ApiUsage[]>;
   #findings: readonly RenderedFinding[] | null = null;
 
@@ -163,7 +143,7 @@ export class ScopeFacts {
       ({ partition }) => partition,
     );
     this.listedTopics = groupBy(details.topics.values(), ({ name, server }) => topicAt(model, name, server));
-    this.#participantsInWindow = scope.filter?.options.until === undefined ? null : this.#groupParticipantsByMember();
+    this.topicsOf = memberTopicsAtWindowEnd(scope);
   }
 
   #groupClientsByBroker(): Map<Broker, Client[]> {
@@ -173,14 +153,6 @@ export class ScopeFacts {
       if (client !== null) getOrCreate(clientsByBroker, connection.broker, (): Client[] => []).push(client);
     }
     return clientsByBroker;
-  }
-
-  #groupParticipantsByMember(): Map<Member | undefined, Participant[]> {
-    // A join counts from its SyncGroup request, if it has one, because that exchange delivers the assignment.
-    const participants = [...this.model.groups.participants.all()].filter(({ sync, request }) =>
-      this.hasHappened((sync ?? request).sentAt),
-    );
-    return groupBy(participants, ({ member }) => member);
   }
 
   /** The rules run only when this is first read, since the search for a subject's name needs no findings. */
@@ -207,7 +179,6 @@ export class ScopeFacts {
 
   /** Whether something had happened by the end of the time window. */
   hasHappened(at: PacketTime): boolean {
-    // Null is an open end, so this tests the period from `at` onwards.
     return this.scope.isBeforeWindowEnd(at);
   }
 
@@ -221,7 +192,9 @@ export class ScopeFacts {
     const listing = this.listedTopics.get(topic)?.[0]?.partitions;
     const count = listing?.count ?? topic.partitionCount;
     if (count === null) return null;
-    return { value: count, asOf: listing && !this.hasHappened(listing.at) ? isoTime(listing.at) : null };
+
+    const isListedAfterWindow = listing && !this.hasHappened(listing.at);
+    return { value: count, asOf: isListedAfterWindow ? isoTime(listing.at) : null };
   }
 
   groupsOf(flow: Flow): Group[] {
@@ -233,19 +206,9 @@ export class ScopeFacts {
     if (hasDroppedAtLimit(this.model, role === 'producer' ? 'writes' : 'reads')) return true;
 
     const apiKeys = role === 'producer' ? [PRODUCE] : [FETCH, SHARE_FETCH];
-    return uncounted > 0 || (this.#damagedUsagesByClient.get(client) ?? []).some(({ request }) => apiKeys.includes(request.apiKey));
-  }
-
-  /** A member's latest subscription and assignment. */
-  topicsOf(member: Member): MemberTopics | undefined {
-    const participant = this.#participantsInWindow
-      ? this.#participantsInWindow.get(member)?.at(-1)
-      : this.model.groups.participants.of(member);
-
-    // A description of the group fills in what the member's own requests don't show.
-    const description = describedTopicsOf(this.model, member);
-    const isDescribedInTime = description && this.hasHappened(description.request.sentAt);
-    return completedByDescription(participant, isDescribedInTime ? description : undefined);
+    const damagedUsages = this.#damagedUsagesByClient.get(client) ?? [];
+    const lacksBatchHeaders = uncounted > 0;
+    return lacksBatchHeaders || damagedUsages.some(({ request }) => apiKeys.includes(request.apiKey));
   }
 
   /** How its coordinator last described a group; undefined if that is out of date, or later than the time window. */

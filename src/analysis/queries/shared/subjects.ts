@@ -3,18 +3,17 @@ import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { exactPattern } from '../../../wording/exact-pattern.ts';
 import { serviceKey } from '../../../wording/service-name.ts';
-import { descriptions } from '../../entities/assignments.ts';
-import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
-import { type Group, groupAt } from '../../entities/groups.ts';
-import { isExpectedToBeKafka } from '../../entities/kafka-servers.ts';
-import { memberships } from '../../entities/memberships.ts';
-import { operationsOf } from '../../entities/operations.ts';
-import { type Topic, topicAt } from '../../entities/topics.ts';
+import type { Broker } from '../../entities/brokers.ts';
+import type { Group } from '../../entities/groups.ts';
+import type { Topic } from '../../entities/topics.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
+import { allBrokers, allClients, allGroups, allTopics } from './all-subjects.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
+export { unidentifiedBrokers } from './all-subjects.ts';
+
 // A subject is a topic, group, client or broker that `describe` can show a page about. A `SubjectChoice` holds the options by which the
-// user chose subjects, such as `--topic`. Its `filter` is null if there were no such options.
+// user chose subjects, such as `--topic`.
 
 /** Some topics, groups, clients and brokers. `hosts` are those of the clients, and those whose connections carried no request. */
 export interface Subjects {
@@ -34,7 +33,8 @@ export function hasAnySubject(subjects: Subjects): boolean {
 /** The client of a page that is about one client; its sentences needn't name it. */
 export function soleClient({ clients, hosts }: Subjects): Client | undefined {
   // The page of a topic or group may list clients too, but only the page of a client has `hosts`.
-  return clients.length === 1 && hosts.length > 0 ? clients[0] : undefined;
+  const isClientPage = hosts.length > 0;
+  return isClientPage && clients.length === 1 ? clients[0] : undefined;
 }
 
 /** What a fact is about. */
@@ -59,7 +59,7 @@ export function concerning(subjects: Subjects): (mentioned: Mentioned) => boolea
 
 /** The subjects that the capture names and that match the choice; all of them if nothing was chosen. */
 export function chosenSubjects(facts: ScopeFacts, choice: SubjectChoice): Subjects {
-  const clients = allClients(facts).filter((client) => choice.filter === null || choice.hasClient(client));
+  const clients = allClients(facts).filter((client) => includesEverything(choice) || choice.hasClient(client));
   return {
     topics: chosenOfKind(facts, choice, TOPICS),
     groups: chosenOfKind(facts, choice, GROUPS),
@@ -67,6 +67,10 @@ export function chosenSubjects(facts: ScopeFacts, choice: SubjectChoice): Subjec
     hosts: [...new Set([...clients.map(({ host }) => host), ...hostsChosenByAddress(facts, choice)])],
     brokers: chosenOfKind(facts, choice, BROKERS),
   };
+}
+
+function includesEverything({ filter }: SubjectChoice): boolean {
+  return filter === null;
 }
 
 /** A kind of subject that is also a Kafka resource. */
@@ -87,7 +91,7 @@ const BROKERS: ResourceKind<Broker> = {
 };
 
 function chosenOfKind<Item>(facts: ScopeFacts, choice: SubjectChoice, { type, findAll, namesOf }: ResourceKind<Item>): Item[] {
-  if (choice.filter === null) return [...new Set(findAll(facts))];
+  if (includesEverything(choice)) return [...new Set(findAll(facts))];
   if (!choice.asksFor(type)) return [];
 
   const isChosenName = (name: string | null) => name !== null && choice.hasResource(type, name);
@@ -103,50 +107,6 @@ function hostsChosenByAddress({ connections }: ScopeFacts, choice: SubjectChoice
 /** Whether clients were chosen by `--client` alone, without `--client-id`. */
 function isByHost(choice: SubjectChoice): boolean {
   return choice.isClient && choice.filter?.options.clientId === undefined;
-}
-
-function allClients({ model, scope, usages }: ScopeFacts): Client[] {
-  // Profiles cover the whole capture, so they count only without a filter.
-  const profiledClients = scope.filter ? [] : Array.from(model.profiles.all(), ({ client }) => client);
-  return [...new Set([...usages.map(({ request }) => request.client), ...profiledClients])];
-}
-
-function allTopics({ model, listedTopics, flows, offsets, failures }: ScopeFacts): Topic[] {
-  return [
-    ...[...flows, ...offsets, ...failures].flatMap(({ topic }) => topic ?? []),
-    ...Array.from(model.configs.inEachCluster(TOPIC), ({ resource, server }) => topicAt(model, resource.name, server)),
-    ...listedTopics.keys(),
-    ...operationsOf(model).flatMap((operation) => ('topic' in operation ? operation.topic : [])),
-  ];
-}
-
-function allGroups({ model, details, flows, offsets, failures }: ScopeFacts): Group[] {
-  return [
-    ...memberships(model).keys(),
-    ...[...descriptions(model)].flatMap(([group, { members }]) => (members.length > 0 ? group : [])),
-    ...[...flows, ...offsets, ...failures].flatMap(({ group }) => group ?? []),
-    ...Array.from(model.configs.inEachCluster(GROUP), ({ resource, server }) => groupAt(model, resource.name, server)),
-    ...Array.from(details.partitions.uncommitted.values(), ({ group, request }) => groupAt(model, group, request.server)),
-    ...operationsOf(model).flatMap((operation) => ('group' in operation ? operation.group : [])),
-  ];
-}
-
-/** The capture's brokers, if no response shows the node id of any. */
-export function unidentifiedBrokers(facts: ScopeFacts): Broker[] {
-  const brokers = [...new Set(allBrokers(facts))];
-  return brokers.every(({ nodeId }) => nodeId === null) ? brokers : [];
-}
-
-function allBrokers({ model, brokers, serverUsages, connections }: ScopeFacts): Broker[] {
-  const contactedServers = unique(connections, ({ server }) => server).filter((server) => isExpectedToBeKafka(model, server));
-  // The config resource of a broker is named by its node id. The cluster-wide defaults have the same type, but an empty name.
-  const brokerConfigs = [...model.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
-  const namedBrokers = [
-    ...[...unique(serverUsages, ({ request }) => request.server), ...contactedServers].map((server) => brokerAt(model, server)),
-    ...brokers.members,
-    ...brokerConfigs.map(({ resource, server }) => brokerWithId(model, Number(resource.name), server)),
-  ];
-  return namedBrokers.sort((one, other) => (one.nodeId ?? Number.MAX_SAFE_INTEGER) - (other.nodeId ?? Number.MAX_SAFE_INTEGER));
 }
 
 /**

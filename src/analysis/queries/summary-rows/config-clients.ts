@@ -5,7 +5,7 @@ import { messageText, withMessages } from '../../../wording/message.ts';
 import { type ClientOnHost, countedServiceId, serviceId, serviceKey } from '../../../wording/service-name.ts';
 import type { ServiceClientRow } from '../../../wording/service-rows.ts';
 import type { Model } from '../../model/model.ts';
-import type { ConfigClient, RequestCounts } from '../../model/requests.ts';
+import type { ConfigClient } from '../../model/requests.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { knownIds, shouldGroupByService } from '../../wording/services.ts';
 import { ratio } from './ratio.ts';
@@ -65,9 +65,12 @@ function serviceRow(model: Model, instances: NonEmpty<ClientUsage>, options: Cli
 /** Counts are summed over all clusters. The busiest minute and storms are judged for each cluster alone, as the finding on storms does. */
 function clientRow(usage: ClientUsage, { captureSeconds, packets }: ClientRowOptions): ClientRow {
   const { id: clientId, countsPerCluster } = usage;
-  const sum = (member: 'connections' | 'decoded' | 'resources' | 'allKeys' | keyof RequestCounts) =>
-    sumOf(countsPerCluster, (counts) => counts[member]);
-  const requestsWithVersion = (version: string) => sumOf(countsPerCluster, (counts) => counts.versions[version] ?? 0);
+  const sum = (countOf: (counts: ConfigClient) => number) => sumOf(countsPerCluster, countOf);
+  const requests = sum((counts) => counts.requests);
+  const resources = sum((counts) => counts.resources);
+  const decodedRequests = sum((counts) => counts.decoded);
+  const resourcesWithAllKeys = sum((counts) => counts.allKeys);
+  const requestsWithVersion = (version: string) => sum((counts) => counts.versions[version] ?? 0);
 
   const software = distinct(countsPerCluster.flatMap((counts) => counts.software));
   const versions = distinct(countsPerCluster.flatMap((counts) => Object.keys(counts.versions)));
@@ -80,17 +83,16 @@ function clientRow(usage: ClientUsage, { captureSeconds, packets }: ClientRowOpt
     software: software.length === 0 ? null : software,
     addresses: distinct(countsPerCluster.flatMap(({ addresses }) => [...addresses])),
     principals: distinct(countsPerCluster.flatMap(({ principals }) => principals)),
-    connections: sum('connections'),
-    requests: sum('requests'),
-    answered: sum('answered'),
+    connections: sum((counts) => counts.connections),
+    requests,
+    answered: sum((counts) => counts.answered),
     versions: Object.fromEntries(versions.map((version) => [version, requestsWithVersion(version)])),
-    requestsPerMinute: captureSeconds === null ? null : ratio(sum('requests') * 60, captureSeconds, AVERAGE_DECIMALS),
+    requestsPerMinute: captureSeconds === null ? null : ratio(requests * 60, captureSeconds, AVERAGE_DECIMALS),
     mostIn60Seconds: peakRequests === 0 ? null : peakRequests,
-    // Resources are counted only in fully `decoded` requests. `allKeys` counts the resources for which all keys were requested.
-    resourcesPerRequest: ratio(sum('resources'), sum('decoded'), AVERAGE_DECIMALS),
-    allKeysShare: ratio(sum('allKeys'), sum('resources'), SHARE_DECIMALS),
-    requestBytes: sum('requestBytes'),
-    responseBytes: sum('responseBytes'),
+    resourcesPerRequest: ratio(resources, decodedRequests, AVERAGE_DECIMALS),
+    allKeysShare: ratio(resourcesWithAllKeys, resources, SHARE_DECIMALS),
+    requestBytes: sum((counts) => counts.requestBytes),
+    responseBytes: sum((counts) => counts.responseBytes),
     storm: hasStorm(usage),
     ...(firstPacket === undefined ? { packet: null } : packets.ref(firstPacket)),
   };

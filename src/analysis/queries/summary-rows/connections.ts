@@ -39,8 +39,9 @@ function* notKafkaRows(scope: Scope, packets: PacketNames): Generator<SummaryRow
 /** The connections that could not be read come first. Only they have a `reason`. */
 function* tlsRows(scope: Scope, packets: PacketNames): Generator<TlsRow> {
   const groups = tlsGroups(scope.model).filter(({ facts: { server, first } }) => scope.selectsNetworkEvent({ server, first, last: null }));
-  const unreadGroups = groups.filter(({ facts }) => facts.reason !== null);
-  const readGroups = groups.filter(({ facts }) => facts.reason === null);
+  const isRead = ({ facts }: TlsGroup) => facts.reason === null;
+  const unreadGroups = groups.filter((group) => !isRead(group));
+  const readGroups = groups.filter(isRead);
   for (const group of [...unreadGroups, ...readGroups]) yield tlsRow(scope.model, group, packets);
 }
 
@@ -97,7 +98,7 @@ function isFailedHandshake({ reason, alert }: TlsFacts): boolean {
 }
 
 function* exposureRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
-  const exposures = exposuresOf(scope.model).filter((exposure) => isExposureChosen(exposure, scope));
+  const exposures = exposuresOf(scope.model).filter((exposure) => exposureMatchesFilter(exposure, scope));
   for (const { first, apiName, path, client, sender, key } of exposures)
     yield { type: 'exposure', ...packets.ref(first), apiName, field: path, clientId: client.id, principal: sender.principal ?? null, key };
 }
@@ -106,8 +107,9 @@ function* exposureRows(scope: Scope, packets: PacketNames): Generator<SummaryRow
  * Whether an exposed secret matches the user's filter. A SASL login exposes its password whatever the client requests afterwards, so a
  * login is tested only against the filters on the client id and the principal.
  */
-function isExposureChosen({ apiName, first, client, sender }: Exposure, scope: Scope): boolean {
-  if (!/^sasl/i.test(apiName)) return scope.selectsPacketAndItsResource(first);
+function exposureMatchesFilter({ apiName, first, client, sender }: Exposure, scope: Scope): boolean {
+  const isLogin = /^sasl/i.test(apiName);
+  if (!isLogin) return scope.selectsPacketAndItsResource(first);
 
   const senderFilters = scope.filter?.head;
   const matchesClientId = senderFilters?.clientId?.(client.id) ?? true;

@@ -16,7 +16,7 @@ const WHOLE_KEY_BYTES = 40;
 
 /** Counts the keys and values in the records of the chosen topic. Fetched records are read only until a producer is seen. */
 export function recordDetails({ records: counts }: Details, choice: SubjectChoice, scope: Scope): Handler {
-  let hasWrites = false;
+  let hasSeenProducer = false;
 
   /** Adds the records of one partition to a tally. `recordsEntry` locates their field in the decoded message. */
   function tallyRecords(
@@ -44,7 +44,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
 
   function readFetch(exchange: ReadExchange): void {
     const { request, decoded, requestOutline, responseOutline } = exchange;
-    if (hasWrites || counts.isFull || !scope.isInWindow(request.sentAt)) return;
+    if (hasSeenProducer || counts.isFull || !scope.isInWindow(request.sentAt)) return;
     if (decoded.response === null || responseOutline === null) return;
 
     const isConsumer = followerIdOf(requestOutline) === null;
@@ -68,7 +68,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
     if (decoded.request === null || !hasKeptRecords(exchange)) return;
     if (!scope.isInWindow(request.sentAt) || !choice.hasTopic(event.topic)) return;
 
-    hasWrites = true;
+    hasSeenProducer = true;
     const tally = counts.ensureTally(scope.model.topics.name(event.topic), request.server, 'written');
     const isRetry = tally.trackRetry(event);
     if (!isRetry) tallyRecords(exchange, decoded.request, event.partition, event.recordsEntry, tally);
@@ -77,7 +77,7 @@ export function recordDetails({ records: counts }: Details, choice: SubjectChoic
   /** Tells the pipeline whether to keep the records of a large message, instead of only its batch headers. */
   function readsRecords(apiKey: number): boolean {
     if (counts.isFull) return false;
-    if (apiKey === FETCH || apiKey === SHARE_FETCH) return !hasWrites;
+    if (apiKey === FETCH || apiKey === SHARE_FETCH) return !hasSeenProducer;
     return apiKey === PRODUCE;
   }
 

@@ -1,0 +1,51 @@
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { loggedConfigs } from '../../protocol/decode/records/logged-configs.ts';
+import { FETCH_SNAPSHOT } from '../../protocol/schema/api-keys.ts';
+import { TOPIC } from '../../protocol/schema/enums.ts';
+import type { Model } from '../model/model.ts';
+import type { ReadExchange } from './handler.ts';
+import { batchesOf } from './partitions.ts';
+
+/** Reads the config records in a response that carries KRaft's metadata log, or a snapshot of it. */
+export function readMetadataLog(
+  { request, requestBody, responseOutline, decoded }: ReadExchange<'Fetch' | 'FetchSnapshot'>,
+  model: Model,
+): void {
+  const { response, context, exchange } = decoded;
+  if (response === null || context === null || !exchange.response?.last) return;
+  const clusterId = requestBody?.clusterId ?? null;
+
+  // The metadata log is one partition of one topic.
+  const partition = responseOutline?.topics[0]?.partitions[0];
+  if (partition !== undefined && response.error === null) {
+    const batches = batchesOf(decoded, 'response', partition);
+    if (batches.bytes > 0 && batches.problem === null) model.configs.recordLogRange(batches, clusterId, request);
+  }
+
+  const isSnapshot = request.apiKey === FETCH_SNAPSHOT;
+  for (const { key, value, isOfCreation, offset, timestamp, ...resource } of loggedConfigs(response, context)) {
+    // A starting broker fetches the TopicRecords of all topics. Such a record matters only if a known topic was created again.
+    const isTopicRecord = key === null && isOfCreation;
+    if (isTopicRecord && !mayShowRecreation(resource.name, isSnapshot, model)) continue;
+
+    const at = withTime(request.answeredAt, Number(timestamp));
+    const record = { key, value, isOfCreation, offset: isSnapshot ? null : Number(offset), at };
+    model.configs.setCurrentResource(resource, request);
+    if (clusterId) model.brokers.recordClusterId(request.server, clusterId);
+    model.configs.recordLogEntry(resource, record, clusterId, request);
+  }
+}
+
+function mayShowRecreation(topic: string, isSnapshot: boolean, { configs }: Model): boolean {
+  // A snapshot lists all existing topics, however old.
+  if (isSnapshot) return false;
+  return Boolean(configs.get(TOPIC, topic));
+}
+
+/**
+ * The position of a packet, with a record's timestamp in place of the packet's own time. The timestamp has no sub-microsecond resolution
+ * (`fine`), and was not shifted to align the clocks of captures (`shiftNanos`).
+ */
+function withTime(packet: PacketPosition, millis: number): PacketPosition {
+  return { ...packet, seconds: Math.floor(millis / 1000), nanos: (millis % 1000) * 1e6, fine: false, shiftNanos: undefined };
+}
